@@ -11,7 +11,6 @@ namespace Harper.Tests.Model;
 /// <param name="Draws">Each draws one kind of step; null: draw again.</param>
 internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, params Func<Dice, Step?>[] Draws)
 {
-    private static readonly string[] Spreading = ["spread tables", "records that move", "strict tables"];
 
     private static readonly string[] Members = ["a new node", "a node that is removed", "a node that is replaced"];
 
@@ -70,7 +69,7 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         new("a node that is replaced", 5000, Nothing) { Opening = [Remove, Write, _ => new Join('b')] },
         new("a leaf", 25, dice => dice.Nodes += $"{RealCluster.Leaf}{RealCluster.Leaf}")
         {
-            Without = [.. Spreading, .. Members, "an edge"],
+            Without = [.. Members, "an edge"],
             Around = (_, steps) => [new LeafJoins(), .. steps],
         },
         new("an edge", 40, dice => dice.Fields.Add(Shop.Open)) { Without = [.. Members], Around = EdgeJoins.Among },

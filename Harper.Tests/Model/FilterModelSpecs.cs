@@ -12,6 +12,7 @@ public sealed class FilterModelSpecs(Searcher searcher) : IClassFixture<Searcher
     [InlineData(6, "counters", "transactions")]
     [InlineData(4, "crossing writes", "expiry")]
     [InlineData(4, "agreed tables", "locks")]
+    [InlineData(2, "spread tables", "records that move", "counters")]
     [InlineData(1, "cuts", "counters")]
     public async Task An_edge_should_have_its_records_and_no_others_in_any_history(int histories, params string[] features)
     {

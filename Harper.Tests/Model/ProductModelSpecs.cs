@@ -20,6 +20,7 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
     [InlineData(2, "cuts", "locks")]
     [InlineData(3, "a leaf", "messages", "counters")]
     [InlineData(3, "a leaf", "agreed tables", "locks")]
+    [InlineData(2, "a leaf", "spread tables", "strict tables", "subscribers")]
     [InlineData(1, "a leaf", "cuts", "expiry")]
     [InlineData(1, "a new node", "expiry", "spread tables")]
     [InlineData(1, "a node that is removed", "counters", "subscribers")]

@@ -39,6 +39,7 @@ public sealed class AttachedSpecs
         Assert.Contains("secret", (await leaf.CallAsync(new { operation = "sql", sql = "SELECT name FROM data.patient" })).ToString());
         Assert.Equal([cluster[2]], cluster.Nodes.Where(node => RoutedCluster.Stored(node, 1, "patient") is not null));
         await LieAsync(cluster, 2 * Rows, leaf);
+        Assert.StartsWith("{\"holds\":true", (await cluster[2].CallAsync(new { operation = "check_residency" })).ToString());
         Assert.All(cluster.Nodes, node => Assert.Equal(layout, RoutedCluster.Routed(node).Layout));
 
         await cluster[0].CallAsync(new { operation = "set_residency", table = "dog", replicateTo = 0 });
@@ -115,6 +116,8 @@ public sealed class AttachedSpecs
         await cluster[0].CallAsync(new { operation = "update", table = "dog", records = Ids.Select(id => new { id, store = 7 }) });
         await LieAsync(cluster, Rows, cluster[0], cluster[1]);
         await ReadsAsync(cluster, cluster[3], Ids, "WHERE store = 7");
+        await cluster[0].CallAsync(new { operation = "update", table = "dog", records = new[] { new { id = 1, store = 8 } }, replicateTo = 1 });
+        await LieAsync(cluster, Rows + 1, cluster[0], cluster[1]);
     }
 
     private static async Task<RoutedCluster> FilledAsync(int nodes, int copies)

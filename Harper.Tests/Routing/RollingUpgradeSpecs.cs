@@ -69,7 +69,13 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
             if (spreads) await UntilAllSayAsync("data", status => IsRouted(status) && !status.TryGetProperty("waits_because", out _), "the table is routed");
             await load.UntilItHasGoneOnAsync();
             await AddEarlierAsync();
-            if (spreads)
+            if (beginning == "edfe713")
+            {
+                // A release that cannot route is attached, and gets every record.
+                await load.UntilItHasGoneOnAsync();
+                Assert.True(IsRouted((await StatusAsync(_nodes[0], "data"))!.Value));
+            }
+            else if (spreads)
             {
                 await UntilAllSayAsync(
                     "data", status => IsRouted(status) == routedBefore && status.GetProperty("nodes").GetPropertyCount() == 4, "the table has four nodes");
@@ -79,6 +85,41 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
         });
 
         foreach (var node in _nodes) await load.UntilAllIsOnAsync(node);
+    }
+
+    [LongRunFact]
+    [StartsProcesses]
+    public async Task A_cluster_of_a_release_with_leaves_should_lose_nothing_and_spread_its_table_again()
+    {
+        _earlier = await ReleasedNode.BuildAsync("355cc100");
+        var (load, hubs) = (new UpgradeLoad(["spread"], 200, 400), $"--REPLICATION_HUBS={_prefix}.1");
+        while (_nodes.Count < 5) await AddEarlierAsync(_nodes.Count < 3 ? [] : [hubs]);
+        await load.FillAsync(_nodes);
+        await load.RunAsync([.. _nodes], async () =>
+        {
+            // One leaf is upgraded before its hub, and the other when the centre routes the table.
+            foreach (var at in new[] { 3, 0, 1, 2, 4 })
+            {
+                if (at == 4) await Wait.UntilAsync(async () => await StatusAsync(_nodes[3], "data") is { } status && IsRouted(status), "the table is routed");
+                await load.UntilItHasGoneOnAsync();
+                await load.WithoutAsync(_nodes[at], async () =>
+                {
+                    await _nodes[at].StopAsync();
+                    ((HostProcess)_nodes[at]).Program = null;
+                    _nodes[at].Start(at < 3 ? [] : [hubs]);
+                    await _nodes[at].WaitUntilAnsweringAsync();
+                });
+            }
+        });
+
+        await UntilAllSayAsync("data", status => IsRouted(status) && status.GetProperty("state").ValueEquals("in place"), "the records are in place");
+        foreach (var node in _nodes) await load.UntilAllIsOnAsync(node);
+        foreach (var leaf in _nodes[3..])
+        {
+            await Wait.UntilAsync(
+                async () => (await leaf.CallAsync(new { operation = "residency_status", exact_count = true })).GetProperty("tables")[0]
+                    .GetProperty("held").GetInt32() == 0, "the leaf holds no record");
+        }
     }
 
     [Fact]
@@ -109,12 +150,12 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
         await node.RunAsync(new { operation = "residency_status", database }) is (200, var status) && status.GetProperty("tables").GetArrayLength() > 0
             ? status.GetProperty("tables")[0] : null;
 
-    private async Task AddEarlierAsync()
+    private async Task AddEarlierAsync(params string[] arguments)
     {
         var address = $"{_prefix}.{_nodes.Count + 1}";
         TestNode node = _earlier is null ? new LocalNode(address) : new HostProcess(address) { Program = _earlier };
         _nodes.Add(node);
-        node.Start(_earlier is null ? ["--REPLICATION_ROUTETOHOLDERS=false"] : []);
+        node.Start(_earlier is null ? ["--REPLICATION_ROUTETOHOLDERS=false"] : arguments);
         await node.WaitUntilAnsweringAsync();
         if (_nodes.Count > 1) await JoinAsync(node);
     }

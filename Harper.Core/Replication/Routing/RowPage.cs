@@ -65,6 +65,9 @@ internal sealed record RowPage(ImmutableArray<(RecordKey Key, Row Row)> Rows, Re
 /// <param name="Page">Null: none was fetched.</param>
 internal sealed record CopiedPages(ImmutableHashSet<TableName> Tables, CopyPlace? At, RowPage? Page)
 {
+    /// <summary>Further routed tables, of which the copy brings the rows of this node alone.</summary>
+    public ImmutableHashSet<TableName> Local { get; init; } = [];
+
     /// <summary>Without the right page the chunk is empty, and says which one it wants.</summary>
     /// <param name="next">Where the walk goes on after this table.</param>
     public CopyChunkRead ChunkOf(TableDefinition table, RecordKey? after, CopyPlace? next, ICopiedRows form, double since)
@@ -79,10 +82,10 @@ internal sealed record CopiedPages(ImmutableHashSet<TableName> Tables, CopyPlace
 
 /// <summary>Copies rows with sums to a node of ours, as <see cref="SummedRows"/> says.</summary>
 /// <param name="filter">The filter of the link, if its receiver is the edge.</param>
-internal sealed class RowsWithSums(ICopiedRows rows, Edges.RowFilter? filter) : ICopiedRows
+internal sealed class RowsWithSums(ICopiedRows rows, CopiedPages pages, Edges.RowFilter? filter) : ICopiedRows
 {
     public long Add(TableDefinition table, RecordKey key, Row row, ImmutableArray<CopiedChange>.Builder changes) =>
-        !table.IsRouted || !SummedRows.HasSums(row) ? rows.Add(table, key, row, changes)
+        !pages.Tables.Contains(table.Name) || !SummedRows.HasSums(row) ? rows.Add(table, key, row, changes)
         : filter?.Down.ContainsKey(table.Name) == true ? CopyWalk.Add(SummedRows.Changes(table.Name, CopyWalk.Owned(key), row), changes)
         : rows.Add(table, key, SummedRows.AsSet(row), changes);
 }

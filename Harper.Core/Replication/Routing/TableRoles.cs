@@ -49,6 +49,9 @@ internal sealed class TableRoles
     public ImmutableHashSet<NodeName> Behind => field ??=
         [.. Neighbours.Except(Central).Where(node => !IsAttached || _links.Towards(node, Central).Contains(_self))];
 
+    /// <summary>Whether the node is central, or asks the same centre.</summary>
+    public bool Reaches(NodeName node) => _links.Nodes.Contains(node);
+
     /// <summary>The peers that can pass a question on to a node; empty: this node asks it directly.</summary>
     public ImmutableArray<NodeName> Via(NodeName node) => Hubs.Contains(node) || _inPart.NeighboursOf(_self).Contains(node) ? []
         : IsAttached && (Central.IsEmpty || Central.Contains(node) || _links.IsOuter(_self)) ? Hubs

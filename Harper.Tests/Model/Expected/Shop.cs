@@ -56,7 +56,7 @@ internal static class Shop
     public static readonly Table[] Tables = [Item, Plain, Team, Session, Token, Ticket, Spread, Roaming, Vault, Seat, Loose, Copy, LooseCopy];
 
     /// <summary>Of these an edge has only the open records.</summary>
-    public static readonly Table[] Filtered = [Item, Plain, Session, Token, Loose, Seat];
+    public static readonly Table[] Filtered = [Item, Plain, Session, Token, Loose, Seat, Spread, Roaming];
 
     /// <summary>An index holds only the first 254 bytes of a text.</summary>
     private static readonly string Long = new('x', 254);

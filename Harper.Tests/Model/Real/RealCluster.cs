@@ -82,8 +82,7 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
         Links.Open(edge.Address);
         await edge.StartAsync();
         var where = Shop.Filtered.ToDictionary(table => table.Name, _ => new { open = true });
-        var excludeTables = Shop.Tables.Where(table => table.IsSpread).Select(table => table.Name);
-        object[] flow = [new { database = "system" }, new { database = "data", edge = edge.Address, where, excludeTables }];
+        object[] flow = [new { database = "system" }, new { database = "data", edge = edge.Address, where }];
         foreach (var url in Hubs.Select(hub => CuttableLinks.UrlOf(this[hub].Address)))
             await edge.DoAsync(new { operation = "add_node", url, authorization = Administrator, receivesFrom = flow, sendsTo = flow });
         await UntilRunsAsync(edge, Release.First);
@@ -119,10 +118,10 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
         $"{node.Name} runs {release}");
 
     /// <summary>Waits until every node knows that the holders of these tables are there. Before that it may take a write without asking them.</summary>
-    public Task UntilRoutedAsync(IEnumerable<Table> tables, bool isProven = false) => Has(Leaf) ? Task.CompletedTask : Wait.UntilAsync(
+    public Task UntilRoutedAsync(IEnumerable<Table> tables, bool isProven = false) => Wait.UntilAsync(
         () => tables.Where(table => table == Shop.Vault || (routes && table.IsSpread)).All(table => _nodes.Values.All(node => node.Routed(table) is { } routed
-            && _nodes.Values.All(other => routed.IsPresent(new(other.Address)))
-            && (!isProven || (routed is { IsProven: true, Routing.Filters: true } && routed.Layout.Nodes.Length == _nodes.Count)))),
+            && _nodes.Values.All(other => other.Name == Leaf || routed.IsPresent(new(other.Address)))
+            && (!isProven || (routed is { IsProven: true, Routing.Filters: true } && routed.Layout.Nodes.Length == _nodes.Keys.Count(name => name != Leaf))))),
         "all nodes route their spread tables");
 
     /// <summary>Waits until each of these nodes has all changes that any of them has, or its share of them.</summary>
@@ -146,7 +145,7 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
 
         // A node hears only after a while of the versions in which it has no share.
         bool Lacks(RealNode node, NodeName origin, double version) => node.Data!.Engine.Positions.Through.GetValueOrDefault(origin) is var has && has < version
-            && (!logsAreWhole
+            && (!logsAreWhole || origin.Value == AddressOf(Leaf)
                 || nodes.Find(other => other.Address == origin.Value)?.Data!.ReadLog(has, 1 << 20).Transactions is not [.., var last] entries || last.Position < version
                 || entries.Any(entry => entry.Stamp.Origin == origin && RoutedShare.MayConcern(entry, new NodeName(node.Address))));
     }
@@ -161,7 +160,7 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
         }
 
         bool HasPlaced(RealNode node, double head) => node.Routed(table) is not { Routing: { IsRouted: true } routing } routed
-            || _nodes.Values.All(peer => peer == node || routed.Keeper.PlacedOn(new NodeName(peer.Address), routing) >= head);
+            || _nodes.Values.All(peer => peer == node || peer.Name == Leaf || routed.Keeper.PlacedOn(new NodeName(peer.Address), routing) >= head);
     }
 
     public async ValueTask DisposeAsync()

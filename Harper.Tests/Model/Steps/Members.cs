@@ -24,6 +24,7 @@ internal sealed record LeafJoins : Step
     public override async Task RunAsync(World world)
     {
         if (!world.Real.Has(RealCluster.Leaf)) await world.Real.AddAsync(RealCluster.Leaf);
+        await world.Real.UntilRoutedAsync(Expected.Shop.Tables, isProven: true);
         world.Expected.AddLeaf(RealCluster.Leaf, RealCluster.Hubs);
     }
 

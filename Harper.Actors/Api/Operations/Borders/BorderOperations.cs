@@ -142,10 +142,12 @@ internal sealed class BorderOperations(IDatabaseDirectory databases, SpreadTable
     private async Task<(NodeName Node, bool? Holds, List<string> Findings)> CheckAsync(SpreadTable table, NodeName node, CancellationToken cancellation)
     {
         var routed = table.Routed;
-        if (!routed.Members.Contains(node)) return await CheckStrangerAsync(table, node, cancellation).ConfigureAwait(false);
+        if (!routed.Members.Contains(node) && table.Roles?.Reaches(node) != true)
+            return await CheckStrangerAsync(table, node, cancellation).ConfigureAwait(false);
 
         // A node may need minutes for its rows, so a short question first shows whether it is there.
         var (answer, failure) = await routed.AskAsync(node, RoutedAnswers.Header, default, LocatePatience, cancellation).ConfigureAwait(false);
+        if (answer is null && !routed.Members.Contains(node)) return await CheckStrangerAsync(table, node, cancellation).ConfigureAwait(false);
         var rule = Encoding.UTF8.GetBytes(table.Definition?.Residency!.Rule.Json ?? "");
         if (answer is not null) (answer, failure) = await routed.AskAsync(node, BorderFindings.Topic, rule, CheckPatience, cancellation).ConfigureAwait(false);
         if (answer is null) return (node, null, [$"it cannot be asked: {failure}"]);

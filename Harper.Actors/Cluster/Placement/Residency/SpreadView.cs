@@ -36,6 +36,9 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     /// <summary>Learns when the records expire that come from other nodes.</summary>
     public ExpiryWatch? Expiries { get; init; }
 
+    /// <summary>Single rows of routed tables come from their replicas too.</summary>
+    public bool AsksForRows { get; init; }
+
     public LentRecords Lent { get; } = shared ?? new();
 
     public DatabaseCatalog Catalog => local.Catalog;
@@ -118,8 +121,27 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
         return fetched is not null;
     }
 
-    /// <summary>The row as this node has it, for its stamps.</summary>
-    public Row? ReadRow(TableDefinition table, RecordKey key) => local.ReadRow(table, key);
+    /// <summary>The row as this node has it, for its stamps, unless <see cref="AsksForRows"/>.</summary>
+    public Row? ReadRow(TableDefinition table, RecordKey key)
+    {
+        if (!AsksForRows || Routed(table) is not { } routed) return local.ReadRow(table, key);
+        Row? row = null;
+        Wait(async cancellation => row = (await routed.Reader.FindAsync([key], local, cancellation).ConfigureAwait(false))[0]);
+        if (row is not null) Lent.Keep(table, key, routed.Reader.See(key, row));
+        return row;
+    }
+
+    /// <summary>The log after a position with all changes of routed tables, for a reader on a thread of its own.</summary>
+    /// <exception cref="OperationError">The replicas do not answer.</exception>
+    public Core.TransactionLog.LogStretch ReadLog(ReplicaLog replicas, Core.Sessions.SendPlan plan, double after, int maxBytes)
+    {
+        for (var stretch = database.ReadLog(after, maxBytes); ;)
+        {
+            var completed = replicas.Complete(stretch, after, database.Engine.Catalog, plan);
+            if (completed is null) Wait(_ => replicas.Pending ?? throw new OperationError(502, "The replicas do not answer"));
+            else if (!completed.Transactions.IsEmpty || stretch.Transactions.IsEmpty) return completed;
+        }
+    }
 
     public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) => Stored(table).Residency is null
         ? Own(local.Scan(table, after, descending))

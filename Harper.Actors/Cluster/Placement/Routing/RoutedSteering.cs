@@ -35,7 +35,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
 
     private SpreadTable Table => routed.Table;
 
-    private bool HasNewReferrals => Table.Definition is { IsRouted: true } table && Table.Database.Engine.NotesOf(table) is { HasReferrals: true };
+    private KeeperNotes? Notes => Table.Definition is { IsRouted: true } table ? Table.Database.Engine.NotesOf(table) : null;
 
     public bool Proves(TableRouting? routing) =>
         routing is not null && _seen is { Proven: { } proven } && (proven.Layout.Id, proven.Since) == (routing.Layout.Id, routing.Since)
@@ -142,7 +142,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
             && !(status.Followed < own.Since && status.IsBehind);
         var situation = new RoutingSituation(Table.Self, own, rule, Table.Configured.Copies ?? 0, members, reports)
         {
-            Wished = status.Wished,
+            Wished = TableRouting.Fewest(status.Wished, Notes?.Wished ?? 0),
             InPlace = isInPlace ? status.Proven : null,
         };
         situation = situation with { Own = own with { Offer = RoutingSteps.Offer(situation) } };
@@ -157,7 +157,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
         : rule.Places.Prepend(rule.Otherwise ?? Table.Configured).All(placement => placement.IsEverywhere)
             ? $"its rule on {Table.Self} keeps records on every node"
         : !Table.Routes ? $"'replication.routeToHolders' is false on {Table.Self}"
-        : status.HasReferrals || HasNewReferrals ? "an original has placed some of its records"
+        : status.HasReferrals || Notes is { HasReferrals: true } ? "an original has placed some of its records"
         : sharing.Obstacle is { } obstacle ? $"as {Table.Self} sees it, {obstacle}"
         : Table.Holders.ObstacleOf(Table);
 

@@ -97,6 +97,7 @@ internal static class HandOverResolution
         if (stamp.Origin != self && !row.Table.Definition.Routing!.Layout.Holds(self, row.Key, next))
             notes.StrayAt = Math.Max(group.NextVersion, stamp.Version);
         if (Referral.Is(next.Value)) notes.HasReferrals = true;
+        if (stamp.Origin != self && Placement.WishedBy(next.Value) is { } wish) notes.Wished = TableRouting.Fewest(notes.Wished, wish.Fewest);
         if (next.Adds.Length <= OwnAdds) return;
         for (var i = 0; i < next.Adds.Length && own <= OwnAdds && stamp.Origin == self; i++)
             if (next.Adds[i] is { IsSum: false } add && add.Stamp.Origin == self) own++;
@@ -106,7 +107,7 @@ internal static class HandOverResolution
     /// <summary>Called when a table becomes routed. Only rows with open adds are looked at.</summary>
     public static void Begin(CommitGroup group, TableState table)
     {
-        table.Keeping.HasReferrals = false;
+        (table.Keeping.HasReferrals, table.Keeping.Wished) = (false, 0);
 
         // A backup from before may have records whose tombstones went while every node had every row (rule 47).
         if (group.Positions.SettledTo > 0) ForgottenRows.Raise(group.State.Store, group.Batch, table.Id, group.Positions.SettledTo);

@@ -21,6 +21,9 @@ internal sealed class KeeperNotes
     /// <summary>An original has placed a record since the table became routed. Only a table with partial rows can fetch it.</summary>
     public bool HasReferrals { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>The fewest copies that a write of another node has wished for; 0: none has. An attached node has no report that would say so.</summary>
+    public int Wished { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Notes a row with many adds. One that finds no room is noted by its next add.</summary>
     public void NoteCrowded(RecordKey key)
     {

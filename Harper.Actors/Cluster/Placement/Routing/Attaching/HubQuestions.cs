@@ -14,7 +14,7 @@ internal static class HubQuestions
     public const byte Centre = 1, Links = 2, Relayed = 3;
 
     /// <summary>Nodes that know other links may pass a question in a circle.</summary>
-    private const int MostHops = 16, LongestPatienceMs = 60_000;
+    private const int MostHops = 16, LongestPatienceMs = 600_000;
 
     public static HolderQuestion Of(SpreadTable table, byte topic, ReadOnlyMemory<byte> body) =>
         table.Question(HolderTopic.Attached) with { Body = (byte[])[topic, .. body.Span] };

@@ -31,7 +31,10 @@ internal sealed class ReplicaCopy(SuppliedTables kept, CopyPlan plan, int pageRo
     /// <summary>The plan for the next chunk.</summary>
     public CopyPlan PlanFor(DatabaseCatalog catalog) => !catalog.HasRoutedTables ? plan : plan with
     {
-        Pages = new CopiedPages([.. kept.In(catalog).Keys.Where(name => catalog.Find(name)!.IsRouted)], _at, SuppliedTables.OutcomeOf(_fetching)),
+        Pages = new CopiedPages([.. kept.In(catalog).Keys.Where(name => catalog.Find(name)!.IsRouted)], _at, SuppliedTables.OutcomeOf(_fetching))
+        {
+            Local = [.. kept.HandedUp(catalog)],
+        },
     };
 
     public void Fetch(CopyPlace at, DatabaseCatalog catalog)
@@ -74,7 +77,5 @@ internal sealed class ReplicaCopy(SuppliedTables kept, CopyPlan plan, int pageRo
 
     /// <summary>The copy's vector must pass over no write that only an absent node has.</summary>
     private bool HasDelivered(RoutedTable routed, NodeName node) => !plan.Vector.TryGetValue(node, out var version)
-        || (routed.Reports.GetValueOrDefault(node) is { } report
-            ? report.Walked && report.Delivered.Values.All(delivered => delivered >= version)
-            : !routed.Layout.Names(node));
+        || (routed.Reports.GetValueOrDefault(node) is { Walked: true } report && report.Delivered.Values.All(delivered => delivered >= version));
 }

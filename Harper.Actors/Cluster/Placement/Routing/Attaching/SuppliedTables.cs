@@ -32,6 +32,13 @@ internal sealed class SuppliedTables(NodeName peer, Func<TableDefinition, Spread
         return kept;
     }
 
+    /// <summary>
+    /// The routed tables for which the peer is this node's hub. A copy brings it the rows that are still here, because a keeper hands them over without a log,
+    /// and nodes that keep rows would never hear of them.
+    /// </summary>
+    public IEnumerable<TableName> HandedUp(DatabaseCatalog catalog) => catalog.Tables.Values
+        .Where(table => table is { IsRouted: true, IsStrict: false } && tableOf(table).Roles?.Hubs.Contains(peer) == true).Select(table => table.Name);
+
     /// <summary>A node that hears that a table is routed stops trusting its own rows. Neither a node that keeps them may do so, nor this node's hub.</summary>
     public ControlFrame.DbSchema Announced(ControlFrame.DbSchema schema, DatabaseCatalog catalog)
     {

@@ -73,8 +73,8 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
 
     public override CopyChunkRead ChunkOf(IReadView view, CopyPlace place, CopyPlan plan)
     {
-        var (tables, settings) = (RoutedShare.Copied(plan.Filter, view.Catalog, plan.Pages?.Tables), Source.Settings);
-        ICopiedRows form = plan.Pages is null ? new RowsForOurs(view) : new RowsWithSums(new RowsForOurs(view), Work.Plan.Rows);
+        var (tables, settings) = (RoutedShare.Copied(plan.Filter, view.Catalog, plan.Pages?.Tables.Union(plan.Pages.Local)), Source.Settings);
+        ICopiedRows form = plan.Pages is null ? new RowsForOurs(view) : new RowsWithSums(new RowsForOurs(view), plan.Pages, Work.Plan.Rows);
         var chunk = CopyWalk.Next(
             view, place, tables, _filtered?.Over(form, view) ?? form, settings.CopyChunkRows, settings.CopyChunkBytes, plan.Since, plan.Pages);
         return _filtered?.Bounded(chunk, place) ?? chunk;

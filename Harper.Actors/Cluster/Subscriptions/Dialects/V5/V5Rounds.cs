@@ -2,9 +2,12 @@ using System.Collections.Immutable;
 using Harper.Actors.Databases;
 using Harper.Actors.Peers;
 using Harper.Actors.Residency;
+using Harper.Actors.Routing;
 using Harper.Core.Commit;
+using Harper.Core.Operations;
 using Harper.Core.Positions;
 using Harper.Core.Sessions;
+using Harper.Core.TransactionLog;
 using Harper.Core.Wire.Control;
 
 namespace Harper.Actors.Subscriptions;
@@ -15,6 +18,7 @@ internal sealed class V5Rounds(SubscriptionSource source, SubscriptionWork work)
     private readonly IDatabaseHandle _database = source.Database;
     private GivenCopy _stored;
     private long _nextAt;
+    private ReplicaLog? _replicas;
 
     /// <summary>Null until the first <see cref="PrepareAsync"/>.</summary>
     public CrossedRows? Crossed { get; private set; }
@@ -48,10 +52,26 @@ internal sealed class V5Rounds(SubscriptionSource source, SubscriptionWork work)
 
     private (ControlFrame.CopyStart, ImmutableArray<CopiedChange>)? NextRound(CrossedRows crossed, double streamed)
     {
-        using var view = new SpreadView(_database.OpenView(), _database, source.Spread?.Tables);
+        using var view = new SpreadView(_database.OpenView(), _database, source.Spread?.Tables) { AsksForRows = true };
         crossed.AwayUntil = source.AwayUntil();
-        var round = crossed.NextRound(view, after => _database.ReadLog(after, 2 * source.Settings.StretchBytes), streamed, source.Settings.CopyChunkBytes);
-        _nextAt = source.Ticks() + (crossed.HasMore ? 0 : (long)CrossedRows.QuietMs);
-        return round;
+        try
+        {
+            var round = crossed.NextRound(view, after => ReadLog(view, after), streamed, source.Settings.CopyChunkBytes);
+            _nextAt = source.Ticks() + (crossed.HasMore ? 0 : (long)CrossedRows.QuietMs);
+            return round;
+        }
+        catch (OperationError)
+        {
+            // Replicas do not answer. The next round reads the same stretch again.
+            (_replicas, _nextAt) = (null, source.Ticks() + (long)CrossedRows.QuietMs);
+            return null;
+        }
     }
+
+    /// <summary>A change of any origin may cross a copy, also one of which this node has no share.</summary>
+    private LogStretch ReadLog(SpreadView view, double after) => source.Supplied is not { } supplied
+        ? _database.ReadLog(after, 2 * source.Settings.StretchBytes)
+        : view.ReadLog(
+            _replicas ??= new ReplicaLog(supplied, _database), work.Plan with { Starts = [], OnlyStarts = false, Excluded = [] }, after,
+            2 * source.Settings.StretchBytes);
 }
