@@ -88,10 +88,18 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         await edge.CallAsync(new { operation = "cluster_set_routes", routes = new[] { RouteTo(Hub) } });
         await HasAsync(edge, 1);
         await hub.CallAsync(new { operation = "set_residency", database = "data", table = "orders", replicateTo = 1 });
+        await AlarmAsync(hub, "nothing of orders flows, because an edge of a spread table");
         await WriteAsync(hub, "update", """{"id":1,"store":"porto"},{"id":2,"store":"lisbon"}""");
+        foreach (var (node, host) in new[] { (hub, Edge), (edge, Hub) })
+        {
+            var entries = Entries("lisbon", trusted: true);
+            await node.CallAsync(new { operation = "cluster_delete_routes", routes = new[] { host } });
+            await node.CallAsync(new { operation = "cluster_set_routes", routes = new[] { new { host, sendsTo = entries, receivesFrom = entries } } });
+        }
+
         await HasAsync(edge, 2);
         await hub.CallAsync(new { operation = "set_residency", table = "orders", residency = new { strict = true, nodes = new[] { Hub } } });
-        await AlarmAsync(hub, "nothing of orders flows");
+        await AlarmAsync(hub, "strict tables take no filter on rows, so nothing of orders flows");
     }
 
     [Fact]
@@ -141,8 +149,8 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         await HasAsync(edge, 1);
     }
 
-    private static object[] Entries(string store, string edge = Edge) =>
-        [new { database = "system" }, new { database = "data", edge, where = new { orders = new { store } } }];
+    private static object[] Entries(string store, string edge = Edge, bool trusted = false) =>
+        [new { database = "system" }, new { database = "data", edge, trusted, where = new { orders = new { store } } }];
 
     private static object RouteTo(string host) => new { host, sendsTo = Entries("lisbon"), receivesFrom = Entries("lisbon") };
 

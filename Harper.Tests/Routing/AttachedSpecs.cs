@@ -132,7 +132,7 @@ public sealed class AttachedSpecs
 
     private static Task<JsonElement> FilterAsync(ClusterNode edge, string operation, int store)
     {
-        object[] entries = [new { database = "system" }, new { database = "data", edge = edge.Name, where = new { dog = new { store } } }];
+        object[] entries = [new { database = "system" }, new { database = "data", edge = edge.Name, trusted = true, where = new { dog = new { store } } }];
         return edge.CallAsync(new { operation, hostname = A, authorization = Credentials, sendsTo = entries, receivesFrom = entries });
     }
 

@@ -159,7 +159,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
         if (positions.TrimmedTo > Math.Max(After, plan.RowsAfter) && !_selection.Plan.ByPosition(positions).IsNone)
             throw new LogGapException($"the log begins after {positions.TrimmedTo:R} now, it was read up to {After:R}", null);
         var floor = dialect.Floor(positions);
-        var selected = _selection.Select(stretch, catalog, floor, drained);
+        var selected = _selection.Select(stretch, catalog, floor, drained || stretch.Transactions.IsEmpty);
         var lost = selected.Gap ?? _selection.LostBelow(floor, dialect.OwnSentTo(After, selected.Passed));
         if (lost is not null) throw new LogGapException(lost, selected.OwnSeen);
         dialect.OnStretch(stretch, After);

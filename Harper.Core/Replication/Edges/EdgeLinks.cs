@@ -27,14 +27,21 @@ internal static class EdgeLinks
         }
 
         var (whole, closed) = (TableFilter.AllBut(filter.Tables), filter.Tables.Where(database.Placed.Contains).Select(table => table.Value).ToList());
-        var open = TableFilter.AllBut(closed.Select(table => new TableName(table)));
+        var untrusted = EntriesOf(routes.Find(peer)?.Replicates).Concat(EntriesOf(terms.FirstOrDefault(each => each.Peer == peer)?.Flow))
+            .Where(entry => !entry.Rows!.IsTrusted && (entry.Peer ?? peer) == peer && entry.Database == database.Name)
+            .SelectMany(entry => entry.Rows!.Where.Keys).Where(database.Unguarded.Contains).Select(table => table.Value).Distinct().ToList();
+        var open = TableFilter.AllBut(closed.Concat(untrusted).Select(table => new TableName(table)));
         if (filter.Edge == self) open = open.And(TableFilter.AllBut(filter.Tables.Where(database.Shared.Contains)));
         return new DatabaseLink(link.Database, link.Receives.And(whole), link.Sends.And(whole))
         {
             Rows = new FilteredLink(filter, link.Receives.And(open), link.Sends.And(open)),
-            Problem = closed.Count == 0 ? null
-                : Exclusions.WordsOf(TableFeature.RowFilter, string.Join(", ", closed.Order(StringComparer.Ordinal))),
+            Problem = closed.Count > 0 ? Exclusions.WordsOf(TableFeature.RowFilter, Listed(closed))
+                : untrusted.Count == 0 ? null
+                : $"nothing of {Listed(untrusted)} flows, because an edge of a spread table hears keys of other rows and can take or overwrite those rows: "
+                    + "accept that with 'trusted': true beside each 'where'",
         };
+
+        static string Listed(List<string> tables) => string.Join(", ", tables.Order(StringComparer.Ordinal));
 
         DatabaseLink Closed(string? why) => new(link.Database, TableFilter.None, TableFilter.None) { Problem = why is null ? null : $"nothing flows: {why}" };
     }

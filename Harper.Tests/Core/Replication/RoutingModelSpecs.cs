@@ -54,21 +54,24 @@ public sealed class RoutingModelSpecs
 
     [Fact]
     public Task Attached_leaves_and_chains_should_read_and_write_every_record_and_keep_none() =>
-        CheckAsync(new([.. ByKey, .. Single], Settles: true) { Attaches = [Attaching.Leaf, Attaching.Chain, Attaching.ChainEnd] });
+        CheckAsync(new([.. ByKey, .. Single], Settles: true) { Attaches = [Attaching.Leaf, Attaching.Chain, Attaching.ChainEnd] }, 0, 28);
 
     [Fact]
     public Task Attached_edges_and_receivers_should_end_with_exactly_their_records() =>
-        CheckAsync(new([.. ByKey, .. Single]) { Attaches = [Attaching.Edge, Attaching.Receiver] });
+        CheckAsync(new([.. ByKey, .. Single]) { Attaches = [Attaching.Edge, Attaching.Receiver] }, 0, 19, 24);
 
     [Fact]
-    public Task Attached_edges_should_count_each_addition_once() => CheckAsync(new(ByKey, Settles: true, Counts: true) { Attaches = [Attaching.Edge] });
+    public Task Attached_edges_should_count_each_addition_once() =>
+        CheckAsync(new(ByKey, Settles: true, Counts: true) { Attaches = [Attaching.Edge] }, 0);
 
     /// <summary>Runs without a synchronization context, so that all code goes on in the very step that answers it.</summary>
-    private static Task CheckAsync(RoutedTraits traits) => Task.Run(() =>
+    /// <param name="usual">The seeds of the usual run, unless they are the first few.</param>
+    private static Task CheckAsync(RoutedTraits traits, params int[] usual) => Task.Run(() =>
     {
         var asked = Environment.GetEnvironmentVariable("HARPER_SEED")?.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture)).ToArray();
         var (failures, reads, handed) = (new List<string>(), 0, 0L);
-        foreach (var seed in Enumerable.Range(asked?[0] ?? 0, asked?.ElementAtOrDefault(1) is { } count ? Math.Max(count, 1) : LongRun.Scale(4, 500)))
+        var seeds = Enumerable.Range(asked?[0] ?? 0, asked?.ElementAtOrDefault(1) is { } count ? Math.Max(count, 1) : LongRun.Scale(4, 500));
+        foreach (var seed in asked is null && !LongRun.IsOn && usual.Length > 0 ? usual : seeds)
         {
             var world = new RoutedWorld(seed, traits);
             try

@@ -66,7 +66,8 @@ internal static class RemoteResolution
         RepeatedChanges.OnApplied(group, changes, transaction.Stamp, request, inOrder, changed);
         var isHeard = changes.HasMessages && MessageResolution.Sift(group, transaction.Stamp, request, inOrder, ref logged);
         changes.KeepMessages(transaction.Stamp);
-        if (inOrder || changed || isHeard) group.Log(transaction.Stamp, previous, transaction.User, logged);
+        var isPassedOn = !inOrder && request is not null && ShareTracking.EndsHere(group, request, ref logged);
+        if (inOrder || changed || isHeard || isPassedOn) group.Log(transaction.Stamp, previous, transaction.User, logged);
         if (isHeard) MessageResolution.Logged(group, transaction.Stamp.Origin, request, inOrder);
         if (inOrder) AdvanceThrough(group, transaction.Stamp, request?.Under);
         else if (changed) Saw(group, transaction.Stamp);

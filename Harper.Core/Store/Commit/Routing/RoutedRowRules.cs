@@ -54,14 +54,12 @@ internal sealed class RoutedRowRules : RowRules
     }
 
     /// <summary>
-    /// The first replica that a change of an attached node reaches answers for it. Behind that one only its holders store it, unless it came out of order:
-    /// then it would not be logged either.
+    /// The first replica that a change of an attached node reaches answers for it. Behind that one only its holders store it.
     /// </summary>
     public override bool OnlyRelays(CommitGroup group, TableState table, RecordKey key, CommitRequest.Remote request) =>
         request.Transaction.Stamp.Origin is var origin && origin != group.State.Self && RoutedShare.TravelsWhole(table.Definition, origin)
         && table.Definition.Routing is { Filters: true, Layout: var layout } && layout.Names(request.Via)
-        && (layout.IndexOf(group.State.Self) < 0
-            || (!layout.IsScattered && RemoteResolution.IsComplete(group, request) && !layout.Holds(group.State.Self, key, null)));
+        && (layout.IndexOf(group.State.Self) < 0 || (!layout.IsScattered && !layout.Holds(group.State.Self, key, null)));
 
     /// <summary>
     /// The keeper and the edges find a row only by the log. Every change seems new to a node without the row, so one that may have travelled before is only

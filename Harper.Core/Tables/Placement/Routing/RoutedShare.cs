@@ -44,10 +44,10 @@ internal static class RoutedShare
     }
 
     /// <summary>What the peer gets of the changes of a log entry. Returns the same array when that is all of them.</summary>
-    /// <param name="origin">Null: a replica.</param>
+    /// <param name="entry">Null: one that a replica has written.</param>
     /// <param name="keeps">The tables of which the peer gets all.</param>
     public static ImmutableArray<LoggedChange> Of(
-        ImmutableArray<LoggedChange> changes, double position, DatabaseCatalog catalog, NodeName peer, NodeName? origin = null,
+        ImmutableArray<LoggedChange> changes, double position, DatabaseCatalog catalog, NodeName peer, LoggedTransaction? entry = null,
         Predicate<TableName>? keeps = null)
     {
         ImmutableArray<LoggedChange>.Builder? kept = null;
@@ -58,7 +58,8 @@ internal static class RoutedShare
             if (!ReferenceEquals(all[i].Change.Table.Value, name.Value))
             {
                 table = catalog.Find(name = all[i].Change.Table);
-                if (keeps?.Invoke(name) == true || (origin is { } writer && TravelsWhole(table, writer))) table = null;
+                var hasEnded = entry is { Previous: double.NaN } && all[i] is { StoresRecipients: true, Recipients.IsEmpty: true };
+                if (keeps?.Invoke(name) == true || (entry is not null && !hasEnded && TravelsWhole(table, entry.Stamp.Origin))) table = null;
             }
 
             if (table?.Routing is not { Filters: true } routing
@@ -87,7 +88,7 @@ internal static class RoutedShare
     public static ImmutableArray<LoggedChange> For(
         NodeName? peer, ImmutableArray<LoggedChange> changes, LoggedTransaction entry, DatabaseCatalog catalog, Predicate<TableName>? keeps)
     {
-        if (peer is { } ours && catalog.HasRoutedTables) changes = Of(changes, entry.Position, catalog, ours, entry.Stamp.Origin, keeps);
+        if (peer is { } ours && catalog.HasRoutedTables) changes = Of(changes, entry.Position, catalog, ours, entry, keeps);
         return catalog.OnceStrict.Count > 0 || (peer is null && catalog.HasStrictTables) ? WithinBorders(changes, entry, catalog, peer) : changes;
     }
 

@@ -190,6 +190,9 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
             if (item.United is not { IsGoneHere: false } united) continue;
             item.Holders = RowPlace.Of(Layout, item.Key, united, item.Own is null ? item.Prints.Keys : item.Prints.Keys.Append(Self));
             var (print, whole) = (RowUnion.Fingerprint(united), RowUnion.WholeFingerprint(united));
+
+            // A holder may have failed over another row, after it had answered about this one.
+            item.IsOpen |= item.Holders.Any(_silent.ContainsKey);
             foreach (var node in item.Holders.Where(node => node == Self || (present.Contains(node) && !_silent.ContainsKey(node))))
             {
                 var theirs = node != Self ? item.Prints.GetValueOrDefault(node) : item.Own is { IsPassing: false } ? item.OwnPrint : 0;
