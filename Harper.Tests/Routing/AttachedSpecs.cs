@@ -96,6 +96,13 @@ public sealed class AttachedSpecs
         await LieAsync(cluster, 16 + 16 + 6);
         foreach (var node in new[] { far, archive }) await ReadsAsync(cluster, node, [1, 3, 5, 7], "WHERE store = 7");
         Assert.Equal(layout, RoutedCluster.Routed(far).Layout);
+
+        // No log of a replica that stays has the deletes in the share of the one that leaves.
+        await cluster.StopAsync(archive);
+        await far.CallAsync(new { operation = "delete", table = "dog", ids = Ids[..12] });
+        await HoldsAsync(cluster, shop, Ids[20..]);
+        await LieAsync(cluster, 4 + 4, await cluster.StartAgainAsync(far, options => options with { Hubs = [A] }));
+        await HoldsAsync(cluster, await cluster.StartAgainAsync(archive), Ids[20..]);
     }
 
     [Fact]

@@ -219,7 +219,10 @@ public sealed class SpreadTables
 
     private SharedTable Describe(SpreadTable table)
     {
-        HolderAnswers.RefuseWhileCopying(table);
+        // A copy from an attached node only adds rows, so a replica goes on counting meanwhile.
+        var onlyAdds = table.Definition is { IsRouted: true } && table.Database.Engine.Positions.Copy is { } copy
+            && !Peers.RolesOf(table).Central.Contains(copy.Source);
+        if (!onlyAdds) HolderAnswers.RefuseWhileCopying(table);
         var lacks = table.Status is { Missing: > 0 } or { Halted: not null }
             || (table.Definition is { IsRouted: false } && table.Status.IsRepairing(table.Share().Map));
         return new(table.Name, Peers.MembersOf(table), table.Life, lacks);

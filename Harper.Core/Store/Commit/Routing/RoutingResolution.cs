@@ -42,6 +42,9 @@ internal static class RoutingResolution
     public static void Join(CommitGroup group, TableState table)
     {
         if (table.Definition is not { Routing: null, Residency.Rule: var rule }) return;
+
+        // An edge keeps its rows, also while one of its hubs does not know the filter.
+        if (!rule.IsStrict && group.Positions.RowFilters.Values.Any(filter => filter.Edge == group.State.Self && filter.Tables.Contains(table.Name))) return;
         var alone = new Layout(rule, 0, [new LayoutNode(group.State.Self, null, "")]);
         Route(group, table, new TableRouting(RoutingMode.Routed, alone, [], 0) { Joined = group.Now });
     }

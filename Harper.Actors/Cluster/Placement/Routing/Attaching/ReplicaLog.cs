@@ -153,20 +153,20 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         var (isReplica, isOwed) = (IsReplica(routed, origin), plan.ByVersion && IsWanted(plan, entries[^1]) && !_withheld.ContainsKey(origin));
         if (routed.Relied.IsEmpty) throw new OperationError(503, "this node does not know the replicas yet");
 
-        // An entry from an earlier layout may be of a replica that has left since.
-        if (!isReplica && !(entries[0].Position <= routed.Routing?.Since)) return (origin, null);
-        var stretch = isReplica && (isOwed || routed.IsPresent(origin)) ? (await logs.HearAsync(origin, question, default).ConfigureAwait(false)).Stretch : null;
-        var isShort = stretch is { HasMore: false } && stretch.Through < until;
+        // An entry from an earlier layout may be of a replica that has left since. What that wrote to its own share is in no other log.
+        var since = routed.Routing?.Since ?? 0;
+        if (!isReplica && entries[0].Position > since && (routed.Table.IsPeer(origin) || entries[0].Previous > since)) return (origin, null);
+        var asks = isReplica && (isOwed || routed.IsPresent(origin));
+        var stretch = asks ? (await logs.HearAsync(origin, question, default).ConfigureAwait(false)).Stretch : null;
+        var isShort = !isReplica || stretch is { IsShort: true } || (stretch is { HasMore: false } && stretch.Through < until);
         if (stretch is null)
         {
             // An original gets what the logs of the others lack from the origin itself, when that is back (rule 15).
             if (isReplica && isOwed) ImmutableInterlocked.TryAdd(ref _withheld, origin, (routed, database.Now));
-            (stretch, var isWhole) = await logs.AskOthersAsync(question, awaitsAll: false, default).ConfigureAwait(false);
-            if (isReplica) return (origin, stretch);
-            if (isOwed && !isWhole) throw RoutedReads.Incomplete(routed, []);
+            (stretch, _) = await logs.AskOthersAsync(question, awaitsAll: false, default).ConfigureAwait(false);
         }
 
-        if (isOwed && (isShort || stretch.IsShort)
+        if (isOwed && isShort
             && await database.CommitAsync(new CommitRequest.Positions([new PositionUpdate.Incomplete(origin, until)])).ConfigureAwait(false)
                 is CommitResult.Rejected refused) throw new OperationError(503, refused.Message);
         return (origin, stretch);

@@ -53,6 +53,10 @@ internal sealed class OriginLogs(RoutedTable routed)
         if (stretch is null or { IsShort: true } || (!stretch.HasMore && stretch.Through < until))
         {
             var (united, isWhole) = await AskOthersAsync(question, awaitsAll: false, cancellation).ConfigureAwait(false);
+
+            // What a removed node wrote to records of which it had the only copy is in no log that is left.
+            var layout = routed.Layout;
+            isWhole &= stretch is not null || routed.Table.IsPeer(origin) || layout.Nodes.All(node => layout.IsCoveredBy(other => other != node));
             if (stretch is null || (isWhole && !united.IsShort)) stretch = united with { IsShort = united.IsShort || !isWhole };
         }
 
