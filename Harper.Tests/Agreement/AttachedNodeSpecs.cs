@@ -47,6 +47,8 @@ public sealed class AttachedNodeSpecs(BoxOffice office) : IClassFixture<BoxOffic
         Assert.Equal(403, await SendAsync(shop, "PUT", "/Voucher/new", new { shop = "porto" }));
         Assert.Equal(204, await SendAsync(shop, "PATCH", "/Voucher/early", new { shop = "porto" }));
         foreach (var key in new[] { "early", "foreign", "new" }) Assert.True((await ReadCurrentAsync(shop, $"/Voucher/{key}")).Record.IsNull(), key);
+        foreach (var operation in new[] { "drop_table", "drop_database" })
+            Assert.Equal(400, (await DecideAsync(shop, new { operation, database = "data", table = "Voucher", replicated = true })).Status);
         await AssertLocksAsync(shop);
         await UntilAttachedAsync(shop);
 

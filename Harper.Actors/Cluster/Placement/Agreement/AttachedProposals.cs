@@ -24,6 +24,8 @@ internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory 
         var link = known.Plan.Find(asker) is { } peer ? AgreedFlows.LinkOf(known, peer, proposal.Database, database?.Engine.Catalog) : null;
         if (link is null || !AgreedFlows.Allows(proposal, link.SessionSends, link.SessionReceives))
             throw OperationError.Bad($"{Exclusions.WordsOf(TableFeature.OneWayWrite, self.Value, asker.Value)}. {LeaderRequests.OpenDirections}");
+        if (proposal.IsDrop && !proposal.Ending(database?.Engine.Catalog).All(table => link.Receives.Allows(table.Name)))
+            throw OperationError.Bad($"Nothing was dropped, because {asker} may not write all records that would end: send the drop to a voter");
 
         // A leader that lacks a table resigns, and an attached node with a schema of its own must not cause that.
         if (!proposal.Tables.IsEmpty && await proposal.LackAsync(databases, SchemaDeadline, cancellation).ConfigureAwait(false) is { } lack)

@@ -98,8 +98,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         var (basis, isAll) = (decided.Last!.Last, drop.Proposal.Purpose == ProposalPurpose.DropAll);
         ImmutableArray<TableDrop> drops =
         [
-            .. from table in database.Engine.Catalog.Tables.Values
-               where table.IsAgreed && (isAll || drop.Proposal.Tables.Any(named => named.Name == table.Name))
+            .. from table in drop.Proposal.Ending(database.Engine.Catalog)
                let born = Math.Min(table.Born, now + EngineSettings.Default.MaxClockAheadMs)
                select new TableDrop(table.Name, Math.Max(Math.Max(now, basis.Version), Math.Max(born, table.Began)), table.Born),
         ];

@@ -50,6 +50,10 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
         [.. request.Writes.Select(write => write.Table).Distinct().Select(name => (name, UniqueOf(catalog.Find(name))))],
         request);
 
+    /// <summary>The tables that a drop ends.</summary>
+    public IEnumerable<TableDefinition> Ending(DatabaseCatalog? catalog) =>
+        catalog?.Tables.Values.Where(table => table.IsAgreed && (Purpose == ProposalPurpose.DropAll || Tables.Any(named => named.Name == table.Name))) ?? [];
+
     /// <summary>What the leader's catalogue lacks for judging the writes by the rules that the asking node knows; null: nothing.</summary>
     public string? Lack(DatabaseCatalog? catalog)
     {
