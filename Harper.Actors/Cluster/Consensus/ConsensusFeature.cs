@@ -20,6 +20,9 @@ namespace Harper.Actors.Consensus;
 /// </summary>
 internal sealed class ConsensusFeature : IConsensus
 {
+    /// <summary>A leader takes a retired node in again after 30 s, unless it was removed by then.</summary>
+    private const long RetiredMs = 20_000;
+
     private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(10);
 
     private readonly MembershipView _view;
@@ -32,6 +35,7 @@ internal sealed class ConsensusFeature : IConsensus
     private volatile IActorRef? _actor;
     private Task? _stopping;
     private bool _isWanted;
+    private long _retiredUntil;
 
     public ConsensusFeature(MembershipView view, ControlDoor door)
     {
@@ -97,32 +101,39 @@ internal sealed class ConsensusFeature : IConsensus
     }
 
     /// <summary>What a node whose record says that it leaves still waits for; null: it is no voter any more. The leader takes it out by that record.</summary>
-    public Task<string?> HandOverVoteAsync(CancellationToken cancellation)
+    public async Task<string?> HandOverVoteAsync(CancellationToken cancellation)
     {
-        cancellation.ThrowIfCancellationRequested();
-        return Task.FromResult(_started?.Keeper switch
+        // An older leader does not read that record, and its greetings do not say who votes. So it is asked, if the other voters can do without this one.
+        if (_started is { Keeper: { IsVoter: true, Raft: { LeaderName: { } leader, Log.Voters: var voters } } own }
+            && own.Fellows.All.Any(fellow => fellow.Name == leader && fellow.Says is { Reach: null })
+            && 2 * (voters.Count(own.IsReachable) - 1) > voters.Length - 1 && await RetireAsync(own.Self, cancellation).ConfigureAwait(false))
+            _retiredUntil = Environment.TickCount64 + RetiredMs;
+        return Environment.TickCount64 < _retiredUntil ? null : _started?.Keeper switch
         {
             { Opened.IsCompleted: false } => "it is opening its log of the consensus",
             not { IsVoter: true } => null,
             { Raft.Log.Voters.Length: 1 } => "it is the only voter, and no other node has taken its place yet",
             { HasLeader: false } keeper => $"it still votes, and {ConsensusReport.Problem(keeper)}",
             _ => $"it still votes: {WhyNeeded() ?? "the leader has not taken it out yet"}",
-        });
+        };
     }
 
     public Task ResetAsync(CancellationToken cancellation) => Running.Keeper.ResetAsync(cancellation);
 
     /// <summary>Called before a node is removed. Of two voters, the one that is left could not decide without the other that it is alone.</summary>
-    public async Task RetireAsync(NodeName node, CancellationToken cancellation)
+    /// <returns>Whether a leader has taken it out of the voters.</returns>
+    public async Task<bool> RetireAsync(NodeName node, CancellationToken cancellation)
     {
-        if (_started is not { Keeper: { HasSeat: true } or { HasLeader: true } } started) return;
+        if (_started is not { Keeper: { HasSeat: true } or { HasLeader: true } } started) return false;
         try
         {
             await started.Requests.AskAsync(LeaderRequests.Retire, Encoding.UTF8.GetBytes(node.Value), cancellation).ConfigureAwait(false);
+            return true;
         }
         catch (OperationError)
         {
             // A node must be removable without a majority. A leader takes it out later, or an alarm says that there is none.
+            return false;
         }
     }
 
