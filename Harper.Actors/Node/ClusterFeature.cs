@@ -319,6 +319,7 @@ public sealed class ClusterFeature
             Clock = _parts.Clock,
             Settings = _parts.Connections,
             Removed = () => View.Current.Records.Removed,
+            IsFirstHubOf = (node, database) => Tree.IsFirstHub(View.Current.Plan, node, database),
             Budget = new InboundBudget(_parts.Connections.InboundBytesOfProcess),
             Coordinator = coordinator,
             Replicated = () => View.Current.Settings.Databases,

@@ -6,6 +6,7 @@ using Harper.Core.Keys;
 using Harper.Core.Membership;
 using Harper.Core.Records;
 using Harper.Core.Schema;
+using Harper.Core.Sessions;
 using Harper.Core.Storage.Memory;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
@@ -44,6 +45,19 @@ public sealed class EdgeRuleSpecs
         var link = plan.Peers[Other].Links[DatabaseName.Data];
         Assert.True(link.SessionSends.IsNone && link.SessionReceives.IsNone);
         Assert.Contains(words, link.Problem);
+    }
+
+    [Fact]
+    public void A_hub_should_send_the_changes_of_its_edge_to_an_original_that_asks_only_for_those_of_the_hub()
+    {
+        var plan = PlanOf(Hub, $$"""{"host":"edge","sendsTo":[{{Mine}}],"receivesFrom":[{{Mine}}]}""", "\"other\"");
+        var context = new SendingContext(Hub, Guid.Empty, new("old"), DatabaseName.Data, true, true, TableFilter.All)
+        {
+            IsFirstHubOf = node => Tree.IsFirstHub(plan, node, DatabaseName.Data),
+        };
+        var request = new ControlFrame.SubscriptionRequest([ReceivingRequests.Entry(Hub, 0, TableFilter.All)], default);
+        var stream = Assert.IsType<SendAnswer.Copy>(new SendingToOriginal4().Plan(context, context.Peer, request, Open(Hub).Positions, null, null)).Plan.Then;
+        Assert.Equal([Hub, Edge], new[] { Hub, Edge, Other }.Where(stream.Wants));
     }
 
     [Fact]

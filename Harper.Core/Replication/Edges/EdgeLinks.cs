@@ -81,14 +81,13 @@ internal static class EdgeLinks
         : (rule.SendsTo ?? []).Concat(rule.ReceivesFrom ?? []).Where(entry => entry.Rows is not null);
 
     /// <summary>A filter that the peer has with this node alone is left to the greeting, which refuses it by name.</summary>
-    private static bool IsEdgeOfOthers(NodeRecord? record, NodeName self, DatabaseName database)
-    {
-        if (record is null) return false;
-        var hubs = record.Terms.Where(terms => NamesEdge(terms.Flow, record.Name, database)).Select(terms => (NodeName?)terms.Peer)
-            .Concat(EntriesOf(record.Replicates).Where(entry => entry.Rows!.Edge == record.Name && entry.Database == database).Select(entry => entry.Peer))
-            .ToList();
-        return hubs.Count > 0 && !hubs.Contains(self);
-    }
+    private static bool IsEdgeOfOthers(NodeRecord? record, NodeName self, DatabaseName database) =>
+        HubsOf(record, database).ToList() is [_, ..] hubs && !hubs.Contains(self);
+
+    /// <summary>The nodes whose edge a record says its node to be. Null stands for an entry that names no peer.</summary>
+    public static IEnumerable<NodeName?> HubsOf(NodeRecord? record, DatabaseName database) => record is null ? []
+        : record.Terms.Where(terms => NamesEdge(terms.Flow, record.Name, database)).Select(terms => (NodeName?)terms.Peer)
+            .Concat(EntriesOf(record.Replicates).Where(entry => entry.Rows!.Edge == record.Name && entry.Database == database).Select(entry => entry.Peer));
 
     private static bool NamesEdge(FlowRule? rule, NodeName node, DatabaseName database) =>
         EntriesOf(rule).Any(entry => entry.Rows!.Edge == node && (entry.Database ?? database) == database);

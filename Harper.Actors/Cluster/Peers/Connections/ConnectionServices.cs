@@ -36,6 +36,8 @@ public sealed record ConnectionServices
     /// <summary>The nodes that were removed from the cluster, as of now.</summary>
     internal Func<ImmutableHashSet<NodeName>> Removed { get; init; } = () => [];
 
+    internal Func<NodeName, DatabaseName, bool> IsFirstHubOf { get; init; } = (_, _) => false;
+
     public required InboundBudget Budget { get; init; }
 
     /// <summary>The node's one <see cref="Subscriptions.SessionCoordinatorActor"/>, a child of PeersActor.</summary>

@@ -103,7 +103,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         _directed = connection.Sends;
         _state = SendingState.Start(new SendingContext(
             services.Self, services.NodeId, connection.Peer, name, _database is not null, isReplicated, Within(_directed, _database))
-        { Rows = connection.Rows });
+        { Rows = connection.Rows, IsFirstHubOf = node => services.IsFirstHubOf(node, name) });
         Receive<WriterPassed>(_ => Begin());
         Receive<ReaderProtocol.FrameArrived>(frame =>
         {

@@ -32,6 +32,9 @@ public sealed record SendPlan(
     /// <summary>An original asks for nodes only, so it gets what the cluster has decided together with the changes of this node (rule 39).</summary>
     internal NodeName? Carrier { get; init; }
 
+    /// <summary>Tells the leaves and edges whose changes go that way too, because the original cannot ask them; null: none.</summary>
+    internal Predicate<NodeName>? Carries { get; init; }
+
     /// <summary>Null: whole tables pass.</summary>
     internal Edges.RowFilter? Rows { get; init; }
 
@@ -56,7 +59,8 @@ public sealed record SendPlan(
             .And(Filter);
 
     /// <summary>The name under which a request asks for the changes of an origin.</summary>
-    internal NodeName AskedAs(NodeName origin) => Carrier is { } carrier && AgreedOrigin.Is(origin) ? carrier : origin;
+    internal NodeName AskedAs(NodeName origin) =>
+        Carrier is { } carrier && (AgreedOrigin.Is(origin) || (!Starts.ContainsKey(origin) && Carries?.Invoke(origin) == true)) ? carrier : origin;
 }
 
 /// <summary>A base copy and the stream that follows it.</summary>

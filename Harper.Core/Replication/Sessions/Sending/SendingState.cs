@@ -18,6 +18,9 @@ public sealed record SendingContext(
 
     /// <summary>Null: whole tables pass.</summary>
     internal Edges.RowFilter? Rows { get; init; }
+
+    /// <summary>Whether this node is the first hub of a leaf or an edge now. Safe for any thread.</summary>
+    internal Predicate<NodeName>? IsFirstHubOf { get; init; }
 }
 
 /// <summary>

@@ -61,6 +61,7 @@ internal class SendingToOriginal : SendingDialect
         SendingContext context, NodeName peer, ControlFrame.SubscriptionRequest request, ReplicationPositions positions, bool byExclusion, ref string? copy)
     {
         var (self, overlap) = (context.Self, OwnOverlapMs);
+        var carries = byExclusion || context.Database.IsSystem ? null : context.IsFirstHubOf;
         var starts = ImmutableDictionary.CreateBuilder<NodeName, double>();
         var ends = ImmutableDictionary.CreateBuilder<NodeName, double>();
         foreach (var entry in request.Entries)
@@ -70,7 +71,8 @@ internal class SendingToOriginal : SendingDialect
             else if (entry.Name == self && entry.EndTime is null)
             {
                 var confirmed = ConfirmedBy(peer, start, positions);
-                floor = positions.Floor.Where(other => AgreedOrigin.Is(other.Key)).Aggregate(floor, (highest, other) => Math.Max(highest, other.Value));
+                floor = positions.Floor.Where(other => AgreedOrigin.Is(other.Key) || carries?.Invoke(other.Key) == true)
+                    .Aggregate(floor, (highest, other) => Math.Max(highest, other.Value));
                 if (confirmed == 0) copy ??= "it never confirmed anything";
 
                 // Only its clock gives whole milliseconds. A position is what it has stored, and 4.7 may count an addition twice that it gets again.
@@ -97,6 +99,7 @@ internal class SendingToOriginal : SendingDialect
         {
             OwnOverlapMs = overlap,
             Carrier = self,
+            Carries = carries,
         };
     }
 
