@@ -50,6 +50,7 @@ public sealed class NodeLifeSpecs : IAsyncDisposable
         [
             Upsert(1), Upsert(3, "seat"), new { operation = "sql", sql = "INSERT INTO data.Dog (id) VALUES (-1)" },
             new { operation = "csv_data_load", table = "Dog", data = "id\n-2" }, new { operation = "create_table", table = "cat", primary_key = "id" },
+            new { operation = "add_role", role = "late", permission = new { super_user = true }, replicated = true },
         ];
         foreach (var write in writes) await at.RefusesAsync(write, 503, "was removed from its cluster");
         Assert.Matches("^503 .*was removed", await at.AskAsync("/Dog/1", "PUT", "{}"));
@@ -108,6 +109,32 @@ public sealed class NodeLifeSpecs : IAsyncDisposable
         await UntilReadyAsync(successor);
         await UntilHasAsync(successor, 4);
         await member.UntilInStepAsync(1);
+    }
+
+    [Fact]
+    public async Task A_session_of_a_spread_table_should_go_on_at_a_new_node_and_get_the_records_that_a_removed_node_wrote()
+    {
+        var (a, b) = await PairAsync();
+        await a.CallAsync(new { operation = "set_residency", table = "Dog", residency = new { copies = 1 } });
+        await UntilPlacedAsync(a);
+        using var device = await MqttProbe.ConnectAsync(a.Address, MqttProbe.Hello("device", expiry: 600));
+        await device.SubscribeAsync("Dog/#");
+        await a.CallAsync(Upsert(0));
+        while ((await device.HearAsync()).Retain) await a.CallAsync(Upsert(0));
+        await device.LeaveAsync();
+        var missed = Enumerable.Range(1, 12).ToList();
+        foreach (var id in missed) await a.CallAsync(Upsert(id));
+
+        var c = await Add().StartAndWaitAsync();
+        await new NodeAt(c.Address).JoinAsync(new NodeAt(b.Address));
+        await UntilPlacedAsync(c);
+        await b.CallAsync(new { operation = "remove_node", hostname = a.Address });
+        using var back = await MqttProbe.ConnectAsync(c.Address, MqttProbe.Hello("device", expiry: 600));
+        Assert.True(back.Welcome.IsSessionPresent);
+        while (missed.Count > 0 && await back.HearAsync() is var heard) missed.RemoveAll(id => heard.Topic == $"Dog/{id}");
+
+        static Task UntilPlacedAsync(LocalNode node) => Wait.UntilAsync(
+            async () => $"{await node.CallAsync(new { operation = "residency_status" })}".Contains("\"in place\",\"routed\":true"), "the table is routed");
     }
 
     private static object Upsert(int id, string table = "Dog") => new { operation = "upsert", table, records = new[] { new { id } } };

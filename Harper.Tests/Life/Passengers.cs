@@ -125,6 +125,8 @@ internal sealed class Passengers(string address) : IAsyncDisposable
         await using var socket = await MqttProbe.DialAsync(address);
         using var ending = _ended.Token.Register(socket.Close);
         using var device = await new MqttProbe(socket).GreetAsync(MqttProbe.Hello(table, expiry: 3600));
+        var welcome = device.Welcome;
+        TestContext.Current.TestOutputHelper!.WriteLine($"The session of {table} connects: {welcome.ReasonCode}, resumed: {welcome.IsSessionPresent}");
         if (!_subscribed.ContainsKey(table) && await device.SubscribeAsync($"{table}/#") == 1) _subscribed[table] = true;
         while (true) _published[(await device.HearAsync()).Topic] = true;
     }

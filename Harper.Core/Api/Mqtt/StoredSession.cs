@@ -87,6 +87,9 @@ internal sealed record SessionState
 
 internal sealed record StoredSubscription(string Filter, byte Qos, bool NoLocal, bool RetainAsPublished, uint Id)
 {
+    /// <summary>It has asked for no retained records, so it gets none after changes that no log shows either.</summary>
+    public bool SkipsRetained { get; init; }
+
     /// <summary>By database: where the subscription began, as long as the session has not read that far.</summary>
     public ImmutableDictionary<string, string>? Since { get; init; }
 

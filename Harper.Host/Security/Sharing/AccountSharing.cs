@@ -86,6 +86,8 @@ internal sealed class AccountSharing : IOperationFamily
     {
         var others = _node.Cluster.Others;
         await others.Ready.WaitAsync(cancellation).ConfigureAwait(false);
+        if (_node.Cluster.Life.Facts.Refusal is { } refusal)
+            throw new OperationError(503, $"{refusal}. With 'replicated': false the change is for this node alone") { Case = WriteCase.Unavailable };
         var store = new SharingUserStore(_parts.Users, _table, call, others.Self, _node.Running.Services.Clock);
         var answer = await EntriesOver(store).First(entry => entry.Name == call.Operation).Run(call, cancellation).ConfigureAwait(false);
         var changed = store.Changed

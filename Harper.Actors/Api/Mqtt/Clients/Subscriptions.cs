@@ -108,6 +108,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
             throw new MqttFault(MqttReason.QuotaExceeded, $"A session has at most {broker.Limits.Subscriptions} subscriptions (mqtt.maxSubscriptions)");
         if (isNew && broker.Meter.Levels + filter.Weight > broker.Limits.Levels)
             throw new MqttFault(MqttReason.QuotaExceeded, "The node has no memory for more subscriptions: use wildcards, or give it more memory");
+        options = options with { SkipsRetained = retainHandling != 0 && (subscription?.Options.SkipsRetained ?? retainHandling == 2) };
         (subscription ??= Add(filter, options)).Options = Marked(filter, options);
         if (!filter.IsShared && (retainHandling == 0 || (retainHandling == 1 && isNew))) BeginWalk(subscription, RetainedWalk.Beginning);
         return subscription;
@@ -198,7 +199,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
 
     private void WalkAgain(DatabaseName database, HashSet<TableName> tables)
     {
-        foreach (var subscription in All.Where(each => each.Walk is not null))
+        foreach (var subscription in All.Where(each => each is { Filter.IsShared: false, Options.SkipsRetained: false }))
         {
             if (broker.Space.TablesOf(subscription.Filter).Any(table => table.Database == database && tables.Contains(table.Name)))
                 BeginWalk(subscription, RetainedWalk.Beginning);

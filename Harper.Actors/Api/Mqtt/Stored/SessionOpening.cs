@@ -82,6 +82,7 @@ internal static class SessionOpening
                 await keeper.StoreAsync(opening, awaitsPeers: false).ConfigureAwait(false);
                 last = await HandedOverAsync(broker, last, session.BeganClean).ConfigureAwait(false);
             }
+            if (last is not null) last = last with { State = WithoutSpareLogs(broker, last.State) };
             var isResumed = !session.BeganClean && last is { ExpirySeconds: > 0 } && IsWhole(broker, last);
             if (isResumed) session = session with { State = last!.Interrupted().State };
             else if (last is not null) await broker.Shares.EndAsync(last).ConfigureAwait(false);
@@ -117,6 +118,19 @@ internal static class SessionOpening
         return last;
 
         bool IsAwaited() => last is { IsConnected: true, ExpirySeconds: > 0 } || last.WillGoesOut(beginsClean);
+    }
+
+    /// <summary>A session whose tables all have feeds of their own misses nothing where the log is too short for it, as that of a new node is.</summary>
+    private static SessionState WithoutSpareLogs(MqttBroker broker, SessionState state)
+    {
+        var filters = state.Subscriptions.Select(stored => TopicFilter.Parse(stored.Filter)).ToList();
+        if (filters.Exists(filter => filter.IsShared)) return state;
+        var spare = from table in filters.SelectMany(broker.Space.TablesOf)
+                    group TopicFeed.NameOf(table.Database, table.Name) by table.Database into feeds
+                    where feeds.All(state.Places.ContainsKey) && broker.Databases.Find(feeds.Key) is { } database
+                        && state.Places.TryGetValue(feeds.Key.Value, out var place) && LogPlace.Parse(place)?.IsWithin(database.Engine.Positions) == false
+                    select feeds.Key.Value;
+        return state with { Places = state.Places.RemoveRange(spare) };
     }
 
     private static bool IsWhole(MqttBroker broker, StoredSession session)

@@ -33,10 +33,15 @@ internal sealed class NodeDrain(LifeParts parts)
     /// <summary>Why a drain should not begin.</summary>
     public static IEnumerable<string> Obstacles(LifeParts parts)
     {
-        var staying = parts.View.Current.Plan.Peers.Values.Where(peer => peer.Record is not { IsLeaving: true }).ToList();
-        return staying.Count == 0 ? ["all other members are leaving"] : staying
-            .Where(peer => peer.Hubs.Contains(parts.Self) && !staying.Exists(other => peer.Hubs.Contains(other.Peer)))
-            .Select(leaf => $"it is the last hub of {leaf.Peer}: remove that leaf first, or give it another hub").Concat(parts.Rows.Obstacles);
+        var known = parts.View.Current;
+        var staying = known.Plan.Peers.Values.Where(peer => peer.Record is not { IsLeaving: true }).ToList();
+        if (staying.Count == 0) return ["all other members are leaving"];
+        var leaves = staying.Where(peer => peer.Hubs.Contains(parts.Self) && !staying.Exists(other => peer.Hubs.Contains(other.Peer)));
+        return parts.Databases.All.Where(database => !database.Name.IsSystem)
+            .SelectMany(database => LogHandOver.Stranded(known.Settings, known.Records, staying, LocalDatabase.Of(database.Engine.Catalog)))
+            .Union(leaves.Select(leaf => leaf.Peer))
+            .Select(peer => $"{peer} reaches the cluster only through it: remove that node first, or give it another hub or peer")
+            .Concat(parts.Rows.Obstacles);
     }
 
     /// <summary>Has the members delete the record of this node. False: none could be told.</summary>

@@ -67,6 +67,7 @@ internal sealed class OwedLog(LifeParts parts, IDatabaseHandle database, double 
         return new LogReceiver(peer.Peer, link.Sends, sending is { Connected: true }, sending is { Copying: false } && (confirmed >= upTo || isOriginalDone))
         {
             SomeRows = link.SessionSends,
+            Returns = link.SessionReceives,
             IsLeaving = peer.Record is { IsLeaving: true },
             IsPaused = status is { Presence.IsPaused: true },
         };

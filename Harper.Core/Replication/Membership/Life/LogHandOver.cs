@@ -10,6 +10,9 @@ internal sealed record LogReceiver(NodeName Name, TableFilter Tables, bool IsCon
     /// <summary>With the tables of which it gets only some rows.</summary>
     public TableFilter SomeRows { get; init; } = Tables;
 
+    /// <summary>The tables that also flow back from it. A peer that only receives a table may pass it on to nobody.</summary>
+    public TableFilter Returns { get; init; } = Tables;
+
     public bool IsLeaving { get; init; }
 
     public bool IsPaused { get; init; }
@@ -35,11 +38,24 @@ internal static class LogHandOver
         {
             var takers = receivers.Where(peer => peer.Tables.Allows(table)).ToList();
             if (takers.Count == 0) takers = [.. receivers.Where(peer => peer.SomeRows.Allows(table))];
+            if (takers.FindAll(peer => peer.Returns.Allows(table)) is [_, ..] relays) takers = relays;
             if (takers.Count > 0 && !takers.Exists(peer => peer is { IsConnected: true, HasAll: true, IsLeaving: false }))
                 return $"no node that stays has confirmed its writes to '{database}' ({string.Join(", ", takers.Select(Describe))})";
         }
 
         return null;
+    }
+
+    /// <summary>The peers whose writes reach the rest of the cluster only through this node, as far as their records tell.</summary>
+    public static IEnumerable<NodeName> Stranded(MembershipSettings settings, NodeRecords records, IReadOnlyList<PeerPlan> staying, LocalDatabase database)
+    {
+        return staying.Where(peer => peer.Record is not null && peer.Links.GetValueOrDefault(database.Name) is { IsDialled: true }
+            && staying.Any(other => other.Peer != peer.Peer && !other.SendsFor(database.Name).IsNone)
+            && !staying.Any(other => other.Peer != peer.Peer && Sends(peer, other))).Select(peer => peer.Peer);
+
+        bool Sends(PeerPlan from, PeerPlan to) => !DialPlanner
+            .Link(settings with { Self = from.Peer, Hubs = from.Hubs, Shard = from.Record!.Shard }, records, RouteList.Empty, to.Peer, database)
+            .SessionSends.IsNone;
     }
 
     private static string Describe(LogReceiver peer) => peer switch
