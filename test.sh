@@ -52,6 +52,7 @@ install() {
   needs 'npm|OriginalNode|MixedCluster|MixedPair|ObjectServer|(run|lint)\.sh' && ! command -v npm >/dev/null && missing+=(npm)
   needs openssl && ! command -v openssl >/dev/null && missing+=(openssl)
   needs '[Mm]osquitto' && ! PATH=$PATH:/usr/sbin command -v mosquitto >/dev/null && missing+=(mosquitto)
+  [ -n "${HARPER_LONG:-}" ] && needs haproxy && ! PATH=$PATH:/usr/sbin command -v haproxy >/dev/null && missing+=(haproxy)
   needs openpyxl && ! /usr/bin/python3 -c 'import openpyxl' 2>/dev/null && missing+=(python3-openpyxl)
   needs PostgresServer && ! compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null && missing+=(postgresql)
   if [ ${#missing[@]} -gt 0 ]; then

@@ -348,7 +348,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         if (_views.TryGetValue(database.Name, out var view)) return view;
         _views[database.Name] = view = Watch?.Over(database.OpenView()) ?? database.OpenView();
-        return _views[database.Name] = SpreadView.Of(view, database, this, _access);
+        return _views[database.Name] = SessionView.Of(view, database, this, _access);
     }
 
     private void CloseViews()

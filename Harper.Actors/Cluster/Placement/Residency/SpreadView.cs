@@ -1,5 +1,4 @@
 using Harper.Actors.Callers;
-using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Routing;
 using Harper.Core.Commit;
@@ -56,11 +55,6 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     private (SearchPlan Plan, SearchQuery? Query)? Search { get; init; }
 
     public bool AsksOthers => tables is not null;
-
-    /// <summary>The view through which a session reads a snapshot. That is the snapshot itself if all records lie here.</summary>
-    public static IReadView Of(IReadView snapshot, IDatabaseHandle database, DataSession session, DataAccess access) => snapshot.Catalog.HasSpreadTables
-        ? new SpreadView(snapshot, database, session.ReadsOnlyHere ? null : access.Spread, session.Lent) { Session = session.Seen, Expiries = session.Watch }
-        : snapshot;
 
     /// <summary>The view for the cursor of one search, whose condition the holders test if they can. It shares this view's snapshot, and is not disposed.</summary>
     public SpreadView For(SearchPlan plan, SearchQuery? query = null, Func<IRecordCursor, IRecordCursor>? scans = null) => new(local, database, tables, Lent)
