@@ -53,6 +53,12 @@ public sealed class ManyNodesSpecs : ClusterSpecBase
 
         await b.DisposeAsync();
         await Wait.UntilAsync(() => a.IsCutOff, "the loss is shown");
+
+        async Task<bool> AlarmsAsync() => $"{await a.CallAsync(new { operation = "cluster_status" })}".Contains("no longer has writes of this node");
+        await a.InsertAsync("dog", 3, "a");
+        Assert.False(await AlarmsAsync());
+        await data.CommitAsync(new Harper.Core.Commit.CommitRequest.TrimLog(data.LogEnd));
+        await Wait.UntilAsync(AlarmsAsync, "a trim of what the absent peer lacks raises an alarm");
     }
 
     [Fact]

@@ -37,8 +37,8 @@ public sealed class DiskPlanSpecs
 
     [Theory]
     [InlineData(long.MaxValue, null, 200)]
-    [InlineData(long.MaxValue, 990d, 200)]
-    [InlineData(long.MaxValue, 900d, 750)]
+    [InlineData(long.MaxValue, 900d, 200)]
+    [InlineData(long.MaxValue, 400d, 750)]
     [InlineData(500, null, 500)]
     public void What_a_member_lacks_should_go_only_above_the_limit_or_after_its_grace(long limit, double? awaySince, double upTo)
     {

@@ -67,6 +67,7 @@ public sealed class SmallMachineSpecs
         await using var node = await Pod(disk).StartAndWaitAsync();
         await node.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
         await OverwriteAsync(node, megabytes: 550);
+        await node.UntilLoggedAsync("a restore to a time reach less far back");
     }
 
     [LongRunFact, StartsProcesses]

@@ -91,6 +91,20 @@ public sealed class ServiceSpecs : IDisposable
         await Wait.UntilAsync(async () => (await AskAsync()).StartsWith("200", StringComparison.Ordinal), "it is ready", ask: AskAsync);
     }
 
+    [Theory, StartsProcesses]
+    [InlineData(5, "waits\nwaits\n")]
+    [InlineData(120, "The clock follows no time server, so writes may get wrong times\n")]
+    public async Task The_service_should_wait_for_a_right_clock_only_shortly_after_a_boot(int uptime, string said)
+    {
+        var unit = File.ReadAllText(Path.Combine(Repository.Root, "deploy", "systemd", "harper.service")).Replace("\\\n", " ", StringComparison.Ordinal);
+        Assert.Equal(said, await Shell.RunAsync(_folder.Path, $"""
+            echo 'echo >> asked; [ $(wc -l < asked) = 3 ] && echo NTPSynchronized=yes || echo NTPSynchronized=no' > timedatectl
+            echo 'echo {uptime}' > cut; echo 'echo waits' > sleep
+            chmod +x timedatectl cut sleep
+            PATH=$PWD:$PATH {unit.Split("ExecStartPre=")[1].Split('\n')[0]}
+            """));
+    }
+
     /// <summary>The long run packs the program as a release does, compiled ahead and with its runtime.</summary>
     [Fact, StartsProcesses]
     public async Task The_Debian_package_should_hold_a_program_that_runs_and_a_private_file_for_the_password()

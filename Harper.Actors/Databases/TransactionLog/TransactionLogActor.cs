@@ -34,6 +34,7 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
     private long _trimmed;
     private double? _settledTo;
     private bool _trimming;
+    private bool _toldShort;
     private bool _settling;
 
     public TransactionLogActor(DatabaseHandle database, LogTail tail, LogHolds holds, NodeServices services, LogOnDisk? disk)
@@ -123,6 +124,13 @@ internal sealed class TransactionLogActor : DescribedActor, IWithTimers
         {
             Reclaim(state.Oldest);
             return;
+        }
+
+        if (!_toldShort && forRoom?.UpTo > state.Now - state.RetentionMs)
+        {
+            _toldShort = true;
+            _log.Warning("The disk has no room to keep the log of database [{0}] for logging.auditRetention, so the audit log and a restore to a time reach "
+                + "less far back. Give it a larger disk, take backups more often, or set logging.auditMaxSize", _database.Name);
         }
 
         var why = forRoom is null ? Words(trim.Cause) : $"the disk has room for {_allowance!.Cap >> 20} MiB of it (logging.auditMaxSize sets a size instead)";

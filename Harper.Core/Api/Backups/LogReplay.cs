@@ -29,7 +29,8 @@ public static class LogReplay
         if (from.Copy is not null || to.Copy is not null) return "the database was being copied from a peer";
         foreach (var (origin, floor) in to.Floor)
             if (floor > new[] { from.Through, from.Floor, from.Seen }.Max(known => known.GetValueOrDefault(origin)))
-                return $"the log lacks changes of {origin} after it: they were trimmed (logging.auditRetention), or came with a copy from a peer";
+                return $"the log lacks changes of {origin} after it: they were trimmed (logging.auditRetention, logging.auditMaxSize), "
+                    + "or came with a copy from a peer";
         return Continues(earlier, later) ? null : "the database was set back to an earlier state after it";
     }
 

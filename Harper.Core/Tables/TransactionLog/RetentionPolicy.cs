@@ -69,7 +69,7 @@ public static class RetentionPolicy
         // Without some slack, the writes during each trim would call for the next one.
         double? Over(long bytes) => log.LogBytes - bytes > bytes / 16 ? OverCap(log with { MaxBytes = bytes }) : null;
         if (Over(room.Cap) is not { } over) return null;
-        var confirmed = WaitFor(log, readers, over, log.CapGraceMs);
+        var confirmed = WaitFor(log, readers, over, log.AwayGraceMs);
         return Over(room.Limit) is { } forced && forced > confirmed
             ? TrimTo(forced, TrimCause.DiskInDanger, log, readers, held)
             : TrimTo(confirmed, TrimCause.Size, log, readers, held);

@@ -153,7 +153,17 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         return clocks.Concat(held);
     }
 
-    private List<string> Alarms(MembershipSnapshot snapshot) => [.. ClockAlarms(snapshot), .. LinkReport.Alarms(snapshot.Plan, board), .. OtherAlarms()];
+    private List<string> Alarms(MembershipSnapshot snapshot) =>
+        [.. ClockAlarms(snapshot), .. LinkReport.Alarms(snapshot.Plan, board), .. TrimAlarms(snapshot.Settings.Self), .. OtherAlarms()];
+
+    private IEnumerable<string> TrimAlarms(NodeName self) =>
+        from database in databases.All
+        let positions = database.Engine.Positions
+        where !database.Name.IsSystem && positions.Floor.ContainsKey(self)
+        from member in view.Of(database.Name) ?? []
+        where member.AwaySinceMs is not null && positions.Confirmed.TryGetValue(member.Name, out var confirmed) && confirmed < positions.Floor[self]
+        select $"The log of '{database.Name}' no longer has writes of this node that {member.Name} lacks. It will get a copy, which has no messages. "
+            + "Bring it back or remove it; a larger disk or logging.auditMaxSize keeps more.";
 
     private void WriteAlarms(Utf8JsonWriter writer, MembershipSnapshot snapshot)
     {
