@@ -8,6 +8,9 @@ namespace Harper.Tests.Model;
 /// <summary>The histories of the model, with clients of MQTT that publish and listen between their steps.</summary>
 public sealed class DeviceModelSpecs(Searcher searcher) : IClassFixture<Searcher>
 {
+    [Fact]
+    public async Task Jobs_should_pass_on_when_workers_leave_on_both_sides_of_a_stall() => Assert.Null(await searcher.SearchAsync([new WorkersLeaveInStall()]));
+
     [Theory]
     [InlineData("Item", "crossing writes", 3)]
     [InlineData("Spread", "spread tables", 2)]

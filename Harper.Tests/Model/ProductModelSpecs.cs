@@ -1,3 +1,4 @@
+using Harper.Tests.Model.Steps;
 using Xunit;
 
 namespace Harper.Tests.Model;
@@ -5,6 +6,10 @@ namespace Harper.Tests.Model;
 /// <summary>Generated histories run against a model of the whole product and against real nodes (docs/internals/model.md).</summary>
 public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searcher>
 {
+    [Fact]
+    public async Task A_put_should_begin_a_counter_of_a_spread_table_at_any_node_and_replace_none() =>
+        Assert.Null(await searcher.SearchAsync([.. "abc".Select(node => new BeginCounter(node))]));
+
     [Theory]
     [InlineData(6, "cuts", "expiry")]
     [InlineData(3, "cuts", "spread tables", "subscribers")]

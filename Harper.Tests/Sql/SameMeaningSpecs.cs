@@ -40,6 +40,7 @@ public sealed class SameMeaningSpecs(SameMeaningSpecs.Library library) : IClassF
     [InlineData("SELECT EXTRACT(DAY FROM t) FROM (SELECT stamp::timestamp - pause AS t FROM loose) x", "30")]
     [InlineData("SELECT EXTRACT(DAY FROM MAX(stamp - pause)) FROM loose", "30")]
     [InlineData("SELECT COALESCE(`all` - id, back::date - out::date), `all` - id < back::date - out::date FROM loose", "2,true")]
+    [InlineData("SELECT `all` - id FROM loose UNION ALL SELECT back::date - out::date FROM loose", "2;45")]
     public async Task An_answer_that_was_right_should_keep_its_form(string sql, string rows) => Assert.Equal(rows, await library.Sql.RunAsync(sql));
 
     [Theory]
@@ -89,6 +90,7 @@ public sealed class SameMeaningSpecs(SameMeaningSpecs.Library library) : IClassF
     [InlineData("SELECT id FROM loose WHERE back - out > back::date - out::date", "beside days")]
     [InlineData("SELECT COALESCE(MAX(back - back), MAX(back::date - out::date)) FROM loose", "beside days")]
     [InlineData("SELECT DAY(x) FROM (SELECT back - out AS x FROM loose UNION SELECT back::date - out::date FROM loose) t", "days and milliseconds")]
+    [InlineData("SELECT back - out FROM loose UNION SELECT back::date - out::date FROM loose", "beside days")]
     [InlineData("SELECT born - born FROM loose", "AS DATE")]
     [InlineData("SELECT EXTRACT(DAY FROM MAX(back - born)) FROM loose", "AS TIMESTAMP")]
     [InlineData("DELETE FROM shelf WHERE id IN (SELECT id FROM (SELECT * FROM shelf) t WHERE place->floor <> 'x')", "which has the type Int")]

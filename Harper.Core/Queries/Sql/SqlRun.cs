@@ -29,6 +29,9 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
     /// <summary>What the differences of unknown values have subtracted so far. It tells the kind of such a difference once that is handed on.</summary>
     public (bool Times, bool Amounts) Subtracted { get; set; }
 
+    /// <summary>A step reads <see cref="Subtracted"/>, so this node must do all subtracting itself.</summary>
+    public bool AsksSubtracted { get; set; }
+
     public long Held => _held;
 
     /// <summary>Counts memory that a step keeps over many rows. A negative number gives it back.</summary>

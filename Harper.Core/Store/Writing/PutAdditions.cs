@@ -1,6 +1,7 @@
 using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Schema;
+using Harper.Core.Transactions;
 using Harper.Core.Values;
 
 namespace Harper.Core.Operations.Writes;
@@ -15,8 +16,15 @@ internal static class PutAdditions
     {
         var last = writes.Count - 1;
         var write = writes[last];
-        var isUnknown = !table.Allows(TableFeature.AdditionInPut) || (last > 0 && writes.HasAmongFirst(last, write));
         var exists = view.TryRead(table, writes.NameOf(last), out var stored);
+        var isUnknown = last > 0 && writes.HasAmongFirst(last, write);
+        if (!table.Allows(TableFeature.AdditionInPut))
+        {
+            // This node may lack the record or its values, so the holders must confirm that there is none.
+            isUnknown |= exists || write.Condition is not (null or { NoneMatch.IsEmpty: true });
+            write = write with { Condition = write.Condition ?? WriteCondition.New };
+        }
+
         for (var reader = new RecordReader(write.Value); reader.MoveNext();)
         {
             if (!Counter.TryReadAdd(reader.Value, out _)) continue;

@@ -130,6 +130,7 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     /// <summary>Puts another write in the place of one. The committer must not have the list meanwhile.</summary>
     internal void Replace(int index, in LocalWrite write)
     {
+        HasConditions |= write.Condition is not null;
         if (!_writes.IsDefault) ImmutableCollectionsMarshal.AsArray(_writes)![index] = write;
         else (_full is not null && index / PieceLength < _full.Count ? _full[index / PieceLength] : _growing)[index % PieceLength] = write;
     }

@@ -37,7 +37,7 @@ internal static class Exclusions
             "Records of '{table}' cannot be deleted on this node alone, because it may be their last holder: use 'delete', or give the table an expiration"),
         Refused(LocalDelete, "`delete_records_before`", Agreed,
             "Records of '{table}' cannot be deleted on this node alone, because the cluster agrees on them: use 'delete', or an expiration"),
-        Refused(AdditionInPut, "an addition in a put", Spread,
+        Refused(AdditionInPut, "an addition in a put onto a stored record", Spread,
             "A put replaces the record, so it cannot add to '{name}': send a patch, or put the number itself"),
         Refused(Publishing, "messages without a record", Strict,
             "The rule of '{table}' is strict, and messages go to every node: publish them in another table"),

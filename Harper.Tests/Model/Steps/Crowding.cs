@@ -53,3 +53,20 @@ internal sealed record TrimLog(char Node) : StepAt(Node)
 
     public override string ToString() => $"{Node} trims its whole log";
 }
+
+/// <summary>Puts a new record with an addition into a spread table. Every node then refuses the same put, whether it holds the record or not.</summary>
+internal sealed record BeginCounter(char Node) : StepAt(Node)
+{
+    public override async Task RunAsync(World world)
+    {
+        var (path, body) = ($"/{Shop.Spread}/{Node}", new { count = Write.Addition(2) });
+        await world.Real[Node].RestAsync("PUT", path, body);
+        world.Expected.Apply(Node, new Write(Verb.Put, Shop.Spread, $"{Node}", Json.NoValues.Add(Shop.Count.Name, Json.Of(2))));
+        await world.ReplicateAsync();
+        foreach (var other in world.Expected.Nodes)
+        {
+            if ((await world.Real[other].TryRestAsync("PUT", path, body)).Status is not (400 or 409) and var status)
+                throw new Difference(Law.InvalidRequestsAreRefused, $"{other} answered {status}");
+        }
+    }
+}

@@ -4,6 +4,7 @@ using Harper.Tests.Model.Expected;
 using Harper.Tests.Model.Roads;
 using Harper.Tests.Mqtt;
 using Harper.Tests.Support;
+using MQTTnet.Packets;
 
 namespace Harper.Tests.Model.Steps;
 
@@ -146,4 +147,36 @@ internal sealed record DevicePublishes(char Node, Device Device, Write Write) : 
     }
 
     public override string ToString() => $"{Node}, by MQTT: {Write}";
+}
+
+/// <summary>Two workers of a share leave while no byte passes between their nodes, and neither node has noticed. A third gets all that they did not.</summary>
+internal sealed record WorkersLeaveInStall : Step
+{
+    private const string Share = "$share/g/Plain/job";
+
+    public override async Task RunAsync(World world)
+    {
+        using var far = await MqttProbe.ConnectAsync(world.Real['a'].Address);
+        using var near = await MqttProbe.ConnectAsync(world.Real['b'].Address);
+        foreach (var worker in (MqttProbe[])[far, near]) await worker.SubscribeAsync(Share);
+        await near.SubscribeAsync("Plain/done");
+        var members = new { operation = "sql", sql = "SELECT id FROM hdb_mqtt.share" };
+        await Wait.UntilAsync(async () => (await world.Real['b'].DoAsync(members)).GetArrayLength() == 2, "b knows both workers");
+        await new Stall().RunAsync(world);
+        await UnsubscribeAsync(far);
+        var open = Enumerable.Range(0, 40).Select(number => $"{number}").ToHashSet();
+        await near.PublishAllAsync([.. open.Select(job => MqttProbe.Message("Plain/job", job)), MqttProbe.Message("Plain/done", "end")]);
+        while (await near.HearAsync() is { Topic: "Plain/job" } job) open.Remove(MqttProbe.TextOf(job));
+        await UnsubscribeAsync(near);
+        await new Heal().RunAsync(world);
+        using var heir = await MqttProbe.ConnectAsync(world.Real['b'].Address);
+        await heir.SubscribeAsync(Share);
+        while (open.Count > 0) open.Remove(MqttProbe.TextOf(await heir.HearAsync()));
+    }
+
+    private static async Task UnsubscribeAsync(MqttProbe worker)
+    {
+        await worker.SendAsync(new MqttUnsubscribePacket { PacketIdentifier = 99, TopicFilters = [Share] });
+        await worker.NextAsync<MqttUnsubAckPacket>();
+    }
 }

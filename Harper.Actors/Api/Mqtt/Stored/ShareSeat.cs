@@ -7,7 +7,7 @@ namespace Harper.Actors.Mqtt.Stored;
 /// <param name="isResumed">The session had the subscription before this connection.</param>
 internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string client, bool isResumed)
 {
-    private const int LongestWaitMs = 1000;
+    private const int LongestWaitMs = 1000, UnnoticedMs = 120_000;
 
     /// <inheritdoc cref="ShareBacklog.From"/>
     private double? _from = isResumed ? ShareMember.ResumedFrom(group.All, client, broker.Clock.NowMs) : null;
@@ -92,16 +92,40 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
         try
         {
             if (_member is null) return;
-            ReclaimPassed();
-
-            // A member on a node that is out of reach may have ended unheard, and then this connection is no longer there to learn of it.
-            foreach (var (row, through) in _leftTo.Values.Where(each => broker.Shares.IsUnheard(each.Row.Node)))
-                Store([_member.Reclaiming(row with { Until = null }, through, broker.Clock.NowMs)]);
+            PassOnDoubts();
 
             // A member stays until all others know of its end, since they pass over what they take for its share. That is part of its backlog.
             var (member, now, soon) = (Row with { ExpirySeconds = expirySeconds }, broker.Clock.NowMs, broker.Shares.Soon);
             var isAlone = !group.Present.Any(each => each.Client != client && !(each.Left <= now));
             await WriteAsync([expirySeconds > 0 ? member.Disconnected(soon) : member.Ended(isAlone ? now : soon)], awaitsPeers: false).ConfigureAwait(false);
+        }
+        finally
+        {
+            _ = broker.LoggedAsync(LingerAsync());
+        }
+    }
+
+    /// <summary>A member on a node that is out of reach may have ended unheard, and this connection is no longer there to learn of it.</summary>
+    private void PassOnDoubts()
+    {
+        ReclaimPassed();
+        foreach (var (key, (row, through)) in _leftTo.Where(each => broker.Shares.IsUnheard(each.Value.Row.Node)))
+        {
+            Store([_member!.Reclaiming(row with { Until = null }, through, broker.Clock.NowMs)]);
+            _leftTo.Remove(key);
+        }
+    }
+
+    /// <summary>A link may have stalled unnoticed. So the seat watches the members of other nodes until that would have ended, or been noticed.</summary>
+    private async Task LingerAsync()
+    {
+        try
+        {
+            while (_leftTo.Values.Any(each => each.Row.Node != broker.Self.Value && broker.Clock.NowMs - each.Through < UnnoticedMs))
+            {
+                await Task.Delay(LongestWaitMs, broker.Stopping).ConfigureAwait(false);
+                PassOnDoubts();
+            }
         }
         finally
         {

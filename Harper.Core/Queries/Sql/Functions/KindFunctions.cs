@@ -23,6 +23,8 @@ internal static class KindFunctions
     /// <summary>The part that is the whole difference, which stands beside days and so must be one of numbers.</summary>
     public const string Count = "count";
 
+    public const string NoCount = "this difference has milliseconds, and stands beside days: CAST its sides AS TIMESTAMP or AS DATE";
+
     /// <summary>No count of days within the calendar is greater, so such a number is milliseconds.</summary>
     public const double MostDays = 3_000_000;
 
@@ -59,6 +61,10 @@ internal static class KindFunctions
         return value;
     }
 
+    /// <param name="subtracted">Null: the difference was handed on.</param>
+    public static bool IsCount(object? difference, object? subtracted, SqlRun run) =>
+        Number(difference) is not { } value || (Math.Abs(value) <= MostDays && !(subtracted is null ? run.Subtracted.Times : MayBeTime(subtracted)));
+
     private static bool MayBeTime(object value) => DateFunctions.IsTime(value) || Math.Abs(Number(value) ?? 0) >= Year;
 
     private static object? Apply(string function, object?[] values, SqlRun run) => SqlFunction.Find(function)!.Apply(values, run);
@@ -74,11 +80,7 @@ internal static class KindFunctions
     {
         var (part, isExtract, subtracted) = ((string)values[0]!, values[1] is true, values.ElementAtOrDefault(3));
         if (Number(values[2]) is not { } value) return null;
-        if (part == Count)
-        {
-            return Math.Abs(value) <= MostDays && !(subtracted is null ? run.Subtracted.Times : MayBeTime(subtracted)) ? values[2]
-                : throw new FormatException("this difference has milliseconds, and stands beside days: CAST its sides AS TIMESTAMP or AS DATE");
-        }
+        if (part == Count) return IsCount(value, subtracted, run) ? values[2] : throw new FormatException(NoCount);
         var isLength = subtracted is null ? Math.Abs(value) < Year
             : DateFunctions.IsTime(subtracted) || (Math.Abs(Number(subtracted) ?? 0) >= Year && (isExtract || UnitOfLength(part) is not null));
         if (!isLength && subtracted is null && isExtract && part == "DAY" && run.Subtracted is not (Times: false, Amounts: true))

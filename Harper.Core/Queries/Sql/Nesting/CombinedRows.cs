@@ -1,3 +1,4 @@
+using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Running;
@@ -50,8 +51,20 @@ internal sealed class CombinedRows(List<(CompoundPart Part, RowSource Rows)> par
     {
         if (_sorted > 0)
             await foreach (var row in SortedAsync().ConfigureAwait(false)) yield return row;
-        foreach (var (_, rows) in parts.Skip(_sorted))
-            await foreach (var row in rows.ReadAsync().ConfigureAwait(false)) yield return row;
+        for (var part = _sorted; part < parts.Count; part++)
+            await foreach (var row in RowsOf(part).ConfigureAwait(false)) yield return row;
+    }
+
+    /// <summary>The rows of a part. A difference of unknown values that shares its column with days is refused where it has milliseconds.</summary>
+    private IAsyncEnumerable<object?[]> RowsOf(int place)
+    {
+        var (at, rows) = (parts[place].Part.At, parts[place].Rows);
+        int[] doubtful = [.. Enumerable.Range(0, Columns.Length)
+            .Where(column => rows.Columns[column].Time.MayBeLength() && parts.Exists(other => other.Rows.Columns[column].Time == TimeKind.Days))];
+        if (doubtful.Length == 0) return rows.ReadAsync();
+        run.AsksSubtracted = true;
+        return rows.ReadAsync().Select(row => Array.TrueForAll(doubtful, column => KindFunctions.IsCount(row[column], subtracted: null, run)) ? row
+            : throw run.Text.Invalid(at, KindFunctions.NoCount));
     }
 
     private async IAsyncEnumerable<object?[]> SortedAsync()
@@ -60,7 +73,7 @@ internal sealed class CombinedRows(List<(CompoundPart Part, RowSource Rows)> par
         for (var part = 0; part < _sorted; part++)
         {
             object number = (double)part;
-            await foreach (var row in parts[part].Rows.ReadAsync().ConfigureAwait(false))
+            await foreach (var row in RowsOf(part).ConfigureAwait(false))
                 sorter.Add([number, .. row.AsSpan(0, width), .. keyOf?.Invoke(row) ?? []]);
         }
         var counts = new long[_sorted];

@@ -80,7 +80,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
             ("=" or "<>" or "<" or "<=" or ">" or ">=", [var left, var right]) => Comparison(Operators.Comparison(call.Name), Operand(left, right), Operand(right, left)),
             ("BETWEEN", [var value, var low, var high]) => Function(call, [Of(value), Operand(low, value), Operand(high, value)]),
             ("IN", [var value, .. var items]) => In(value, items),
-            (KindFunctions.Part, [var part, var isExtract, var value]) => Function(call, Of([part, isExtract, .. LengthParts.WithSubtracted(value)])),
+            (KindFunctions.Part, [var part, var isExtract, var value]) => Part(call, part, isExtract, LengthParts.WithSubtracted(value)),
             ("-", [var left, var right]) when call.Time.MayBeLength() => Function(call, [Of(left), Subtracted(Of(right))]),
             ("CASE", _) or ("IF" or "IIF", [_, _, _]) => Choice(Of(call.Arguments)),
             ("IF" or "IIF", _) => throw run.Text.Invalid(call.At, $"{call.Name} takes 3 arguments"),
@@ -95,6 +95,12 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
         foreach (var literal in comparison.Arguments.OfType<Literal>())
             if (Constant(literal, field) is string text && (text.Length > 0 || comparison.Name != "<>"))
                 throw run.Text.Invalid(literal.At, $"'{SqlText.Short(text)}' cannot be compared with {field.Name}, which has the type {field.Type}");
+    }
+
+    private Formula Part(Call call, Expression part, Expression isExtract, Expression[] difference)
+    {
+        run.AsksSubtracted |= difference.Length == 1 && part is Literal { Value: KindFunctions.Count or "DAY" };
+        return Function(call, Of([part, isExtract, .. difference]));
     }
 
     private Formula Subtracted(Formula value) => row => KindFunctions.NoteSubtracted(value(row), run);

@@ -46,7 +46,7 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
 
     /// <summary>Null: the holders cannot add up the groups.</summary>
     public static StatementPart? OfGroups(SelectPlan plan) =>
-        plan is { Tables: [var table], Filter: null, AfterJoins: null, Groups: { } groups } && Of(table) is { } part
+        plan is { Tables: [var table], Filter: null, AfterJoins: null, Groups: { } groups } && !table.Run.AsksSubtracted && Of(table) is { } part
         && Array.TrueForAll(groups.Aggregates, aggregate => aggregate.Call is { } call && PartialGroups.CanMerge(call))
             ? (part with { Keys = [.. groups.Key.Select(key => key.Source)], Aggregates = [.. groups.Aggregates.Select(each => each.Call!)] }).Written()
             : null;
