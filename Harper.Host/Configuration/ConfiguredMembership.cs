@@ -1,3 +1,4 @@
+using Harper.Core.Configuration;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 
@@ -16,6 +17,7 @@ internal static class ConfiguredMembership
             Self = new NodeName(config.NodeName),
             Url = replication.Port is null && replication.SecurePort is null ? null : replication.Url,
             Shard = replication.Shard,
+            KeepsAll = !config.Get<bool>(ConfigCatalogue.RouteToHolders),
             Hubs = [.. replication.Hubs.Select(hub => new NodeName(hub))],
             Databases = replication.Databases is { } databases
                 ? ReplicatedDatabases.Only(databases.Select(database => new DatabaseName(database.Name))) with

@@ -49,8 +49,16 @@ public sealed class AttachedSpecs
         // A cluster with leaves stood so before they could attach: every node had every record.
         await cluster[0].CallAsync(new { operation = "set_residency", table = "dog", replicateTo = 1 });
         await LieAsync(cluster, 2 * Rows, leaf);
-        await cluster.StopAsync(cluster[0]);
+        var hub = cluster[0];
+        await cluster.StopAsync(hub);
         await ReadsAsync(cluster, leaf, Ids);
+
+        await cluster.StartAgainAsync(hub);
+        leaf = await cluster.StartAgainAsync(leaf, options => options with { Residency = RoutedCluster.Quick with { RouteToHolders = false } });
+        await UntilAsync(cluster, () => RoutedCluster.Routed(leaf).Routing is null, "a leaf that does not route keeps the table");
+        await cluster[2].CallAsync(new { operation = "delete", table = "dog", ids = Ids[12..] });
+        await HoldsAsync(cluster, leaf, Ids[..12]);
+        await LieAsync(cluster, 3 * 12);
     }
 
     [Fact]

@@ -222,6 +222,7 @@ public sealed class ClusterNode : IAsyncDisposable
             Url = Url,
             Shard = _options.Shard,
             Hubs = [.. _options.Hubs.Select(hub => new NodeName(hub))],
+            KeepsAll = !_options.Residency.RouteToHolders,
             Databases = _options.Databases is { } databases ? ReplicatedDatabases.Only(databases.Select(name => new DatabaseName(name))) : ReplicatedDatabases.All,
             Routes = _options.Configuration.Routes,
             DefaultScheme = _options.Secure is null ? "ws" : "wss",

@@ -83,8 +83,14 @@ internal sealed class SubscriptionOutput(SubscriptionSource source, bool batches
             source.Changes.AppendFiltered(filtered.Concat(chunk.Receipts ?? []), range, catalog, Messages);
         }
 
-        foreach (var (change, stamp) in chunk.Range is null ? chunk.Changes : [])
+        var hasSums = chunk.Changes.Any(Core.Routing.SummedRows.IsSum);
+        for (var at = 0; chunk.Range is null && at < chunk.Changes.Length; at++)
+        {
+            var (change, stamp) = chunk.Changes[at];
+            source.Changes.RowGoesOn = hasSums && at + 1 < chunk.Changes.Length && chunk.Changes[at + 1].Change.Key == change.Key;
             source.Changes.AppendCopied(change, stamp, catalog, Messages, rows.MayHaveBlobs && BlobValue.Files(change.Value) is not null);
+        }
+
         source.Changes.Flush(Messages);
         return new SubscriptionBatch([.. Messages], null, 0, chunk.Changes.Length, chunk.Place?.Table, chunk.Rows, chunk.Bytes);
     }

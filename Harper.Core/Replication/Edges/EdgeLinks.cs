@@ -27,9 +27,7 @@ internal static class EdgeLinks
         }
 
         var (whole, closed) = (TableFilter.AllBut(filter.Tables), filter.Tables.Where(database.Placed.Contains).Select(table => table.Value).ToList());
-        var untrusted = EntriesOf(routes.Find(peer)?.Replicates).Concat(EntriesOf(terms.FirstOrDefault(each => each.Peer == peer)?.Flow))
-            .Where(entry => !entry.Rows!.IsTrusted && (entry.Peer ?? peer) == peer && entry.Database == database.Name)
-            .SelectMany(entry => entry.Rows!.Where.Keys).Where(database.Unguarded.Contains).Select(table => table.Value).Distinct().ToList();
+        var untrusted = filter.Tables.Where(table => !filter.IsTrusted && database.Unguarded.Contains(table)).Select(table => table.Value).ToList();
         var open = TableFilter.AllBut(closed.Concat(untrusted).Select(table => new TableName(table)));
         if (filter.Edge == self) open = open.And(TableFilter.AllBut(filter.Tables.Where(database.Shared.Contains)));
         return new DatabaseLink(link.Database, link.Receives.And(whole), link.Sends.And(whole))
@@ -50,11 +48,12 @@ internal static class EdgeLinks
     public static (RowFilter? Filter, string? Problem) Between(NodeName self, NodeName peer, DatabaseName database, FlowRule? route, FlowRule? agreed)
     {
         NodeName? edge = null;
+        var isTrusted = true;
         ImmutableDictionary<TableName, RowCondition> sends = [], receives = [];
         var problem = Add(route?.SendsTo, ref sends) ?? Add(agreed?.SendsTo, ref sends)
             ?? Add(route?.ReceivesFrom, ref receives) ?? Add(agreed?.ReceivesFrom, ref receives);
         if (problem is not null || edge is not { } known) return (null, problem);
-        return (known == self ? new RowFilter(known, receives, sends) : new RowFilter(known, sends, receives), null);
+        return (known == self ? new RowFilter(known, receives, sends, isTrusted) : new RowFilter(known, sends, receives, isTrusted), null);
 
         string? Add(ImmutableArray<FlowEntry>? entries, ref ImmutableDictionary<TableName, RowCondition> conditions)
         {
@@ -64,6 +63,7 @@ internal static class EdgeLinks
                 if (rows.Problem is not null) return rows.Problem;
                 if ((rows.Edge != self && rows.Edge != peer) || rows.Edge != (edge ??= rows.Edge))
                     return $"'edge' must be {self} or {peer}, and the same in all entries of a database";
+                isTrusted &= rows.IsTrusted;
                 foreach (var (table, condition) in rows.Where)
                 {
                     if (conditions.GetValueOrDefault(table)?.IsSame(condition) == false) return $"one direction has two conditions on '{table}'";

@@ -68,6 +68,9 @@ internal sealed record CopiedPages(ImmutableHashSet<TableName> Tables, CopyPlace
     /// <summary>Further routed tables, of which the copy brings the rows of this node alone.</summary>
     public ImmutableHashSet<TableName> Local { get; init; } = [];
 
+    /// <summary>The receiver tells a sum from an addition.</summary>
+    public bool KnowsSums { get; init; }
+
     /// <summary>Without the right page the chunk is empty, and says which one it wants.</summary>
     /// <param name="next">Where the walk goes on after this table.</param>
     public CopyChunkRead ChunkOf(TableDefinition table, RecordKey? after, CopyPlace? next, ICopiedRows form, double since)
@@ -86,6 +89,7 @@ internal sealed class RowsWithSums(ICopiedRows rows, CopiedPages pages, Edges.Ro
 {
     public long Add(TableDefinition table, RecordKey key, Row row, ImmutableArray<CopiedChange>.Builder changes) =>
         !pages.Tables.Contains(table.Name) || !SummedRows.HasSums(row) ? rows.Add(table, key, row, changes)
-        : filter?.Down.ContainsKey(table.Name) == true ? CopyWalk.Add(SummedRows.Changes(table.Name, CopyWalk.Owned(key), row), changes)
+        : filter?.Down.ContainsKey(table.Name) == true || (pages.KnowsSums && Values.BlobValue.Files(row.Value) is null)
+        ? CopyWalk.Add(SummedRows.Changes(table.Name, CopyWalk.Owned(key), row), changes)
         : rows.Add(table, key, SummedRows.AsSet(row), changes);
 }

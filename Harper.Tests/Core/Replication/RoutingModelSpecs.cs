@@ -61,8 +61,8 @@ public sealed class RoutingModelSpecs
         CheckAsync(new([.. ByKey, .. Single]) { Attaches = [Attaching.Edge, Attaching.Receiver] }, 0, 19, 24);
 
     [Fact]
-    public Task Attached_edges_should_count_each_addition_once() =>
-        CheckAsync(new(ByKey, Settles: true, Counts: true) { Attaches = [Attaching.Edge] }, 0);
+    public Task Attached_edges_and_receivers_should_count_each_addition_once() =>
+        CheckAsync(new(ByKey, Settles: true, Counts: true) { Attaches = [Attaching.Edge, Attaching.Receiver] }, 0, 1);
 
     /// <summary>Runs without a synchronization context, so that all code goes on in the very step that answers it.</summary>
     /// <param name="usual">The seeds of the usual run, unless they are the first few.</param>

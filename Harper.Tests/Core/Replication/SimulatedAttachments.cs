@@ -47,7 +47,7 @@ internal sealed class SimulatedAttachments(List<SimulatedNode> nodes)
     public bool Keeps(NodeName name) => nodes.Exists(node => node.Self == name && Keeps(node));
 
     public RowFilter? RowsBetween(SimulatedMember one, SimulatedMember other) => (one.Index > other.Index ? one : other) is var edge && Is(edge, Attaching.Edge)
-        ? _filter ??= new RowFilter(edge.Self, ImmutableDictionary<TableName, RowCondition>.Empty.Add(ModelWorld.Table, Own), []) : null;
+        ? _filter ??= new RowFilter(edge.Self, ImmutableDictionary<TableName, RowCondition>.Empty.Add(ModelWorld.Table, Own), [], isTrusted: true) : null;
 
     public TableRoles RolesOf(SimulatedNode node)
     {

@@ -88,7 +88,8 @@ public sealed class SpreadTables
 
     /// <summary>False: one of the two nodes has no share of a routed table, so they have no row in common.</summary>
     internal bool Compares(IDatabaseHandle database, TableDefinition table, NodeName peer) =>
-        !table.IsRouted || (Peers.RolesOf(Of(database, table)) is { IsAttached: false } roles && roles.Central.Contains(peer));
+        table.Residency is null || (Peers.RolesOf(Of(database, table)) is var roles
+            && (table.IsRouted ? !roles.IsAttached && roles.Central.Contains(peer) : !(roles.IsAttached && _view.Settings.KeepsAll)));
 
     internal void NoteBlockedRead() => Interlocked.Increment(ref _blockedReads);
 

@@ -62,7 +62,8 @@ internal sealed class TablePeers
 
         // A peer whose record is still on its way is about to be a member.
         var joining = able.Select(peer => peer.Peer).Except(listed).Where(peer => _flows[peer].IsWhole);
-        _sharing = members.Concat(attaching.Where(Roles.Neighbours.Contains)).Concat(Roles.Hubs).Concat(joining).ToFrozenSet();
+        var asking = attaching.Where(peer => Roles.Neighbours.Contains(peer) && (rule.IsStrict || known.Plan.Peers[peer].Record?.KeepsAll != true));
+        _sharing = members.Concat(asking).Concat(Roles.Hubs).Concat(joining).ToFrozenSet();
         Obstacle = ObstacleOf(members, levelOf);
 
         // A node that is cut off with its share must not take the rows of a mere sender for the table.

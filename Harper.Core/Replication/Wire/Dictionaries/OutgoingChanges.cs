@@ -161,8 +161,11 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         }
 
         Entry(change, isStub: false, hasBlobs ? HeldKind.WithBlobs : HeldKind.None, stamp.Version, _dictionary.Origins.IdOf(stamp.Origin), user: null, catalog, messages);
-        if (Threshold.Batch.IsReached(_entries.WrittenCount, BatchWriter.AimedAtBytes)) EndCopied(messages);
+        if (!RowGoesOn && Threshold.Batch.IsReached(_entries.WrittenCount, BatchWriter.AimedAtBytes)) EndCopied(messages);
     }
+
+    /// <summary>The message must not end with the next copied change, because the receiver needs the rest of its row with it.</summary>
+    internal bool RowGoesOn { get; set; }
 
     /// <summary>The peer is one of ours that has not announced <see cref="WireCapabilities.Messages"/>.</summary>
     internal bool SkipsMessages { get; init; }

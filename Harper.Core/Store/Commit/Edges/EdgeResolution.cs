@@ -93,7 +93,7 @@ internal static class EdgeResolution
             while (end < changes.Length && changes[end] is { Leaves: false, Copied.Change: var next } && next.Key == change.Key && next.Table == change.Table)
                 end++;
             var taken = Taken(group, filter, request.Via, [.. changes[first..end].Select(each => Adopted(group, request.Via, each.Copied))], isRow: true);
-            var summed = filter.Edge == group.State.Self && taken.Count > 0 ? WithSums(group, taken) : null;
+            var summed = filter.Edge == group.State.Self && filter.IsTrusted && taken.Count > 0 ? CopiedSums.United(group, taken) : null;
             taken.RemoveAll(copied => IsAddedUp(group, copied));
 
             // A hub logs all, because its peers hear of these rows by no copy.
@@ -165,7 +165,7 @@ internal static class EdgeResolution
         var before = group.Find(table, first.Key).Current is { IsGoneHere: false } current ? current : null;
 
         // The edge also hears of the deletes of other rows, whose keys it must not store.
-        if (SpreadFilter.Applies(table.Definition) && (!isEdge || (before is null && changes is [{ Change.Kind: ChangeKind.Delete }])))
+        if (filter.IsTrusted && SpreadFilter.Applies(table.Definition) && (!isEdge || (before is null && changes is [{ Change.Kind: ChangeKind.Delete }])))
             return isEdge ? [] : changes;
         if (isEdge && before is null && AgreedGuard.HasLeftEdge(group, changes)) return [];
         if (isEdge) return EdgeTakes(condition, table, before, changes) ? changes : [];
@@ -180,15 +180,6 @@ internal static class EdgeResolution
         }
 
         return [];
-    }
-
-    /// <summary>The edge's row after one of its hub that has sums; null: that has none.</summary>
-    private static (PendingRow, Row)? WithSums(CommitGroup group, List<CopiedChange> changes)
-    {
-        var table = group.State.Tables[changes[0].Change.Table];
-        if (!SpreadFilter.Applies(table.Definition) || SummedRows.RowOf(changes, table.Expiry) is not { } hubs) return null;
-        var row = group.Find(table, changes[0].Change.Key);
-        return (row, row.Current is { HasValues: true } own ? SummedRows.Unite(own, hubs, table.Expiry) : RowUnion.Of(row.Current, hubs, table.Expiry));
     }
 
     private static bool EdgeTakes(RowCondition condition, TableState table, Row? before, List<CopiedChange> changes)

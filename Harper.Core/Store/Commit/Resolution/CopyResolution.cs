@@ -23,7 +23,9 @@ internal static class CopyResolution
         // The copy before this one was cut, and may have had another source.
         if (request is { Changes.IsEmpty: true, Cursor.Rows: 0 } && group.Positions.CopiedUpTo > 0) OriginalCopies.ChangedAny(group);
         var rows = request.Changes.RemoveAll(copied => IsOfFormerLife(group, copied, request.AskedAt));
+        var summed = request.Cursor.SourceIncarnation == Incarnations.OfOriginal ? [] : CopiedSums.In(group, rows);
         var changed = MergeAll(group, rows, request.Cursor.Source, request.Cursor.SourceIncarnation == Incarnations.OfOriginal);
+        foreach (var (row, united) in summed) group.Replace(row, united);
         var isBehind = request.Cursor.Table is not null && group.Positions.Copy is { IsBehindClaim: true };
         group.Positions = group.Positions with { Copy = request.Cursor with { IsBehindClaim = isBehind } };
         return new CommitResult.Applied(changed > 0);

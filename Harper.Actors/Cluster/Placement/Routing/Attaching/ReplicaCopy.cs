@@ -33,6 +33,7 @@ internal sealed class ReplicaCopy(SuppliedTables kept, CopyPlan plan, int pageRo
     {
         Pages = new CopiedPages([.. kept.In(catalog).Keys.Where(name => catalog.Find(name)!.IsRouted)], _at, SuppliedTables.OutcomeOf(_fetching))
         {
+            KnowsSums = kept.In(catalog).Values.All(table => !(table.Tables?.Peers.LevelOf(kept.Peer, table) < PeerLevel.Attaching)),
             Local = [.. kept.HandedUp(catalog)],
         },
     };
@@ -40,6 +41,7 @@ internal sealed class ReplicaCopy(SuppliedTables kept, CopyPlan plan, int pageRo
     public void Fetch(CopyPlace at, DatabaseCatalog catalog)
     {
         if (kept.In(catalog).GetValueOrDefault(at.Table!.Value) is not { } table) return;
+        if (at.After is null) table.Waits.OnCopy(kept.Peer);
         (_at, _fetching) = (at, kept.TryAsync(table, ReadAsync(table.Routed, at.After), static _ => null));
     }
 

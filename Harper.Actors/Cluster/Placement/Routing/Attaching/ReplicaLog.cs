@@ -115,7 +115,8 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
 
     private async Task<Completed> CompleteAsync(LogStretch stretch, double after, SendPlan plan)
     {
-        var filtered = _tables.Keys.Where(name => plan.Rows is { } rows && rows.Edge == kept.Peer && rows.Down.ContainsKey(name)).ToHashSet();
+        var filtered = _tables.Keys.Where(name => plan.Rows is { IsTrusted: true } rows && rows.Edge == kept.Peer && rows.Down.ContainsKey(name))
+            .ToHashSet();
         if (filtered.Count > 0) stretch = Shortened(stretch, filtered);
         var first = stretch.Transactions[0];
         var isResumed = _cut.Position == first.Position;
@@ -159,6 +160,8 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         var asks = isReplica && (isOwed || routed.IsPresent(origin));
         var stretch = asks ? (await logs.HearAsync(origin, question, default).ConfigureAwait(false)).Stretch : null;
         var isShort = !isReplica || stretch is { IsShort: true } || (stretch is { HasMore: false } && stretch.Through < until);
+        var isBridged = !plan.ByVersion && routed.Table.Tables?.Membership.Records.Find(routed.Self)?.TermsWith(kept.Peer) is { IsBridge: true };
+        if (isBridged && (stretch is null || isShort)) routed.Table.Waits.Doubt(kept.Peer, origin);
         if (stretch is null)
         {
             // An original gets what the logs of the others lack from the origin itself, when that is back (rule 15).

@@ -17,9 +17,11 @@ internal static class SummedRows
     /// <summary>Marks a sum among the changes of a row, which name no operation otherwise.</summary>
     private const OriginatingOperation Mark = OriginatingOperation.Upsert;
 
+    public static bool IsSum(CopiedChange copied) => copied.Change is { Kind: ChangeKind.Patch, Operation: Mark, Value.Shape.Count: 1 };
+
     public static bool HasSums(Row row) => row.Adds.Any(static add => add.IsSum);
 
-    /// <summary>The changes of a row for an edge, which finds the sums again by <see cref="RowOf"/>.</summary>
+    /// <summary>The changes of a row for a node of this version, which finds the sums again by <see cref="RowOf"/>.</summary>
     public static ImmutableArray<CopiedChange> Changes(TableName table, RecordKey key, Row row)
     {
         var rest = RowChanges.Of(table, key, row with { Adds = row.Adds.RemoveAll(add => add.IsSum) }).RemoveAll(each => each.Stamp == default);
@@ -34,8 +36,7 @@ internal static class SummedRows
     /// <summary>The hub's row; null: it has no sums.</summary>
     public static Row? RowOf(List<CopiedChange> changes, ExpiryRule expiry)
     {
-        var sums = changes.Where(each => each.Change is { Kind: ChangeKind.Patch, Operation: Mark, Value.Shape.Count: 1 })
-            .Select(each => (each.Change.Value.Shape.Names[0], each.Stamp)).ToHashSet();
+        var sums = changes.Where(IsSum).Select(each => (each.Change.Value.Shape.Names[0], each.Stamp)).ToHashSet();
         if (sums.Count == 0) return null;
         var row = changes.Aggregate((Row?)null, (made, each) => RowMerge.Apply(made, each.Change, each.Stamp, expiry, keepsAdds: true).Row)!;
         return row with { Adds = [.. row.Adds.Select(add => add with { IsSum = sums.Contains((add.Name, add.Stamp)) })] };
@@ -54,7 +55,7 @@ internal static class SummedRows
         return RowUnion.Of(own with { Value = values.Build() }, hubs, expiry);
     }
 
-    /// <summary>The row for a copy that a stream of single additions follows: each counter is set to what it was at its last sum.</summary>
+    /// <summary>The row for a node that knows no sums: each counter is set to what it was at its last sum.</summary>
     public static Row AsSet(Row row)
     {
         foreach (var sums in row.Adds.Where(add => add.IsSum).GroupBy(add => add.Name))
