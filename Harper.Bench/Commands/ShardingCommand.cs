@@ -39,7 +39,8 @@ internal static class ShardingCommand
                 {
                     foreach (var copies in (int[])[size, 2])
                     {
-                        var cost = cluster.Write(copies, records, batch);
+                        // Each process compiles its own code, so a node of a larger cluster must not warm up on fewer records.
+                        var cost = cluster.Write(copies, round == 1 ? records : records / sizes[0] * size, batch);
                         var row = $"| {size} nodes | {copies} | {cost.CpuMicroseconds:0} µs | {cost.DiskBytes / 1000:0.0} kB |";
                         if (round == 1) Console.WriteLine(row);
                         else Console.Error.WriteLine($"warming up: {row}");

@@ -144,9 +144,29 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         var (system, bare) = (hub.Databases.Find(DatabaseName.System)!, Records.Record(("name", Hub), ("url", hub.Url)));
         var put = new LocalWrite(SystemTables.Nodes, KeyCodec.FromText(Hub), WriteMode.Put, bare);
         Assert.IsType<CommitResult.Written>(await system.CommitAsync(new CommitRequest.Local([put], null)));
-        await Wait.UntilAsync(() => new NodeRecordTable(system, new(Hub)).Read().Find(new(Hub))!.Terms is [_], "the hub has stored its filter again");
+        Assert.Single(new NodeRecordTable(system, new(Hub)).Read().Find(new(Hub))!.Terms);
         await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon"},{"id":2,"store":"porto"}""");
         await HasAsync(edge, 1);
+    }
+
+    [Fact]
+    public async Task Hubs_of_one_edge_should_raise_an_alarm_when_they_do_not_replicate_directly()
+    {
+        var (hub, edge, third) = (await StartAsync(Hub), await StartAsync(Edge), await StartAsync(Third));
+        await hub.CallAsync(new { operation = "create_table", table = "orders", primary_key = "id" });
+        await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon"}""");
+        await third.CallAsync(new { operation = "add_node", hostname = Hub, authorization = Credentials });
+        await HasAsync(third, 1);
+        foreach (var each in (string[])[Hub, Third]) await LinkAsync(edge, "add_node", "lisbon", each);
+
+        object[] system = [new { database = "system" }];
+        await third.CallAsync(new { operation = "update_node", hostname = Hub, authorization = Credentials, sendsTo = system, receivesFrom = system });
+        foreach (var node in (ClusterNode[])[hub, third]) await AlarmAsync(node, $"are hubs of {Edge}");
+
+        await third.CallAsync(new { operation = "add_node", hostname = Hub });
+        await Wait.UntilAsync(
+            async () => !(await hub.CallAsync(new { operation = "cluster_status" })).GetRawText().Contains("are hubs of", StringComparison.Ordinal),
+            "the alarm ends");
     }
 
     private static object[] Entries(string store, string edge = Edge, bool trusted = false) =>
@@ -154,8 +174,8 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
 
     private static object RouteTo(string host) => new { host, sendsTo = Entries("lisbon"), receivesFrom = Entries("lisbon") };
 
-    private static Task<JsonElement> LinkAsync(ClusterNode edge, string operation, string store) =>
-        edge.CallAsync(new { operation, hostname = Hub, authorization = Credentials, sendsTo = Entries(store), receivesFrom = Entries(store) });
+    private static Task<JsonElement> LinkAsync(ClusterNode edge, string operation, string store, string hostname = Hub) =>
+        edge.CallAsync(new { operation, hostname, authorization = Credentials, sendsTo = Entries(store), receivesFrom = Entries(store) });
 
     private static Task<JsonElement> WriteAsync(ClusterNode node, string operation, string records) =>
         node.CallAsync($$"""{"operation":"{{operation}}","table":"orders","records":[{{records}}]}""");

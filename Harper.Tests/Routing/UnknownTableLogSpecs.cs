@@ -1,4 +1,6 @@
+using Harper.Core.Mqtt;
 using Harper.Tests.Histories;
+using Harper.Tests.Mqtt;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -11,7 +13,8 @@ public sealed class UnknownTableLogSpecs
     public async Task A_node_that_is_cut_off_while_a_strict_table_is_made_should_log_none_of_the_records_that_it_refuses()
     {
         await using var nodes = new LinkedNodes<LocalNode>((address, settings) => new LocalNode(address, settings));
-        var (inside, outside) = (nodes.Start(("REPLICATION_SHARD", "1")), nodes.Start(("REPLICATION_SHARD", "2"), ("LOGGING_LEVEL", "debug")));
+        var inside = nodes.Start(("REPLICATION_SHARD", "1"));
+        var outside = nodes.Start(("REPLICATION_SHARD", "2"), ("LOGGING_LEVEL", "debug"), ("MQTT_NETWORK_PORT", "1883"));
         await nodes.JoinAllAsync();
         await outside.CallAsync(new { operation = "create_table", table = "open", primary_key = "id" });
         await UntilLoggedAsync("FIRST");
@@ -30,9 +33,15 @@ public sealed class UnknownTableLogSpecs
         ];
         foreach (var operation in refused) Assert.NotEqual(200, (await outside.RunAsync(operation)).Status);
         Assert.False((await Exchange.ReadAsync(outside, "patient/SECRET", Wait.Deadline, isCurrent: false)).IsDone);
+        using var client = await MqttProbe.ConnectAsync(outside.Address, MqttProbe.Hello("durable", expiry: 100));
+        Assert.Equal((int)MqttReason.FilterInvalid, await client.SubscribeAsync("patient/SECRET"));
+        Assert.Equal(MqttReason.TopicInvalid, await client.PublishAsync(MqttProbe.Message("patient/SECRET", "SECRET")));
+        await client.LeaveAsync();
+        var data = Convert.ToBase64String("id\nSECRET\n"u8);
+        await outside.CallAsync(new { operation = "upload_file", data });
         await outside.RunAsync(new { operation = "system_information", attributes = (string[])["time"] });
         await Wait.UntilAsync(() => IsLogged("system_information"), "the log is written");
-        if (Traces.InFiles(outside.Root, "SECRET") is [var found, ..]) Assert.Fail(found);
+        Assert.Empty(Traces.InFiles(outside.Root, "SECRET").Concat(Traces.InFiles(outside.Root, data)));
 
         static object Upsert(string table, string id) => new { operation = "upsert", table, records = new[] { new { id } } };
 

@@ -50,7 +50,6 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
     private bool _reading;
     private bool _readAgain;
     private bool _writingSelf;
-    private bool _restoresLinks;
     private bool _toldRemoved;
     private bool _waitingForLog;
     private bool _published;
@@ -189,21 +188,10 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
     private void OnRecordsRead(NodeRecords records)
     {
         _reading = false;
-        records = WithOwnLinks(records);
         if (!_published || !records.SameAs(_view.Current.Records)) Publish(records);
         foreach (var (asker, changed) in _answers.Take(_answersBeforeRead)) asker.Tell(new MembershipProtocol.Written(changed));
         _answers.RemoveRange(0, _answersBeforeRead);
         if (_readAgain) Read();
-    }
-
-    /// <summary>Writes back the directions and filters that this node's record has lost. They hold meanwhile, or everything would flow.</summary>
-    private NodeRecords WithOwnLinks(NodeRecords records)
-    {
-        var own = records.Find(_settings.Self);
-        var lost = own?.LostSince(_view.Current.Records.Find(_settings.Self)) ?? [];
-        if (!lost.IsEmpty && !_restoresLinks) Commit(_table.WriteAsync(_settings.Self, lost), ActorRefs.Nobody);
-        _restoresLinks = !lost.IsEmpty;
-        return lost.IsEmpty ? records : records with { All = records.All.Replace(own!, own!.With(lost.AsSpan())) };
     }
 
     private void Publish(NodeRecords records)
@@ -284,7 +272,6 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
         if (committed.OwnRecord) _writingSelf = false;
         if (committed.Result is CommitResult.Rejected rejected)
         {
-            _restoresLinks = false;
             _log.Error("A node record could not be written: {Reason}", rejected.Message);
             committed.Asker.Tell(new MembershipProtocol.Failed(rejected.Message));
             return;

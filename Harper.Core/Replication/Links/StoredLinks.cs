@@ -10,7 +10,7 @@ namespace Harper.Core.Links;
 /// </summary>
 internal static class StoredLinks
 {
-    public const string Field = "link_options";
+    public const string Field = SystemTables.LinkOptions;
 
     public static ImmutableSortedDictionary<NodeName, LinkOptions> All(NodeRecord? own)
     {

@@ -94,13 +94,6 @@ public sealed record NodeRecord(NodeName Name, ImmutableArray<NodeField> Fields)
         return null;
     }
 
-    /// <summary>
-    /// What the earlier form of this record says about links, and this one lacks. Our nodes end such an attribute with a null, but an original replaces the
-    /// whole record of the node through which it joins.
-    /// </summary>
-    internal ImmutableArray<NodeField> LostSince(NodeRecord? earlier) => earlier is null ? [] : earlier.Fields.RemoveAll(field =>
-        field.Name is not (PeerTerms.Field or Links.StoredLinks.Field) || field.Value.ValueKind == JsonValueKind.Null || Find(field.Name) is not null);
-
     /// <summary>This record with some attributes replaced or added.</summary>
     public NodeRecord With(params ReadOnlySpan<NodeField> changes)
     {

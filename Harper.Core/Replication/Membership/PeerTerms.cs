@@ -14,7 +14,7 @@ namespace Harper.Core.Membership;
 public sealed record PeerTerms(NodeName Peer, ImmutableArray<ExplicitSubscription>? Subscriptions, FlowRule? Flow)
 {
     /// <summary>The attribute of the node's own record that holds the terms.</summary>
-    public const string Field = "links";
+    public const string Field = SystemTables.Links;
 
     /// <summary>The peer is an original that only this node knows, so its record goes to no other node (<c>isLeader</c>).</summary>
     public bool IsBridge { get; init; }

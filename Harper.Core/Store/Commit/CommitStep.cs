@@ -30,6 +30,7 @@ internal sealed class CommitStep(IReadOnlyList<CommitRequest> requests, int coun
         }
 
         if (group.Refused is not null || !group.Positions.RowFilters.IsEmpty) Edges.EdgeResolution.Finish(group);
+        if (group.State.Name.IsSystem) OwnLinks.Keep(group);
     }
 
     public void Sealed(CommitGroup group) => (_logged, _schemaChanged) = ([.. group.Logged], group.SchemaChanged);

@@ -10,7 +10,7 @@ namespace Harper.Core.Membership;
 public static class SystemTables
 {
     public const string UpdatedTime = "__updatedtime__";
-    internal const string NodesName = "hdb_nodes", NodesKey = "name";
+    internal const string NodesName = "hdb_nodes", NodesKey = "name", Links = "links", LinkOptions = "link_options";
     private const string CreatedTime = "__createdtime__";
 
     public static readonly TableName Nodes = new(NodesName);

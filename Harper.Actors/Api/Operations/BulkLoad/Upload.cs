@@ -13,7 +13,9 @@ internal sealed class Upload
     private readonly string _folder;
     private readonly Action<Upload> _forget;
     private readonly ITimer _expiry;
-    private readonly Keystream? _key;
+
+    /// <summary>The table is not known yet. It may be a strict one, even one of which this node has not heard.</summary>
+    private readonly Keystream _key = new();
     private Keystream? _sheetKey;
     private (SheetChoice Asked, SavedSheet? Saved)? _sheet;
     private bool _isGone;
@@ -22,7 +24,6 @@ internal sealed class Upload
     {
         (Id, User, Name, _folder, _forget) = (id, user, name, folder, forget);
         Directory.CreateDirectory(folder);
-        _key = Outsiders.KeyFor(folder);
         _expiry = time.CreateTimer(_ => _ = TryDeleteAsync(TimeSpan.Zero), null, Life, Life);
     }
 
@@ -64,7 +65,7 @@ internal sealed class Upload
             if (offset > Size) throw new OperationError(409, $"'offset' is {offset}, but the upload has {Size} bytes: go on from there");
             new SpoolRoom(_folder).Require(piece.Length);
             using var file = File.OpenHandle(FilePath, FileMode.OpenOrCreate, FileAccess.Write);
-            await RandomAccess.WriteAsync(file, _key?.Encrypted(piece, offset) ?? piece, offset, cancellation).ConfigureAwait(false);
+            await RandomAccess.WriteAsync(file, _key.Encrypted(piece, offset), offset, cancellation).ConfigureAwait(false);
             _sheet = null;
             return Size = Math.Max(Size, offset + piece.Length);
         },
@@ -77,7 +78,7 @@ internal sealed class Upload
         var saved = Path.Combine(_folder, "sheet");
         if (_sheet is not { } known || known.Asked != sheet)
         {
-            (_sheet, _sheetKey) = (null, _key is null ? null : new Keystream());
+            (_sheet, _sheetKey) = (null, new Keystream());
             using var file = SealedStream.Over(File.OpenRead(FilePath), _key);
             _sheet = (sheet,
                 workbooks.SaveAsCsv(file, sheet, () => SealedStream.Over(File.Create(saved), _sheetKey), Scratch, new SpoolRoom(_folder).Watch, stopping));
@@ -92,8 +93,7 @@ internal sealed class Upload
         var text = LoadedFile.Recognise(() => new StoppableStream(SealedStream.Over(File.OpenRead(path), key), stopping), options, csv);
         return (LoadInput.Of(text) with { Notes = Sheet?.Notes ?? [] }, options);
 
-        Stream Scratch() =>
-            SealedStream.Over(File.Create(Path.Combine(_folder, "texts"), 4096, FileOptions.DeleteOnClose), _key is null ? null : new Keystream());
+        Stream Scratch() => SealedStream.Over(File.Create(Path.Combine(_folder, "texts"), 4096, FileOptions.DeleteOnClose), new Keystream());
     }
 
     /// <summary>False: the file is still in use.</summary>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Harper.Actors.Peers;
 using Harper.Core.Edges;
+using Harper.Core.Identity;
 using Harper.Core.Membership;
 
 namespace Harper.Actors.Operations.Cluster;
@@ -30,6 +31,13 @@ internal static class EdgeReport
         {
             foreach (var link in peer.Links.Values.Where(link => link.Problem is not null))
                 yield return $"The filter on rows of '{link.Database}' between {plan.Self} and {peer.Peer} cannot be kept, {link.Problem}";
+            foreach (var link in peer.Links.Values.Where(link => link.Rows?.Filter.Edge == peer.Peer))
+            {
+                foreach (var hub in HubsApart(plan, peer, link))
+                    yield return $"{plan.Self} and {hub} are hubs of {peer.Peer}, but do not exchange its tables of '{link.Database}' directly, so they may "
+                        + "differ on its writes: let these tables flow both ways between them";
+            }
+
             foreach (var database in board.Find(peer.Peer)?.Databases.Values ?? [])
             {
                 if (peer.Links.GetValueOrDefault(database.Database) is not { IsApart: false } || Refusal(database) is not { } reason) continue;
@@ -37,6 +45,11 @@ internal static class EdgeReport
             }
         }
     }
+
+    /// <summary>Only the hub that took a write of the edge ends the refusal of it on another.</summary>
+    private static IEnumerable<NodeName> HubsApart(DialPlan plan, PeerPlan edge, DatabaseLink filtered) =>
+        EdgeLinks.HubsOf(edge.Record, filtered.Database).OfType<NodeName>().Distinct().Where(hub => plan.Find(hub) is { } other
+            && !(other.Links.TryGetValue(filtered.Database, out var link) && filtered.Rows!.Filter.Tables.All(link.Sends.And(link.Receives).Allows)));
 
     /// <summary>A node that only sends knows of the refusal by the socket that the peer dialled.</summary>
     private static string? Refusal(DatabaseConnectionStatus status) =>
