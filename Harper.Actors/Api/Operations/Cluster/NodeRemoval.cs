@@ -58,6 +58,8 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
         var (name, options) = (NodeValidation.RemovedName(call.Body), RemovalOptions.Of(call.Fields));
         if (options.Cancels) return OperationAnswer.Message(await Drains.CancelAsync(name, cancellation).ConfigureAwait(false));
         var warning = await RemoveAsync(name, options, cancellation).ConfigureAwait(false);
+        if (!membership.View.Settings.Databases.Gossips)
+            warning ??= $"'system' does not replicate, so this was not checked: a node whose only route led to {name} is cut off until it gets another";
         return LifeOperations.Answer(new { Message = $"Successfully removed '{name}' from cluster", Warning = warning });
     }
 

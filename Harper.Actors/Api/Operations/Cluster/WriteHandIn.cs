@@ -38,7 +38,7 @@ internal sealed class WriteHandIn(NodeLife life, PeerCalls calls) : IOperationFa
         if (Parts.Databases.Closed.Any()) throw new OperationError(503, $"Database '{Parts.Databases.Closed.First()}' is closed: see the log");
         var member = known.Records.Find(to.Target.Name) ?? NodeRecord.Of(to.Target.Name);
         var owed = Parts.Databases.All.Where(database => !database.Name.IsSystem).Select(database => (database, Tables: TablesFor(member, database))).ToList();
-        var (transactions, rows) = (0L, 0L);
+        var (transactions, rows, warnings) = (0L, 0L, new HashSet<string>());
         foreach (var (database, tables) in owed.Where(each => !each.Tables.IsNone))
         {
             var batch = new HandedBatch(Parts.Self.Value, database.Name.Value);
@@ -52,12 +52,13 @@ internal sealed class WriteHandIn(NodeLife life, PeerCalls calls) : IOperationFa
         }
 
         var leftOut = string.Join(", ", owed.SelectMany(each => StrandedRows.LeftOut(each.database.Engine.Catalog)));
+        if (leftOut.Length > 0) warnings.Add($"Older records of {leftOut} were not handed in. If 'residency_status' there misses some, {ByHand}");
         return LifeOperations.Answer(new
         {
             Message = $"{member.Name} has the writes of {Parts.Self}",
             Transactions = transactions,
             SpreadRecords = rows,
-            Warning = leftOut.Length == 0 ? null : $"Older records of {leftOut} were not handed in. If 'residency_status' there misses some, {ByHand}",
+            Warning = warnings.Count == 0 ? null : string.Join(". ", warnings),
         });
 
         async Task<double> SendAsync(HandedBatch batch)
@@ -66,6 +67,9 @@ internal sealed class WriteHandIn(NodeLife life, PeerCalls calls) : IOperationFa
             {
                 var request = JsonSerializer.SerializeToUtf8Bytes(batch, OtherNodes.Json);
                 var answer = await calls.CallAsync(to.Target.Url, to.Authorization, request, CallDeadline, cancellation, to.VerifiesTls).ConfigureAwait(false);
+                var oldest = batch.Writes is [var first, ..] ? first.Previous ?? 0 : batch.Table is null ? double.PositiveInfinity : 0;
+                if (oldest < answer.GetProperty(WriteIntake.Settled).GetDouble())
+                    warnings.Add($"'{batch.Database}' has forgotten its deletes since then, so a record that was handed in may have been deleted before");
                 return answer.GetProperty(WriteIntake.Through).GetDouble();
             }
             catch (PeerCallException failure)

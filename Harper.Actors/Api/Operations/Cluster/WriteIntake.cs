@@ -38,7 +38,7 @@ internal sealed record HandedBatch(string Origin, string Database)
 /// <summary><c>take_writes</c>: a member takes what a removed node hands in. That node is no longer trusted, so it needs a super_user's credentials.</summary>
 internal sealed class WriteIntake(MembershipView view, IDatabaseDirectory databases, SpreadTables spread) : IOperationFamily
 {
-    public const string Operation = "take_writes", Through = "through";
+    public const string Operation = "take_writes", Through = "through", Settled = "settled";
 
     public IEnumerable<OperationEntry> Entries => [new(Operation, OperationAccess.SuperUser, RunAsync)];
 
@@ -59,7 +59,8 @@ internal sealed class WriteIntake(MembershipView view, IDatabaseDirectory databa
             throw OperationError.Bad($"The writes cannot be read: {malformed.Message}");
         }
 
-        return LifeOperations.Answer(new { Through = databases.Find(name)?.Engine.Positions.Through.GetValueOrDefault(origin) ?? 0 });
+        var positions = databases.Find(name)?.Engine.Positions;
+        return LifeOperations.Answer(new { Through = positions?.Through.GetValueOrDefault(origin) ?? 0, Settled = positions?.SettledTo ?? 0 });
     }
 
     private async Task TakeAsync(NodeName origin, DatabaseName name, HandedBatch batch, CancellationToken cancellation)
