@@ -122,6 +122,9 @@ public sealed class NodeLifeSpecs : IAsyncDisposable
         await a.CallAsync(Upsert(0));
         while ((await device.HearAsync()).Retain) await a.CallAsync(Upsert(0));
         await device.LeaveAsync();
+        using var sleeper = await MqttProbe.ConnectAsync(a.Address, MqttProbe.Hello("sleeper", expiry: 600));
+        await sleeper.SubscribeAsync("Dog/#");
+        await sleeper.LeaveAsync();
         var missed = Enumerable.Range(1, 12).ToList();
         foreach (var id in missed) await a.CallAsync(Upsert(id));
 
@@ -132,6 +135,11 @@ public sealed class NodeLifeSpecs : IAsyncDisposable
         using var back = await MqttProbe.ConnectAsync(c.Address, MqttProbe.Hello("device", expiry: 600));
         Assert.True(back.Welcome.IsSessionPresent);
         while (missed.Count > 0 && await back.HearAsync() is var heard) missed.RemoveAll(id => heard.Topic == $"Dog/{id}");
+
+        // Once the last log of its time is gone, a session is told so.
+        await c.CallAsync(new { operation = "remove_node", hostname = b.Address });
+        using var late = await MqttProbe.ConnectAsync(c.Address, MqttProbe.Hello("sleeper", expiry: 600));
+        Assert.Equal((0, false), ((int)late.Welcome.ReasonCode, late.Welcome.IsSessionPresent));
 
         static Task UntilPlacedAsync(LocalNode node) => Wait.UntilAsync(
             async () => $"{await node.CallAsync(new { operation = "residency_status" })}".Contains("\"in place\",\"routed\":true"), "the table is routed");

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Harper.Actors.Mqtt.Clients;
 using Harper.Actors.Mqtt.Topics;
+using Harper.Actors.Routing.Following;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
@@ -17,6 +18,8 @@ internal static class SessionOpening
     private const int WillOverhead = 2048;
 
     private static readonly TimeSpan LastPackets = TimeSpan.FromMilliseconds(50), HandOver = TimeSpan.FromSeconds(2), Pause = TimeSpan.FromMilliseconds(5);
+
+    private static readonly TimeSpan AskingLogs = TimeSpan.FromSeconds(20);
 
     /// <param name="session">What the CONNECT asks for.</param>
     /// <param name="isAssigned">This node made the client id, so nobody else has it.</param>
@@ -83,7 +86,7 @@ internal static class SessionOpening
                 last = await HandedOverAsync(broker, last, session.BeganClean).ConfigureAwait(false);
             }
             if (last is not null) last = last with { State = WithoutSpareLogs(broker, last.State) };
-            var isResumed = !session.BeganClean && last is { ExpirySeconds: > 0 } && IsWhole(broker, last);
+            var isResumed = !session.BeganClean && last is { ExpirySeconds: > 0 } && await IsWholeAsync(broker, last).ConfigureAwait(false);
             if (isResumed) session = session with { State = last!.Interrupted().State };
             else if (last is not null) await broker.Shares.EndAsync(last).ConfigureAwait(false);
             await keeper.StoreAsync(session, awaitsPeers: false, replaced: rows.Where(row => row.Node != session.Node)).ConfigureAwait(false);
@@ -133,17 +136,28 @@ internal static class SessionOpening
         return state with { Places = state.Places.RemoveRange(spare) };
     }
 
-    private static bool IsWhole(MqttBroker broker, StoredSession session)
+    private static async Task<bool> IsWholeAsync(MqttBroker broker, StoredSession session)
     {
         foreach (var (name, text) in session.State.Places)
         {
-            // The place in a routed table leaves out origins that never write to it, and its feed finds its gaps by itself.
-            if (TopicFeed.LogOf(name) is not { } log || broker.Databases.Find(log) is not { } database
-                || LogPlace.Parse(text)?.IsWithin(database.Engine.Positions) == true)
-                continue;
+            if (await IsLoggedAsync(broker, name, LogPlace.Parse(text), session.LeftAt).ConfigureAwait(false)) continue;
             broker.Refused(session.Client, TopicFeed.LogIsShort());
             return false;
         }
         return true;
+    }
+
+    private static async Task<bool> IsLoggedAsync(MqttBroker broker, string feed, LogPlace? place, double? leftAt)
+    {
+        var parts = feed.Split('/', 2);
+        if (broker.Databases.Find(new DatabaseName(parts[0])) is not { Engine.Positions: var positions } database) return true;
+        if (TopicFeed.LogOf(feed) is not null) return place?.IsWithin(positions) == true;
+
+        // A routed table is read from the logs of all nodes. They are asked only about a session that is older than the log here.
+        if (place is null || !positions.Floor.Values.Any(floor => floor > leftAt)) return true;
+        if (broker.Space.Find(database.Name, new TableName(parts[1])) is not { } table || broker.RoutedOf(table) is not { } routed) return false;
+        using var use = new FeedUse(routed);
+        using var deadline = new CancellationTokenSource(AskingLogs);
+        return await use.Feed.IsLoggedAsync(place, deadline.Token).ConfigureAwait(false);
     }
 }

@@ -155,6 +155,20 @@ internal sealed class RoutedFeed
         return new FeedPage(FeedTail.Before(end, place), entries, stretches.Any(each => each.Stretch.IsShort));
     }
 
+    /// <summary>Whether, for each origin, some log that answers reaches back to a place. Messages go to every node, so one log has them all.</summary>
+    public async Task<bool> IsLoggedAsync(LogPlace place, CancellationToken cancellation)
+    {
+        await Ready.WaitAsync(cancellation).ConfigureAwait(false);
+        foreach (var (origin, until) in End.Seen.Seen)
+        {
+            var after = place.Seen.Seen.GetValueOrDefault(origin);
+            if (until <= after || AgreedOrigin.Is(origin)) continue;
+            var asked = _logs.Nodes.Select(node => _logs.AskAsync(node, new OriginQuestion(origin, after, until), cancellation));
+            if (!Array.Exists(await Task.WhenAll(asked).ConfigureAwait(false), stretch => stretch is { IsShort: false })) return false;
+        }
+        return true;
+    }
+
     public void Stop()
     {
         _ended.TrySetResult();
