@@ -12,7 +12,7 @@ internal static class AgreementComposition
         var (cluster, databases, clock) = (node.Cluster, node.Running.Databases, node.Running.Services.Clock);
         var all = new AgreedDatabases(cluster.Consensus, databases, cluster.View, node.Running.AdoptAsync);
         var tables = new AgreedTables(cluster.Consensus, databases, cluster.View, cluster.Others, all);
-        var parts = new AgreementParts(databases, cluster.Others, clock, loggers.CreateLogger<AgreedTables>())
+        var parts = all.Parts = new AgreementParts(databases, cluster.Others, clock, loggers.CreateLogger<AgreedTables>())
         {
             Wake = all.Wake,
             Voters = () => cluster.Consensus.OtherVoters,

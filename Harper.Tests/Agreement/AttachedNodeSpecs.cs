@@ -139,6 +139,13 @@ public sealed class AttachedNodeSpecs(BoxOffice office) : IClassFixture<BoxOffic
         await CreateAsync(leader, "alone");
 
         Assert.Equal(0, await InsertAsync(leader, "alone", "taken"));
+        var (status, text, _) = await leader.TryRestAsync("GET", "/Seat/any", null, ("X-Harper-Read", "current"));
+        Assert.True(status == 503, text);
+        Assert.Contains("alone, and may lack records", (await StatusAsync(leader)).Member("alarms").ToString());
+
+        await leader.DoAsync(new { operation = "verify_database", database = "alone" });
+        await leader.UntilCurrentAsync();
+        await UntilKeysAsync(leader, "alone", "taken");
     }
 
     private static async Task CreateAsync(RealNode node, string database) =>

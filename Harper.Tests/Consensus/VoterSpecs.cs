@@ -17,6 +17,13 @@ public sealed class VoterSpecs
         foreach (var node in nodes[1..]) await JoinAsync(node, a);
         foreach (var node in nodes)
             await Wait.UntilAsync(async () => (await StatusAsync(node)).GetProperty("connections").GetArrayLength() == 2, "all know each other");
+        foreach (var node in nodes)
+        {
+            await Wait.UntilAsync(
+                async () => !(await node.CallAsync(new { operation = "restart_status" })).TryGetProperty("waiting_for", out var why)
+                    || why.ValueKind == System.Text.Json.JsonValueKind.Null,
+                "all have replicated with each other");
+        }
 
         cluster.Isolate(a);
         var refused = AssertRefusedAsync(a, "the first decision needs a majority");

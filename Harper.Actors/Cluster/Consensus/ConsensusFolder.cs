@@ -7,6 +7,8 @@ internal static class ConsensusFolder
 {
     public static string In(string root) => Path.Combine(root, "consensus");
 
+    public static bool WasSetAside(string folder) => !Directory.Exists(folder) && Directory.Exists(folder + ".old");
+
     /// <summary>Takes the folder out of use at once. Only the latest such folder is kept.</summary>
     public static void SetAside(string folder, IStoreFactory stores)
     {

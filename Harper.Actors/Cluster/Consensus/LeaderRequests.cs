@@ -122,6 +122,10 @@ internal sealed class LeaderRequests(SeatKeeper keeper, IReadOnlyDictionary<Agre
             throw new VoterLinkException(ConsensusReport.Problem(keeper));
         }
 
+        // An older hub sends an edge the versions of decided changes without its rows, so their arrival would prove nothing.
+        if (through is not null && keeper.Fellows.Flows.IsOuter
+            && keeper.Fellows.All.FirstOrDefault(fellow => fellow.Heard is { Reach: null } && through(fellow.Name)) is { } older)
+            throw new VoterLinkException($"the hub {older.Name} is older than this node, so upgrade it");
         through ??= _ => true;
         var reached = keeper.Fellows.Hubs.Select(hub => hub.Name).ToList();
         if (reached.Count == 0) throw new VoterLinkException(ConsensusReport.Problem(keeper));

@@ -75,6 +75,7 @@ internal sealed class SeatKeeper
         get
         {
             var reach = Fellows.Flows with { CannotFound = _cannotFound };
+            if (_seat?.Log.Seat.Weight != LogWeight.Firm && !reach.IsOuter && MayHaveMissedGroup) reach = reach with { MayKnowGroup = true };
             if (Raft is { } raft && IsVoter)
             {
                 var leader = raft.LeaderName is { } name && (name == Self || Fellows.LinkTo(name).Trouble is null) ? name : (NodeName?)null;
@@ -108,6 +109,10 @@ internal sealed class SeatKeeper
         _ when Volatile.Read(ref _foundedAt) is > 0 and var at && Stopwatch.GetElapsedTime(at) < GrowthPatience => "the members are becoming voters",
         _ => Fellows.Newcomer() is { } name ? $"{name} has just joined" : null,
     };
+
+    /// <summary>A node whose folder is new has never replicated with a member that is away, and may have been a voter with it in its former life.</summary>
+    private bool MayHaveMissedGroup => ConsensusFolder.WasSetAside(_parts.Folder) || Fellows.All.Any(fellow => fellow is { IsOuter: false, IsUnmet: false }
+        && !_parts.Databases.All.Any(database => database.Engine.Positions.PeerIncarnations.ContainsKey(fellow.Name)));
 
     private bool IsRemoved => _parts.View.Current.Records.IsRemoved(Self);
 

@@ -62,6 +62,11 @@ internal static class Grouping
             return new GroupStep.Leave($"it has decided nothing, and {heavier.Name} has another group", OnlyIfLight: true);
         var firm = foreign.Where(each => each.Seat.Weight == LogWeight.Firm).Select(each => each.Name).ToImmutableArray();
         if (!firm.IsEmpty) return new GroupStep.Split(firm);
+
+        // A node with a new folder may have founded its group alone, before it joined.
+        if (seat.Weight == LogWeight.Unused && electors.Find(fellow => fellow is { IsUnmet: false, Heard: null }) is { } unheard
+            && electors.Select(fellow => fellow.Heard).Append(own).Any(said => said?.Reach is { MayKnowGroup: true }))
+            return new GroupStep.Wait($"{unheard.Name} may have a group already, and does not answer ({unheard.Trouble}). Start it, or remove it");
         return seat.Weight == LogWeight.Unused && WhyNoQuorum(electors, fellow => fellow.Heard?.Seat?.Group.Id == seat.Group.Id) is { } few
             ? new GroupStep.Wait(few) : new GroupStep.Stay();
     }

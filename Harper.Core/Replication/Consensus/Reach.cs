@@ -14,7 +14,7 @@ internal sealed record Reach
 
     public bool HasAgreedData { get; init; }
 
-    /// <summary>The node has changes that some group has decided, or is still copying and may get some.</summary>
+    /// <summary>There may be a group: the node has decided changes, is still copying, has given up a log, or has never replicated with some member.</summary>
     public bool MayKnowGroup { get; init; }
 
     /// <summary>The node has been unable to found a group for a while, so the next by name need not wait for it.</summary>

@@ -82,6 +82,9 @@ public abstract record SchemaEdit
     /// <summary>Carries out a drop that the cluster has decided at a version, of the table that was made at <paramref name="Born"/>.</summary>
     internal sealed record EndTable(TableName Table, double Version, double Born) : SchemaEdit;
 
+    /// <summary>Sets <see cref="TableDefinition.WasDroppedAlone"/>, unless another table has the name by now.</summary>
+    internal sealed record MarkDroppedAlone(TableName Table, int Id, bool Value) : SchemaEdit;
+
     public sealed record CreateAttribute(TableName Table, string Attribute, string? Type = null) : SchemaEdit;
 
     /// <summary>Builds the index of an attribute, unless it has one.</summary>

@@ -52,6 +52,11 @@ public sealed class VoterChoiceSpecs
         Assert.IsType<GroupStep.Wait>(Step(away with { IsUnmet = true }, fresh));
         Assert.IsType<GroupStep.Wait>(Step(away, fresh with { Reach = new Reach { MayKnowGroup = true } }));
         Assert.IsType<GroupStep.Wait>(Step(away, fresh with { Reach = null }));
+
+        var founder = fresh with { Seat = SeatIn(new Group(Guid.NewGuid(), []), LogWeight.Unused) };
+        Fellow[] joined = [away, new(Name('c'), fresh with { Seat = SeatIn(founder.Seat.Group, LogWeight.Empty) }, null)];
+        Assert.IsType<GroupStep.Stay>(Grouping.Decide(Name('b'), founder, joined));
+        Assert.IsType<GroupStep.Wait>(Grouping.Decide(Name('b'), founder with { Reach = new Reach { MayKnowGroup = true } }, joined));
     }
 
     [Fact]

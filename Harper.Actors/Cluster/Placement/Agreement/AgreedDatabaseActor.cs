@@ -23,7 +23,7 @@ internal sealed class AgreedDatabaseActor : DescribedActor, IWithTimers
     private readonly CancellationTokenSource _stopping = new();
     private readonly HashSet<object> _running = [];
     private bool _appliesAgain;
-    private long _asksAt;
+    private long _asksAt, _comparesAt;
 
     public AgreedDatabaseActor(AgreedDatabases all, DatabaseName name)
     {
@@ -72,6 +72,8 @@ internal sealed class AgreedDatabaseActor : DescribedActor, IWithTimers
         Apply();
         if (Environment.TickCount64 >= Volatile.Read(ref _asksAt) && !_running.Contains(nameof(AskForDropsAsync)))
             Own(nameof(AskForDropsAsync), AskForDropsAsync(_stopping.Token));
+        if (Environment.TickCount64 >= Volatile.Read(ref _comparesAt) && !_running.Contains(nameof(CompareAsync)))
+            Own(nameof(CompareAsync), CompareAsync(_stopping.Token));
     }
 
     private void Apply()
@@ -85,6 +87,17 @@ internal sealed class AgreedDatabaseActor : DescribedActor, IWithTimers
         if (task.IsCompletedSuccessfully) return;
         _running.Add(work);
         task.PipeTo(Self, success: () => new Ended(work, null), failure: failure => new Ended(work, failure));
+    }
+
+    private async Task CompareAsync(CancellationToken stopping)
+    {
+        if (_all.Databases.Find(_name) is not { } database) return;
+        var began = Environment.TickCount64;
+        foreach (var table in LoneDrops.InDoubt(_all.Parts, database))
+            await LoneDrops.CompareAsync(_all.Parts, database, table, stopping).ConfigureAwait(false);
+
+        // A digest reads the whole table, so a large one is compared seldom.
+        Volatile.Write(ref _comparesAt, began + (10 * (Environment.TickCount64 - began)));
     }
 
     private async Task AskForDropsAsync(CancellationToken stopping)

@@ -21,6 +21,9 @@ internal sealed class AgreedDatabases(IConsensus consensus, IDatabaseDirectory d
 
     public MembershipView View => view;
 
+    /// <summary>Set while the node is put together.</summary>
+    public AgreementParts Parts { get; set; } = null!;
+
     /// <summary>That of the log which is open now; null: this node has none.</summary>
     public TablesMachine? Machine { get; set; }
 

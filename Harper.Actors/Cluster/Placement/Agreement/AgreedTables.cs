@@ -64,6 +64,12 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         var proposal = Proposal.WithoutWrites(database.Name, ProposalPurpose.Judge, []);
         WriteResult.Of(await AskAsync(database, proposal, cancellation).ConfigureAwait(false)).OrThrow();
 
+        foreach (var table in LoneDrops.InDoubt(actors.Parts, database))
+        {
+            if (!await LoneDrops.WaitAsync(database, table, cancellation).ConfigureAwait(false))
+                throw Unavailable($"This node {LoneDrops.Describe(database, table)}");
+        }
+
         // The vector of an attached node has passed over what a wider filter or direction is still bringing.
         if (database.Engine.Positions.Copy is not null && consensus.OtherVoters is null
             && !await database.WaitUntilAsync(() => database.Engine.Positions.Copy is null, ArrivalDeadline, cancellation).ConfigureAwait(false))
@@ -84,7 +90,12 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     /// <summary>Whether other nodes may judge writes too.</summary>
     public bool IsShared => others.Deciding.Any();
 
-    public IEnumerable<string> Alarms(double now) =>
+    public IEnumerable<string> Alarms(double now) => UndecidedWrites(now).Concat(
+        from database in databases.All
+        from table in LoneDrops.InDoubt(actors.Parts, database)
+        select $"This node {LoneDrops.Describe(database, table)}");
+
+    private IEnumerable<string> UndecidedWrites(double now) =>
         from database in databases.All
         from write in database.Engine.Counts.Undecided.OrderBy(write => write.Value.At)
         where now - write.Value.At < AlarmMs && database.Engine.Catalog.Find(write.Key.Table) is { IsAgreed: true }
@@ -139,6 +150,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
         // A refusal waits too, so that a caller who reads again finds what made it fail.
         var hasArrived = await database.WaitForVersionAsync(verdict.Last, ArrivalDeadline, cancellation).ConfigureAwait(false);
+        if (hasArrived && proposal.Tables.IsEmpty && verdict.Last.Version > 0)
+            hasArrived = await database.WaitUntilAsync(() => Covers(database, verdict.Last.Origin), ArrivalDeadline, cancellation).ConfigureAwait(false);
         if (verdict.Result is CommitResult.Rejected { Reason: CommitRejection.Overloaded } busy) throw Unavailable(busy.Message);
         if (hasArrived || verdict.Result is CommitResult.Rejected) return verdict.Result;
         var behind = $"This node has not received all that the cluster has decided for database '{database.Name}'";
@@ -146,6 +159,11 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
             ? Unavailable($"{behind}: try again, or ask another node")
             : Unavailable($"{behind}, so the write {UndecidedException.Words}: read on another node before you repeat it").As(WriteCase.Unknown);
     }
+
+    /// <summary>False: a peer with narrower directions has brought a version without the changes of a table that this node gets from another.</summary>
+    private bool Covers(IDatabaseHandle database, NodeName origin) => !database.Engine.Positions.Covers.TryGetValue(origin, out var covered)
+        || database.Engine.Catalog.Tables.Values.All(table => !table.IsAgreed || covered.Allows(table.Name)
+            || !others.Deciding.Any(peer => others.Receives(peer, database.Name, table.Name)));
 
     /// <summary>One group of voters decides for all databases, and its leader needs every record.</summary>
     private void RefuseUnshared(DatabaseCatalog catalog, Proposal proposal)

@@ -115,6 +115,11 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         foreach (var (name, _) in round.SelectMany(waiting => waiting.Proposal.Tables))
         {
             if (database.Engine.Catalog.Find(name) is not { IsAgreed: true, Began: > 0 } table || _whole.Contains(table.Incarnation)) continue;
+            if (LoneDrops.InDoubt(parts, database).Any(each => each.Id == table.Id)
+                && !await LoneDrops.WaitAsync(database, table, default).ConfigureAwait(false))
+                throw Resign(lead, parts, LoneDrops.Describe(database, table));
+
+            // An earlier version has left no mark of such a drop.
             if (await MemberPositions.WhoHasMoreAsync(parts, database, table, basis).ConfigureAwait(false) is { } fuller)
                 throw Resign(lead, parts, $"has dropped '{decided.Name}.{name}' alone, and may lack records that {fuller} has: run verify_database on it");
             _whole.Add(table.Incarnation);

@@ -32,6 +32,17 @@ internal static class TableLives
         return null;
     }
 
+    public static CommitResult.Rejected? Mark(CommitGroup group, SchemaEdit.MarkDroppedAlone mark)
+    {
+        if (group.State.Tables.GetValueOrDefault(mark.Table) is not { Definition.IsAgreed: true } table || table.Id != mark.Id) return null;
+
+        // An edge cannot compare its rows with those of a hub, so it could never tell that it has them again.
+        if (mark.Value && group.Positions.RowFilters.Values.Any(filter => filter.Edge == group.State.Self && filter.Tables.Contains(mark.Table)))
+            return new(CommitRejection.InvalidSchema, $"An edge cannot drop the agreed table '{mark.Table}' alone: take it out of its filter first");
+        TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { WasDroppedAlone = mark.Value } });
+        return null;
+    }
+
     /// <summary>Ends this node's table if a peer announces its successor. False: the peer has a table that has ended, so its word does not count.</summary>
     public static bool Precede(CommitGroup group, TableSpec announced)
     {

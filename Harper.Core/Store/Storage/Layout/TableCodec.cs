@@ -32,7 +32,7 @@ internal sealed record DroppedAttribute(string Name, DroppedLife Life);
 /// <summary>The stored form of a table's definition.</summary>
 internal static class TableCodec
 {
-    private const byte SchemaDefined = 1, Sealed = 2, Audit = 4, Exported = 8, Declared = 16, Thinned = 32, NoTopics = 64;
+    private const byte SchemaDefined = 1, Sealed = 2, Audit = 4, Exported = 8, Declared = 16, Thinned = 32, NoTopics = 64, DroppedAlone = 128;
     private const byte Indexed = 1, PrimaryKey = 2, Nullable = 4, HasLeft = 8, Unique = 16;
     private const byte FromSchema = 1, Lifts = 2;
 
@@ -47,7 +47,7 @@ internal static class TableCodec
         to.Text(definition.Name.Value).Text(definition.PrimaryKey).Guid(definition.Incarnation);
         to.Byte((byte)((definition.SchemaDefined ? SchemaDefined : 0) | (definition.Sealed ? Sealed : 0) | (definition.Audit ? Audit : 0)
             | (definition.Exported ? Exported : 0) | (table.Declared ? Declared : 0) | (definition.IsThinned ? Thinned : 0)
-            | (definition.HasNoTopics ? NoTopics : 0)));
+            | (definition.HasNoTopics ? NoTopics : 0) | (definition.WasDroppedAlone ? DroppedAlone : 0)));
         to.Byte(definition.Replicate switch { null => 0, false => 1, true => 2 });
         Optional(to, definition.ExpirationSeconds);
         Optional(to, definition.EvictionSeconds);
@@ -108,6 +108,7 @@ internal static class TableCodec
             Sealed = (flags & Sealed) != 0,
             Audit = (flags & Audit) != 0,
             Exported = (flags & Exported) != 0,
+            WasDroppedAlone = (flags & DroppedAlone) != 0,
             HasNoTopics = (flags & NoTopics) != 0,
             ExportPath = exportPath,
             Derived = DerivedAttributes.Parse(derived),
