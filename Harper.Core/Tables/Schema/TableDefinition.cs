@@ -84,6 +84,8 @@ public sealed record TableDefinition
     /// <summary>The cluster has decided at this version to drop a table of this name, so no change up to it counts on any node. 0: it never has.</summary>
     internal double DroppedUpTo { get; init; }
 
+    internal bool IsEndedByDecision => DroppedUpTo > 0 && DroppedUpTo >= Born;
+
     /// <summary>An agreed table of this name was dropped on this node alone, and this one has not been found equal to that of the others since.</summary>
     internal bool WasDroppedAlone { get; init; }
 

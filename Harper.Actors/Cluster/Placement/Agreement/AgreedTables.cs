@@ -162,7 +162,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     /// <summary>False: a peer with narrower directions has brought a version without the changes of a table that this node gets from another.</summary>
     private bool Covers(IDatabaseHandle database, NodeName origin) => !database.Engine.Positions.Covers.TryGetValue(origin, out var covered)
-        || database.Engine.Catalog.Tables.Values.All(table => !table.IsAgreed || covered.Allows(table.Name)
+        || database.Engine.Catalog.Tables.Values.All(table => !table.IsAgreed || covered.Allows(table.Name) || table.AgreedSince > database.VersionOf(origin)
             || !others.Deciding.Any(peer => others.Receives(peer, database.Name, table.Name)));
 
     /// <summary>One group of voters decides for all databases, and its leader needs every record.</summary>

@@ -84,7 +84,13 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
     public bool Offer(TableFilter offered, ReplicationPositions positions, DatabaseCatalog? catalog = null)
     {
         if (!batches) return false;
-        if (catalog is not null && !ReferenceEquals(catalog.Dropped, _droppedOf)) (_droppedOf, _dropped) = (catalog.Dropped, TableFilter.Only(catalog.Dropped.Keys.Take(TableFilter.MaxNames)));
+        if (catalog is not null && !ReferenceEquals(catalog.Dropped, _droppedOf))
+        {
+            // No node has rows of a table that the cluster has dropped, so a copy from here lacks none.
+            var alone = catalog.Dropped.Where(each => !each.Value.IsEndedByDecision).Select(each => each.Key);
+            (_droppedOf, _dropped) = (catalog.Dropped, TableFilter.Only(alone.Take(TableFilter.MaxNames)));
+        }
+
         return _dictionary.Origins.Offer(offered, positions, _dropped);
     }
 

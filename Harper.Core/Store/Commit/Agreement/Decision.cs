@@ -90,7 +90,7 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
     /// </summary>
     private bool Fits(DatabaseCatalog catalog, in Change change, double version) => catalog.Find(change.Table) is { } table
         ? change.Kind == ChangeKind.Message || version < table.Began || (table.IsAgreed && table.AgreedSince <= Since)
-        : catalog.Dropped.ContainsKey(change.Table);
+        : catalog.Dropped.TryGetValue(change.Table, out var dropped) && !(dropped.IsEndedByDecision && version > dropped.DroppedUpTo);
 
     private static Decision ReadHead(ref ByteParser parser)
     {

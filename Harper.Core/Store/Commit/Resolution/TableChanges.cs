@@ -46,7 +46,7 @@ internal static class TableChanges
             Incarnation = state.NewGuid(),
             Born = spec.Born,
             Ruled = spec.Ruled,
-            WasDroppedAlone = state.Dropped.GetValueOrDefault(spec.Name)?.Definition is { WasDroppedAlone: true } last && last.DroppedUpTo < last.Born,
+            WasDroppedAlone = state.Dropped.GetValueOrDefault(spec.Name)?.Definition is { WasDroppedAlone: true, IsEndedByDecision: false },
             DroppedUpTo = Math.Max(spec.DroppedUpTo, state.Dropped.GetValueOrDefault(spec.Name)?.Definition.DroppedUpTo ?? 0),
             Began = DroppedLife.Beginning(state.Dropped.ContainsKey(spec.Name) ? spec.Born : spec.Began, group.Now, state.Settings.MaxClockAheadMs),
             Attributes = attributes,

@@ -16,7 +16,7 @@ internal sealed record StoredTable(
 {
     /// <summary>When the table was created and dropped.</summary>
     // A decided drop counts from the decision, because a node that was away carries it out long after the next table was made.
-    public DroppedLife Life => new(Definition.Born, Definition.DroppedUpTo is > 0 and var decided && decided >= Definition.Born ? decided : DroppedAt ?? 0);
+    public DroppedLife Life => new(Definition.Born, Definition.IsEndedByDecision ? Definition.DroppedUpTo : DroppedAt ?? 0);
 
     public DroppedAttribute? FindDropped(string attribute)
     {

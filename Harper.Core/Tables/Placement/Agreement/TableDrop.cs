@@ -22,7 +22,7 @@ internal sealed record TableDrop(TableName Table, double Version, double Born)
 
     /// <summary>Whether a decision, and not this node alone, has dropped the table.</summary>
     public static bool HasEnded(DatabaseCatalog? catalog, TableName table) =>
-        catalog?.Find(table) is null && catalog?.Dropped.GetValueOrDefault(table) is { DroppedUpTo: > 0 } dropped && dropped.DroppedUpTo >= dropped.Born;
+        catalog?.Find(table) is null && catalog?.Dropped.GetValueOrDefault(table) is { IsEndedByDecision: true };
 
     public bool IsDueIn(DatabaseCatalog catalog) => catalog.Find(Table) is { IsAgreed: true } table && table.DroppedUpTo < Version;
 }
