@@ -94,7 +94,9 @@ public sealed class DrainSpecs
         Assert.Equal((5, Rows), ((await a.CallAsync(counter))[0].GetProperty("visits").GetInt32(), await CountAsync(b, "dog")));
         await RefusesAsync(c, new { operation = "hand_in_writes", hostname = a.Name, authorization = "Basic eDp5" }, 502, "Unauthorized");
         await RefusesAsync(a, new { operation = "take_writes", origin = b.Name, database = "data" }, 409, "not known as removed");
-        await RefusesAsync(await cluster.StartAgainAsync(c, options => options with { Network = new() }), Upsert("probe", 1), 503, "was removed");
+        await c.CallAsync(new { operation = "add_node", url = a.Url, authorization = Credentials });
+        await Wait.UntilAsync(() => c.Has("probe", 1), "the pause has ended with the removal, and the node is copied");
+        await RefusesAsync(await cluster.StartAgainAsync(d, options => options with { Network = new() }), Upsert("probe", 1), 503, "was removed");
     }
 
     [Fact]

@@ -151,6 +151,20 @@ public sealed class SendingSpecs
     }
 
     [Fact]
+    public void Rule_21_a_request_that_has_waited_should_be_made_anew_before_decided_changes_cause_a_copy()
+    {
+        var agreed = Harper.Core.Agreement.AgreedOrigin.Of(Ours);
+        var copying = Here with { Copy = new CopyCursor(Third, Guid.NewGuid(), Vector(), 0, null, default, 0, 0, false) };
+        var copied = Here with { Through = Here.Through.SetItem(agreed, 500), Floor = Here.Floor.SetItem(agreed, 500) };
+        SubscriptionEntry[] stale = [new(Self, Now), new(agreed, 400)];
+
+        var waiting = Ask(Start(copying, OursNamed(Peer)), copying, stale).State;
+        Assert.Equal(SendingPhase.Ended, On(waiting, copied, new SendingEvent.OwnCopyChanged(false)).State.Phase);
+        Of<SendingEffect.Stream>(Ask(Start(copied, OursNamed(Peer)), copied, stale[0], new SubscriptionEntry(agreed, 500)));
+        Of<SendingEffect.Copy>(Ask(Start(copied, OursNamed(Peer)), copied, stale));
+    }
+
+    [Fact]
     public void Rule_21_an_own_copy_should_close_no_original_that_takes_only_what_was_written_here()
     {
         var known = Here with { Confirmed = Vector((Peer, Now - 1)) };

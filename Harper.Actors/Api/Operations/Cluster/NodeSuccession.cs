@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Harper.Actors.Membership;
 using Harper.Actors.Operations;
+using Harper.Actors.Transport;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
@@ -11,7 +12,7 @@ namespace Harper.Actors.Cluster;
 /// <summary><c>replace_node</c> and <c>move_node</c>: another machine, or another address, takes the place of one that no longer answers.</summary>
 internal sealed class NodeSuccession(LifeParts parts, NodeRemoval removal, NodeIntroduction introduction, JoinTokens tokens) : IOperationFamily
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100), TrustPatience = TimeSpan.FromSeconds(10);
 
     public IEnumerable<OperationEntry> Entries =>
     [
@@ -21,7 +22,8 @@ internal sealed class NodeSuccession(LifeParts parts, NodeRemoval removal, NodeI
 
     private async ValueTask<OperationAnswer> ReplaceAsync(OperationCall call, CancellationToken cancellation)
     {
-        var (name, options) = (SilentNode(call, "add the new node, then send remove_node, which drains this one"), RemovalOptions.Of(call.Fields));
+        var options = RemovalOptions.Of(call.Fields);
+        var name = await SilentNodeAsync(call, "add the new node, then send remove_node, which drains this one", cancellation).ConfigureAwait(false);
         var token = (await tokens.CreateAsync(call.Fields, cancellation).ConfigureAwait(false)).Deserialize<Dictionary<string, string?>>()!;
         if (await RemoveAsync(name, options, cancellation).ConfigureAwait(false) is { } warning) token["warning"] = warning;
         token["message"] = $"'{name}' is removed. Start its successor with an empty folder: harper start --NODE_HOSTNAME NAME --join TOKEN";
@@ -30,7 +32,8 @@ internal sealed class NodeSuccession(LifeParts parts, NodeRemoval removal, NodeI
 
     private async ValueTask<OperationAnswer> MoveAsync(OperationCall call, CancellationToken cancellation)
     {
-        var (name, options) = (SilentNode(call, "start it with its new address first"), RemovalOptions.Of(call.Fields));
+        var options = RemovalOptions.Of(call.Fields);
+        var name = await SilentNodeAsync(call, "start it with its new address first", cancellation).ConfigureAwait(false);
         if (call.Fields.Text("to") is not { } renamed || renamed == name.Value)
             return await RedirectAsync(name, call, options, cancellation).ConfigureAwait(false);
 
@@ -60,13 +63,16 @@ internal sealed class NodeSuccession(LifeParts parts, NodeRemoval removal, NodeI
         return OperationAnswer.Message($"'{name}' is now at {url}");
     }
 
-    private NodeName SilentNode(OperationCall call, string remedy)
+    private async Task<NodeName> SilentNodeAsync(OperationCall call, string remedy, CancellationToken cancellation)
     {
         var check = new FieldCheck(call.Fields);
         var name = new NodeName(check.Required("hostname"));
         check.Throw();
         var records = parts.View.Current.Records;
         if (records.Find(name) is null && !records.IsRemoved(name)) throw OperationError.Bad($"{name} does not exist");
+
+        // The connections of a node that has just died count for a moment longer.
+        for (var looks = 0; looks < 20 && IsDialled(name); looks++) await Task.Delay(Pause, cancellation).ConfigureAwait(false);
         return name == parts.Self || IsDialled(name) ? throw new OperationError(409, $"{name} still answers at its address: {remedy}") : name;
     }
 
@@ -80,8 +86,14 @@ internal sealed class NodeSuccession(LifeParts parts, NodeRemoval removal, NodeI
     {
         for (var started = Stopwatch.GetTimestamp(); !IsDialled(name); await Task.Delay(Pause, cancellation).ConfigureAwait(false))
         {
-            if (Stopwatch.GetElapsedTime(started) < wait) continue;
             var error = parts.Board.Find(name)?.Databases.Values.Select(link => link.LastError).MaxBy(error => error?.TimeMs);
+            if (error?.Code == nameof(PeerTransportFailure.Untrusted) && Stopwatch.GetElapsedTime(started) > TrustPatience)
+            {
+                throw new OperationError(409, $"{name} needs a certificate for its new address ({error.Reason}). On that node run add_node with hostname "
+                    + $"{parts.Self}, 'force_signing': true and 'authorization', then send move_node again");
+            }
+
+            if (Stopwatch.GetElapsedTime(started) < wait) continue;
             throw new OperationError(409, $"The new address is stored, but {name} does not answer there: {error?.Reason ?? "it is still being dialled"}");
         }
     }

@@ -1,4 +1,5 @@
 using System.Net;
+using Harper.Core.Links;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
 
@@ -231,7 +232,12 @@ internal sealed class NodeLife
 
     private async Task OnIntroducedAsync()
     {
+        var wasDisowned = _mark == Disowned;
         _news.OnIntroduced();
+
+        // A node that was removed while away still has its record, and a pause from then would keep its new databases empty.
+        if (wasDisowned && !StoredLinks.All(_parts.View.Current.Records.Find(_parts.Self)).IsEmpty)
+            await _parts.Membership.WriteAsync(_parts.Self, [NodeField.Null(StoredLinks.Field)], CancellationToken.None).ConfigureAwait(false);
         if (_mark is not null) await InTurnAsync(() => MarkAsync(null), CancellationToken.None).ConfigureAwait(false);
     }
 

@@ -52,7 +52,7 @@ internal sealed record LifeFacts(NodeName Self)
 
     /// <summary>Why writes are refused; null: they are taken. A node that only stops takes them to the end, since it keeps its disk.</summary>
     public string? Refusal => State == NodeState.Removed
-        ? $"{Self} was removed from its cluster, so nothing was written: turn to a member, or send add_node or run_alone to this node"
+        ? $"{Self} was removed from its cluster, so nothing was written: turn to a member. On this node, hand_in_writes comes before add_node or run_alone"
         : IsLeaving && HasMovedClients ? $"{Self} is draining to leave its cluster, so nothing was written: turn to another node"
         : SeeksCluster ? $"{Self} is joining its cluster, so nothing was written: turn to another node"
         : null;

@@ -115,7 +115,11 @@ public abstract record SendAnswer
     public sealed record Stream(SendPlan Plan) : SendAnswer;
 
     /// <param name="Reason">Why there is a full copy, for the log.</param>
-    public sealed record Copy(CopyPlan Plan, string Reason) : SendAnswer;
+    public sealed record Copy(CopyPlan Plan, string Reason) : SendAnswer
+    {
+        /// <summary>The log is too short for changes that the cluster has decided, which a request never excludes.</summary>
+        internal bool IsForDecided { get; init; }
+    }
 
     /// <summary>One of ours has changes of this node that are newer than the newest here: they were lost here (rule 16).</summary>
     public sealed record OwnWritesAhead(double Seen) : SendAnswer;

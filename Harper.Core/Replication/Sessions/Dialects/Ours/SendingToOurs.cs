@@ -91,7 +91,11 @@ internal sealed class SendingToOurs : SendingDialect
 
         if (resume is not null) return FullCopy(plan, positions, "the peer asked for it", self, since);
         if (BelowFloor(plan, positions, out var origin))
-            return FullCopy(plan, positions, $"the log of {origin} does not reach back to {starts.GetValueOrDefault(origin):R}", self, since: 0);
+        {
+            var whole = FullCopy(plan, positions, $"the log of {origin} does not reach back to {starts.GetValueOrDefault(origin):R}", self, since: 0);
+            return whole with { IsForDecided = positions.Floor.Any(at => Agreement.AgreedOrigin.Is(at.Key) && starts.GetValueOrDefault(at.Key) < at.Value) };
+        }
+
         plan = plan with { RowsAfter = confirmed };
         return new SendAnswer.Stream(plan with { After = ScanStart(plan, positions, confirmed), Passed = positions.Confirmed.GetValueOrDefault(peer) });
     }
