@@ -66,6 +66,11 @@ public sealed class AttachedNodeSpecs(BoxOffice office) : IClassFixture<BoxOffic
         await Wait.UntilAsync(() => Hub.Data!.Engine.Positions.Confirmed.GetValueOrDefault(new(shop.Address)) >= Hub.Data.LogEnd, "the hub has sent all");
         Assert.Equal(merged, shop.Data.Engine.Counts.MergedChanges);
 
+        object[] without = [flow[0], new { database = "data", edge = shop.Address, where, excludeTables = where.Keys }];
+        await JoinAsync(shop, Hub, without, without);
+        Assert.Equal(400, await SendAsync(shop, "GET", "/Voucher/v0", null, ("X-Harper-Read", "current")));
+        await JoinAsync(shop, Hub, flow, flow);
+
         foreach (var hub in office.Nodes) office.Links.Cut(shop.Address, hub.Address);
         await Hub.DoAsync(new { operation = "drop_table", table = "Voucher", replicated = true });
         foreach (var hub in office.Nodes) office.Links.Mend(shop.Address, hub.Address);

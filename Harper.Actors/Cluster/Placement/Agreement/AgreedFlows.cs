@@ -32,6 +32,17 @@ internal static class AgreedFlows
         && Allows(proposal, link.SessionReceives, link.SessionSends)
         && (database is null || proposal is not { Tables.IsEmpty: true, Purpose: ProposalPurpose.Judge } || Filled(database).All(link.SessionReceives.Allows));
 
+    /// <summary>A filtered agreed table that only some hubs send. The others raise the vector without its rows, so that proves nothing. Null: none.</summary>
+    public static TableDefinition? SentUnevenly(MembershipSnapshot known, IDatabaseHandle database)
+    {
+        if (database.Engine.Positions.RowFilters.Count < 2) return null;
+        var links = known.Plan.Peers.Values.Select(peer => peer.Links.GetValueOrDefault(database.Name)?.Rows).OfType<Core.Edges.FilteredLink>()
+            .Where(link => link.Filter.Edge == known.Settings.Self && !link.Receives.IsNone).ToList();
+        return database.Engine.Catalog.Tables.Values.FirstOrDefault(table => table.IsAgreed
+            && links.Exists(link => link.Filter.Down.ContainsKey(table.Name) && link.Receives.Allows(table.Name))
+            && links.Exists(link => !link.Receives.Allows(table.Name)));
+    }
+
     /// <summary>The database has no agreed records here, and no member may send it any.</summary>
     public static bool IsShutOut(MembershipSnapshot known, IDatabaseHandle database) => !known.Plan.Peers.IsEmpty && !Filled(database).Any()
         && known.Plan.Peers.Values.All(peer => LinkOf(known, peer, database.Name, database.Engine.Catalog).SessionReceives.IsNone);

@@ -128,6 +128,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     private async Task<CommitResult> AskAsync(IDatabaseHandle database, Proposal proposal, CancellationToken cancellation)
     {
+        if (AgreedFlows.SentUnevenly(view.Current, database) is { } uneven)
+            throw OperationError.Bad($"Only some hubs send the agreed table '{database.Name}.{uneven.Name}' to this edge: give all the same 'excludeTables'");
         var bytes = proposal.Request.Bytes > Proposal.MaxBytes ? default : proposal.Write();
         if (bytes.Length is 0 or > Proposal.MaxBytes) return new CommitResult.Rejected(CommitRejection.TooLarge, Proposal.TooLarge);
         var onlyReads = !proposal.IsDrop && proposal.Request.Writes.All(write => write.Mode == WriteMode.Check);
