@@ -159,6 +159,30 @@ public sealed class SecureJoinSpecs : IAsyncDisposable
         Assert.Equal(PeerClose.Policy, (await socket.Ended.WaitAsync(Wait.Deadline, TestContext.Current.CancellationToken)).Code);
     }
 
+    [Fact]
+    public async Task A_renamed_node_should_raise_an_alarm_until_it_has_a_certificate_for_its_new_name()
+    {
+        var prefix = Loopback.TakePrefix();
+        var (a, b) = (await StartAsync($"{prefix}.1"), await StartAsync($"{prefix}.2"));
+        await b.CallAsync(Join(a));
+        await a.InsertAsync("dog", 1, "Penny");
+        await Wait.UntilAsync(() => b.Has("dog", 1), "the row crosses");
+        await b.DisposeAsync();
+        await Wait.UntilAsync(() => a.IsCutOff, "the old name is silent");
+        var renamed = await b.StartAgainAsync(options => options with { Name = $"{prefix}.3" });
+        _nodes.Add(renamed);
+        await renamed.InsertAsync("dog", 2, "Harper");
+        await Wait.UntilAsync(IsAlarmedAsync, "the node says that nobody gets its writes");
+
+        await renamed.CallAsync(Join(a, force: true));
+        await a.CallAsync(new { operation = "move_node", hostname = b.Name, to = renamed.Name });
+        await a.InsertAsync("dog", 3, "Kato");
+        await Wait.UntilAsync(async () => a.Has("dog", 2) && renamed.Has("dog", 3) && !await IsAlarmedAsync(), "rows cross both ways");
+        Assert.Equal([a.Name, renamed.Name], a.Members);
+
+        async Task<bool> IsAlarmedAsync() => (await renamed.StateAsync()).Contains("No member lets this node in", StringComparison.Ordinal);
+    }
+
     private static Task WaitForTreeAsync(ClusterNode node, string other) => Wait.UntilAsync(async () =>
     {
         try

@@ -96,7 +96,10 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
         }
 
         var judged = spread.All.SelectMany(table => spread.Peers.PeersOf(table).Select(peer => (table.ToString(), peer.Peer))).ToHashSet();
-        var asked = board.All.Where(peer => peer.IsReachable && peer.Plan.Url is not null && spread.Peers.IsCapable(peer.Peer));
+
+        // Sessions ask anew when a node has gone, so a peer that is well may not count as connected just now.
+        var asked = board.All.Where(peer => (peer.IsReachable || !leaving.Contains(peer.Peer)) && peer.Plan.Url is not null
+            && spread.Peers.IsCapable(peer.Peer));
         foreach (var share in (await Task.WhenAll(asked.Select(peer => SharesKnownToAsync(peer, cancellation))).ConfigureAwait(false)).SelectMany(shares => shares))
         {
             if (!leaving.Contains(share.Holder) || judged.Contains(share)) continue;

@@ -105,7 +105,7 @@ internal sealed class NodeLife
         }
     }
 
-    public IEnumerable<string> Alarms() => _facts.State != NodeState.Removed ? _drain?.Alarms ?? []
+    public IEnumerable<string> Alarms() => _facts.State != NodeState.Removed ? _drain?.Alarms ?? AlarmsOfStranger()
         : ["This node was removed from its cluster, and takes no writes. If it did not drain, hand_in_writes gives the cluster what only this node has. "
             + "After that stop it, rejoin with add_node, or use it on its own with run_alone."];
 
@@ -172,6 +172,19 @@ internal sealed class NodeLife
             _parts.Databases.Fence.Refusal = _facts.Refusal;
             if (_facts.SendsClientsAway != before.SendsClientsAway) TurnClients();
             if (_facts != before) Wake();
+        }
+    }
+
+    /// <summary>A node that was started under a new name knows members, and none of them knows it. A node that has just joined is refused briefly.</summary>
+    private IEnumerable<string> AlarmsOfStranger()
+    {
+        var (known, peers) = (_parts.View.Current, _parts.Board.All);
+        if (!known.IsEnabled || peers.Any(peer => peer.IsReachable) || !peers.Any(peer => peer.Plan.Record is { IsUsable: true })) yield break;
+        if (known.Records.Find(_parts.Self) is null
+            || peers.Any(peer => peer.Databases.Values.Any(link => link is { LastError.IsRefusal: true, Failures: > 2 })))
+        {
+            yield return $"No member lets this node in as {_parts.Self}, so its writes reach no other node. If its name is new, run add_node here with "
+                + "'force_signing': true and a member's credentials, then move_node there.";
         }
     }
 
