@@ -100,7 +100,9 @@ internal sealed class Subscriber(Via via, Query query, string user = "admin") : 
         if (type == "put") Records[key!] = record;
         if (type == "delete") Records.TryRemove(key!, out _);
         if (type == "reset") Records.Clear();
-        _place = place ?? _place;
+
+        // A reset voids the place. A reader that kept it, and was cut off before its new records, would go on without them.
+        _place = type == "reset" ? null : place ?? _place;
         Interlocked.Exchange(ref _heard, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 }
