@@ -26,6 +26,9 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
     /// <summary>The statement is an INSERT, an UPDATE or a DELETE.</summary>
     public bool Writes { get; init; }
 
+    /// <summary>Every value of the statement has its type already, so the binder converts and rewrites nothing.</summary>
+    public bool IsTyped { get; init; }
+
     /// <summary>What the differences of unknown values have subtracted so far. It tells the kind of such a difference once that is handed on.</summary>
     public (bool Times, bool Amounts) Subtracted { get; set; }
 

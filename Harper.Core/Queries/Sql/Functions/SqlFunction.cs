@@ -13,6 +13,9 @@ internal sealed record SqlFunction(string Names, int Least, int Most, Func<objec
             .. CalendarFunctions.All, .. CommonFunctions.All, .. VectorFunctions.All, .. DecimalFunctions.All, .. KindFunctions.All])
         .SelectMany(function => function.Names.Split(' ').Select(name => KeyValuePair.Create(name, function))).ToDictionary(StringComparer.Ordinal);
 
+    /// <summary>The same for two numbers, without boxes. NaN: only <see cref="Apply"/> can tell.</summary>
+    public Func<double, double, double>? OfNumbers { get; init; }
+
     public string Arity => ArityOf(Least, Most);
 
     public static string ArityOf(int least, int most) => least != most ? $"{least} to {most} arguments" : least == 1 ? "1 argument" : $"{least} arguments";

@@ -60,6 +60,7 @@ internal static class FromTables
             Derived derived => SelectBinder.RowsOf(derived.Query, inner),
             Compound compound => scope.Recurring?.Rounds(compound, scope) ?? CombinedRows.Bind(compound.Parts, inner),
             ValuesList values => new ListedRows(values, inner),
+            Provided provided => provided.Bind(inner),
             Series series => new SeriesRows(source.At, series, inner),
             _ => null,
         };

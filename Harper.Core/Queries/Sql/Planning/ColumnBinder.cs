@@ -212,6 +212,7 @@ internal sealed class ColumnBinder
     /// </summary>
     private Expression Settle(Call call)
     {
+        if (_run.IsTyped) return call;
         if (call is { Name: "NULLIF", Arguments: [var kept, var other], Distinct: false }) return NullIf(call, kept, other);
         if (!call.IsComparison) return CallKinds.Settled(call, _run);
         if (Scope.Outer is not { } outer || !OuterValues.IsIn(call)
@@ -293,6 +294,7 @@ internal sealed class ColumnBinder
         if (!Tables[table].Slots.TryGetValue(name, out var slot)) Tables[table].Slots[name] = slot = NewSlot();
         var attribute = Tables[table].Definition.Find(name);
         var field = new Field(at, table, slot, name, attribute?.Type);
+        if (_run.IsTyped) return field.Type == "Blob" ? field : field with { Type = null };
         if (Tables[table].Rows is not { } rows) return DeclaredTypes.Of(field, Tables[table].Definition);
         return attribute is null ? field : rows.Columns[attribute.Id].Describing(field);
     }

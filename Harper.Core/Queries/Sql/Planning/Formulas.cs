@@ -25,7 +25,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     /// <summary>Whether there is such an operator or function.</summary>
     public static bool Knows(Call call) =>
         call.IsComparison || call.Name is "AND" or "OR" or "CASE" or "IF" or "IIF" or TimeSpellings.Apart || Aggregates.Has(call.Name)
-        || SqlFunction.Find(call.Name) is not null;
+        || (call.Function ?? SqlFunction.Find(call.Name)) is not null;
 
     public static bool IsRandom(Expression expression) => expression is Call { Name: "RANDOM" };
 
@@ -158,7 +158,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
 
     private Formula Function(Call call, Formula[] arguments)
     {
-        var function = SqlFunction.Find(call.Name) ?? throw run.Text.Invalid(call.At, $"{call.Name} takes 1 argument");
+        var function = call.Function ?? SqlFunction.Find(call.Name) ?? throw run.Text.Invalid(call.At, $"{call.Name} takes 1 argument");
         if (arguments.Length < function.Least || arguments.Length > function.Most) throw run.Text.Invalid(call.At, $"{call.Name} takes {function.Arity}");
         return row =>
         {

@@ -82,7 +82,7 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
     /// <summary>Sub-selects, chance and shapes need what only the asker has. A holder of an older release lacks some functions.</summary>
     private bool Travels(Expression expression) => DepthOf(expression) <= MostDepth && expression.Parts().All(part => part switch
     {
-        Call call => call.Detail is null && !Formulas.IsRandom(call) && !call.Name.StartsWith("GEO", StringComparison.Ordinal)
+        Call call => call is { Detail: null, Function: null } && !Formulas.IsRandom(call) && !call.Name.StartsWith("GEO", StringComparison.Ordinal)
             && !KindFunctions.Has(call.Name),
         Field field => field.Slot < MostSlots && Array.IndexOf(Fields, (field.Name, field.Slot)) >= 0,
         _ => part is Literal { Value: null or double or bool or string or SqlDate } literal

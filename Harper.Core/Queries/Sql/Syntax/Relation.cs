@@ -11,6 +11,9 @@ internal sealed record Compound(List<CompoundPart> Parts) : Relation;
 /// <param name="Operator">UNION, EXCEPT or INTERSECT.</param>
 internal sealed record CompoundPart(int At, string Operator, bool All, SelectStatement Query);
 
+/// <summary>Rows that a dialect makes by itself. They may read the columns of an outer SELECT.</summary>
+internal sealed record Provided(Func<Nesting.SelectScope, Planning.RowSource> Bind) : Relation;
+
 internal sealed record ValuesList(List<List<Expression>> Rows) : Relation;
 
 /// <summary>GENERATE_SERIES.</summary>
