@@ -28,9 +28,8 @@ internal static class Members
     public static bool Keeps(ConstructorInfo constructor, string name)
     {
         var place = Array.FindIndex(constructor.GetParameters(), parameter => parameter.Name == name) + 1;
-        if (place == 0) return false;
-        // A program that was compiled ahead has only the names to go by.
-        if (Instruction.TryOf(constructor) is not { } code) return name is [>= 'A' and <= 'Z', ..];
+        // Native AOT leaves no code to read, and a name does not show whether an initializer changes the value.
+        if (place == 0 || Instruction.TryOf(constructor) is not { } code) return false;
         var stores = Enumerable.Range(0, code.Length).Where(at => MayStore(code[at])).ToList();
         if (stores is not [var only] || Array.Exists(code, each => each.Name is "starg" or "ldarga" && Equals(each.Operand, place))) return false;
         var inner = code[only].Operand as ConstructorInfo;

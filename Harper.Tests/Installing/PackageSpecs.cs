@@ -160,7 +160,7 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
             """<PackageReference Include="Microsoft.Extensions.DependencyInjection" Version="10.0.0" />""",
             $"<TargetFramework>net{version}.0</TargetFramework><{mode}>true</{mode}><Nullable>enable</Nullable><TrimmerSingleWarn>false</TrimmerSingleWarn>",
             $"dotnet publish --use-current-runtime -warnaserror -o out; ls -l out/program; out/program http://127.17.3.10:9925 '{SecuredNode.Password}'");
-        Assert.Contains($".NET {version}: 5, 1, Rex5, 0.3, Total {{ IsOld = False, Count = 2 }}, Small, 5, Rex, number", output);
+        Assert.Contains($".NET {version}: 5, 1, Rex5, 0.3, Total {{ IsOld = False, Count = 2 }}, Small, 5, Rex, number, 1", output);
     }
 
     [Fact]
