@@ -8,6 +8,11 @@ namespace Harper.Bench.Commands;
 /// <summary>Prints the rate of conditional writes on three nodes, here and in etcd.</summary>
 internal static class AgreedCommand
 {
+    private const int Turns = 3;
+
+    /// <summary>Our nodes optimize a method after 4,096 calls, so a time would warm them up only on a quick machine.</summary>
+    private const int WarmingWrites = 9000;
+
     private static readonly int[] Clients = [1, 64];
 
     private static readonly Option<string> Etcd = new("--etcd") { Description = "The program of etcd", DefaultValueFactory = _ => "etcd" };
@@ -22,11 +27,20 @@ internal static class AgreedCommand
         var version = Tool.Run(etcd, "--version")?.Split('\n')[0].Split(' ')[^1] ?? throw new BenchFailure("etcd is missing: install the package etcd-server");
         try
         {
-            // Our nodes compile their code anew while they run, which etcd does not.
-            var ours = Measure(new HarperTrio(settings.Build(Console.WriteLine), Path.Combine(folder, "ours")), time, warmUp: time * 4);
-            var theirs = Measure(new EtcdTrio(etcd, Path.Combine(folder, "etcd")), time, warmUp: time);
+            using var ours = new HarperTrio(settings.Build(Console.WriteLine), Path.Combine(folder, "ours"));
+            using var theirs = new EtcdTrio(etcd, Path.Combine(folder, "etcd"));
             Console.WriteLine($"| Clients | this system | etcd {version} |\n|---|---|---|");
-            for (var row = 0; row < Clients.Length; row++) Console.WriteLine($"| {Clients[row]} | {Cell(ours[row])} | {Cell(theirs[row])} |");
+            foreach (var clients in Clients)
+            {
+                for (var written = 0; written < WarmingWrites * settings.Trial;) written += Run(ours, clients, time).Answers.Count;
+                Run(theirs, clients, time / Turns);
+
+                // The speed of a shared machine changes within seconds, so the two take turns.
+                var turns = Enumerable.Range(0, Turns)
+                    .Select(_ => (Ours: Run(ours, clients, time / Turns), Theirs: Run(theirs, clients, time / Turns))).ToList();
+                Console.WriteLine($"| {clients} | {Cell(Median(turns.Select(turn => turn.Ours)))} | {Cell(Median(turns.Select(turn => turn.Theirs)))} |");
+            }
+
             return 0;
         }
         finally
@@ -39,14 +53,12 @@ internal static class AgreedCommand
     private static string Cell(AgreedFigures figures) =>
         $"{figures.PerSecond:n0} a second, p50 {figures.Answers.P50:0.0} ms, p99 {figures.Answers.P99:0.0} ms, CPU {figures.CpuMicroseconds:n0} µs";
 
-    private static AgreedFigures[] Measure(IDecidingTrio trio, TimeSpan time, TimeSpan warmUp)
-    {
-        using (trio)
-        {
-            Run(8, warmUp);
-            return [.. Clients.Select(clients => Run(clients, time))];
-        }
+    private static AgreedFigures Median(IEnumerable<AgreedFigures> turns) => turns.OrderBy(turn => turn.PerSecond).ElementAt(Turns / 2);
 
-        AgreedFigures Run(int clients, TimeSpan length) => AgreedRun.RunAsync(trio, clients, length).GetAwaiter().GetResult();
+    private static AgreedFigures Run(IDecidingTrio trio, int clients, TimeSpan time)
+    {
+        // What the run before has left to do must not count for this one.
+        Thread.Sleep(300);
+        return AgreedRun.RunAsync(trio, clients, time).GetAwaiter().GetResult();
     }
 }

@@ -19,8 +19,10 @@ internal static class ShardingCommand
     private static readonly Option<int> Rounds = new("--rounds") { Description = "The last round counts; the others warm up", DefaultValueFactory = _ => 2 };
     private static readonly Option<string> Network = new("--network") { Description = "How the addresses begin", DefaultValueFactory = _ => "127.0.9" };
 
+    private static readonly Option<bool> SpreadOnly = new("--spread-only") { Description = "Leaves out the rows with a copy on every node" };
+
     public static Command Create() =>
-        new("sharding", "CPU and bytes to disks per record of the whole cluster, with and without sharding") { Nodes, Records, Batch, Rounds, Network };
+        new("sharding", "CPU and bytes to disks per record of the whole cluster, with and without sharding") { Nodes, Records, Batch, Rounds, Network, SpreadOnly };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
@@ -37,7 +39,7 @@ internal static class ShardingCommand
                 cluster.GrowTo(size);
                 for (var round = Math.Max(1, parse.GetValue(Rounds)); round > 0; round--)
                 {
-                    foreach (var copies in (int[])[size, 2])
+                    foreach (var copies in parse.GetValue(SpreadOnly) ? [2] : (int[])[size, 2])
                     {
                         // Each process compiles its own code, so a node of a larger cluster must not warm up on fewer records.
                         var cost = cluster.Write(copies, round == 1 ? records : records / sizes[0] * size, batch);

@@ -16,6 +16,8 @@ internal sealed class JoiningCluster : IDisposable
 
     private readonly string _folder;
     private readonly List<(BenchNode Node, BenchClient Client)> _nodes = [];
+    private readonly Stopwatch _sinceLogIn = Stopwatch.StartNew();
+    private int _started;
 
     /// <param name="hubs">0: all nodes dial each other.</param>
     public JoiningCluster(SystemUnderTest system, string folder, string network, int size, int hubs)
@@ -39,6 +41,8 @@ internal sealed class JoiningCluster : IDisposable
         {
             node.Start();
             client.Run("""{"operation":"cluster_status"}""");
+            _started++;
+            StayLoggedIn();
         }
 
         foreach (var table in Tables)
@@ -53,6 +57,7 @@ internal sealed class JoiningCluster : IDisposable
             var url = $"ws://{node.Hubs.FirstOrDefault() ?? _nodes[0].Node.Address}:9933";
             var authorization = new { username = BenchNode.User, password = BenchNode.Password };
             client.Run(JsonSerializer.Serialize(new { operation = "add_node", url, authorization }));
+            StayLoggedIn();
         }
 
         foreach (var (node, client) in _nodes) Wait.Until($"{node.Name} is connected", Deadline, () => IsConnected(node, client), pauseMs: 250);
@@ -99,6 +104,14 @@ internal sealed class JoiningCluster : IDisposable
         }
 
         if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
+    }
+
+    /// <summary>A node hashes a password anew after 30 s without its use, which only a larger cluster would pay for.</summary>
+    private void StayLoggedIn()
+    {
+        if (_sinceLogIn.Elapsed.TotalSeconds < 15) return;
+        _sinceLogIn.Restart();
+        foreach (var (_, client) in _nodes.Take(_started)) client.Run("""{"operation":"user_info"}""");
     }
 
     private static long LoopbackBytes() => long.Parse(
