@@ -19,6 +19,9 @@ internal sealed class Layout : IEquatable<Layout>
 {
     private const int MostOnStack = 256;
 
+    /// <summary>Every report of every peer repeats the layout, so the last one that was read is kept.</summary>
+    private static volatile Layout? _lastRead;
+
     private readonly ulong[] _hashes;
     private readonly Dictionary<NodeName, int> _indexes = [];
     private readonly Placement _otherwise;
@@ -76,9 +79,10 @@ internal sealed class Layout : IEquatable<Layout>
     /// <exception cref="InvalidDataException">The bytes are no layout.</exception>
     public static Layout Read(ReadOnlyMemory<byte> bytes)
     {
+        if (_lastRead is { } last && last.Bytes.Span.SequenceEqual(bytes.Span)) return last;
         var from = new StoredReader(bytes);
         var (rule, copies, wished, isEverywhere) = (ResidencyRule.Parse(from.Text()), from.Number(), from.Number(), from.Byte() != 0);
-        return new Layout(rule, copies, ReadNodes(ref from), ReadNodes(ref from), wished, isEverywhere);
+        return _lastRead = new Layout(rule, copies, ReadNodes(ref from), ReadNodes(ref from), wished, isEverywhere);
     }
 
     /// <summary>-1: the node has no share.</summary>
