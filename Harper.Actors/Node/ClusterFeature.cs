@@ -313,6 +313,7 @@ public sealed class ClusterFeature
             Confirmations = Confirmations,
             Spread = Spread,
             Met = Consensus.Met,
+            Votes = Consensus.Votes,
             NodeId = _parts.NodeId,
             Databases = databases,
             Operations = _operations,

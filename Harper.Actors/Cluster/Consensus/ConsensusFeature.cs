@@ -137,6 +137,9 @@ internal sealed class ConsensusFeature : IConsensus
         }
     }
 
+    /// <summary>Whether the log of this node names the peer as a voter. A writer's thread asks this.</summary>
+    public bool Votes(NodeName peer) => _started?.Keeper.Raft?.Log.Voters.Any(voter => voter.Name == peer) == true;
+
     /// <summary>Notes what a peer has announced.</summary>
     public void Met(NodeName peer, ControlFrame.PeerName name)
     {

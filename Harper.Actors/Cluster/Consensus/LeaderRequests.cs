@@ -195,6 +195,7 @@ internal sealed class LeaderRequests(SeatKeeper keeper, IReadOnlyDictionary<Agre
             return default;
         }
 
+        if (asker != keeper.Self) lead.Short.OnAskedByOther();
         var (requests, bytes) = (Interlocked.Increment(ref _requests), Interlocked.Add(ref _bytes, request.Length));
         try
         {

@@ -42,6 +42,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
     private LogEar Ear => field ??= new(origin => _selection.Plan.Wants(origin), StatePosition)
     {
         Gathers = plan.ByVersion ? AgreedOrigin.Is : null,
+        GathersLong = () => source.PeerVotes() && source.Confirmations is not { AreAwaited: true },
         Peer = dialect.Holder,
         Concerns = dialect.Holder is { } peer ? entry => RoutedShare.MayConcern(entry, peer) || GoesFurther(entry) : null,
     };

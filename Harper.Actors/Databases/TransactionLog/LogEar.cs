@@ -30,6 +30,9 @@ public sealed class LogEar(Func<NodeName, bool> wants, TimeSpan patience)
     /// <summary>Of the origins that the reader wants, those whose changes may gather for a moment before they wake it; null: none.</summary>
     internal Func<NodeName, bool>? Gathers { get; init; }
 
+    /// <summary>Whether those changes may wait as long as skipped ones, because the peer gets them another way too.</summary>
+    internal Func<bool>? GathersLong { get; init; }
+
     /// <summary>Of the transactions of wanted origins, those that have something for the reader; null: all.</summary>
     internal Func<LoggedTransaction, bool>? Concerns { get; init; }
 
@@ -74,7 +77,8 @@ public sealed class LogEar(Func<NodeName, bool> wants, TimeSpan patience)
     internal void Passed(Action<LogEar> timeIsUp)
     {
         _timer ??= new Timer(_ => timeIsUp(this), null, patience, Timeout.InfiniteTimeSpan);
-        if (_isDueSoon && !_isTimedSoon) _isTimedSoon = _timer.Change(Environment.TickCount64 - _wokenAt < 2 * SoonMs ? BusyMs : SoonMs, Timeout.Infinite);
+        if (_isDueSoon && !_isTimedSoon && GathersLong?.Invoke() != true)
+            _isTimedSoon = _timer.Change(Environment.TickCount64 - _wokenAt < 2 * SoonMs ? BusyMs : SoonMs, Timeout.Infinite);
     }
 
     /// <summary>Ends the wait. The caller completes the returned source outside the gate.</summary>

@@ -18,6 +18,21 @@ internal sealed class Errands
     /// <summary>From now on the current thread must call <see cref="Run"/> before it waits or ends.</summary>
     public static Errands Begin() => OfThread = new Errands();
 
+    /// <summary>Does some work, and then the errands that it has caused. Only for a thread that may wait for the disk.</summary>
+    public static void After(Action work)
+    {
+        var (outer, errands) = (OfThread, Begin());
+        try
+        {
+            work();
+        }
+        finally
+        {
+            OfThread = outer;
+            errands.Run(isIdle: true);
+        }
+    }
+
     public void Add(IRunnable actor) => _actors.Enqueue(actor);
 
     /// <summary>False: the thread has a commit of another database to see to.</summary>

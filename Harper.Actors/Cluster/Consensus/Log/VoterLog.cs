@@ -9,7 +9,7 @@ namespace Harper.Actors.Consensus;
 /// </summary>
 internal sealed class VoterLog
 {
-    private const int RestMs = 15, AwaitedMs = 200;
+    private const int RestMs = 30, AwaitedMs = 200;
 
     private readonly Lock _lock = new();
     private readonly LogStore _store;
@@ -62,6 +62,9 @@ internal sealed class VoterLog
         log._voters is [.., var before, var last] && last.Index > log._committed && log.IsAmong(before.Voters) && !log.IsAmong(last.Voters)
             ? before.Voters
             : log._voters[^1].Voters);
+
+    /// <summary>Empty while a change of the voters is not committed.</summary>
+    public ImmutableArray<Voter> SettledVoters => Locked(static log => log._voters[^1].Index <= log._committed ? log._voters[^1].Voters : []);
 
     public Seat Seat => Locked(static log => new Seat(log.Group, log.Life, log._run, log.Weight, log._began, log._committed, log.TermOf(log.End), log.End));
 
@@ -135,6 +138,28 @@ internal sealed class VoterLog
         lock (_lock) return Commit(IsHere(_told) ? Math.Max(index, _told.Index) : index);
     }
 
+    /// <summary>
+    /// The entries that a follower lacks up to one of this leader; null: the term is over, or what the follower has ends with no entry of this term.
+    /// </summary>
+    public LogEntry[]? OfTerm(long term, long after, long last)
+    {
+        lock (_lock) return term == _term && after >= _base.Index && TermOf(after) == term ? Read(after + 1, last, termOnly: false).Entries : null;
+    }
+
+    /// <summary>Commits an entry that a majority has stored in its own term. The machines go on on this thread.</summary>
+    public void CommitStored(long index, long term)
+    {
+        TaskCompletionSource? moved;
+        lock (_lock)
+        {
+            if (index <= _committed || !IsHere((index, term))) return;
+            (moved, _moved) = (_moved, null);
+            Commit(index);
+        }
+
+        moved?.TrySetResult();
+    }
+
     /// <summary>Takes the leader's word that an entry is committed, which spares the wait for its next round.</summary>
     public void Learn(long index, long term)
     {
@@ -184,7 +209,7 @@ internal sealed class VoterLog
             {
                 if (applied < _base.Index) return (_snapshot, []);
                 if (applied < _committed) return (null, _entries.Slice((int)(applied - _base.Index), (int)Math.Min(most, _committed - applied)));
-                moved = (_moved = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+                moved = (_moved = new TaskCompletionSource()).Task;
             }
 
             await moved.WaitAsync(cancellation).ConfigureAwait(false);
@@ -225,7 +250,8 @@ internal sealed class VoterLog
         var count = index - _committed;
         if (count <= 0) return 0;
         Volatile.Write(ref _committed, index);
-        _moved?.TrySetResult();
+        if (_moved is not null) ThreadPool.UnsafeQueueUserWorkItem(static moved => moved.TrySetResult(), _moved, preferLocal: false);
+        _moved = null;
         return count;
     }
 

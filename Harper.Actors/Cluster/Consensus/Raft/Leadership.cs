@@ -14,6 +14,8 @@ internal sealed class Leadership(RaftGroup group, long term, CancellationToken l
 
     public long Term => term;
 
+    public ShortRounds Short => LazyInitializer.EnsureInitialized(ref field, () => new(group, term, lost));
+
     public CancellationToken Lost => lost;
 
     public Task<long> AppendAsync(AgreedTopic topic, ReadOnlyMemory<byte> entry) => AppendAsync((byte)topic, entry);
@@ -21,11 +23,15 @@ internal sealed class Leadership(RaftGroup group, long term, CancellationToken l
     public async Task<long> AppendAsync(byte kind, ReadOnlyMemory<byte> bytes)
     {
         var entry = new LogEntry(term, kind, bytes) { Applied = new(TaskCreationOptions.RunContinuationsAsynchronously) };
-        if (lost.IsCancellationRequested || group.Log.Append(entry) is null) throw new NotLeadingException();
-        group.Hurry();
+        if (lost.IsCancellationRequested || group.Log.Append(entry) is not { } index) throw new NotLeadingException();
+        var isDecision = kind == (byte)AgreedTopic.Tables;
+        if (isDecision) await Short.CommitAsync(entry, index).ConfigureAwait(false);
+        else group.Hurry();
         try
         {
-            return await entry.Applied.Task.WaitAsync(lost).ConfigureAwait(false);
+            await entry.Applied.Task.WaitAsync(lost).ConfigureAwait(false);
+            if (isDecision) Short.Announce();
+            return index;
         }
         catch (OperationCanceledException)
         {

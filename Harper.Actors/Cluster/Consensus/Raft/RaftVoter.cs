@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using DotNext.IO;
 using DotNext.Net.Cluster;
@@ -14,7 +15,9 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
     /// <summary>An election waits for every voter, so a silent one must be given up before the election times out.</summary>
     private static readonly TimeSpan VotePatience = TimeSpan.FromSeconds(1.2), AppendPatience = TimeSpan.FromSeconds(3);
 
+    private readonly Lock _lock = new();
     private IRaftClusterMember.ReplicationState _state;
+    private volatile FollowerProgress _progress = FollowerProgress.Unknown;
 
     event Action<ClusterMemberStatusChangedEventArgs> IClusterMember.MemberStatusChanged
     {
@@ -23,6 +26,8 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
     }
 
     public Voter Voter => voter;
+
+    public FollowerProgress Progress => _progress;
 
     public ClusterMemberId Id { get; } = IdOf(voter.Life);
 
@@ -71,15 +76,34 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
             var (count, bytes) = (0, 0);
             while (count < left.Count && (count == 0 || bytes + left[count].Bytes.Length < MessageBytes)) bytes += left[count++].Bytes.Length + 16;
             var part = left[..count];
+            var began = Stopwatch.GetTimestamp();
             var answer = await CallAsync(
                 VoterCall.Append, bytes,
                 to => to.Long(term).Long(prevLogIndex).Long(prevLogTerm).Long(commitIndex).List(part, (each, entry) => entry.Write(each)),
                 token).ConfigureAwait(false);
             var (theirs, result, last) = (answer.Long(), (HeartbeatResult)answer.Byte(), answer.Long());
+            if (theirs <= term && result is HeartbeatResult.Replicated or HeartbeatResult.ReplicatedWithLeaderTerm)
+                lock (_lock) _progress = _progress.After(term, prevLogIndex + count, Stopwatch.GetElapsedTime(began).TotalMilliseconds);
             if (result == HeartbeatResult.Rejected && last < prevLogIndex) group.Hurry();
             if (result == HeartbeatResult.Rejected || count == left.Count) return new() { Term = theirs, Value = new() { Result = result, LastIndex = last } };
             (left, prevLogIndex, prevLogTerm) = (left[count..], prevLogIndex + count, part[^1].Term);
         }
+    }
+
+    /// <summary>Sends what the voter lacks up to an entry, beside the rounds of the library. Returns whether its disk has that entry now.</summary>
+    public async Task<bool> StoreAsync(long term, long index)
+    {
+        var known = _progress;
+        if (known.Term != term || group.Log.OfTerm(term, known.Stored, index) is not { } entries) return false;
+        Task sending = AppendEntriesAsync<LogEntry, LogEntry[]>(term, entries, known.Stored, term, group.Log.Committed, CancellationToken.None);
+        await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return _progress is var now && now.Term == term && now.Stored >= index;
+    }
+
+    /// <summary>The voter is not counted on until it has answered again.</summary>
+    public void Doubt()
+    {
+        lock (_lock) _progress = FollowerProgress.Unknown;
     }
 
     public async Task<Result<HeartbeatResult>> InstallSnapshotAsync(

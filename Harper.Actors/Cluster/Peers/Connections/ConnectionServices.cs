@@ -38,6 +38,9 @@ public sealed record ConnectionServices
 
     internal Func<NodeName, DatabaseName, bool> IsFirstHubOf { get; init; } = (_, _) => false;
 
+    /// <summary>Whether a peer shares the log of the consensus with this node.</summary>
+    internal Func<NodeName, bool> Votes { get; init; } = _ => false;
+
     public required InboundBudget Budget { get; init; }
 
     /// <summary>The node's one <see cref="Subscriptions.SessionCoordinatorActor"/>, a child of PeersActor.</summary>
