@@ -72,6 +72,26 @@ public sealed class ManyNodesSpecs : ClusterSpecBase
         Assert.DoesNotMatch("exists now|no hdb_nodes entry", a.Board.Find(new(b.Name))!.Databases["data"].LastError?.Reason ?? "");
     }
 
+    [Fact]
+    public async Task A_crowd_should_dial_a_newcomer_only_once_it_is_let_in_and_connections_of_bystanders_should_store_what_is_confirmed()
+    {
+        List<ClusterNode> nodes = [await StartAsync(1)];
+        await nodes[0].InsertAsync("dog", 1, "a");
+        while (nodes.Count < 5)
+        {
+            nodes.Add(await StartAsync(nodes.Count + 1));
+            await nodes[^1].CallAsync(new { operation = "add_node", url = nodes[0].Url, authorization = Credentials });
+            if (nodes.Count > 3) await RestAsync(4 * (nodes.Count - 1), [.. nodes]);
+        }
+
+        Assert.All(nodes[1..^1].SelectMany(member => member.Board.Find(new(nodes[^1].Name))!.Databases.Values), link => Assert.Null(link.LastError));
+
+        await nodes[^1].InsertAsync("dog", 2, "e");
+        await Wait.UntilAsync(() => nodes.TrueForAll(node => node.Has("dog", 2)), "the newcomer is heard");
+        var data = nodes[1].Databases.Find(Harper.Core.Identity.DatabaseName.Data)!;
+        await Wait.UntilAsync(() => data.Engine.Positions.Confirmed.Count(each => each.Value >= data.LogEnd) == 4, "all confirmations are stored");
+    }
+
     private static long SentAsData(ClusterNode from, ClusterNode to) => from.Board.Find(new(to.Name))!.Databases["data"].Sending!.Transactions;
 
     /// <summary>Null: one stream is just replacing another.</summary>

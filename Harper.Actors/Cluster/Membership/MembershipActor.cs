@@ -244,6 +244,7 @@ public sealed class MembershipActor : DescribedActor, IWithTimers, IWithStash
         var changes = NodeRecordGossip.OwnChanges(_settings, own, _routes);
         var terms = PeerTerms.Replace(own?.Terms ?? [], introduce.Terms);
         if (own?.Find(PeerTerms.Field) is not null || !terms.IsEmpty) changes = changes.Add(PeerTerms.ToField(terms));
+        _view.NoteIntroduction(introduce.Peer);
         CommitOwn(() => _table.WriteAsync(_settings.Self, changes, introduce.Peer, introduce.Changes), Sender);
     }
 

@@ -16,6 +16,7 @@ public sealed class MembershipView(MembershipSettings settings) : IClusterMember
     private readonly ConcurrentDictionary<NodeName, MemberPresence> _presence = new();
     private volatile MembershipSnapshot _current = MembershipSnapshot.Empty(settings);
     private volatile bool _loaded;
+    private volatile string? _introduced;
 
     public MembershipSettings Settings { get; } = settings;
 
@@ -86,6 +87,11 @@ public sealed class MembershipView(MembershipSettings settings) : IClusterMember
 
     /// <summary>Null until the peers have started.</summary>
     internal Func<DatabaseName, Task<bool>>? AskFar { get; set; }
+
+    internal void NoteIntroduction(NodeName peer) => _introduced = peer.Value;
+
+    /// <summary>Whether the latest introduction on this node was to that peer.</summary>
+    internal bool WasIntroducedTo(NodeName peer) => _introduced == peer.Value;
 
     internal void Report(MemberPresence presence) => _presence[presence.Name] = presence;
 

@@ -18,6 +18,9 @@ namespace Harper.Actors.Peers;
 /// </summary>
 public sealed class PeerActor : DescribedActor, IWithTimers
 {
+    /// <summary>A node that reaches so many peers is no newcomer itself.</summary>
+    private const int Crowd = 3;
+
     private static readonly TimeSpan NewcomerPatience = TimeSpan.FromSeconds(10);
 
     private readonly PeersServices _services;
@@ -31,6 +34,9 @@ public sealed class PeerActor : DescribedActor, IWithTimers
     private PeerPlan _plan;
     private int _number;
     private string? _leaving;
+
+    /// <summary>The peer has joined a crowd, so each database is dialled only when the peer has asked for it.</summary>
+    private bool _letsPeerBegin;
 
     /// <param name="plan">The plan to use if the membership view has none for this peer. After a restart the view's plan is the newer one.</param>
     public static Props Props(PeersServices services, PeerConnections connections, PeerPlan plan) =>
@@ -51,10 +57,11 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         Receive<PeerProtocol.DialNow>(_ => DialNow());
         Receive<RetryDue>(due => OnRetryDue(Of(due.Database)));
         Receive<ConnectionProtocol.StatusChanged>(changed => OnStatus(changed.Status));
-        Receive<ConnectionProtocol.Asked>(asked => Replace(Of(asked.Database).Asked(Sender, asked.RelayOf)));
+        Receive<ConnectionProtocol.Asked>(OnAsked);
         Receive<ConnectionProtocol.Announced>(announced =>
         {
-            if (_databases.GetValueOrDefault(announced.Database.Value) is { } database && (database.TakesBackGivenUp() || database.IsDeferred)) Dial(database);
+            if (_databases.GetValueOrDefault(announced.Database.Value) is not { } database) return;
+            if (database.TakesBackGivenUp() || (database.IsDeferred && !_letsPeerBegin)) Dial(database);
         });
         Receive<ConnectionProtocol.Withdrawn>(withdrawn => _databases.GetValueOrDefault(withdrawn.Database.Value)?.Withdraw());
         Receive<ConnectionProtocol.Ended>(ended =>
@@ -106,13 +113,26 @@ public sealed class PeerActor : DescribedActor, IWithTimers
 
     /// <summary>
     /// A newcomer first refuses each socket, then lacks its database, and only serves the third. So only <c>system</c> is dialled, and a database that the
-    /// newcomer gets from the cluster waits until it dials or announces that one.
+    /// newcomer gets from the cluster waits until it dials or announces that one. A crowd waits with <c>system</c> too, since the newcomer dials
+    /// each member as soon as it would let that one in.
     /// </summary>
     private void DeferForNewcomer()
     {
         if (_plan.Route is not null || !_plan.Dialled.Any(link => link.Database.IsSystem) || Of(DatabaseName.System).MetAtMs == 0) return;
         foreach (var link in _plan.Dialled.Where(link => !link.Database.IsSystem && !link.Sends.IsNone))
             Of(link.Database).IsDeferred = Of(link.Database).MetAtMs > 0 && _services.Databases.Find(link.Database)?.Engine.Positions.HasHistory == true;
+
+        // Two nodes that an operator has introduced know each other already.
+        _letsPeerBegin = !_plan.IsLeaf && !_services.View.Settings.IsLeaf && !_plan.SendsFor(DatabaseName.System).IsNone
+            && !_services.View.WasIntroducedTo(_plan.Peer) && _services.Board.All.Count(peer => peer.IsReachable) >= Crowd;
+        Of(DatabaseName.System).IsDeferred = _letsPeerBegin;
+    }
+
+    private void OnAsked(ConnectionProtocol.Asked asked)
+    {
+        var database = Of(asked.Database);
+        Replace(database.Asked(Sender, asked.RelayOf));
+        if (database.IsDeferred) Dial(database);
     }
 
     private void DialDeferred()
@@ -271,7 +291,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         var serving = Context.Watch(Context.ActorOf(_connections.Sending(connection), SendingConnectionActor.NameOf(database.Name, number)));
         Replace(database.Accept(serving, replaces: accepted.First.Announcement is not null));
         // The peer is up. So databases that wait for their back-off are dialled at once, and this one even if the peer had said never to dial it again.
-        DialNow(database);
+        DialNow(_letsPeerBegin && database is { IsDeferred: true, Name.IsSystem: false } ? null : database);
         Show();
     }
 

@@ -33,12 +33,27 @@ public sealed record PeerStatus(NodeName Peer, PeerPlan Plan, ImmutableSortedDic
     internal bool Obeys(LinkOptions options) =>
         Plan.Options == options && !(options.IsPaused && Data.Any(database => database.Connected || database.AwaitsAnswer || database.Sending is { Connected: true }));
 
-    internal MemberPresence Presence => new(Peer, AwaySinceMs, IsInStep)
+    /// <summary>In one pass, because it is worked out for each status of each connection.</summary>
+    internal MemberPresence Presence
     {
-        IsPaused = Plan.Options.IsPaused || IsPausedByPeer,
-        PausedSinceMs = Plan.Options.IsPaused || IsPausedByPeer ? Data.Min(database => database.DisconnectedSinceMs) : null,
-        AwaitingBlobs = [.. Databases.Values.Where(link => link is { Connected: true, Receiving.AwaitsBlobs: true }).Select(link => link.Database)],
-    };
+        get
+        {
+            var (mayBePaused, awaiting) = (false, ImmutableArray<DatabaseName>.Empty);
+            foreach (var (_, link) in Databases)
+            {
+                mayBePaused |= LinkPause.Is(link.LastError);
+                if (link is { Connected: true, Receiving.AwaitsBlobs: true }) awaiting = awaiting.Add(link.Database);
+            }
+
+            var isPaused = Plan.Options.IsPaused || (mayBePaused && IsPausedByPeer);
+            return new(Peer, AwaySinceMs, IsInStep)
+            {
+                IsPaused = isPaused,
+                PausedSinceMs = isPaused ? Data.Min(database => database.DisconnectedSinceMs) : null,
+                AwaitingBlobs = awaiting.IsEmpty ? [] : [.. awaiting],
+            };
+        }
+    }
 }
 
 /// <summary>The connections with one peer for one database, whether they are open or lost.</summary>

@@ -21,8 +21,12 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
 
     private const long LongestRestMs = 30_000;
 
+    /// <summary>Minor news reach all connections at once. So they wait one more look for every so many connections, up to a bound.</summary>
+    private const int ConnectionsOfLook = 12, MostLooks = 16;
+
     private readonly IDatabaseDirectory _databases;
-    private readonly Dictionary<IActorRef, Func<bool>> _resting = [];
+    private readonly Dictionary<IActorRef, Func<RestNews>> _resting = [];
+    private readonly HashSet<IActorRef> _followers = [];
 
     /// <summary>What the sessions of each database were told last, so that they hear only of changes.</summary>
     private readonly Dictionary<DatabaseName, (ImmutableHashSet<NodeName> Members, SendingEvent.ReachChanged Reach)> _told = [];
@@ -35,7 +39,7 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
     private readonly Func<DatabaseName, IEnumerable<NodeName>> _members;
     private readonly bool _failOver;
     private ImmutableDictionary<NodeName, ImmutableHashSet<NodeName>> _behind = [];
-    private long _lastId, _restRound;
+    private long _lastId, _restRound, _looks;
 
     /// <param name="members">Peers that this node dials for a database.</param>
     /// <param name="failOver">True: while one of these peers cannot be reached, its changes are taken from others. False: they are taken from that peer only,
@@ -48,6 +52,7 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
         (_members, _failOver) = (members, failOver);
         _databases = databases;
         Receive<SessionProtocol.Join>(OnJoin);
+        Receive<SessionProtocol.IgnoresMembers>(_ => _followers.Remove(Sender));
         Receive<SessionProtocol.AskTurn>(OnAsk);
         Receive<SessionProtocol.PassTurn>(_ => Coordinate(Sender, (state, id) => state.Passed(id)));
         Receive<SessionProtocol.CopyEnded>(_ => Coordinate(Sender, (state, id) => state.CopyEnded(id)));
@@ -100,7 +105,7 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
 
     private void OnRests(SessionProtocol.Rests rests)
     {
-        _resting[Sender] = rests.IsStill;
+        _resting[Sender] = rests.News;
         if (!Timers.IsTimerActive(nameof(LookDue))) Timers.StartPeriodicTimer(nameof(LookDue), new LookDue(), rests.Interval);
     }
 
@@ -109,9 +114,11 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
         if (_resting.Count == 0) Timers.Cancel(nameof(LookDue));
         var before = _restRound;
         _restRound = Environment.TickCount64 / LongestRestMs;
-        foreach (var (connection, isStill) in _resting)
+        if (++_looks > Math.Min(_sessions.Count / ConnectionsOfLook, MostLooks - 1)) _looks = 0;
+        var least = _looks == 0 ? RestNews.Minor : RestNews.Work;
+        foreach (var (connection, news) in _resting)
         {
-            if (_restRound == before && isStill()) continue;
+            if (_restRound == before && news() < least) continue;
             _resting.Remove(connection);
             connection.Tell(SessionProtocol.Stirred.Instance);
         }
@@ -123,6 +130,7 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
         var id = ++_lastId;
         _sessions[Sender] = (id, join.Database, join.Peer, join.Receives);
         _actors[id] = Sender;
+        _followers.Add(Sender);
         Context.Watch(Sender);
         if (!join.Receives)
         {
@@ -164,6 +172,7 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
         if (session.Receives) Coordinate(gone, (state, id) => state.Left(id));
         _sessions.Remove(gone);
         _resting.Remove(gone);
+        _followers.Remove(gone);
         if (!_sessions.Values.Any(other => other.Database == session.Database)) _told.Remove(session.Database);
         _actors.Remove(session.Id);
     }
@@ -185,8 +194,8 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
         var away = members.Except(Of(database).Streaming);
         var reach = new SendingEvent.ReachChanged(!away.IsEmpty) { Away = away };
         if (isKnown && membersMoved && !members.SetEquals(told.Members))
-            Tell(session => session.Receives && session.Database == database, new ReceivingEvent.MembersChanged(members));
-        if (isKnown && !away.SetEquals(told.Reach.Away)) Tell(session => !session.Receives && session.Database == database, reach);
+            TellFollowers(database, receives: true, new ReceivingEvent.MembersChanged(members));
+        if (isKnown && !away.SetEquals(told.Reach.Away)) TellFollowers(database, receives: false, reach);
         return _told[database] = (members, reach);
     }
 
@@ -222,6 +231,13 @@ public sealed class SessionCoordinatorActor : DescribedActor, IWithTimers
     {
         foreach (var (actor, session) in _sessions)
             if (whom(session)) actor.Tell(message);
+    }
+
+    private void TellFollowers(DatabaseName database, bool receives, object message)
+    {
+        foreach (var actor in _followers)
+            if (_sessions[actor] is var session && session.Receives == receives && session.Database == database)
+                actor.Tell(message);
     }
 
     private sealed record LookDue : IDeadLetterSuppression;

@@ -5,6 +5,16 @@ using Harper.Core.Identity;
 
 namespace Harper.Actors.Subscriptions;
 
+/// <summary>What has happened to a connection since it began to rest.</summary>
+internal enum RestNews
+{
+    None,
+
+    /// <summary>Only figures of its status have moved, or positions in changes that it does not carry.</summary>
+    Minor,
+    Work,
+}
+
 /// <summary>
 /// Messages from connection actors to the coordinator. It answers with events of their state machines: ReceivingEvent.TurnGiven, Yield, AskAgain and
 /// DirectChanged, SendingEvent.SourcesChanged, OwnCopyChanged and SchemaChanged.
@@ -16,6 +26,9 @@ internal static class SessionProtocol
     /// <summary>The connection that sends this takes part until it stops.</summary>
     /// <param name="Receives">True for a socket that this node dialled and receives on; false for one that the peer dialled and this node serves.</param>
     public sealed record Join(DatabaseName Database, NodeName Peer, bool Receives) : ICommand;
+
+    /// <summary>The session decides nothing by who the members are, or which of them are away, so it need not hear of each that comes.</summary>
+    public sealed record IgnoresMembers : ICommand;
 
     public sealed record AskTurn(bool Copy) : ICommand;
 
@@ -29,10 +42,10 @@ internal static class SessionProtocol
         public static readonly CopyEnded Instance = new();
     }
 
-    /// <summary>The connection has stopped its timers. It is told <see cref="Stirred"/> once, when it is no longer still, or after half a minute.</summary>
-    /// <param name="IsStill">Called on the coordinator's thread.</param>
+    /// <summary>The connection has stopped its timers. It is told <see cref="Stirred"/> once, when it has news, or after half a minute.</summary>
+    /// <param name="News">Called on the coordinator's thread.</param>
     /// <param name="Interval">How often to look.</param>
-    public sealed record Rests(Func<bool> IsStill, TimeSpan Interval) : ICommand, INoSerializationVerificationNeeded;
+    public sealed record Rests(Func<RestNews> News, TimeSpan Interval) : ICommand, INoSerializationVerificationNeeded;
 
     public sealed record Stirred : INotInfluenceReceiveTimeout, IDeadLetterSuppression
     {

@@ -120,6 +120,15 @@ internal sealed class SubscriptionProgress
         }
     }
 
+    /// <summary>How many transactions were sent; -1 while a message waits for the socket.</summary>
+    public long Carried
+    {
+        get
+        {
+            lock (_lock) return _sending ? -1 : _transactions;
+        }
+    }
+
     public SubscriptionFigures Read()
     {
         lock (_lock)

@@ -30,11 +30,11 @@ internal sealed class ConnectionShell(ConnectionServices services, NodeName peer
 
     public bool IsClosing => _closing is not null;
 
-    public void Start(DatabaseName database, bool receives, ITimerScheduler timers)
+    public void Start(DatabaseName database, bool receives, ITimerScheduler timers, Func<long> carried)
     {
         socket.Identified();
         services.Coordinator.Tell(new SessionProtocol.Join(database, peer, receives));
-        Timers = new ConnectionTimers(services, socket, timers);
+        Timers = new ConnectionTimers(services, peer, socket, timers, carried);
         Timers.Start();
     }
 

@@ -103,6 +103,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         {
             if (frame.Frame is ControlFrame.PeerName name) services.Spread?.Peers.Met(connection.Peer, name);
             if (frame.Frame is ControlFrame.PeerName met) services.Met?.Invoke(connection.Peer, met);
+            if (frame.Frame is ControlFrame.PeerName { Announcement: not null }) services.Coordinator.Tell(new SessionProtocol.IgnoresMembers());
             On(new ReceivingEvent.FrameReceived(frame.Frame));
         });
         Receive<ReaderProtocol.NotDecoded>(OnNotDecoded);
@@ -139,7 +140,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
 
     protected override void PreStart()
     {
-        _shell.Start(_connection.Database.Name, receives: true, Timers);
+        _shell.Start(_connection.Database.Name, receives: true, Timers, () => Volatile.Read(ref _state).Transactions);
         WriterBarrier.PassAsync(_connection.Database, _connection.Peer, _connection.Rows).PipeTo(
             Self, success: () => ReceivingEvent.Opened.Instance,
             failure: error => new ConnectionProtocol.Close(PeerClose.Transient, error.GetBaseException().Message));
@@ -162,6 +163,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         _state = next;
         foreach (var effect in effects) Run(effect);
         FlushApply();
+        if (before.Phase != next.Phase || next.Owed is not null) _shell.Timers?.Stir();
         if (before.Phase != next.Phase || before.IsFlowing != next.IsFlowing) Tell();
     }
 

@@ -147,7 +147,11 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
 
     protected override void PreStart()
     {
-        _shell.Start(_connection.First.Database, receives: false, Timers);
+        _shell.Start(_connection.First.Database, receives: false, Timers, () => _progress.Carried);
+
+        // Towards our own nodes the members matter only until the first copy.
+        if (_connection.First.Announcement is not null && _database is { Engine.Positions.HasHistory: true })
+            _services.Coordinator.Tell(new SessionProtocol.IgnoresMembers());
         if (_database is null) Begin();
         else PassWriterAsync(_database).PipeTo(
             Self, success: () => WriterPassed.Instance,
@@ -172,7 +176,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
 
     protected override bool AroundReceive(Receive receive, object message)
     {
-        // The log did not move during the rest, so no lag counts from before its end.
+        // Nothing was sent during the rest, so no lag counts from before its end.
         if (_shell.Timers is { AreStopped: true }) _inStepAt = _services.Clock.NowMs;
         _shell.Timers?.Hear(message);
         return base.AroundReceive(receive, message);
@@ -276,6 +280,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             IsSettled = () => _progress.IsSettled,
             LastHeard = _progress.LastHeard,
             Confirmations = _services.Confirmations,
+            PeerVotes = () => _services.Votes(_connection.Peer),
             Peer = _connection.Peer,
             Spread = _services.Spread is { } spread ? (spread, _connection.Peer) : null,
             Supplied = _services.Spread?.SuppliedTo(_connection.Peer, _database),
