@@ -9,6 +9,38 @@ namespace Harper.Tests.Mqtt;
 [StartsProcesses]
 public sealed class BrokerKillSpecs
 {
+    [LongRunFact]
+    public async Task Jobs_that_a_worker_left_to_one_that_had_ended_beyond_a_cut_should_outlive_the_kill_of_its_node()
+    {
+        var prefix = Loopback.TakePrefix();
+        (string, string)[] Settings(int peer) => [("MQTT_NETWORK_PORT", "1883"), ("REPLICATION_ROUTES", $"[\"ws://{prefix}.{peer}:9933\"]")];
+        await using var a = new HostProcess($"{prefix}.1", Settings(2));
+        await using var b = new LocalNode($"{prefix}.2", Settings(1));
+        await BrokerClusterSpecs.Pair.StartAsync(a, b);
+        using var near = await ConnectAsync(a.Address);
+        using var far = await ConnectAsync(b.Address);
+        foreach (var worker in (MqttProbe[])[near, far]) await worker.SubscribeAsync("$share/g/jobs");
+        await near.SubscribeAsync("done");
+        await b.CallAsync(new { operation = "pause_link", hostname = "*" });
+        await Wait.UntilAsync(async () => $"{await a.CallAsync(new { operation = "cluster_status" })}".Contains("pausedBy"), "the link is paused");
+        await far.SendAsync(new MqttUnsubscribePacket { PacketIdentifier = 99, TopicFilters = ["$share/g/jobs"] });
+        await far.NextAsync<MqttUnsubAckPacket>();
+        await near.PublishAllAsync([.. Enumerable.Range(0, 40).Select(number => Message("jobs", $"{number}")), Message("done", "")]);
+        HashSet<string> heard = [];
+        while (await near.HearAsync() is { Topic: "jobs" } job) heard.Add(TextOf(job));
+        var before = await SeatsAsync();
+        await near.PublishAsync("done", "");
+        await Wait.UntilAsync(async () => await SeatsAsync() != before, "the worker's progress is stored");
+
+        await a.KillAsync();
+        await a.StartAgainAsync();
+        await b.CallAsync(new { operation = "resume_link", hostname = "*" });
+        await far.SubscribeAsync("$share/g/jobs");
+        while (heard.Count < 40) heard.Add(TextOf(await far.HearAsync()));
+
+        async Task<string> SeatsAsync() => $"{await a.CallAsync(new { operation = "sql", sql = "SELECT state FROM hdb_mqtt.share" })}";
+    }
+
     [Fact]
     public async Task A_durable_subscriber_that_moves_away_from_killed_nodes_should_miss_no_message_and_get_none_out_of_order()
     {

@@ -154,6 +154,27 @@ public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<
     }
 
     [Fact]
+    public async Task An_heir_that_has_not_heard_of_a_third_workers_end_should_not_pass_over_jobs_for_good()
+    {
+        using var far = await ConnectAsync(pair.A.Address);
+        var slow = Hello();
+        slow.ReceiveMaximum = 1;
+        using var near = await ConnectAsync(pair.B.Address, slow);
+        using var heir = await ConnectAsync(pair.B.Address);
+        foreach (var worker in (MqttProbe[])[heir, near, far]) await worker.SubscribeAsync("$share/g/third");
+        await PauseAsync();
+        await far.SendAsync(new MqttUnsubscribePacket { PacketIdentifier = 99, TopicFilters = ["$share/g/third"] });
+        await far.NextAsync<MqttUnsubAckPacket>();
+        await heir.PublishAllAsync(Enumerable.Range(0, 120).Select(number => Message("third", $"{number}")));
+        var first = TextOf(await near.NextAsync<MqttPublishPacket>());
+        await near.LeaveAsync();
+        HashSet<string> heard = [];
+        while (!heard.Contains(first)) heard.Add(TextOf(await heir.HearAsync()));
+        await ResumeAsync();
+        while (heard.Count < 120) heard.Add(TextOf(await heir.HearAsync()));
+    }
+
+    [Fact]
     public async Task The_jobs_of_workers_whose_node_has_stopped_should_go_to_workers_of_another_node_each_once()
     {
         using var writer = await ConnectAsync(pair.B.Address);

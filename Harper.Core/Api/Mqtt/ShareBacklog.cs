@@ -21,13 +21,32 @@ internal sealed record ShareBacklog(double From)
     /// <summary>Not null: no other messages are meant.</summary>
     public PassedMessages? Passed { get; init; }
 
+    /// <summary>
+    /// By <see cref="ShareMember.Mark"/>: the newest version that was passed over because that member had drawn it. It may have ended before, unheard.
+    /// </summary>
+    public ImmutableDictionary<long, double>? LeftTo { get; init; }
+
     public bool IsSettled => Step == long.MaxValue;
 
-    public ShareBacklog Settled() => new(From) { Step = long.MaxValue };
+    public ShareBacklog Settled() => new(From) { Step = long.MaxValue, LeftTo = LeftTo, Passed = Passed };
 
-    public ShareBacklog After(ShareBacklog progress) => IsSettled ? this : this with { Step = Step + 1, Places = progress.Places, Done = progress.Done };
+    public ShareBacklog After(ShareBacklog progress) =>
+        IsSettled ? this : this with { Step = Step + 1, Places = progress.Places, Done = progress.Done, LeftTo = progress.LeftTo };
 }
 
 /// <summary>The versions between which a member left messages to another client, because it had not heard yet that this one had ended.</summary>
-/// <param name="AwaitedNode">Not null: only this node can tell whether that client had ended, and it was out of reach.</param>
-internal sealed record PassedMessages(string To, double From, double Through, string? AwaitedNode);
+internal sealed record PassedMessages(string To, double From, double Through)
+{
+    /// <summary>The parts that none of the others has.</summary>
+    public IEnumerable<PassedMessages> Without(PassedMessages[] others)
+    {
+        var from = From;
+        foreach (var other in others.Where(each => each.To == To && each.From <= Through).OrderBy(each => each.From))
+        {
+            if (other.From > from) yield return new(To, from, Math.BitDecrement(other.From));
+            from = Math.Max(from, Math.BitIncrement(other.Through));
+        }
+
+        if (from <= Through) yield return this with { From = from };
+    }
+}

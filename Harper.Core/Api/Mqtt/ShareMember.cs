@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Core.Records;
 using Harper.Core.Residency;
 
@@ -25,6 +26,12 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
 
     /// <summary>Null: a node of an earlier version wrote the row.</summary>
     public ShareBacklog? Backlog { get; init; }
+
+    /// <summary>The places of its backlog when the connection ended, from which heirs move on. Every later message lies after them.</summary>
+    public ImmutableDictionary<string, string>? PlacesAtEnd { get; init; }
+
+    /// <summary>A short name for this member in the rows of others.</summary>
+    public long Mark => (long)(StableHash.Mix(BitConverter.DoubleToUInt64Bits(Since) ^ StableHash.Of(Client)) >> 16);
 
     /// <summary>When its backlog goes to another member; null: not known yet.</summary>
     public double? PassesOnAt => Left + (ExpirySeconds > 0 ? ReturnMs : 0);
@@ -76,15 +83,31 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
         members.Where(member => member.Client == client && member.Since != member.Left).MaxBy(member => member.Since) is not { Backlog: { } backlog } last ? 0
         : last.Left <= now ? null : backlog.From;
 
-    /// <summary>The row for what this member has left to another beyond that one's end. It is a member for no time, so it draws no message.</summary>
-    public ShareMember Reclaiming(ShareMember other, double through, double now) => new ShareMember(Group, Client, Node, now)
+    /// <summary>The rows for what members have left to others beyond their ends, and for which there is no row yet.</summary>
+    public static List<ShareMember> Reclaimed(IEnumerable<ShareMember> leavers, IReadOnlyCollection<ShareMember> all, double now)
     {
-        Backlog = new ShareBacklog(now)
+        var ended = all.Where(member => member is { Until: not null, Backlog: not null }).ToLookup(member => member.Mark);
+        var (known, rows) = (all.Where(member => member.Backlog?.Passed is not null).ToLookup(member => member.Client), new List<ShareMember>());
+        var overtaken = from leaver in leavers
+                        from left in leaver.Backlog?.LeftTo ?? []
+                        from other in ended[left.Key]
+                        where other.Until <= left.Value
+                        let since = Math.Max(other.Until!.Value, leaver.Backlog!.Passed?.From ?? leaver.Backlog.From)
+                        select (leaver, other, new PassedMessages(other.Client, since, left.Value));
+        foreach (var (leaver, other, passed) in overtaken)
         {
-            Places = other.Backlog!.Places,
-            Passed = new PassedMessages(other.Client, Math.Max(other.Until ?? other.Since, Backlog!.From), through, other.Until is null ? other.Node : null),
-        },
-    }.Ended(now);
+            var earlier = known[leaver.Client].Concat(rows.Where(row => row.Client == leaver.Client));
+            foreach (var open in passed.Without([.. earlier.Select(row => row.Backlog!.Passed!)]))
+            {
+                // The row is that of a member for no time, which draws no message. Its time only keeps its key apart.
+                var at = now - rows.Count;
+                var backlog = new ShareBacklog(at) { Places = other.PlacesAtEnd ?? other.Backlog!.Places, Passed = open };
+                rows.Add(new ShareMember(leaver.Group, leaver.Client, leaver.Node, at) { Backlog = backlog, Until = at, Left = at });
+            }
+        }
+
+        return rows;
+    }
 
     /// <summary>Whether a message that this member's client has drawn belongs to its backlog.</summary>
     public bool Owes(Stamp stamp, int index) => Backlog!.Passed is not { } passed ? stamp.Version >= Backlog.From && stamp.Version < Left
@@ -100,13 +123,15 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
     public ShareMember MergedWith(ShareMember known) => this with
     {
         Until = Until is null || known.Until < Until ? known.Until : Until,
+        PlacesAtEnd = Until is null || known.Until < Until ? known.PlacesAtEnd : PlacesAtEnd,
         Left = Left is null || known.Left < Left ? known.Left : Left,
         Backlog = Backlog is null || known.Backlog?.Step > Backlog.Step ? known.Backlog : Backlog,
     };
 
     public ShareMember After(ShareBacklog progress) => this with { Backlog = Backlog!.After(progress) };
 
-    public ShareMember Disconnected(double at) => this with { Until = at, Left = at + (ExpirySeconds * 1000d) };
+    public ShareMember Disconnected(double at) => this with { Until = at, Left = at + (ExpirySeconds * 1000d), PlacesAtEnd = PlacesAtEnd ?? Backlog?.Places };
 
-    public ShareMember Ended(double at) => this with { Until = Math.Min(Until ?? at, at), Left = Math.Min(Left ?? at, at) };
+    public ShareMember Ended(double at) =>
+        this with { Until = Math.Min(Until ?? at, at), Left = Math.Min(Left ?? at, at), PlacesAtEnd = PlacesAtEnd ?? Backlog?.Places };
 }

@@ -15,15 +15,18 @@ namespace Harper.Actors.Mqtt.Clients;
 internal sealed class Backlogs(
     MqttBroker broker, string client, Subscriptions subscriptions, SendWindow<DeliverySource?> window, List<StoredDelivery> sentBefore) : IDisposable
 {
-    private const long LookEveryMs = 100, StoreEveryMs = 1000, RenewEveryMs = 600_000;
+    private const long LookEveryMs = 100, RenewEveryMs = 600_000;
     private const double ShortestRestMs = 1000, LongestRestMs = 60_000;
-    private const int MostInherited = 8;
+    private const int MostInherited = 8, NamedPerSecond = 32;
 
     /// <summary>When the backlogs that were read, and may still get a late message, are read again.</summary>
     private Dictionary<(ShareSeat, string, double), double>? _resting;
     private long _lookedAt, _storedAt = Environment.TickCount64, _storedSteps;
 
     public List<Inheritance> Inherited { get; } = [];
+
+    /// <summary>A row names the other members, so those of a large group are stored less often.</summary>
+    public long StoreEveryMs => subscriptions.Seats.Count == 0 ? 1000 : 1000 * (1 + (subscriptions.Seats.Max(seat => seat.Named) / NamedPerSecond));
 
     /// <summary>Completes when messages come to this member.</summary>
     public Task TakeAsync(ShareSeat seat, uint expirySeconds) => seat.IsTaken ? seat.Taking : seat.TakeAsync(expirySeconds, ProgressOf(seat, keepsSent: false));
@@ -46,7 +49,7 @@ internal sealed class Backlogs(
         _lookedAt = now;
         foreach (var seat in subscriptions.Seats) seat.ReclaimPassed();
         foreach (var inherited in Inherited.ToList()) CloseIfRead(inherited);
-        if (now - _storedAt >= (steps == _storedSteps ? RenewEveryMs : StoreEveryMs)) Store(now, steps);
+        if (now - _storedAt >= (steps == _storedSteps ? RenewEveryMs : StoreEveryMs)) _ = StoreAsync(now, steps);
         var before = Inherited.Count;
         foreach (var seat in subscriptions.Seats) Inherit(seat, wake);
         return Inherited.Count > before;
@@ -83,11 +86,6 @@ internal sealed class Backlogs(
             if (Inherited.Count == MostInherited) return;
             var key = (seat, former.Client, former.Since);
             if (_resting?.GetValueOrDefault(key) > now || Inherited.Exists(each => each.Seat == seat && each.Former.Is(former))) continue;
-            if (former.Backlog?.Passed?.AwaitedNode is { } node)
-            {
-                if (broker.Shares.IsUnheard(node)) continue;
-                broker.Shares.Reload();
-            }
             _resting?.Remove(key);
             if (seat.Group.Now(former) is { Backlog.IsSettled: false } current)
                 Inherited.Add(new Inheritance(broker, subscriptions.Find(seat.Group.Filter)!, current, wake));
@@ -113,17 +111,21 @@ internal sealed class Backlogs(
         seat.Store([row]);
     }
 
-    private void Store(long now, long steps)
+    /// <summary>Comes before the session is stored, whose places pass over what only these rows can reclaim.</summary>
+    public Task StoreAsync(long now, long steps)
     {
         (_storedAt, _storedSteps) = (now, steps);
-        foreach (var seat in subscriptions.Seats)
+        foreach (var seat in subscriptions.Seats.Where(seat => seat.HasRow))
         {
             seat.Progress = ProgressOf(seat, keepsSent: false);
             seat.Store([seat.Row, .. Inherited.Where(each => each.Seat == seat).Select(each => RowOf(each, ProgressOf(each, keepsSent: false)))]);
         }
+
+        return Task.WhenAll(subscriptions.Seats.Select(seat => seat.Written));
     }
 
-    private static ShareMember RowOf(Inheritance inherited, ShareBacklog progress) => inherited.Seat.Group.Now(inherited.Former).After(progress);
+    private static ShareMember RowOf(Inheritance inherited, ShareBacklog progress) =>
+        inherited.Seat.Group.Now(inherited.Former).After(progress with { LeftTo = inherited.LeftTo });
 
     private ShareMember Close(Inheritance inherited, ShareBacklog progress)
     {

@@ -18,7 +18,7 @@ internal sealed record Farewell(StoredSession Session, MqttFault? Fault, IReadOn
 /// <summary>The packets of one connection after its CONNECT. Only its actor calls it, and it never waits: it asks for a turn when a task has ended.</summary>
 internal sealed class Conversation : IDisposable
 {
-    private const long StoreEveryMs = 1000, RenewEveryMs = 600_000, StalledMs = 1000, IdentifyEveryMs = 30_000;
+    private const long RenewEveryMs = 600_000, StalledMs = 1000, IdentifyEveryMs = 30_000;
 
     private readonly MqttBroker _broker;
     private readonly MqttLogIn _logIn;
@@ -278,7 +278,7 @@ internal sealed class Conversation : IDisposable
             Close(new MqttFault(MqttReason.KeepAliveTimeout, "Nothing came within one and a half times the keep-alive"));
         if (steps != _movedSteps || isUpToDate) (_movedAt, _movedSteps) = (now, steps);
         else if (now - _movedAt >= StalledMs && _deliveries.IsHeldUp) _deliveries.LetGo();
-        var storeAt = !_keeper.IsStored ? long.MaxValue : _storedAt + (IsDurable && steps != _storedSteps ? StoreEveryMs : RenewEveryMs);
+        var storeAt = !_keeper.IsStored ? long.MaxValue : _storedAt + (IsDurable && steps != _storedSteps ? _deliveries.Backlogs.StoreEveryMs : RenewEveryMs);
         if (now >= storeAt) _ = Store(now, awaitsPeers: false);
         if (_logIn.Identify is { } identify && now - _identifiedAt >= IdentifyEveryMs)
         {
@@ -298,6 +298,7 @@ internal sealed class Conversation : IDisposable
     private Task Store(long now, bool awaitsPeers)
     {
         (_storedAt, _storedSteps) = (now, _deliveries.Steps);
+        if (_subscriptions.Seats.Count > 0) _keeper.Follow(_deliveries.Backlogs.StoreAsync(now, _storedSteps));
         return _keeper.StoreAsync(Snapshot(), awaitsPeers);
     }
 

@@ -229,7 +229,7 @@ internal sealed class Deliveries
             for (; cursor.Peek() is { } publication; cursor.Pass())
             {
                 var delivery = Shared(inherited.Heir, publication);
-                if (cursor.Leaves.Contains(publication.Table.Name) || !inherited.Has(publication, NameOf(publication, delivery))) continue;
+                if (cursor.Leaves.Contains(publication.Table.Name) || !inherited.Takes(publication, NameOf(publication, delivery))) continue;
                 if (!_output.HasRoom || !_window.HasRoom(delivery.Qos) || (publication.NeedsReading && !HasRead(publication.ReadAsync(_broker)))) return false;
                 if (!publication.IsGone) Send(publication, delivery, SourceOf(publication, delivery) with { Inheritance = inherited }, 0);
             }

@@ -65,8 +65,19 @@ internal sealed class Inheritance : IDisposable
     public bool IsRead =>
         Cursors.TrueForAll(cursor => cursor.IsUpToDate || (_only is null && _ends.TryGetValue(cursor, out var end) && cursor.Place.Seen.Covers(end)));
 
-    public bool Has(Publication publication, DeliveryName name) => !_done.Contains(name) && (_only?.Contains(name)
-        ?? (Former.Owes(publication.Transaction!.Stamp, publication.Index) && Seat.Group.Choose(publication)?.Client == Former.Client));
+    /// <inheritdoc cref="ShareBacklog.LeftTo"/>
+    public ImmutableDictionary<long, double>? LeftTo { get => field ?? Former.Backlog!.LeftTo; private set; }
+
+    public bool Takes(Publication publication, DeliveryName name)
+    {
+        if (_done.Contains(name)) return false;
+        if (_only is not null) return _only.Contains(name);
+        if (!Former.Owes(publication.Transaction!.Stamp, publication.Index) || Seat.Group.Choose(publication) is not { } chosen) return false;
+        if (chosen.Client == Former.Client) return true;
+        if (!(publication.Version >= chosen.Until || publication.Version <= LeftTo?.GetValueOrDefault(chosen.Mark)))
+            LeftTo = (LeftTo ?? []).SetItem(chosen.Mark, publication.Version);
+        return false;
+    }
 
     public void Dispose() => Cursors.ForEach(cursor => cursor.Dispose());
 }

@@ -19,6 +19,9 @@ internal sealed class SessionKeeper(MqttBroker broker, Presence presence)
     /// <summary>Whether the connection has a row.</summary>
     public bool IsStored { get; set; }
 
+    /// <summary>Lets the next row wait for another write.</summary>
+    public void Follow(Task write) => _writing = Task.WhenAll(_writing, write);
+
     /// <param name="replaced">Rows of other nodes that go.</param>
     public Task StoreAsync(StoredSession session, bool awaitsPeers, IEnumerable<StoredSession>? replaced = null)
     {

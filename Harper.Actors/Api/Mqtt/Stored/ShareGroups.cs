@@ -120,6 +120,9 @@ internal sealed class ShareGroup(string filter, IClock clock)
     /// <inheritdoc cref="ShareMember.Unsettled"/>
     public IReadOnlyList<ShareMember> Unsettled { get; private set; } = [];
 
+    /// <summary>Rises with each row of a member that has ended.</summary>
+    public long Ends { get; private set; }
+
     public ShareMember Now(ShareMember member) => _all.GetValueOrDefault((member.Client, member.Since), member);
 
     public void Note(IEnumerable<ShareMember> members)
@@ -130,6 +133,7 @@ internal sealed class ShareGroup(string filter, IClock clock)
             var known = _all.GetValueOrDefault((member.Client, member.Since));
             var merged = known is null ? member : member.MergedWith(known);
             _all = _all.SetItem((member.Client, member.Since), merged);
+            if (merged.Until is not null) Ends++;
             hasChanged |= known is null || (known.Until, known.Left, known.Backlog?.IsSettled) != (merged.Until, merged.Left, merged.Backlog?.IsSettled);
         }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Actors.Mqtt.Topics;
 using Harper.Core.Mqtt;
 
@@ -14,10 +15,14 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
     private ShareMember? _member;
     private Task _writing = Task.CompletedTask;
 
-    /// <summary>The connected members to which this one has left messages, each with the newest version among them.</summary>
+    /// <summary>The members to which this one has left messages, each with the newest version among them.</summary>
     private readonly Dictionary<(string, double), (ShareMember Row, double Through)> _leftTo = [];
 
+    private long _reclaimedAt = -1;
+
     public ShareGroup Group => group;
+
+    public bool HasRow => _member is not null;
 
     public bool IsTaken => _member is not null && group.Now(_member).Until is null;
 
@@ -25,30 +30,53 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
     public ShareBacklog Progress { get; set; } = new(0);
 
     /// <summary>The row of a seat that was taken, with that progress.</summary>
-    public ShareMember Row => group.Now(_member!).After(Progress);
+    public ShareMember Row => group.Now(_member!).After(Progress with
+    {
+        // A node without peers knows of every end in time.
+        LeftTo = _leftTo.Count == 0 || broker.Tables.Peers.Count == 0 ? null
+            : _leftTo.Values.ToImmutableDictionary(each => each.Row.Mark, each => each.Through),
+    });
+
+    /// <summary>How many other members its row names.</summary>
+    public int Named => _leftTo.Count;
+
+    /// <summary>Completes when the rows that were stored so far are written.</summary>
+    public Task Written => _writing;
 
     public bool Gets(Publication publication)
     {
         if (!(publication.Version >= _from) || group.Choose(publication) is not { } chosen) return false;
         if (chosen.Client == client) return true;
         if (chosen.Backlog is null || publication.Version >= chosen.Until) return false;
-
-        // Once a member has ended, an heir moves its places beyond these messages.
-        var known = _leftTo.GetValueOrDefault((chosen.Client, chosen.Since));
-        var row = group.Now(chosen) is { Until: null } open ? open : known.Row ?? chosen;
-        _leftTo[(chosen.Client, chosen.Since)] = (row, Math.Max(known.Through, publication.Version));
+        var key = (chosen.Client, chosen.Since);
+        _leftTo[key] = (chosen, Math.Max(_leftTo.GetValueOrDefault(key).Through, publication.Version));
         return false;
     }
 
-    /// <summary>Makes a backlog of the messages that it has left to members which, as it knows only now, had ended before them.</summary>
+    /// <summary>
+    /// Makes backlogs of the messages that were left to members which, as is known only now, had ended before them. The heir does so for those that are gone.
+    /// </summary>
     public void ReclaimPassed()
     {
+        var (now, ends) = (broker.Clock.NowMs, group.Ends);
         foreach (var (key, (row, through)) in _leftTo)
         {
-            var other = group.Now(row);
-            if (other.Until <= through) Store([_member!.Reclaiming(row with { Until = other.Until }, through, broker.Clock.NowMs)]);
-            if (other.Until <= through || (other.Until is not null && !group.Unsettled.Any(other.Is))) _leftTo.Remove(key);
+            if (group.Now(row).Until is not { } until) continue;
+            if (until <= through)
+            {
+                Reclaim([_member!.After(Progress with { LeftTo = ImmutableDictionary<long, double>.Empty.Add(row.Mark, through) })]);
+                _leftTo[key] = (row, Math.BitDecrement(until));
+            }
+
+            // Another node may have ended the member for its silence, and its own may yet tell of an earlier end.
+            if (now - until > UnnoticedMs && !broker.Shares.IsUnheard(row.Node)) _leftTo.Remove(key);
         }
+
+        if (ends == _reclaimedAt || !IsHeir(now)) return;
+        _reclaimedAt = ends;
+        Reclaim(group.All.Where(member => member.Until is not null));
+
+        void Reclaim(IEnumerable<ShareMember> leavers) => Store([.. ShareMember.Reclaimed(leavers, [.. group.All], broker.Clock.NowMs)]);
     }
 
     public bool IsHeir(double now) => _member is not null && ShareMember.Heir(group.Present, now)?.Is(_member) == true;
@@ -92,40 +120,11 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
         try
         {
             if (_member is null) return;
-            PassOnDoubts();
 
             // A member stays until all others know of its end, since they pass over what they take for its share. That is part of its backlog.
             var (member, now, soon) = (Row with { ExpirySeconds = expirySeconds }, broker.Clock.NowMs, broker.Shares.Soon);
             var isAlone = !group.Present.Any(each => each.Client != client && !(each.Left <= now));
             await WriteAsync([expirySeconds > 0 ? member.Disconnected(soon) : member.Ended(isAlone ? now : soon)], awaitsPeers: false).ConfigureAwait(false);
-        }
-        finally
-        {
-            _ = broker.LoggedAsync(LingerAsync());
-        }
-    }
-
-    /// <summary>A member on a node that is out of reach may have ended unheard, and this connection is no longer there to learn of it.</summary>
-    private void PassOnDoubts()
-    {
-        ReclaimPassed();
-        foreach (var (key, (row, through)) in _leftTo.Where(each => broker.Shares.IsUnheard(each.Value.Row.Node)))
-        {
-            Store([_member!.Reclaiming(row with { Until = null }, through, broker.Clock.NowMs)]);
-            _leftTo.Remove(key);
-        }
-    }
-
-    /// <summary>A link may have stalled unnoticed. So the seat watches the members of other nodes until that would have ended, or been noticed.</summary>
-    private async Task LingerAsync()
-    {
-        try
-        {
-            while (_leftTo.Values.Any(each => each.Row.Node != broker.Self.Value && broker.Clock.NowMs - each.Through < UnnoticedMs))
-            {
-                await Task.Delay(LongestWaitMs, broker.Stopping).ConfigureAwait(false);
-                PassOnDoubts();
-            }
         }
         finally
         {
