@@ -60,6 +60,20 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
             node.TryRestAsync("PUT", "/Seat/during", new { holder }, ("If-None-Match", "*"));
     }
 
+    [LongRunFact]
+    public async Task A_write_whose_leader_is_voted_out_meanwhile_should_be_decided_once_and_answered()
+    {
+        var leader = await office.LeaderAsync();
+        await PutAsync(leader, "/Seat/warm", new { });
+        office.Links.Silence(leader.Address);
+        var write = leader.TryRestAsync("PUT", "/Seat/voted", new { holder = "Vic" }, ("If-None-Match", "*"));
+        await Wait.TryUntilAsync(async () =>
+            $"{(await leader.DoAsync(new { operation = "cluster_status" })).Member("consensus").Member("leader")}" != leader.Address);
+        office.Links.Release();
+
+        Assert.True((await write).Status < 300, (await write).Text);
+    }
+
     [Fact]
     public async Task A_leader_whose_clock_jumps_should_go_on_by_the_time_of_the_others()
     {

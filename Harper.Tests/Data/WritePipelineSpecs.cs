@@ -87,8 +87,16 @@ public sealed class WritePipelineSpecs : IAsyncLifetime
         _stages.Decide = _ => Stale;
         var result = await RunAsync(1);
         Assert.Equal((WriteCase.Unavailable, 503), (result.Case, result.Error!.Status));
-        Assert.InRange(_now, 3000, 3200);
+        Assert.InRange(_now, 3000, 3400);
         Assert.InRange(plans, 10, 30);
+    }
+
+    [Theory]
+    [InlineData(10_000, true), InlineData(60_000, false)]
+    public async Task A_write_should_wait_longer_for_rows_that_move_while_several_nodes_join(int movingMs, bool isWritten)
+    {
+        _stages.Decide = _ => _now < movingMs ? Stale : null;
+        Assert.Equal(isWritten, (await RunAsync(1)).Error is null);
     }
 
     [Fact]

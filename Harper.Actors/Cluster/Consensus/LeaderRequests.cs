@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using System.Text;
 using Harper.Core.Consensus;
 using Harper.Core.Identity;
@@ -27,10 +28,12 @@ internal sealed class LeaderRequests(SeatKeeper keeper, IReadOnlyDictionary<Agre
         byte topic, ReadOnlyMemory<byte> request, CancellationToken cancellation, Func<NodeName, bool>? through = null)
     {
         keeper.Want();
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(Deadline);
+        var began = Stopwatch.GetTimestamp();
         for (var attempt = 0; ; attempt++)
         {
+            // Each attempt has the whole time, or one that follows an election would end without a known outcome.
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            deadline.CancelAfter(Deadline);
             if (keeper.Fault is { } fault) throw Unavailable(fault);
             string reason;
             try
@@ -51,15 +54,13 @@ internal sealed class LeaderRequests(SeatKeeper keeper, IReadOnlyDictionary<Agre
             }
 
             // Callers need not wait for an election that has been failing for long.
-            if (deadline.IsCancellationRequested || (keeper.Leaderless > Deadline && !ConsensusReport.ReachesMajority(keeper)))
+            if (Stopwatch.GetElapsedTime(began) >= Deadline || (keeper.Leaderless > Deadline && !ConsensusReport.ReachesMajority(keeper)))
             {
                 cancellation.ThrowIfCancellationRequested();
                 throw Unavailable(reason);
             }
 
             await Task.Delay(attempt < 10 ? Pause : HubPause, cancellation).ConfigureAwait(false);
-            // A request that is sent at the last moment would end without a known outcome.
-            if (deadline.IsCancellationRequested) throw Unavailable(reason);
         }
     }
 

@@ -94,6 +94,12 @@ internal sealed class VoterLog
         }
     }
 
+    /// <summary>Whether what is committed proves that an entry never will be. That it was cut from this log does not, since another may have it.</summary>
+    public bool RulesOut(long index, long term)
+    {
+        lock (_lock) return index > _committed ? TermOf(_committed) > term : index >= _base.Index && TermOf(index) != term;
+    }
+
     /// <summary>Takes entries of the leader, and completes when they are on the disk. What contradicts them is removed, with all that follows.</summary>
     public Task FollowAsync(long first, IReadOnlyList<LogEntry> entries)
     {

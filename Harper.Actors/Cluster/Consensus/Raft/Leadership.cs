@@ -5,7 +5,10 @@ namespace Harper.Actors.Consensus;
 internal sealed class Leadership(RaftGroup group, long term, CancellationToken lost) : ILeadership
 {
     /// <summary>How long <see cref="DrainAsync"/> waits for running requests, and how long it keeps new ones out in case the lead does not pass.</summary>
-    private const long DrainMs = 1000, ClosedMs = 3000;
+    private const long DrainMs = 2000, ClosedMs = 3000;
+
+    /// <summary>The time of two elections.</summary>
+    private const long SuccessorMs = 6000;
 
     private int _requests;
     private long _closedUntil;
@@ -35,8 +38,23 @@ internal sealed class Leadership(RaftGroup group, long term, CancellationToken l
         }
         catch (OperationCanceledException)
         {
+            // A lock is judged by the leader's clock, so only a decision on tables is worth something after the lead.
+            if (isDecision && await IsCommittedLaterAsync(entry, index).ConfigureAwait(false)) return index;
             throw new UndecidedException("the leader lost its majority while it decided");
         }
+    }
+
+    /// <summary>The next leader commits an entry or replaces it, and this log shows which. False: none has done so in time.</summary>
+    /// <exception cref="NotLeadingException">It was replaced, so the next leader can judge its requests.</exception>
+    private async Task<bool> IsCommittedLaterAsync(LogEntry entry, long index)
+    {
+        for (var until = Environment.TickCount64 + SuccessorMs; Environment.TickCount64 < until; await Task.Delay(20).ConfigureAwait(false))
+        {
+            if (entry.Applied!.Task.IsCompleted) return true;
+            if (group.Log.RulesOut(index, term)) throw new NotLeadingException();
+        }
+
+        return false;
     }
 
     /// <summary>Counts a request until <see cref="Exit"/>. False: the lead is about to pass on, so the next leader must be asked.</summary>

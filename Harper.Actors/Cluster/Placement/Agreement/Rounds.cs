@@ -258,7 +258,9 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
     private async Task AppendAsync(Decision decision)
     {
         await lead.AppendAsync(AgreedTopic.Tables, decision.Bytes).ConfigureAwait(false);
-        if (decided.Last?.Last != decision.Last) throw new UndecidedException("another decision came in between");
+
+        // After a change of the lead, decisions of the next leader may have been applied along with this one.
+        if (decided.Last?.Last != decision.Last && IsLeading) throw new UndecidedException("another decision came in between");
     }
 
     private List<Waiting> Take()

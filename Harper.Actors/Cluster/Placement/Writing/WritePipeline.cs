@@ -18,6 +18,9 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     /// <summary>For how long a write is planned again. It counts from the first setback, because one attempt of a large write may take longer.</summary>
     private const int ReplanMs = 3000;
 
+    /// <summary>The same while rows move. Each node that joins or leaves brings a new layout, and several may follow each other.</summary>
+    private const int MovingMs = 20_000;
+
     private const int FirstPauseMs = 2, LongestPauseMs = 200;
 
     private WritePolicy[] _policies = [];
@@ -65,7 +68,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     /// <summary>The result is <see cref="WriteCase.Replan"/> only for a write that the sender must plan again, because this node may not pass it on.</summary>
     public async Task<WriteResult> RunAsync(PendingWrite write)
     {
-        var (split, deadline) = ((SplitWrite?)null, double.PositiveInfinity);
+        var (split, setBackAt) = ((SplitWrite?)null, double.PositiveInfinity);
         try
         {
             for (var pause = 0; ; pause = Math.Clamp(2 * pause, FirstPauseMs, LongestPauseMs))
@@ -84,8 +87,9 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
 
                 var hasMoved = result is { Case: WriteCase.Replan, Cause: ReplanCause.Moved };
                 if (hasMoved && write.Hops == 0) return result;
+                var deadline = setBackAt + (result.Cause == ReplanCause.StaleRows ? MovingMs : ReplanMs);
                 if (result.Case != WriteCase.Replan || Now() >= deadline) return split?.Sum(result.Final()) ?? result.Final();
-                deadline = Math.Min(deadline, Now() + ReplanMs);
+                setBackAt = Math.Min(setBackAt, Now());
                 write = write with { Writes = split?.Rest() ?? write.Writes, HasMoved = write.HasMoved || hasMoved };
                 if (pause > 0) await PauseAsync(pause, write.Cancellation).ConfigureAwait(false);
             }
