@@ -45,6 +45,24 @@ public sealed class BlobContentSpecs : IDisposable
     }
 
     [Fact]
+    public void Content_that_only_the_log_keeps_should_count_in_its_size()
+    {
+        CommitRequest Content(char letter) => Piece($"{letter}", 0, new string(letter, 10_000), isLast: true);
+        long After(params CommitRequest[] requests)
+        {
+            foreach (var request in requests) _database.Commit(request);
+            return _database.Engine.Statistics.LogBytes / 10_000;
+        }
+
+        Assert.Equal(0, After(Content('a'), Row(500, "k", "a")));
+        Assert.Equal(2, After(Content('b'), Row(501, "k", "b"), Content('c'), Row(502, "k", "c")));
+        Assert.Equal(1, After(Content('a'), Row(503, "l", "a")));
+        _database.Reopen();
+        Assert.Equal(1, After());
+        Assert.Equal(0, After(new CommitRequest.TrimLog(_database.Engine.Positions.Head)));
+    }
+
+    [Fact]
     public void Content_should_come_along_when_a_log_is_replayed()
     {
         using var later = new TestDatabase();

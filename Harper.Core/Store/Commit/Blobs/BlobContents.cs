@@ -13,6 +13,8 @@ namespace Harper.Core.Commit;
 /// <param name="ReleasedAt">The log position at which the last reference went; has no meaning while there are references.</param>
 internal sealed record KnownBlob(Guid Id, long Length, long References, double ReleasedAt)
 {
+    public long ReleasedBytes => References > 0 ? 0 : Length;
+
     public void Write(ByteBuilder to) => to.Guid(Id).Number(Length).Number(References).Double(ReleasedAt);
 
     public static KnownBlob Read(ReadOnlySpan<byte> value)
@@ -65,6 +67,9 @@ internal sealed class BlobContents(DatabaseState state)
     /// <summary>False when no content is stored, so that no row can refer to one.</summary>
     public bool Any { get; private set; }
 
+    /// <summary>The bytes of the contents that stay only for the log. They count in its size, since trimming it frees them.</summary>
+    public long ReleasedBytes { get; private set; }
+
     /// <summary>Removes contents that came in earlier and to which no record ever referred.</summary>
     public void Load()
     {
@@ -78,6 +83,12 @@ internal sealed class BlobContents(DatabaseState state)
             var prefix = BlobKeys.ContentPrefix(BlobKeys.IdOfLoose(cursor.Key));
             batch.DeleteRange(Family.Blobs, prefix, StoreKeys.After(prefix));
             batch.Delete(Family.Blobs, cursor.Key);
+        }
+
+        for (cursor.Seek(BlobKeys.ReleasedPrefix); cursor.Valid && cursor.Key.StartsWith(BlobKeys.ReleasedPrefix); cursor.Next())
+        {
+            var (position, digest) = BlobKeys.ReadReleased(cursor.Key);
+            if (Stored(digest) is { } blob && blob.ReleasedAt == position) ReleasedBytes += blob.ReleasedBytes;
         }
 
         if (batch.Bytes > 0) state.Store.Write(batch, sync: false);
@@ -189,6 +200,7 @@ internal sealed class BlobContents(DatabaseState state)
                 group.Batch.Put(Family.Blobs, BlobKeys.ReleasedKey(group.Head, digest), []);
             }
 
+            ReleasedBytes += kept.ReleasedBytes - (Stored(digest)?.ReleasedBytes ?? 0);
             kept.Write(value.Clear());
             group.Batch.Put(Family.Blobs, BlobKeys.KnownKey(digest), value.Written);
         }
@@ -218,6 +230,7 @@ internal sealed class BlobContents(DatabaseState state)
             var prefix = BlobKeys.ContentPrefix(blob.Id);
             group.Batch.DeleteRange(Family.Blobs, prefix, StoreKeys.After(prefix));
             group.Batch.Delete(Family.Blobs, BlobKeys.KnownKey(digest));
+            ReleasedBytes -= Stored(digest)?.ReleasedBytes ?? 0;
             _changed.Remove(digest);
         }
     }
@@ -261,9 +274,10 @@ internal sealed class BlobContents(DatabaseState state)
         _tables[(table, digest)] = references + difference;
     }
 
-    private KnownBlob? Find(string digest)
+    private KnownBlob? Find(string digest) => _changed.GetValueOrDefault(digest) ?? Stored(digest);
+
+    private KnownBlob? Stored(string digest)
     {
-        if (_changed.TryGetValue(digest, out var changed)) return changed;
         var value = new ByteBuilder(64);
         return state.Store.TryGet(Family.Blobs, BlobKeys.KnownKey(digest), value) ? KnownBlob.Read(value.Written) : null;
     }
