@@ -312,6 +312,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
             Leaves = node.Cluster.Leaves,
             Authority = node.Cluster.JoinTokens.AuthorityPem,
             Seed = _asSeed!,
+            Proof = new SeedProof(
+                users, Config.Authentication.HashWithArgon2 ? PasswordAlgorithm.Argon2id : PasswordAlgorithm.Pbkdf2, node.Cluster.JoinTokens.FingerprintAsync),
         };
         _replication.Use(replication.HandleAsync);
         var front = new RequestFront(Config.Http.Cors, authentication, security.RestClients) { Sessions = _sessions!.Tokens };

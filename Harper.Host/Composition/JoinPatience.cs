@@ -1,5 +1,9 @@
 namespace Harper.Host.Composition;
 
+/// <param name="Member">The node that has let this one in. Without it and without a failure, this node founds the cluster.</param>
+/// <param name="Failure">What is printed while the node tries again, what when it gives up, and how long after its first attempt it does so.</param>
+internal sealed record JoinAttempt(string? Member, (string Waiting, string GivingUp, TimeSpan Patience)? Failure = null);
+
 /// <summary>Says for how long a join that nobody watches is repeated, by the answer of <c>add_node</c>.</summary>
 internal static class JoinPatience
 {

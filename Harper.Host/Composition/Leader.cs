@@ -68,7 +68,7 @@ internal sealed record Leader(Uri Url, object Authorization)
             errors.Add($"{StartVariables.Seeds} needs a replication port, and a name that the others reach this node by: set NODE_HOSTNAME");
         return errors.Count > before ? null : new Leader(new UriBuilder("http", names[0]).Uri, new { username, password })
         {
-            Seeds = new Seeds([.. names.Distinct().Select(name => new NodeName(name))], wasMember),
+            Seeds = new Seeds([.. names.Distinct().Select(name => new NodeName(name))], wasMember, username ?? "", password!),
         };
     }
 
@@ -99,9 +99,8 @@ internal sealed record Leader(Uri Url, object Authorization)
         OperationDispatcher operations, MembershipView members, ConfigurationStore configuration, ILogger log, TextWriter output, CancellationToken cancellation)
     {
         if (IsKnownTo(members)) return;
-        var joined = Seeds is null
-            ? await JoinNamedAsync(operations, output, cancellation).ConfigureAwait(false)
-            : await JoinSeedAsync(operations, members, output, cancellation).ConfigureAwait(false);
+        Task<(int, string)> Run(object call) => RunAsync(operations, JsonSerializer.SerializeToUtf8Bytes(call), cancellation);
+        var joined = await RepeatAsync(() => Seeds?.TryAsync(members, Run, cancellation) ?? TryNamedAsync(Run), output, cancellation).ConfigureAwait(false);
         try
         {
             configuration.Set([KeyValuePair.Create(ConfigCatalogue.Cloned.Path, JsonSerializer.SerializeToElement(true))]);
@@ -119,49 +118,32 @@ internal sealed record Leader(Uri Url, object Authorization)
         await output.WriteLineAsync($"Joined the cluster of {joined}; its databases are copied to here: harper status shows how far.").ConfigureAwait(false);
     }
 
-    /// <returns>The seed that let this node in; null: this node founds the cluster.</returns>
-    private async Task<string?> JoinSeedAsync(OperationDispatcher operations, MembershipView members, TextWriter output, CancellationToken cancellation)
+    /// <returns>The member that let this node in; null: this node founds the cluster.</returns>
+    private static async Task<string?> RepeatAsync(Func<Task<JoinAttempt>> attempt, TextWriter output, CancellationToken cancellation)
     {
         var began = Stopwatch.GetTimestamp();
         for (string? said = null; ; await Task.Delay(JoinPatience.Pause, cancellation).ConfigureAwait(false))
         {
-            var (member, awaited) = await Seeds!.AskAsync(members, cancellation).ConfigureAwait(false);
-            var isRefused = false;
-            if (member is { Value: var hostname })
-            {
-                var call = JsonSerializer.SerializeToUtf8Bytes(new { operation = "add_node", hostname, verify_tls = false, authorization = Authorization });
-                var (status, message) = await RunAsync(operations, call, cancellation).ConfigureAwait(false);
-                if (status == 200) return hostname;
-                (awaited, isRefused) = ($"{hostname} did not let this node in: {message}", JoinPatience.Of(status, message) == TimeSpan.Zero);
-            }
-            if (awaited is null) return null;
-            var remedy = isRefused ? $"{StartVariables.AdministratorPassword} must be that of a super_user there"
-                : $"Start all of {StartVariables.Seeds}, or leave out those whose data is gone for good";
-            if (isRefused || Stopwatch.GetElapsedTime(began) >= JoinPatience.ForSeeds)
-                throw new HostStartException($"this node is in no cluster: {awaited}. {remedy}", HostStartException.NoLeader);
-            if (awaited != said) await output.WriteLineAsync($"Waiting for the seeds: {said = awaited}. {remedy}").ConfigureAwait(false);
+            var (member, failure) = await attempt().ConfigureAwait(false);
+            if (failure is not var (waiting, givingUp, patience)) return member;
+            if (Stopwatch.GetElapsedTime(began) >= patience) throw new HostStartException(givingUp, HostStartException.NoLeader);
+            if (waiting != said) await output.WriteLineAsync(said = waiting).ConfigureAwait(false);
         }
     }
 
-    private async Task<string> JoinNamedAsync(OperationDispatcher operations, TextWriter output, CancellationToken cancellation)
+    private async Task<JoinAttempt> TryNamedAsync(Func<object, Task<(int Status, string Message)>> run)
     {
         // A URL of the operations API gives only the host; port and encryption come from this node's own replication settings.
         object call = HasToken ? new { operation = "add_node", join_token = Authorization }
             : Url.Scheme is "ws" or "wss"
             ? new { operation = "add_node", url = Url.ToString().TrimEnd('/'), verify_tls = false, authorization = Authorization }
             : new { operation = "add_node", hostname = PeerAddress.Unbracketed(Url.Host), verify_tls = false, authorization = Authorization };
-        var began = Stopwatch.GetTimestamp();
-        for (var isFirst = true; ; isFirst = false)
-        {
-            var (status, message) = await RunAsync(operations, JsonSerializer.SerializeToUtf8Bytes(call), cancellation).ConfigureAwait(false);
-            if (status == 200) return Url.Host;
-            var givesUp = Stopwatch.GetElapsedTime(began) >= JoinPatience.Of(status, message);
-            if (givesUp && HasToken) throw new HostStartException($"this node cannot join {Url.Host}: {message}", HostStartException.NoLeader);
-            if (givesUp)
-                throw new HostStartException($"this node cannot be cloned from {Url.Host}: {message}. Mend that and start again, or take {StartVariables.LeaderUrl} away to start a node of its own", HostStartException.NoLeader);
-            if (isFirst) await output.WriteLineAsync($"Waiting for {Url.Host}, and trying again: {message}").ConfigureAwait(false);
-            await Task.Delay(JoinPatience.Pause, cancellation).ConfigureAwait(false);
-        }
+        var (status, message) = await run(call).ConfigureAwait(false);
+        if (status == 200) return new JoinAttempt(Url.Host);
+        var givingUp = HasToken ? $"this node cannot join {Url.Host}: {message}"
+            : $"this node cannot be cloned from {Url.Host}: {message}. "
+                + $"Mend that and start again, or take {StartVariables.LeaderUrl} away to start a node of its own";
+        return new JoinAttempt(null, ($"Waiting for {Url.Host}, and trying again: {message}", givingUp, JoinPatience.Of(status, message)));
     }
 
     private static async Task<(int Status, string Message)> RunAsync(OperationDispatcher operations, byte[] body, CancellationToken cancellation)

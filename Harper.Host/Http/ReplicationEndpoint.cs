@@ -5,6 +5,7 @@ using Harper.Actors.Peers;
 using Harper.Actors.Transport;
 using Harper.Core.Membership;
 using Harper.Host.Composition;
+using Harper.Host.Security;
 using Microsoft.AspNetCore.Http;
 
 namespace Harper.Host.Http;
@@ -32,6 +33,8 @@ internal sealed class ReplicationEndpoint(
     /// <summary>What this node answers to those that have it as a seed.</summary>
     public Func<SeedState> Seed { get; init; } = () => SeedState.Member;
 
+    public SeedProof? Proof { get; init; }
+
     public async Task HandleAsync(HttpContext context)
     {
         context.Response.Headers.Server = "Harper";
@@ -46,6 +49,12 @@ internal sealed class ReplicationEndpoint(
             await context.Response.WriteAsync(Bootstrap.WordOf(Seed())).ConfigureAwait(false);
             return;
         }
+        if (context.Request.Path == SeedProof.Path && Proof is not null)
+        {
+            await Proof.AnswerAsync(context).ConfigureAwait(false);
+            return;
+        }
+
         if (!WebSocketTransport.IsPeerRequest(context))
         {
             context.Response.StatusCode = StatusCodes.Status426UpgradeRequired;

@@ -32,14 +32,15 @@ internal static class PasswordHasher
     public static string Hash(string password, PasswordAlgorithm algorithm = PasswordAlgorithm.Pbkdf2)
     {
         var salt = RandomNumberGenerator.GetBytes(SaltBytes);
-        var cost = algorithm == PasswordAlgorithm.Argon2id
-            ? string.Create(CultureInfo.InvariantCulture, $"{Argon2}${MemoryKiB}${Passes}${Lanes}")
-            : string.Create(CultureInfo.InvariantCulture, $"{Pbkdf2}${Rounds}");
         var hash = algorithm == PasswordAlgorithm.Argon2id
             ? DeriveArgon2(password, salt, MemoryKiB, Passes, Lanes, HashBytes)
             : DerivePbkdf2(password, salt, Rounds, HashBytes);
-        return $"{cost}${Convert.ToBase64String(salt)}${Convert.ToBase64String(hash)}";
+        return Recipe(algorithm, salt) + Convert.ToBase64String(hash);
     }
+
+    public static string Recipe(PasswordAlgorithm algorithm, byte[] salt) => (algorithm == PasswordAlgorithm.Argon2id
+        ? string.Create(CultureInfo.InvariantCulture, $"{Argon2}${MemoryKiB}${Passes}${Lanes}")
+        : string.Create(CultureInfo.InvariantCulture, $"{Pbkdf2}${Rounds}")) + $"${Convert.ToBase64String(salt, 0, SaltBytes)}$";
 
     /// <summary>
     /// Compares hashes in constant time. False if the stored text is no hash of this class: such a user cannot log in until the password is set anew.
@@ -65,6 +66,19 @@ internal static class PasswordHasher
         return algorithm == PasswordAlgorithm.Argon2id
             ? parts[0] != Argon2 || cost[0] < MemoryKiB || cost[1] < Passes
             : parts[0] != Pbkdf2 || cost[0] < Rounds;
+    }
+
+    /// <summary>The algorithm, cost and salt of a hash, which say nothing about the password.</summary>
+    public static string RecipeOf(string stored) => stored[..(stored.LastIndexOf('$') + 1)];
+
+    /// <summary>The hash that another node stores for the password; null: its recipe is unreadable, or so cheap that it would help to guess.</summary>
+    public static string? HashBy(string recipe, string password)
+    {
+        var (parts, salt) = (recipe.Split('$'), new byte[SaltBytes]);
+        if (parts.Length < 4 || !TryReadCost(parts, out var cost) || !Convert.TryFromBase64String(parts[^2], salt, out var length) || length < SaltBytes
+            || IsOutdated(recipe, parts[0] == Argon2 ? PasswordAlgorithm.Argon2id : PasswordAlgorithm.Pbkdf2)) return null;
+        return recipe + Convert.ToBase64String(
+            parts[0] == Argon2 ? DeriveArgon2(password, salt, cost[0], cost[1], cost[2], HashBytes) : DerivePbkdf2(password, salt, cost[0], HashBytes));
     }
 
     public static string AlgorithmOf(string stored) => stored.Split('$', 2)[0];

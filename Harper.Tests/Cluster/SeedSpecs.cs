@@ -37,6 +37,20 @@ public sealed class SeedSpecs
     }
 
     [Fact]
+    public async Task A_seed_of_another_cluster_should_not_be_sent_the_password()
+    {
+        var prefix = Loopback.TakePrefix();
+        await using var stranger = new LocalNode($"{prefix}.1", ("REPLICATION_PORT", ""));
+        await using var node = new LocalNode($"{prefix}.2", ("HDB_SEEDS", stranger.Address), ("REPLICATION_PORT", ""), ("HDB_ADMIN_PASSWORD", "another"));
+        foreach (var each in (LocalNode[])[stranger, node]) each.GiveKey();
+        await stranger.StartAgainAsync();
+        node.Start();
+
+        await node.UntilLoggedAsync("this node is in no cluster");
+        Assert.Contains("has not proved that it knows the password, so that was not sent", node.Output);
+    }
+
+    [Fact]
     public async Task Two_of_three_with_new_disks_should_wait_for_the_third_and_get_its_records_and_users()
     {
         var prefix = Loopback.TakePrefix();

@@ -16,6 +16,9 @@ internal enum SeedState
     Member,
     Draining,
     Removed,
+
+    /// <summary>It runs an earlier version, which cannot prove that it may be sent the password.</summary>
+    Outdated,
 }
 
 /// <param name="Join">The member through which to join.</param>

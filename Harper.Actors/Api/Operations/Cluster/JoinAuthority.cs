@@ -1,13 +1,14 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using Harper.Actors.Certificates.X509;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
 
 namespace Harper.Actors.Cluster;
 
-/// <summary>Fetches the authority that a join token names. TLS does not send it, and the token has room only for its fingerprint.</summary>
+/// <summary>Fetches the authority that a fingerprint names. TLS does not send it, and a join token has no room for it.</summary>
 internal static class JoinAuthority
 {
     public const string Path = "/authority";
@@ -16,24 +17,30 @@ internal static class JoinAuthority
 
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(15);
 
-    /// <returns>Null: the token names none.</returns>
+    /// <summary>Null: the call names none.</summary>
+    public static string? FingerprintIn(JsonElement body, NodeChange change) =>
+        !body.TryGetProperty("authority_fingerprint", out var given) || given.ValueKind == JsonValueKind.Null ? null
+        : given.ToString() is { Length: 64 } text && text.All(char.IsAsciiHexDigit) && change is { IsSecure: true, VerifiesTls: true } ? text.ToUpperInvariant()
+        : throw OperationError.Bad("'authority_fingerprint' must be 64 hexadecimal digits, and needs a wss:// address and 'verify_tls' left on");
+
+    /// <returns>Null: there is no fingerprint.</returns>
     /// <exception cref="OperationError">The member cannot be reached, or has another authority.</exception>
-    public static async Task<X509Certificate2?> FetchAsync(JoinToken token, CancellationToken cancellation)
+    public static async Task<X509Certificate2?> FetchAsync(Uri url, string? fingerprint, CancellationToken cancellation)
     {
-        if (token.Fingerprint is null) return null;
-        var member = PeerAddress.Write(token.Url);
+        if (fingerprint is null) return null;
+        var member = PeerAddress.Write(url);
         using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
-#pragma warning disable CA5359 // This connection carries no secret, and what comes over it counts only if it has the token's fingerprint.
+#pragma warning disable CA5359 // This connection carries no secret, and what comes over it counts only if it has the fingerprint.
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, _) => true;
 #pragma warning restore CA5359
         handler.SslOptions.CertificateChainPolicy = ChainVerdict.PolicyOf([]);
         using var http = new HttpClient(handler) { Timeout = Deadline, MaxResponseContentBufferSize = MaxBytes };
         try
         {
-            using var answer = await http.GetAsync(new UriBuilder("https", token.Url.Host, token.Url.Port, Path).Uri, cancellation).ConfigureAwait(false);
+            using var answer = await http.GetAsync(new UriBuilder("https", url.Host, url.Port, Path).Uri, cancellation).ConfigureAwait(false);
             if (answer.StatusCode == HttpStatusCode.ServiceUnavailable) throw new OperationError(503, $"{member} is starting; try again in a moment");
             var authority = CertificateReader.Read(await answer.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false));
-            return authority?.GetCertHashString(HashAlgorithmName.SHA256) == token.Fingerprint ? authority : throw OperationError.Bad(
+            return authority?.GetCertHashString(HashAlgorithmName.SHA256) == fingerprint ? authority : throw OperationError.Bad(
                 $"{member} does not have the authority that the token names, so it was told nothing. Another node answers there, or its certificates "
                 + "have changed since: 'harper token' gives a new one");
         }

@@ -59,6 +59,8 @@ internal sealed partial class NodeIntroduction(
         if (body.TryGetProperty(JoinToken.Field, out var token))
             return await JoinAsync(body, JoinToken.Parse(token.ToString()), cancellation).ConfigureAwait(false);
         var change = NodeChange.Parse(body, "add_node", Settings);
+        using var authority = await JoinAuthority.FetchAsync(change.Target.Url, JoinAuthority.FingerprintIn(body, change), cancellation).ConfigureAwait(false);
+        change = change with { Authority = authority };
         var (url, peer, warning) = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
         return new Introduced($"Successfully added '{url}' to cluster", change.Directions(Settings.Self, peer)) { Warning = warning };
     }
@@ -69,7 +71,7 @@ internal sealed partial class NodeIntroduction(
         if (body.EnumerateObject().Select(field => field.Name).Except(["operation", "replicated", JoinToken.Field]).FirstOrDefault() is { } other)
             throw OperationError.Bad($"'{other}' cannot stand beside '{JoinToken.Field}', which says all: leave it out, and use update_node afterwards");
         var change = NodeChange.Parse(JsonSerializer.SerializeToElement(new { url = PeerAddress.Write(token.Url) }), "add_node", Settings);
-        using var authority = await JoinAuthority.FetchAsync(token, cancellation).ConfigureAwait(false);
+        using var authority = await JoinAuthority.FetchAsync(token.Url, token.Fingerprint, cancellation).ConfigureAwait(false);
         change = change with { Authorization = token.Authorization, Authority = authority };
         var (url, _, _) = await IntroduceAsync(change, cancellation).ConfigureAwait(false);
         return new Introduced($"Successfully added '{url}' to cluster", null);

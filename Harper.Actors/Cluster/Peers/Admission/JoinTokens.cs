@@ -52,7 +52,7 @@ internal sealed class JoinTokens(MembershipView members, CertificateView? certif
         if (members.Settings.Url is not { } own || !PeerAddress.TryParseUrl(own, out var url, out _))
             throw OperationError.Bad(
                 "No node can join this one, because it has no replication port: start it with --NODE_HOSTNAME, the name by which others reach it");
-        var fingerprint = url.Scheme == "wss" ? await FingerprintAsync(cancellation).ConfigureAwait(false) : null;
+        var fingerprint = await FingerprintAsync(cancellation).ConfigureAwait(false);
         var token = new JoinToken(url, fingerprint, RandomNumberGenerator.GetHexString(2 * JoinToken.SecretBytes));
         var end = Now.AddSeconds(seconds);
         lock (_open)
@@ -70,8 +70,10 @@ internal sealed class JoinTokens(MembershipView members, CertificateView? certif
         });
     }
 
-    private async Task<string?> FingerprintAsync(CancellationToken cancellation) =>
-        certificates is not null && await certificates.WaitAsync(KeyDeadline, cancellation).ConfigureAwait(false) is { } snapshot
+    /// <summary>Null: a public authority has signed the certificate of this node, or it has no TLS.</summary>
+    public async Task<string?> FingerprintAsync(CancellationToken cancellation) =>
+        members.Settings.Url?.StartsWith("wss:", StringComparison.OrdinalIgnoreCase) != true ? null
+        : certificates is not null && await certificates.WaitAsync(KeyDeadline, cancellation).ConfigureAwait(false) is { } snapshot
             ? snapshot.OwnAuthority(Now)?.Certificate.GetCertHashString(HashAlgorithmName.SHA256)
             : throw new OperationError(503, "The node is starting, and still makes its key; try again in a moment") { RetryAfterSeconds = 2 };
 
