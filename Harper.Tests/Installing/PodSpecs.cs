@@ -32,6 +32,18 @@ public sealed class PodSpecs : IDisposable
     public async Task A_pod_should_leave_only_beyond_the_replicas_and_else_wait_until_it_can_be_spared(int pod, string status, int replicas, string calls) =>
         Assert.Equal(calls, await RunAsync(pod, status, replicas, "stop.sh; cat calls"));
 
+    [Theory]
+    [InlineData("200", 3, "n11 is beyond replicas\nremove_node hostname=n3\n")]
+    [InlineData("200", 0, "")]
+    [InlineData("000", 3, "")]
+    public async Task A_member_beyond_the_replicas_should_be_named_while_it_has_a_claim_and_removed_without_one(string status, int replicas, string said) =>
+        Assert.Equal(said, await RunAsync(0, status, replicas, "sweep.sh $$ | cut -d , -f 1 | sort", """
+            echo 'mkdir slept 2>/dev/null' > sleep
+            cat > harper <<'END'
+            if [ $1 = cluster_status ]; then printf '"name": "%s",\n' n1 n2 n3 n11 other-n4; else echo "$@"; fi
+            END
+            """));
+
     [LongRunFact]
     public async Task Pods_should_stay_one_cluster_through_lost_volumes_a_rollout_and_scaling()
     {
@@ -49,7 +61,7 @@ public sealed class PodSpecs : IDisposable
             """));
 
     /// <summary>The node refuses twice, and then agrees.</summary>
-    private Task<string> RunAsync(int pod, string status, int replicas, string command) => Shell.RunAsync(_folder.Path, $$"""
+    private Task<string> RunAsync(int pod, string status, int replicas, string command, string prepare = "") => Shell.RunAsync(_folder.Path, $$"""
         cat > curl <<'END'
         cat >/dev/null
         case $* in
@@ -63,6 +75,7 @@ public sealed class PodSpecs : IDisposable
         printf '%s ' $1 >> calls
         [ $(wc -w < calls) = 3 ]
         END
+        {{prepare}}
         touch sleep calls token namespace .harper-node-id
         chmod +x curl harper sleep
         export PATH=$PWD:$PATH ROOTPATH=$PWD SERVICE_ACCOUNT=$PWD KUBERNETES_SERVICE_HOST={{Network}}.1 KUBERNETES_SERVICE_PORT=6443

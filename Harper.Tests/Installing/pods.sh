@@ -40,7 +40,7 @@ await kubectl get pod/harper-2 pvc/data-harper-2
 
 of_pod() { kubectl get pod harper-0 -o "jsonpath={.spec.$1}"; }
 map=$(of_pod 'volumes[?(@.name=="start")].configMap.name')
-for script in api start stop; do kubectl get configmap "$map" -o "jsonpath={.data.$script\.sh}" > scripts/$script.sh; done
+for script in api start stop sweep; do kubectl get configmap "$map" -o "jsonpath={.data.$script\.sh}" > scripts/$script.sh; done
 settings=$(kubectl get configmap "$(of_pod 'containers[0].envFrom[0].configMapRef.name')" -o 'go-template={{range $k, $v := .data}}{{$k}}={{$v}} {{end}}')
 command=$(of_pod 'containers[0].command[*]') hook=$(of_pod 'containers[0].lifecycle.preStop.exec.command[*]')
 kubectl create token "$(of_pod serviceAccountName)" > account/token
@@ -110,5 +110,20 @@ scale 2
 start 1
 ready 1
 for table in plain agreed spread; do await has_all 1 $table; await fill 1 $table; done
+
+echo '== A pod that is down when replicas is lowered is named, and leaves with its claim'
+call 0 '"operation":"drop_table","table":"spread","replicated":true'
+scale 3
+start 2
+ready 2
+await call 0 '"operation":"ok_to_stop"'
+end KILL 2
+scale 2
+await grep -F "$net.12 is beyond replicas" pod-0.log
+says 0 '"operation":"cluster_status"' "$net.12"
+kubectl patch pvc data-harper-2 -p '{"metadata":{"finalizers":null}}'
+kubectl delete pvc data-harper-2
+await grep -F "Successfully removed '$net.12'" pod-0.log
+await fill 1 agreed
 end KILL 0 1
 echo 'all held'

@@ -1,4 +1,4 @@
-# What start.sh and stop.sh read from the API server, with the rights of access.yaml.
+# What the other scripts read from the API server, with the rights of access.yaml.
 set_name=${POD%-*}
 ordinal=${POD##*-}
 
@@ -18,4 +18,10 @@ get_replicas() {
   get apis/apps/v1 "statefulsets/$set_name/scale" || return 1
   replicas=$(printf %s "$body" | sed -n 's/.*"spec":{"replicas":\([0-9]*\).*/\1/p')
   replicas=${replicas:-0}
+}
+
+# Leaves the numbers of the pods that have a claim in $claims.
+get_claims() {
+  get api/v1 persistentvolumeclaims || return 1
+  claims=$(printf %s "$body" | grep -o "\"name\":\"data-$set_name-[0-9][0-9]*\"" | sed 's/.*-//; s/"//')
 }

@@ -12,7 +12,7 @@ images:
     newTag: 0.2.0
 configMapGenerator:
   - name: harper-start
-    files: [api.sh, start.sh, stop.sh]
+    files: [api.sh, start.sh, stop.sh, sweep.sh]
   # Any key of the configuration, as a variable. A change restarts the nodes one by one.
   - name: harper-settings
     literals:
