@@ -41,7 +41,7 @@ public sealed class RoutedSubscriberSpecs
         Assert.Equal(["put first", "put a", "put b", "put c"], reader.Of(5));
         Assert.Contains("message woof", reader.Of(3));
         Assert.Equal(["put d", "put last"], moved.Of(1));
-        Assert.Equal("delete ", moved.Of(0)[^1]);
+        Assert.Equal(["put d", "delete "], moved.Of(0));
         Assert.Equal((49, 14), (reader.Events.Count, moved.Events.Count));
         Assert.Contains(Dogs, id => RoutedCluster.Stored(cluster[2], id) is null);
 
@@ -93,12 +93,14 @@ public sealed class RoutedSubscriberSpecs
         Assert.All(Dogs, id => Assert.Equal(["put a", "put b"], reader.Of(id)));
         Assert.All(Dogs, id => Assert.Equal("put b", moved.Of(id)[^1]));
 
+        await using var fresh = await Reader.BeginAsync(cluster[0]);
         await cluster.StartAgainAsync(gone);
-        await Wait.UntilAsync(() => moved.Events.Any(each => each.Text == "reset "), "the reader that began without a node begins anew");
+        await Wait.UntilAsync(() => fresh.Events.Any(each => each.Text == "reset "), "the reader that began without a node begins anew");
         await cluster.AddAsync();
         await cluster.UntilProvenAsync();
         await NameAsync(cluster[3], "c", Dogs);
         await Wait.UntilAsync(() => Dogs.All(id => reader.Of(id)[^1] == "put c" && moved.Of(id)[^1] == "put c"), "both have what the new node wrote");
+        await moved.UntilAsync(36);
     }
 
     [Fact]
@@ -170,6 +172,9 @@ public sealed class RoutedSubscriberSpecs
 
         public string? Place { get; private set; }
 
+        /// <summary>The reasons of the resets.</summary>
+        public ConcurrentQueue<string> Resets { get; } = new();
+
         /// <summary>Returns when the reader has a place, or its first earlier event.</summary>
         public static async Task<Reader> BeginAsync(ClusterNode node, string? after = null, int previous = 0)
         {
@@ -185,7 +190,7 @@ public sealed class RoutedSubscriberSpecs
         public async Task UntilAsync(int events, int resets = 0)
         {
             await UntilAsync(() => Events.Count >= events);
-            if (Events.Count(each => each.Text == "reset ") > resets) throw new MissedDeadlineException($"A node was silent: {string.Join(", ", Events)}");
+            if (Resets.Count > resets) throw new MissedDeadlineException($"{string.Join(", ", Resets)}: {string.Join(", ", Events)}");
         }
 
         public async ValueTask DisposeAsync()
@@ -194,7 +199,7 @@ public sealed class RoutedSubscriberSpecs
             await _reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
 
-        private async Task UntilAsync(Func<bool> condition)
+        public async Task UntilAsync(Func<bool> condition)
         {
             await Wait.UntilAsync(() => condition() || _reading.IsCompleted, "the events come", seen: () => string.Join(", ", Events));
             if (_reading.IsCompleted) await _reading;
@@ -218,6 +223,7 @@ public sealed class RoutedSubscriberSpecs
 
                 var data = JsonElement.Parse(bytes.WrittenSpan);
                 var name = data.TryGetProperty("value", out var value) ? value.GetProperty("name").GetString() : null;
+                if (data.TryGetProperty("reason", out var reason)) Resets.Enqueue($"{reason}");
                 Events.Enqueue((data.TryGetProperty("id", out var id) ? id.GetInt32() : null, $"{data.GetProperty("type")} {name}"));
             }
         }

@@ -33,7 +33,7 @@ internal sealed class NodeRecordTable(IDatabaseHandle system, NodeName self)
         using var view = system.OpenView();
         if (view.Catalog.Find(SystemTables.Nodes) is not { } table) return NodeRecords.Empty;
         var records = ImmutableArray.CreateBuilder<NodeRecord>();
-        var removed = ImmutableHashSet.CreateBuilder<NodeName>();
+        var removed = new Dictionary<NodeName, double>();
         var startTimes = ImmutableDictionary.CreateBuilder<NodeName, double>();
         var (before, parsed) = (_parsed, new Dictionary<RecordKey, (EncodedRecord Stored, NodeRecord? Record)>());
         using var rows = view.ScanRows(table);
@@ -41,7 +41,7 @@ internal sealed class NodeRecordTable(IDatabaseHandle system, NodeName self)
         {
             if (!rows.Row.Exists)
             {
-                if (NameOf(rows.Key) is { } name) removed.Add(name);
+                if (NameOf(rows.Key) is { } name) removed[name] = rows.Row.Latest.Version;
                 continue;
             }
             if (!view.TryRead(table, rows.Key, out var visible)) continue;
@@ -54,7 +54,7 @@ internal sealed class NodeRecordTable(IDatabaseHandle system, NodeName self)
             if (record.StartTime is { } time && StampOf(rows.Row, "start_time").Origin == self) startTimes[record.Name] = time;
         }
         _parsed = parsed;
-        return new NodeRecords(records.ToImmutable(), removed.ToImmutable(), startTimes.ToImmutable());
+        return new NodeRecords(records.ToImmutable(), [.. removed.Keys], startTimes.ToImmutable()) { RemovedAt = [.. removed.Values] };
     }
 
     /// <summary>

@@ -29,7 +29,7 @@ internal sealed class FollowedResult : IDisposable
     private readonly double _basis;
     private readonly ChangeSource _source;
     private TableDefinition _definition;
-    private long _toldAt = Environment.TickCount64;
+    private long _toldAt = Environment.TickCount64, _toldGaps;
 
     public FollowedResult(SubscribedQuery query, Subscriber subscriber)
     {
@@ -140,7 +140,8 @@ internal sealed class FollowedResult : IDisposable
                 await foreach (var moved in CompareAsync().ConfigureAwait(false)) yield return moved;
             }
 
-            if (Environment.TickCount64 - _toldAt >= MarkEveryMs) yield return Tell(null);
+            // An id from a time of doubt would make the reader begin anew at another node, so it is replaced at once.
+            if (Environment.TickCount64 - _toldAt >= MarkEveryMs || (_toldGaps < 0 && _source.ToldGaps >= 0)) yield return Tell(null);
             _subscriber.EndTurn();
             var mostMs = MustLook ? LookMs : _toldAt + MarkEveryMs - Environment.TickCount64;
             if (hasRead) _cancellation.ThrowIfCancellationRequested();
@@ -288,7 +289,7 @@ internal sealed class FollowedResult : IDisposable
 
     private ResourceEvent Tell(Action<Utf8JsonWriter>? write)
     {
-        _toldAt = Environment.TickCount64;
+        (_toldAt, _toldGaps) = (Environment.TickCount64, _source.ToldGaps);
         return new ResourceEvent(Place(), write);
     }
 

@@ -12,6 +12,9 @@ public sealed record NodeRecords(
 {
     public static readonly NodeRecords Empty = new([], [], ImmutableDictionary<NodeName, double>.Empty);
 
+    /// <summary>The versions at which those records were deleted.</summary>
+    internal ImmutableArray<double> RemovedAt { get; init; } = [];
+
     public NodeRecord? Find(NodeName name)
     {
         foreach (var record in All)

@@ -14,7 +14,7 @@ namespace Harper.Actors.Resources;
 /// <summary>The source of a routed table: its <see cref="RoutedFeed"/>, which asks the nodes that wrote.</summary>
 internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber, RoutedTable routed) : ChangeSource
 {
-    private const string NotFed = "Records may have changed unseen, as while a node was out of reach";
+    private const string NotFed = "Records may have changed unseen";
 
     /// <summary>An id has this for its gaps while its feed is in doubt. Those of a feed that stands in for a node count down from below it.</summary>
     private const long InDoubt = -1;
@@ -27,7 +27,7 @@ internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber,
 
     public override long Gaps => Shared.Gaps;
 
-    public override long ToldGaps => Shared.IsInDoubt ? InDoubt : Shared.StandsIn ? InDoubt - 1 - GapsAtStart : GapsAtStart;
+    public override long ToldGaps => Shared.IsInDoubt || Gaps != GapsAtStart ? InDoubt : Shared.StandsIn ? InDoubt - 1 - GapsAtStart : GapsAtStart;
 
     /// <summary>A place in the feed does not hold in a log, which lacks some of the changes after it.</summary>
     public override int Rank => 1;
@@ -67,12 +67,13 @@ internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber,
     }
 
     /// <summary>A reader that may lack changes of a silent node goes on only in a feed that will tell it to begin anew if it does.</summary>
-    public override Task<string?> WhyNotFromAsync(EventId place)
+    public override async Task<string?> WhyNotFromAsync(EventId place)
     {
+        await Ready.WaitAsync(subscriber.Ended).ConfigureAwait(false);
         var goesOn = place.Marks is not { } marks || (marks.Log != Shared.End.Log || marks.Unlogged == InDoubt
-            ? marks.Unlogged >= 0 || Shared.IsInDoubt
+            ? marks.Unlogged >= 0 || Shared.TakesDoubt()
             : (marks.Unlogged < 0 ? InDoubt - 1 - marks.Unlogged : marks.Unlogged) == Gaps);
-        return Task.FromResult(goesOn ? null : NotFed);
+        return goesOn ? null : $"{NotFed}, as while a node was out of reach";
     }
 
     public override async ValueTask<bool> ReadAsync()
@@ -87,7 +88,7 @@ internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber,
     public override string? WhyEnded(TableDefinition table, out bool placeHolds)
     {
         placeHolds = false;
-        return !table.IsRouted ? OtherWay : Gaps == GapsAtStart ? null : NotFed;
+        return !table.IsRouted ? OtherWay : Gaps == GapsAtStart ? null : $"{NotFed}, because {Shared.Cause}";
     }
 
     public override async ValueTask<(bool IsThere, double? ExpiresAt)> RenewalOfAsync(SubscribedQuery.Reading reading, RecordKey key) =>

@@ -19,7 +19,7 @@ internal static class FollowAnswers
     /// <summary>How long a question is kept for which there is nothing new.</summary>
     public static readonly TimeSpan Held = TimeSpan.FromSeconds(5);
 
-    private const int StretchBytes = LogFollower.StretchBytes, MostChanges = 512, MostScannedBytes = 16 << 20;
+    private const int StretchBytes = LogFollower.StretchBytes, MostChanges = 512, MostScannedBytes = 16 << 20, LookMs = 200;
 
     public static async Task<ReadOnlyMemory<byte>> AnswerAsync(RoutedTable routed, RoutedQuestion question, CancellationToken token) => question.Topic switch
     {
@@ -64,8 +64,11 @@ internal static class FollowAnswers
             var stretch = await ReadAsync(routed, log, question, cancellation).ConfigureAwait(false);
             while (stretch is { Transactions.IsEmpty: true, HasMore: false, IsShort: false } && Environment.TickCount64 < until && !wait.HasUnlogged)
             {
+                // Once this node has left, no other can say that its last versions had nothing for the table.
+                var hasPassed = stretch.Through > question.After;
+                if (hasPassed && routed.Table.Tables?.Membership.Records.Find(routed.Self) is { IsLeaving: true }) break;
                 log.After = stretch.From;
-                await wait.UntilAsync(log, until - Environment.TickCount64).ConfigureAwait(false);
+                await wait.UntilAsync(log, Math.Min(hasPassed ? LookMs : long.MaxValue, until - Environment.TickCount64)).ConfigureAwait(false);
                 stretch = await ReadAsync(routed, log, question with { After = stretch.Through, From = stretch.From }, cancellation).ConfigureAwait(false);
             }
 

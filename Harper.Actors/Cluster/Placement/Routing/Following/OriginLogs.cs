@@ -29,6 +29,9 @@ internal sealed class OriginLogs(RoutedTable routed)
     public IEnumerable<NodeName> Nodes => routed.Layout.Nodes.Select(node => node.Name).Append(routed.Self)
         .Union(routed.Reports.Where(report => report.Value.IsLeaving && routed.IsPresent(report.Key)).Select(report => report.Key));
 
+    /// <summary>Nodes join or leave. A node may then be silent, or lack its share, for some seconds although nothing has failed.</summary>
+    public bool AreRowsMoving => routed.Relied.Length != 1 || routed.Reports.Any(each => routed.IsPresent(each.Key) && each.Value.LayoutId != routed.Layout.Id);
+
     /// <returns>Null: the node does not answer.</returns>
     public async Task<OriginStretch?> AskAsync(NodeName node, OriginQuestion question, CancellationToken cancellation) =>
         routed.IsPresent(node) ? (await HearAsync(node, question, cancellation).ConfigureAwait(false)).Stretch : null;
@@ -49,15 +52,19 @@ internal sealed class OriginLogs(RoutedTable routed)
     public async Task<OriginStretch> BetweenAsync(NodeName origin, double after, double until, CancellationToken cancellation)
     {
         var question = new OriginQuestion(origin, after, until);
-        var stretch = await AskAsync(origin, question, cancellation).ConfigureAwait(false);
+
+        // A node that leaves counts as away while it knows other members than this one, and still answers.
+        var mayAnswer = routed.IsPresent(origin) || routed.Reports.GetValueOrDefault(origin) is { IsLeaving: true };
+        var stretch = mayAnswer ? (await HearAsync(origin, question, cancellation).ConfigureAwait(false)).Stretch : null;
         if (stretch is null or { IsShort: true } || (!stretch.HasMore && stretch.Through < until))
         {
             var (united, isWhole) = await AskOthersAsync(question, awaitsAll: false, cancellation).ConfigureAwait(false);
 
-            // What a removed node wrote to records of which it had the only copy is in no log that is left.
-            var layout = routed.Layout;
-            isWhole &= stretch is not null || routed.Table.IsPeer(origin) || layout.Nodes.All(node => layout.IsCoveredBy(other => other != node));
-            if (stretch is null || (isWhole && !united.IsShort)) stretch = united with { IsShort = united.IsShort || !isWhole };
+            // What a removed node wrote to records whose replicas have all been removed is in no log that is left.
+            var (layout, removals) = (routed.Layout, routed.Table.Tables?.Membership.Records.RemovedAt.Count(at => at > after) ?? 0);
+            isWhole &= stretch is not null || routed.Table.IsPeer(origin)
+                || (removals < 2 && layout.Nodes.All(node => layout.IsCoveredBy(other => other != node)));
+            if (stretch is null || (isWhole && !united.IsShort)) stretch = united with { IsShort = united.IsShort || !isWhole, IsSecondHand = stretch is null };
         }
 
         return stretch.HasMore ? stretch : stretch with { Through = until, IsShort = stretch.IsShort || stretch.Through < until };

@@ -23,7 +23,7 @@ internal sealed record FeedPage(LogPlace From, ImmutableArray<LoggedTransaction>
 /// </summary>
 internal sealed class RoutedFeed
 {
-    private const int StretchBytes = 256 << 10, RoundsForSlowNodes = 3;
+    private const int StretchBytes = 256 << 10, RoundsForSlowNodes = 3, RoundsForMovingRows = 30, MostUnconfirmed = 1024;
 
     private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(500), AttachedPause = TimeSpan.FromMilliseconds(20);
 
@@ -36,7 +36,7 @@ internal sealed class RoutedFeed
     private readonly double _began;
     private TaskCompletionSource _bell = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _turn = Task.CompletedTask;
-    private long _gaps, _changes, _doubts, _breaks;
+    private long _gaps, _changes, _doubts, _lags, _breaks;
     private volatile OperationError? _fault;
 
     public RoutedFeed(RoutedTable routed)
@@ -76,6 +76,9 @@ internal sealed class RoutedFeed
     /// <summary>How often records may have changed in a way that the feed has not shown. Its readers then read them anew.</summary>
     public long Gaps => Interlocked.Read(ref _gaps);
 
+    /// <summary>What has caused the last gap, or will cause the next.</summary>
+    public string? Cause { get; private set; }
+
     /// <summary>How many transactions have changed records.</summary>
     public long Changes => Interlocked.Read(ref _changes);
 
@@ -83,13 +86,16 @@ internal sealed class RoutedFeed
     public bool IsInDoubt => Interlocked.Read(ref _doubts) > 0;
 
     /// <summary>The logs of the others have led the feed past what a silent node has said itself. Only this feed will tell whether they had all.</summary>
-    public bool StandsIn => _origins.Any(static origin => origin.Value.IsPassed);
+    public bool StandsIn => _origins.Any(static origin => !origin.Value.Unconfirmed.IsEmpty);
 
     /// <summary>Completes when the feed has more, has a gap or has ended.</summary>
     public Task Next => Volatile.Read(ref _bell).Task;
 
     /// <summary>How many readers the feed has. <see cref="FeedUse"/> guards it.</summary>
     public int Users { get; set; }
+
+    /// <summary>Replicas may lack changes that the feed has passed.</summary>
+    private bool MayLag => Interlocked.Read(ref _lags) > 0 || _origins.Values.Any(origin => origin.IsSilent);
 
     public bool HasEnded => _ended.Task.IsCompleted;
 
@@ -104,10 +110,17 @@ internal sealed class RoutedFeed
         bool IsToCome(Stamp stamp) => stamp.Origin == change.Origin && stamp.Version > change.Version && !seen.Has(stamp, 0);
     }
 
-    /// <summary>Tells the feed that a reader reads the records, which lack what only a silent node has.</summary>
+    /// <summary>Tells the feed that a reader reads the records, which lack what only a silent node has. One that only follows events lacks nothing.</summary>
     public void BeginsWithRecords()
     {
-        if (_origins.Values.Any(origin => origin.IsSilent)) Doubt();
+        if (MayLag) Doubt("records were read while a node was away or behind");
+    }
+
+    /// <summary>Takes on a reader whose last feed was unsure of a node. False: all nodes are whole, so no later gap would make it begin anew.</summary>
+    public bool TakesDoubt()
+    {
+        if (MayLag) Doubt("a reader came with an id from a time when a node was away");
+        return IsInDoubt;
     }
 
     /// <summary>Waits briefly for the changes that were acknowledged anywhere, so that a new reader is not told what its first records have.</summary>
@@ -151,8 +164,10 @@ internal sealed class RoutedFeed
         });
         var stretches = await Task.WhenAll(open).ConfigureAwait(false);
         if (stretches.Length == 0) return new FeedPage(end with { Seen = place.Seen }, []);
-        var (entries, _) = await _logs.WithRowsAsync(FeedTail.Page(end, stretches), wants, cancellation).ConfigureAwait(false);
-        return new FeedPage(FeedTail.Before(end, place), entries, stretches.Any(each => each.Stretch.IsShort));
+        foreach (var (after, stretch) in stretches.Where(each => each.Stretch is { IsSecondHand: true, IsShort: false })) NoteSecondHand(after, stretch);
+        var (entries, areShown) = await _logs.WithRowsAsync(FeedTail.Page(end, stretches), wants, cancellation).ConfigureAwait(false);
+        if (!areShown || LeavesRowsToReaders(entries, wants)) BeginsWithRecords();
+        return new FeedPage(FeedTail.Before(end, place), FeedTail.AsWritten(entries, place.Seen, end.Seen), stretches.Any(each => each.Stretch.IsShort));
     }
 
     /// <summary>Whether, for each origin, some log that answers reaches back to a place. Messages go to every node, so one log has them all.</summary>
@@ -175,7 +190,27 @@ internal sealed class RoutedFeed
         Ring();
     }
 
-    private void Doubt() => Interlocked.Increment(ref _doubts);
+    private static bool LeavesRowsToReaders(ImmutableArray<LoggedTransaction> entries, Func<Change, bool> wants) =>
+        entries.Any(entry => entry.Changes.Where((logged, index) => logged.IsApplied && entry.Found![index] is null && wants(logged.Change)).Any());
+
+    private void Doubt(string cause)
+    {
+        Cause = cause;
+        Interlocked.Increment(ref _doubts);
+    }
+
+    private void Break(string cause)
+    {
+        Cause = cause;
+        Interlocked.Increment(ref _breaks);
+    }
+
+    private void NoteSecondHand(Stamp after, OriginStretch stretch)
+    {
+        if (stretch.Through <= after.Version || !_origins.TryGetValue(after.Origin, out var origin)) return;
+        if (origin.Unconfirmed.Count >= MostUnconfirmed) Doubt($"{after.Origin} was away");
+        else ImmutableInterlocked.Update(ref origin.Unconfirmed, new SecondHand(after.Version, stretch.Through, stretch.Changes).Into);
+    }
 
     private void Ring() => Interlocked.Exchange(ref _bell, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
 
@@ -195,7 +230,7 @@ internal sealed class RoutedFeed
                 // Changes without the log come in many commits, which share one gap.
                 var isCalm = breaks == (breaks = Interlocked.Read(ref _breaks));
                 if (isCalm && breaks > 0 && Interlocked.CompareExchange(ref _breaks, 0, breaks) == breaks) NoteGap();
-                else if (IsInDoubt) await EndDoubtAsync(ended.Token).ConfigureAwait(false);
+                else if (IsInDoubt || MayLag) await EndDoubtAsync(ended.Token).ConfigureAwait(false);
             }
         }
         catch (Exception failure)
@@ -222,11 +257,12 @@ internal sealed class RoutedFeed
 
     private async Task EndDoubtAsync(CancellationToken cancellation)
     {
-        var (doubts, seen) = (Interlocked.Read(ref _doubts), End.Seen.Seen);
+        var (doubts, lags, seen) = (Interlocked.Read(ref _doubts), Interlocked.Read(ref _lags), End.Seen.Seen);
         if (_origins.Values.Any(origin => origin.IsSilent)) return;
         var versions = _logs.Nodes.ToImmutableDictionary(node => node, node => seen.GetValueOrDefault(node));
         if (!await _logs.AreWholeAsync(versions, cancellation).ConfigureAwait(false)) return;
-        NoteGap();
+        Interlocked.Add(ref _lags, -lags);
+        if (doubts > 0) NoteGap();
         Interlocked.Add(ref _doubts, -doubts);
     }
 
@@ -245,9 +281,9 @@ internal sealed class RoutedFeed
                     await Task.Delay(Round, cancellation).ConfigureAwait(false);
             }
 
-            // What a node that has left the layout has written last reaches the holders without a log.
-            if (origin.IsSilent && origin.Told > 0) Doubt();
+            await TakeLastAsync(node, origin, cancellation).ConfigureAwait(false);
             _origins.TryRemove(node, out _);
+            Ring();
         }
         catch (Exception failure)
         {
@@ -255,6 +291,21 @@ internal sealed class RoutedFeed
         }
 
         origin.Begun.TrySetResult();
+    }
+
+    /// <summary>A node that has left the layout is followed in this node's log from now on, which has only a share of what it wrote before.</summary>
+    private async Task TakeLastAsync(NodeName node, Origin origin, CancellationToken cancellation)
+    {
+        var until = _routed.Table.Database.Engine.Positions.Through.GetValueOrDefault(node);
+        while (End.Seen.Seen.GetValueOrDefault(node) is var after && after < until)
+        {
+            var stretch = await _logs.BetweenAsync(node, after, until, cancellation).ConfigureAwait(false);
+            if (stretch.IsShort) Break($"{node} has left with its log");
+            await AddAsync(node, stretch, cancellation).ConfigureAwait(false);
+        }
+
+        // What it wrote last reaches the holders without a log.
+        if (origin.Unconfirmed.Any(told => told.Changes > 0)) Doubt($"{node} has left while it was away");
     }
 
     /// <summary>What attached nodes write is whole in every log, so this node's own log serves for all of them.</summary>
@@ -282,7 +333,7 @@ internal sealed class RoutedFeed
     private async Task TakeAttachedAsync(NodeName origin, double after, CancellationToken cancellation)
     {
         if (await _logs.AskAsync(_routed.Self, new OriginQuestion(origin, after), cancellation).ConfigureAwait(false) is not { } stretch) return;
-        if (stretch.IsShort) Interlocked.Increment(ref _breaks);
+        if (stretch.IsShort) Break($"the log lacks changes of {origin}");
         if (stretch.Transactions is [.., var last])
         {
             var owed = _routed.Layout.Nodes.ToImmutableDictionary(node => node.Name, _ => last.Stamp.Version);
@@ -294,49 +345,74 @@ internal sealed class RoutedFeed
 
     private async Task TakeAsync(NodeName node, Origin origin, OriginStretch stretch, CancellationToken cancellation)
     {
-        if (origin.IsSilent && await HasMoreThanWasToldAsync(node, origin, cancellation).ConfigureAwait(false)) Doubt();
-        var isUnlogged = origin.Unlogged is { } known && stretch.Unlogged != 0 && stretch.Unlogged != known;
-        if (isUnlogged || (stretch.IsShort && Ready.IsCompleted)) Interlocked.Increment(ref _breaks);
+        await ConfirmAsync(node, origin, cancellation).ConfigureAwait(false);
+        if (origin.Unlogged is { } known && stretch.Unlogged != 0 && stretch.Unlogged != known) Break($"{node} has got records without its log");
+        if (stretch.IsShort && Ready.IsCompleted) Break($"the log of {node} does not reach back");
         origin.Unlogged = stretch.Unlogged;
-        if (!origin.HasBegun || stretch.Transactions.Any(entry => entry.Changes.Any(logged => logged.IsApplied)))
+        if (!origin.HasBegun || origin.IsSilent || stretch.Transactions.Any(entry => entry.Changes.Any(logged => logged.IsApplied)))
         {
-            if (!await _logs.AwaitSharesAsync(node, stretch.Owed, IsInDoubt ? 1 : RoundsForSlowNodes, cancellation).ConfigureAwait(false)) Doubt();
+            var attempts = Interlocked.Read(ref _lags) > 0 ? 1 : RoundsForSlowNodes;
+            if (!await _logs.AwaitSharesAsync(node, stretch.Owed, attempts, cancellation).ConfigureAwait(false)) Interlocked.Increment(ref _lags);
         }
 
         await AddAsync(node, stretch, cancellation).ConfigureAwait(false);
         if (stretch.HasMore) return;
-        origin.IsSilent = false;
-        origin.IsPassed = false;
+        origin.SilentFor = 0;
         origin.Begun.TrySetResult();
     }
 
-    /// <summary>Whether a node that is back had written more, before it fell silent, than the logs of the others have shown.</summary>
-    private async Task<bool> HasMoreThanWasToldAsync(NodeName node, Origin origin, CancellationToken cancellation)
+    /// <summary>Checks by the log of a node that is back whether the logs of the others have shown all that it had written.</summary>
+    private async Task ConfirmAsync(NodeName node, Origin origin, CancellationToken cancellation)
     {
-        var (until, changes, after, told) = (End.Seen.Seen.GetValueOrDefault(node), 0L, origin.Heard, origin.Told);
-        for ((origin.Heard, origin.Told) = (double.PositiveInfinity, 0); after < until;)
+        foreach (var told in origin.Unconfirmed)
         {
-            var stretch = await _logs.AskAsync(node, new OriginQuestion(node, after, until), cancellation).ConfigureAwait(false);
-            if (stretch is not { IsShort: false }) return true;
-            (changes, after) = (changes + stretch.Changes, stretch.HasMore ? stretch.Through : until);
-        }
+            var (after, changes) = (told.After, 0L);
+            while (after < told.Through)
+            {
+                if (await _logs.AskAsync(node, new OriginQuestion(node, after, told.Through), cancellation).ConfigureAwait(false) is not { } stretch) return;
+                if (stretch.IsShort) break;
+                (changes, after) = (changes + stretch.Changes, stretch.HasMore ? stretch.Through : told.Through);
+            }
 
-        return changes != told;
+            if (after < told.Through || changes != told.Changes) Doubt($"{node} had changes that no other node showed");
+            ImmutableInterlocked.Update(ref origin.Unconfirmed, all => all.Remove(told));
+            Ring();
+        }
     }
 
     /// <summary>Reads the changes of a silent node from the logs of the others. True: they have more.</summary>
     private async Task<bool> StandInAsync(NodeName node, Origin origin, double after, CancellationToken cancellation)
     {
-        (origin.IsSilent, origin.Heard) = (true, Math.Min(origin.Heard, after));
-        if (!Ready.IsCompleted) Doubt();
+        if (origin.SilentFor++ == 0 && !Ready.IsCompleted) Interlocked.Increment(ref _lags);
         origin.Begun.TrySetResult();
+
+        // The log of a node that has just joined lacks a part of its share, so the origin's own is worth waiting for.
+        if (origin.SilentFor < RoundsForMovingRows && _logs.AreRowsMoving) return false;
         var awaitsAll = origin.StillFor < RoundsForSlowNodes;
         var (stretch, _) = await _logs.AskOthersAsync(new OriginQuestion(node, after), awaitsAll, cancellation).ConfigureAwait(false);
-        if (stretch.IsShort) Interlocked.Increment(ref _breaks);
-        if (stretch.Through > after) origin.IsPassed = true;
-        (origin.Told, origin.StillFor) = (origin.Told + stretch.Changes, stretch.Through > after || !awaitsAll ? 0 : origin.StillFor + 1);
+        if (stretch.IsShort) Break($"{node} is away, and other logs do not reach back");
+        else NoteSecondHand(new Stamp(after, node), stretch);
+        origin.StillFor = stretch.Through > after || !awaitsAll ? 0 : origin.StillFor + 1;
         await AddAsync(node, stretch, cancellation).ConfigureAwait(false);
         return stretch.HasMore;
+    }
+
+    /// <summary>Looks up the rows of changes, and waits for those that are on their way to their replicas.</summary>
+    private async Task<ImmutableArray<LoggedTransaction>> WithRowsAsync(NodeName node, ImmutableArray<LoggedTransaction> news, CancellationToken cancellation)
+    {
+        for (var (round, most) = (1, RoundsForSlowNodes); ; round++)
+        {
+            if (_logs.AreRowsMoving) most = RoundsForMovingRows;
+            var (entries, areShown) = await _logs.WithRowsAsync(news, static _ => true, cancellation).ConfigureAwait(false);
+            if (!areShown && round < most && !IsInDoubt)
+            {
+                await Task.Delay(Round, cancellation).ConfigureAwait(false);
+                continue;
+            }
+
+            if (!areShown || (Interlocked.Read(ref _lags) > 0 && LeavesRowsToReaders(entries, static _ => true))) Doubt($"replicas lacked changes of {node}");
+            return entries;
+        }
     }
 
     /// <summary>One stretch at a time is looked up and added, so that no entry has an older row than one before it.</summary>
@@ -352,8 +428,7 @@ internal sealed class RoutedFeed
             var news = Ready.IsCompleted
                 ? stretch.Transactions
                 : stretch.Transactions.RemoveAll(entry => entry.Stamp.Version < _began && entry.Changes.All(logged => logged.IsOfRecord));
-            var (entries, areShown) = await _logs.WithRowsAsync(news, static _ => true, cancellation).ConfigureAwait(false);
-            if (!areShown) Doubt();
+            var entries = await WithRowsAsync(node, news, cancellation).ConfigureAwait(false);
             if (entries.LastOrDefault()?.Stamp.Version != stretch.Through) entries = entries.Add(OriginStretch.Mark(node, stretch.Through));
             lock (_gate) _tail.Add(entries);
             Interlocked.Add(ref _changes, entries.Count(entry => entry.Changes.Any(logged => logged.IsApplied)));
@@ -367,7 +442,12 @@ internal sealed class RoutedFeed
 
     private sealed class Origin
     {
-        public volatile bool IsSilent, IsPassed;
+        public ImmutableHashSet<SecondHand> Unconfirmed = [];
+
+        /// <summary>For how many rounds it has not answered.</summary>
+        public volatile int SilentFor;
+
+        public bool IsSilent => SilentFor > 0;
 
         public Task? Following { get; set; }
 
@@ -376,11 +456,6 @@ internal sealed class RoutedFeed
         public bool HasBegun => Begun.Task.IsCompleted;
 
         public double? Unlogged { get; set; }
-
-        /// <summary>While it is silent: the version up to which the node itself has answered, and how many changes the others have shown since.</summary>
-        public double Heard { get; set; } = double.PositiveInfinity;
-
-        public long Told { get; set; }
 
         /// <summary>For how many rounds the node that has heard least of it has heard no more.</summary>
         public int StillFor { get; set; }

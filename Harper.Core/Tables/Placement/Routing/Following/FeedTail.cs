@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using Harper.Core.Keys;
 using Harper.Core.Messages;
 using Harper.Core.Records;
 using Harper.Core.Rest;
 using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
 
 namespace Harper.Core.Routing.Following;
 
@@ -33,6 +35,19 @@ internal sealed class FeedTail(double id, double first, EventId seen)
         var marks = stretches.Select(each => OriginStretch.Mark(each.After.Origin, Math.Max(each.After.Version, Math.Min(cut, each.Stretch.Through))));
         var page = changes.Concat(marks).Select((entry, index) => entry with { Position = index + 1 }).ToImmutableArray();
         return double.IsFinite(cut) ? page : page.SetItem(page.Length - 1, page[^1] with { Position = end.Position });
+    }
+
+    /// <summary>Lets each put of a page show its own values where the reader is sure to be told a later change of the record, of whichever origin.</summary>
+    public static ImmutableArray<LoggedTransaction> AsWritten(ImmutableArray<LoggedTransaction> page, EventId from, EventId end)
+    {
+        var last = new Dictionary<RecordKey, Stamp>();
+        foreach (var entry in page.Where(each => !from.Has(each.Stamp, 0)))
+            foreach (var logged in entry.Changes.Where(each => each.IsApplied)) last[logged.Change.Key] = entry.Stamp;
+        return [.. page.Select(entry => entry with { Found = [.. entry.Found!.Select((row, i) => Shown(entry.Stamp, entry.Changes[i].Change, row))] })];
+
+        Row? Shown(Stamp stamp, Change change, Row? row) => change.Kind == ChangeKind.Put && row is not null
+            && ((last.TryGetValue(change.Key, out var later) && later > stamp) || (row.Latest > stamp && end.Has(row.Latest, 0) && !from.Has(row.Latest, 0)))
+                ? new Row(stamp, true, change.Value, [], [], null) : row;
     }
 
     public bool Reaches(LogPlace place) => place.Log == id && place.Position >= _floor && place.Position <= End.Position;

@@ -61,6 +61,9 @@ internal sealed record OriginStretch(ImmutableArray<LoggedTransaction> Transacti
     /// <summary>The log does not reach back to what was asked for.</summary>
     public bool IsShort { get; init; }
 
+    /// <summary>The origin did not answer, so only its return can tell whether the logs of the others had all. Not sent.</summary>
+    public bool IsSecondHand { get; init; }
+
     /// <summary>See <see cref="OriginQuestion.From"/>: for the next question to the same node.</summary>
     public double From { get; init; }
 
