@@ -1,7 +1,14 @@
+using System.Security.Cryptography;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Records;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
 using Harper.Tests.Routing;
 using Harper.Tests.Support;
 using Xunit;
+using static Harper.Tests.Routing.RoutedSubscriberSpecs;
 
 namespace Harper.Tests.Life;
 
@@ -99,6 +106,122 @@ public sealed class DrainSpecs
         await RefusesAsync(await cluster.StartAgainAsync(d, options => options with { Network = new() }), Upsert("probe", 1), 503, "was removed");
     }
 
+    [Theory]
+    [InlineData(null), InlineData(false), InlineData(true)]
+    public async Task A_hand_in_should_revive_no_deleted_record_and_ask_where_the_log_cannot_tell(bool? revive)
+    {
+        await using var cluster = await StartAsync(2, null);
+        var (a, b) = (cluster[0], cluster[1]);
+        await b.CallAsync(Upsert("probe", 3));
+        await Wait.UntilAsync(() => a.Has("probe", 2), "both have the records");
+        b = await cluster.StartAgainAsync(b, options => options with { Network = new() });
+        await PutBlobAsync(b, "probe", 0);
+        var content = await PutBlobAsync(b, "probe", 1);
+        await b.InsertAsync("probe", 3, "new");
+        await a.CallAsync(new { operation = "remove_node", hostname = b.Name, force = true });
+        await a.CallAsync(new { operation = "delete", table = "probe", ids = (int[])[0] });
+        var data = a.Databases.Find(DatabaseName.Data)!;
+        await data.CommitAsync(new CommitRequest.Settle(data.Engine.Positions.Head));
+        Assert.Null(RoutedCluster.Stored(a, 0, "probe"));
+        await UntilSaysAsync(b = await cluster.StartAgainAsync(b, options => options with { Network = cluster.Network }), "\"removed\"");
+        if (revive is not null)
+        {
+            await data.CommitAsync(new CommitRequest.TrimLog(data.Engine.Positions.Head));
+            await RefusesAsync(b, new { operation = "hand_in_writes", hostname = a.Name, authorization = Credentials }, 502, "'revive'");
+        }
+
+        var answer = await b.CallAsync(new { operation = "hand_in_writes", hostname = a.Name, authorization = Credentials, revive });
+
+        Assert.Equal((revive == true, true, true), (a.Has("probe", 0), HasBlob(a, content), a.Has("probe", 3)));
+        Assert.Equal(revive == true ? 0 : 1, answer.GetProperty("left_out").GetInt32());
+    }
+
+    [Fact]
+    public async Task Single_copies_that_are_handed_in_should_bring_their_blobs_reach_subscribers_and_obey_deletes()
+    {
+        await using var cluster = await StartAsync(3, new { copies = 1 });
+        var (a, c) = (cluster[0], cluster[2]);
+        var own = Enumerable.Range(0, Rows).Where(id => RoutedCluster.Routed(c).Layout.Holds(new(c.Name), KeyCodec.FromNumber(id), null)).ToList();
+        var content = await PutBlobAsync(c, "dog", own[0]);
+        await c.InsertAsync("dog", own[1], "deleted");
+        await c.InsertAsync("probe", 7, "last");
+        await Wait.UntilAsync(() => cluster.Nodes.TrueForAll(node => node.Has("probe", 7)), "the others have passed these versions");
+        await cluster.StopAsync(c);
+        await cluster[1].CallAsync(new { operation = "delete", table = "dog", ids = own[1..2] });
+        await a.CallAsync(new { operation = "remove_node", hostname = c.Name, force = true });
+        await Wait.UntilAsync(() => RoutedCluster.Routed(a).Layout.Nodes.Length == 2, "the others go on");
+        await cluster.UntilProvenAsync();
+        await using var reader = await Reader.BeginAsync(cluster[1]);
+        await UntilSaysAsync(c = await cluster.StartAgainAsync(c), "\"removed\"");
+
+        var answer = await c.CallAsync(new { operation = "hand_in_writes", hostname = a.Name, authorization = Credentials });
+
+        Assert.True(cluster.Nodes[..2].Exists(node => node.Has("dog", own[0]) && HasBlob(node, content)), $"{answer}");
+        Assert.Equal(1, answer.GetProperty("left_out").GetInt32());
+        await reader.UntilAsync(() => reader.Of(own[0]) is [.., "put blob"]);
+    }
+
+    [Fact]
+    public async Task A_subscriber_that_was_away_while_both_replicas_of_a_record_left_should_not_go_on_without_it()
+    {
+        await using var cluster = await StartAsync(4, new { copies = 2 });
+        var early = await Reader.BeginAsync(cluster[0]);
+        await early.DisposeAsync();
+        await cluster[3].CallAsync(Upsert("dog", Rows));
+        foreach (var node in cluster.Nodes[2..])
+        {
+            await cluster[0].CallAsync(new { operation = "remove_node", hostname = node.Name });
+            await cluster.StopAsync(node);
+        }
+
+        await using var back = await Reader.BeginAsync(cluster[0], early.Place);
+        await back.UntilAsync(1, resets: 1);
+        Assert.Single(back.Resets);
+        await Wait.UntilAsync(() => Enumerable.Range(0, Rows).All(id => back.Of(id).Length > 0), "the subscriber has all records");
+    }
+
+    [Fact]
+    public async Task A_node_without_the_table_should_remove_no_holder_while_the_nodes_that_could_tell_are_silent()
+    {
+        await using var cluster = await StartAsync(2, new { copies = 1 });
+        var outsider = await cluster.AddAsync(options => options with { Databases = ["system"] });
+        await Wait.UntilAsync(() => outsider.Connected.Length == 2, "it knows both");
+        foreach (var holder in cluster.Nodes[..2]) await cluster.StopAsync(holder);
+        var removal = new { operation = "remove_node", hostname = "127.0.0.2" };
+
+        await RefusesAsync(outsider, removal, 409, "127.0.0.1 does not say");
+        await RefusesAsync(await cluster.StartAgainAsync(outsider), removal, 409, "127.0.0.1 does not say");
+    }
+
+    [LongRunFact]
+    public async Task No_write_should_fail_and_no_subscriber_begin_anew_while_four_nodes_join_and_four_leave()
+    {
+        await using var cluster = await StartAsync(3, new { copies = 2 });
+        var (failures, written) = (new List<string>(), 0);
+        await using var reader = await Reader.BeginAsync(cluster[0]);
+        for (var changing = ChangeAsync(); !changing.IsCompletedSuccessfully; await Wait.PassAsync(TimeSpan.FromMilliseconds(30)))
+        {
+            if (changing.IsFaulted) await changing;
+            var node = cluster[Random.Shared.Next(cluster.Nodes.Count)];
+            if (node.Members.Length < 2 || !$"{await node.CallAsync(new { operation = "node_state" })}".Contains("serving")) continue;
+            var answer = await node.TryCallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = written, name = "a" } } });
+            if (answer.Status == 200) written++;
+            else if (!$"{answer}".Contains("is draining")) failures.Add($"{node.Name}: {answer}");
+        }
+
+        Assert.True(failures.Count == 0, string.Join('\n', failures.Concat(reader.Resets)));
+        await reader.UntilAsync(written);
+        Assert.Equal(Enumerable.Range(0, written), reader.Events.Select(each => each.Id!.Value).Order());
+
+        async Task ChangeAsync()
+        {
+            while (cluster.Nodes.Count < 7) await cluster.AddAsync();
+            await cluster.UntilProvenAsync();
+            foreach (var pair in cluster.Nodes[3..].Chunk(2))
+                await Task.WhenAll(pair.Select(node => cluster[0].CallAsync(new { operation = "remove_node", hostname = node.Name })));
+        }
+    }
+
     [Fact]
     public async Task The_last_node_of_a_strict_place_should_stay_and_go_on_serving()
     {
@@ -114,6 +237,30 @@ public sealed class DrainSpecs
         var cluster = await RoutedCluster.StartAsync(nodes, residency, settings, options => options with { IsBrisk = true });
         await cluster.UntilStreamingAsync();
         return cluster;
+    }
+
+    /// <summary>Puts a record whose blob lies beside it, as those of an original do.</summary>
+    /// <returns>The digest of the content.</returns>
+    private static async Task<string> PutBlobAsync(ClusterNode node, string table, int id)
+    {
+        var (database, content) = (node.Databases.Find(DatabaseName.Data)!, RandomNumberGenerator.GetBytes(300_000));
+        var digest = Convert.ToHexStringLower(SHA256.HashData(content));
+        byte[] blob = [0x93, 0xDE, 0, 1, 0xA4, .. "type"u8, 0xA9, .. "image/png"u8, 0, 0xA1, (byte)'1'];
+        var record = BlobValue.Rename(
+            Records.Record(("id", id), ("name", "blob"), ("pic", (byte[])[0xC7, (byte)blob.Length, 0x0B, .. blob])),
+            new Dictionary<string, (string, long)> { ["1"] = (digest, content.Length) });
+        await database.CommitAsync(new CommitRequest.LooseBlob(new("original"), new BlobPiece("1", 0, true, null, content)) { IsAwaited = true });
+        var put = new CommitRequest.Local([new LocalWrite(new(table), KeyCodec.FromNumber(id), WriteMode.Put, record)], null);
+        if (database.Engine.Catalog.Find(new TableName(table))!.Routing is { } routing)
+            put = put with { Loans = [new(new(table), routing.Layout.Id, database.Engine.Counts.Commits, database.Now)] };
+        Assert.IsType<CommitResult.Written>(await database.CommitAsync(put));
+        return digest;
+    }
+
+    private static bool HasBlob(ClusterNode node, string digest)
+    {
+        using var view = node.Databases.Find(DatabaseName.Data)!.OpenView();
+        return view.ReadBlob(digest, 0) is not null;
     }
 
     private static object Upsert(string table, int rows) =>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Harper.Core.Mqtt;
 using Harper.Tests.Components;
+using Harper.Tests.Consensus;
 using Harper.Tests.Mqtt;
 using Harper.Tests.Support;
 using Xunit;
@@ -143,6 +144,44 @@ public sealed class NodeLifeSpecs : IAsyncDisposable
 
         static Task UntilPlacedAsync(LocalNode node) => Wait.UntilAsync(
             async () => $"{await node.CallAsync(new { operation = "residency_status" })}".Contains("\"in place\",\"routed\":true"), "the table is routed");
+    }
+
+    [LongRunFact]
+    public async Task Over_TLS_a_voter_should_move_and_be_renamed_and_a_removed_node_hand_in_its_writes()
+    {
+        var (secure, authorization) = (("REPLICATION_PORT", ""), new { username = "admin", password = SecuredNode.Password });
+        var (a, b, c) = (Add(secure), Add(secure), Add(secure));
+        foreach (var node in _nodes)
+        {
+            node.GiveKey();
+            node.Start(node == a ? [] : ["--join", $"{(await a.CallAsync(new { operation = "create_join_token" })).GetProperty("token")}"]);
+            await UntilReadyAsync(node);
+        }
+
+        var held = await VoterCluster.GrantAsync(a);
+        await VoterCluster.UntilVotersAsync(a, b, c);
+        await b.StopAsync();
+        b.Start("--REPLICATION_SECUREPORT=9934");
+        await b.WaitUntilAnsweringAsync();
+        await a.CallAsync(new { operation = "move_node", hostname = b.Address, url = $"wss://{b.Address}:9934" });
+        await VoterCluster.UntilVotersAsync(a, b, c);
+
+        await c.StopAsync();
+        var renamed = await Add(secure, ("ROOTPATH", c.Root)).StartAndWaitAsync();
+        await renamed.CallAsync(Upsert(1));
+        await renamed.CallAsync(new { operation = "move_node", hostname = c.Address, to = renamed.Address, member = a.Address, authorization });
+        await VoterCluster.UntilVotersAsync(a, b, renamed);
+        await VoterCluster.AssertHeldAsync(renamed, held);
+        await UntilHasAsync(b, 1);
+
+        await renamed.CallAsync(new { operation = "pause_link", hostname = "*" });
+        await renamed.CallAsync(Upsert(2));
+        await a.CallAsync(new { operation = "remove_node", hostname = renamed.Address, force = true });
+        await renamed.StopAsync();
+        await renamed.StartAgainAsync();
+        await VoterCluster.UntilAnsweredAsync(renamed, new { operation = "node_state" }, "\"removed\"");
+        await renamed.CallAsync(new { operation = "hand_in_writes", hostname = b.Address, authorization });
+        await UntilHasAsync(a, 2);
     }
 
     private static object Upsert(int id, string table = "Dog") => new { operation = "upsert", table, records = new[] { new { id } } };

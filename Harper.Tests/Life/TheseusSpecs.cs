@@ -62,6 +62,9 @@ public sealed class TheseusSpecs : IAsyncDisposable
         _kills = kills;
 
         foreach (var node in _nodes) await StepAsync($"the upgrade of {node.Address}", () => UpgradeAsync(node));
+
+        // A node of the release makes its readers begin anew when another comes back.
+        var resetsOfRelease = passengers.Resets.Count;
         await StepAsync("the joining of four nodes", () => Task.WhenAll(Enumerable.Range(0, 4).Select(_ => AddAsync(null))));
         await StepAsync("a restart", RestartLeaderAsync);
         foreach (var leaving in new[] { _nodes[..1], _nodes[1..3], _nodes[3..4], _nodes[4..5] })
@@ -69,6 +72,7 @@ public sealed class TheseusSpecs : IAsyncDisposable
 
         await passengers.AuditAsync(_nodes[5..]);
         TestContext.Current.TestOutputHelper!.WriteLine($"{passengers}");
+        Assert.True(passengers.Resets.Count == resetsOfRelease, $"{passengers}");
 
         // A leader of the release hands nothing over when it stops, so it may leave one decision in doubt.
         Assert.True(kills || passengers.Failures.All(failure => failure.Contains("the upgrade") && failure.Contains("the leader gave no answer")),

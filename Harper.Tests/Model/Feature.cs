@@ -12,7 +12,7 @@ namespace Harper.Tests.Model;
 internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, params Func<Dice, Step?>[] Draws)
 {
 
-    private static readonly string[] Members = ["a new node", "a node that is removed", "a node that is replaced"];
+    private static readonly string[] Members = ["a new node", "a node that is removed", "a node that is replaced", "members that come and go"];
 
     private static readonly Field[] Groupable = [Shop.Name, Shop.Count, Shop.Open];
 
@@ -65,8 +65,12 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
             Opening = [_ => new CutOff('c'), Write, Write, _ => new TrimLog('a'), _ => new TrimLog('b'), dice => dice.OneIn(2) ? new TrimLog('c') : null],
         },
         new("locks", 30, Nothing, UseLock.Draw, UseLock.Draw) { Opening = [UseLock.Draw] },
-        new("a node that is removed", 5000, Nothing) { Opening = [Drain] },
+        new("a node that is removed", 5000, Nothing) { Opening = [dice => Drain(dice, 'b')] },
         new("a node that is replaced", 5000, Nothing) { Opening = [Remove, Write, _ => new Join('b')] },
+        new("members that come and go", 8000, dice => dice.Nodes += "d", ComeOrGo, ComeOrGo)
+        {
+            Opening = [_ => new Join('d'), Write, dice => Drain(dice, dice.Pick('b', 'd')) with { Restarts = dice.OneIn(2) }],
+        },
         new("a leaf", 25, dice => dice.Nodes += $"{RealCluster.Leaf}{RealCluster.Leaf}")
         {
             Without = [.. Members, "an edge"],
@@ -180,14 +184,21 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
     }
 
     /// <summary>Only b has no place of the strict table to itself.</summary>
-    private static Remove Remove(Dice dice) => dice.OneIn(2) ? new('b', IsDead: true) : Drain(dice);
+    private static Remove Remove(Dice dice) => dice.OneIn(2) ? new('b', IsDead: true) : Drain(dice, 'b');
 
-    private static Remove Drain(Dice dice) => new('b', IsDead: false)
+    private static Step ComeOrGo(Dice dice) => (dice.Pick('b', 'd'), dice.Below(4)) switch
+    {
+        (var node, < 2) => new Join(node),
+        (var node, 2) => new Remove(node, IsDead: true),
+        (var node, _) => Drain(dice, node) with { Restarts = dice.OneIn(2) },
+    };
+
+    private static Remove Drain(Dice dice, char node) => new(node, IsDead: false)
     {
         Meanwhile =
         [
             .. dice.Many(2, 5, () => Write(dice)).OfType<Commit>().Where(commit => commit is { NeedsMajority: false, Via: not Via.Client })
-                .Select(commit => commit with { Node = 'b' }),
+                .Select(commit => commit with { Node = node }),
         ],
     };
 

@@ -1,4 +1,5 @@
 using Harper.Tests.Model.Steps;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Model;
@@ -35,4 +36,8 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
         for (var seed = 0; seed < histories; seed++)
             if (await searcher.SearchAsync(Feature.History(seed, features)) is { } story) Assert.Fail($"Seed {seed}:\n{story}");
     }
+
+    [LongRunFact]
+    public Task Members_that_come_and_go_at_random_should_keep_the_laws() =>
+        Nodes_that_come_and_go_should_keep_the_laws(4, "members that come and go", "spread tables", "agreed tables", "subscribers");
 }

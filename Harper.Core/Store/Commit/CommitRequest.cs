@@ -239,7 +239,11 @@ public abstract record CommitRequest
     }
 
     /// <summary>Unites rows of a routed table with those here, if this node holds them under that layout, and puts them on the disk (rule 42).</summary>
-    internal sealed record TakeRows(TableName Table, Routing.Layout Under, ImmutableArray<(RecordKey Key, Row Row)> Rows) : CommitRequest;
+    internal sealed record TakeRows(TableName Table, Routing.Layout Under, ImmutableArray<(RecordKey Key, Row Row)> Rows) : CommitRequest
+    {
+        /// <summary>The table has got rows that no log shows, so its subscribers must read it anew.</summary>
+        public bool AreNews { get; init; }
+    }
 
     /// <summary>Removes rows that their holders have, each only if it still has that fingerprint, and leaves no tombstone (rule 42).</summary>
     internal sealed record DropRows(TableName Table, Routing.TableRouting Under, ImmutableArray<(RecordKey Key, ulong Fingerprint)> Rows) : CommitRequest

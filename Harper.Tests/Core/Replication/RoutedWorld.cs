@@ -32,6 +32,9 @@ internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool L
     /// <summary>Nodes drain, and go for good as soon as the rules let them.</summary>
     public bool Drains { get; init; }
 
+    /// <summary>The cluster grows to seven and drains to two, until no first node is left.</summary>
+    public bool ReplacesAll { get; init; }
+
     /// <summary>Nodes that join outside of the centre, at any time.</summary>
     public Attaching[] Attaches { get; init; } = [];
 
@@ -137,6 +140,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
         _nodes.AddRange(_traits.Attaches.Select(kind => new SimulatedNode(this, (int)kind, Chance.Next(-20, 20), sync: true)));
         for (var i = early; i < steps; i++) Happen();
         if (_traits.EndsRouting) _nodes.ForEach(node => node.Enqueue(new CommitRequest.Schema([NextRule()]), _ => { }));
+        if (_traits.ReplacesAll) ReplaceAll();
         if (_traits.Loses) Lose();
         if (_traits.Drains && Drained.Count == 0) _leaving ??= Any();
         _cut.Clear();
@@ -296,6 +300,24 @@ internal sealed class RoutedWorld : SimulatedNetwork
         Note($"{_nodes[^1].Self} joins");
     }
 
+    private void ReplaceAll()
+    {
+        while (_nodes.Count < 7)
+        {
+            Join();
+            for (var i = Chance.Next(10); i > 0; i--) Happen();
+        }
+
+        while (_nodes.Count > 2)
+        {
+            (_leaving, _isHealed) = (_nodes[Chance.Next(_nodes.Count - 2)], false);
+            for (var i = Chance.Next(40); i > 0; i--) Happen();
+            _cut.Clear();
+            _isHealed = true;
+            ComeToRest();
+        }
+    }
+
     private void Drain(SimulatedNode node)
     {
         var written = node.Engine.Positions.Through.GetValueOrDefault(node.Self);
@@ -392,7 +414,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
         if (routing.Find(node => HolderOf(node)?.Table.Routed is not { IsProven: true, IsBehind: false, Routing.Filters: true }) is { } busy)
             return $"{busy.Self} is not calm";
         if (_leaving is not null) return $"{_leaving.Self} has not left";
-        if (_traits.Drains && _holders.Values.Any(holder => holder.Table.Routed.Routing!.Loss is not null)) return "a loss is reported";
+        if (Drained.Count > 0 && _holders.Values.Any(holder => holder.Table.Routed.Routing!.Loss is not null)) return "a loss is reported";
         if (routing.DistinctBy(node => _holders[node].Table.Routed.Layout.Id).Count() > 1) return "the layouts differ";
         var layout = _holders[_nodes[0]].Table.Routed.Layout;
         foreach (var key in _ledger.Keys)

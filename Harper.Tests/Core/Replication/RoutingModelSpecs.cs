@@ -37,6 +37,9 @@ public sealed class RoutingModelSpecs
     public Task A_node_that_drains_should_take_no_record_along_even_with_a_single_copy() => CheckAsync(new(Single) { Drains = true });
 
     [Fact]
+    public Task A_cluster_should_keep_its_records_until_no_first_node_is_left() => CheckAsync(new([.. ByKey, .. Single]) { ReplacesAll = true }, 0);
+
+    [Fact]
     public Task Settlement_should_revive_no_record_and_count_each_addition_once() => CheckAsync(new([.. ByKey, .. ByValue], Settles: true));
 
     [Fact]

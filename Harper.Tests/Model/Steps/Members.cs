@@ -38,6 +38,9 @@ internal sealed record Remove(char Node, bool IsDead) : StepAt(Node)
     /// <summary>Writes that the node gets just before and while it drains. Each must be refused, or reach all nodes.</summary>
     public Commit[] Meanwhile { get; init; } = [];
 
+    /// <summary>The node stops and starts in the middle of that drain.</summary>
+    public bool Restarts { get; init; }
+
     public override bool Applies(World world) => base.Applies(world) && world.Expected.IsWhole && world.Paused is null;
 
     public override async Task RunAsync(World world)
@@ -63,7 +66,8 @@ internal sealed record Remove(char Node, bool IsDead) : StepAt(Node)
         : Meanwhile.Select(left => this with { Meanwhile = [.. Meanwhile.Where(other => !ReferenceEquals(other, left))] });
 
     public override string ToString() =>
-        IsDead ? $"{Node} dies, and is removed" : $"{Node} is removed{string.Concat(Meanwhile.Select(commit => $", while {commit}"))}";
+        IsDead ? $"{Node} dies, and is removed"
+        : $"{Node} is removed{(Restarts ? " across a restart" : "")}{string.Concat(Meanwhile.Select(commit => $", while {commit}"))}";
 
     /// <summary>The links stand still at first, so the writes are on this node alone when its removal is asked for.</summary>
     private async Task DrainUnderWritesAsync(World world)
@@ -73,6 +77,12 @@ internal sealed record Remove(char Node, bool IsDead) : StepAt(Node)
         foreach (var commit in Meanwhile[..^1]) await WriteAsync(commit);
         await Task.WhenAll(
             World.AttemptAsync(() => world.Real['a'].DoAsync(new { operation = "remove_node", hostname = node.Address, wait = 0 })), WriteAsync(Meanwhile[^1]));
+        if (Restarts)
+        {
+            await node.StopAsync();
+            await node.StartAsync();
+        }
+
         await World.AttemptAsync(() => node.DoAsync(new { operation = "resume_link", hostname = "*" }));
         world.Expected.Replicate();
 

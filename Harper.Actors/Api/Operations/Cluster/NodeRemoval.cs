@@ -30,6 +30,7 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
     /// <returns>What may have been given up; null: nothing.</returns>
     public async Task<string?> RemoveAsync(NodeName name, RemovalOptions options, CancellationToken cancellation)
     {
+        await membership.View.Ready.WaitAsync(cancellation).ConfigureAwait(false);
         var snapshot = membership.View.Current;
         if (name == snapshot.Settings.Self) return await LeaveAsync(snapshot, options, cancellation).ConfigureAwait(false);
         if (Drains.HasLeftMeanwhile(name)) return null;
@@ -95,25 +96,53 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
             await Task.Delay(100, cancellation).ConfigureAwait(false);
         }
 
+        await RefuseUnseenSharesAsync(leaving, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Asks the peers for the tables that this node does not share. One that is silent may know of such a table.</summary>
+    private async Task RefuseUnseenSharesAsync(IReadOnlyCollection<NodeName> leaving, CancellationToken cancellation)
+    {
+        const string Remedy = "send 'remove_node' to a node that shares its tables, or add 'force': true";
         var judged = spread.All.SelectMany(table => spread.Peers.PeersOf(table).Select(peer => (table.ToString(), peer.Peer))).ToHashSet();
 
         // Sessions ask anew when a node has gone, so a peer that is well may not count as connected just now.
-        var asked = board.All.Where(peer => (peer.IsReachable || !leaving.Contains(peer.Peer)) && peer.Plan.Url is not null
-            && spread.Peers.IsCapable(peer.Peer));
-        foreach (var share in (await Task.WhenAll(asked.Select(peer => SharesKnownToAsync(peer, cancellation))).ConfigureAwait(false)).SelectMany(shares => shares))
+        var asked = membership.View.Current.Plan.Peers.Values
+            .Where(peer => (board.Find(peer.Peer) is { IsReachable: true } || !leaving.Contains(peer.Peer)) && peer.Url is not null && MayHold(peer)).ToList();
+        var answers = asked.Zip(await Task.WhenAll(asked.Select(peer => SharesKnownToAsync(peer, cancellation))).ConfigureAwait(false))
+            .ToDictionary(each => each.First.Peer, each => each.Second);
+        foreach (var share in answers.Values.SelectMany(shares => shares ?? []))
         {
-            if (!leaving.Contains(share.Holder) || judged.Contains(share)) continue;
-            throw new OperationError(409, $"{share.Holder} holds a share of {share.Table}, and this node cannot tell whether it is needed: send 'remove_node' to a node "
-                + "that shares the table, or add 'force': true");
+            if (leaving.Contains(share.Holder) && !judged.Contains(share))
+                throw new OperationError(409, $"{share.Holder} holds a share of {share.Table}, and this node cannot tell whether it is needed: {Remedy}");
         }
+
+        if (asked.Find(peer => answers[peer.Peer] is null) is { } silent
+            && leaving.Where(name => answers.GetValueOrDefault(name) is null && MayHoldUnseen(name)).ToList() is [var unsure, ..])
+            throw new OperationError(409, $"{unsure} may have last copies in tables that this node does not get, and {silent.Peer} does not say: {Remedy}");
     }
 
-    /// <summary>The holders of each table that a peer shares with other nodes. A peer that does not answer names none, so that broken nodes can be removed.</summary>
-    private async Task<List<(string Table, NodeName Holder)>> SharesKnownToAsync(PeerStatus peer, CancellationToken cancellation)
+    /// <summary>A peer that has not been met since the start has not announced what it is.</summary>
+    private bool MayHold(PeerPlan peer) => !peer.IsLeaf
+        && (spread.Peers.IsCapable(peer.Peer) || (spread.Peers.KnowsDraining(peer.Peer) is null && !Drains.Life.Parts.Others.IsOriginal(peer.Peer)));
+
+    /// <summary>False where this node exchanges everything with the other, so that several dead nodes can be removed one by one.</summary>
+    private bool MayHoldUnseen(NodeName name)
+    {
+        var known = membership.View.Current;
+        if (known.Plan.Find(name) is not { } peer || !MayHold(peer)) return false;
+        var (own, links) = (known.Records.Find(known.Settings.Self), peer.Links.Values);
+        return known.Settings is not { IsLeaf: false, Databases: { Listed: null, Sharded.IsEmpty: true } } || Drains.Life.Facts.IsCopying
+            || own is { Replicates.IsDirectional: true } || own?.TermsWith(name) is { Subscriptions: not null } or { Flow.IsDirectional: true }
+            || spread.All.Any(table => table.IsAttached) || !links.All(link => link.Sends.And(link.Receives).Includes(TableFilter.All));
+    }
+
+    /// <summary>The holders of each table that a peer shares with other nodes; null: it does not answer.</summary>
+    private async Task<List<(string Table, NodeName Holder)>?> SharesKnownToAsync(PeerPlan peer, CancellationToken cancellation)
     {
         try
         {
-            var status = await calls.CallAsync(new Uri(peer.Plan.Url!), null, """{"operation":"residency_status"}"""u8.ToArray(), CallDeadline, cancellation).ConfigureAwait(false);
+            var status = await calls.CallAsync(new Uri(peer.Url!), null, """{"operation":"residency_status"}"""u8.ToArray(), CallDeadline, cancellation)
+                .ConfigureAwait(false);
             return
             [
                 .. from table in status.GetProperty("tables").EnumerateArray()
@@ -125,7 +154,7 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
         }
         catch (PeerCallException)
         {
-            return [];
+            return null;
         }
     }
 

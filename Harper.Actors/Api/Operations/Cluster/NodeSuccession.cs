@@ -38,10 +38,14 @@ internal sealed class NodeSuccession(LifeParts parts, NodeRemoval removal, NodeI
             return await RedirectAsync(name, call, options, cancellation).ConfigureAwait(false);
 
         // The old name goes last, because the members keep for it the deletes that the node has missed.
-        var fields = call.Fields.With("hostname", renamed).Without("to", "force", "wait");
-        var body = JsonSerializer.SerializeToElement(fields.All.Keys.ToDictionary(key => key, key => fields.Element(key)));
-        if (renamed != parts.Self.Value)
+        if ((renamed == parts.Self.Value ? call.Fields.Text("member") : renamed) is { } other)
         {
+            var fields = call.Fields.With("hostname", other).Without("to", "member", "force", "wait");
+            var request = fields.All.Keys.ToDictionary(key => key, key => (object?)fields.Element(key));
+
+            // The certificate of the renamed node has its old name.
+            if (other != renamed) request.TryAdd("force_signing", true);
+            var body = JsonSerializer.SerializeToElement(request);
             await introduction.AddAsync(body, cancellation).ConfigureAwait(false);
             await ConnectedAsync(introduction.Validate(body).Name, options.Wait, cancellation).ConfigureAwait(false);
         }
@@ -89,8 +93,8 @@ internal sealed class NodeSuccession(LifeParts parts, NodeRemoval removal, NodeI
             var error = parts.Board.Find(name)?.Databases.Values.Select(link => link.LastError).MaxBy(error => error?.TimeMs);
             if (error?.Code == nameof(PeerTransportFailure.Untrusted) && Stopwatch.GetElapsedTime(started) > TrustPatience)
             {
-                throw new OperationError(409, $"{name} needs a certificate for its new address ({error.Reason}). On that node run add_node with hostname "
-                    + $"{parts.Self}, 'force_signing': true and 'authorization', then send move_node again");
+                throw new OperationError(409, $"{name} needs a certificate for its new address ({error.Reason}). Send this move_node to that node, "
+                    + $"with 'member': '{parts.Self}' and 'authorization'");
             }
 
             if (Stopwatch.GetElapsedTime(started) < wait) continue;

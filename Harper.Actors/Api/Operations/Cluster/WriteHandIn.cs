@@ -19,7 +19,8 @@ internal sealed class WriteHandIn(NodeLife life, PeerCalls calls) : IOperationFa
     private const string Operation = "hand_in_writes", ByHand = "export the records here, and load them there";
     private const int StretchBytes = 1 << 20;
 
-    private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(60);
+    /// <summary>For the first batch of a table the member reads its log since the removal.</summary>
+    private static readonly TimeSpan CallDeadline = TimeSpan.FromMinutes(15);
 
     /// <summary>Answers with the version up to which the member has the writes of this node.</summary>
     private delegate Task<double> Send(HandedBatch batch);
@@ -30,35 +31,42 @@ internal sealed class WriteHandIn(NodeLife life, PeerCalls calls) : IOperationFa
 
     private async ValueTask<OperationAnswer> RunAsync(OperationCall call, CancellationToken cancellation)
     {
-        var known = Parts.View.Current;
+        var (known, check) = (Parts.View.Current, new FieldCheck(call.Fields));
+        var revive = check.Flag("revive");
+        check.Throw();
         var to = NodeChange.Parse(call.Body, Operation, known.Settings);
         if (life.Facts is { State: not NodeState.Removed, IsDeleted: false })
             throw new OperationError(409, $"{Parts.Self} was not removed, so its writes reach the others by themselves");
         if (to.Authorization is null) throw OperationError.Bad("'authorization' must hold the username and password of a super_user of that node");
         if (Parts.Databases.Closed.Any()) throw new OperationError(503, $"Database '{Parts.Databases.Closed.First()}' is closed: see the log");
         var member = known.Records.Find(to.Target.Name) ?? NodeRecord.Of(to.Target.Name);
+        var url = !call.Fields.Has("url") && member.IsUsable && PeerAddress.TryParseUrl(member.Url!, out var recorded, out _) ? recorded : to.Target.Url;
         var owed = Parts.Databases.All.Where(database => !database.Name.IsSystem).Select(database => (database, Tables: TablesFor(member, database))).ToList();
-        var (transactions, rows, warnings) = (0L, 0L, new HashSet<string>());
+        var (transactions, rows, deleted) = (0L, 0L, 0L);
         foreach (var (database, tables) in owed.Where(each => !each.Tables.IsNone))
         {
-            var batch = new HandedBatch(Parts.Self.Value, database.Name.Value);
+            var seen = database.Engine.Positions.CopyVector.ToDictionary(each => each.Key.Value, each => each.Value);
+            var batch = new HandedBatch(Parts.Self.Value, database.Name.Value) { Seen = seen, Revive = revive };
             transactions += await SendLogAsync(database, tables, batch, SendAsync).ConfigureAwait(false);
             var confirmed = (Parts.View.Of(database.Name) ?? []).Select(peer => database.Engine.Positions.Confirmed.GetValueOrDefault(peer.Name));
             foreach (var stranded in StrandedRows.Read(database, Parts.Self, confirmed.DefaultIfEmpty().Min()).Where(each => tables.Allows(each.Table)))
             {
+                foreach (var piece in stranded.Blobs) await SendAsync(batch with { Blob = piece }).ConfigureAwait(false);
                 await SendAsync(batch with { Table = stranded.Table.Value, Rows = stranded.Rows }).ConfigureAwait(false);
                 rows += stranded.Count;
             }
+
+            await SendAsync(batch).ConfigureAwait(false);
         }
 
         var leftOut = string.Join(", ", owed.SelectMany(each => StrandedRows.LeftOut(each.database.Engine.Catalog)));
-        if (leftOut.Length > 0) warnings.Add($"Older records of {leftOut} were not handed in. If 'residency_status' there misses some, {ByHand}");
         return LifeOperations.Answer(new
         {
             Message = $"{member.Name} has the writes of {Parts.Self}",
             Transactions = transactions,
             SpreadRecords = rows,
-            Warning = warnings.Count == 0 ? null : string.Join(". ", warnings),
+            LeftOut = deleted,
+            Warning = leftOut.Length == 0 ? null : $"Older records of {leftOut} were not handed in. If 'residency_status' there misses some, {ByHand}",
         });
 
         async Task<double> SendAsync(HandedBatch batch)
@@ -66,10 +74,8 @@ internal sealed class WriteHandIn(NodeLife life, PeerCalls calls) : IOperationFa
             try
             {
                 var request = JsonSerializer.SerializeToUtf8Bytes(batch, OtherNodes.Json);
-                var answer = await calls.CallAsync(to.Target.Url, to.Authorization, request, CallDeadline, cancellation, to.VerifiesTls).ConfigureAwait(false);
-                var oldest = batch.Writes is [var first, ..] ? first.Previous ?? 0 : batch.Table is null ? double.PositiveInfinity : 0;
-                if (oldest < answer.GetProperty(WriteIntake.Settled).GetDouble())
-                    warnings.Add($"'{batch.Database}' has forgotten its deletes since then, so a record that was handed in may have been deleted before");
+                var answer = await calls.CallAsync(url, to.Authorization, request, CallDeadline, cancellation, to.VerifiesTls).ConfigureAwait(false);
+                deleted += answer.GetProperty(WriteIntake.LeftOut).GetInt32();
                 return answer.GetProperty(WriteIntake.Through).GetDouble();
             }
             catch (PeerCallException failure)

@@ -183,8 +183,8 @@ internal sealed class NodeLife
         if (known.Records.Find(_parts.Self) is null
             || peers.Any(peer => peer.Databases.Values.Any(link => link is { LastError.IsRefusal: true, Failures: > 2 })))
         {
-            yield return $"No member lets this node in as {_parts.Self}, so its writes reach no other node. If its name is new, run add_node here with "
-                + "'force_signing': true and a member's credentials, then move_node there.";
+            yield return $"No member lets this node in as {_parts.Self}, so its writes reach no other node. If its name is new, run move_node here with "
+                + "the old one as 'hostname', and with 'to', 'member' and 'authorization'.";
         }
     }
 

@@ -26,6 +26,7 @@ internal static class ClusterPages
           expires_in number seconds for which it holds; without it, 900
         add_node set_node set_node_replication: Introduces this node to a member of a cluster.
           join_token text from "harper token" on a member; it needs no other field
+          authority_fingerprint text trust only the authority with this SHA-256, as "create_join_token" there shows it
           + peer
           > {"join_token": "hjt1..."}
         update_node: Changes what was agreed with another node.
@@ -46,6 +47,7 @@ internal static class ClusterPages
         move_node: Tells the cluster that a node runs under a new name or address.
           hostname! text the name that it has had
           to text its new name
+          member text on the renamed node itself: the member that lets it in, and signs its certificate
           url text its new replication port, such as wss://server-two:9934
           authorization any with a new name: username and password of a super_user there
           verify_tls boolean false: believe any certificate for the new name
@@ -60,6 +62,7 @@ internal static class ClusterPages
           url text instead: its replication port
           authorization! any username and password of a super_user there
           verify_tls boolean false: believe any certificate
+          revive boolean whether to take records of which no log says any more if the cluster has deleted them
           > {"hostname": "server-one", "authorization": {"username": "admin", "password": "..."}}
         run_alone: Lets this removed node take writes again, which no other node gets.
         configure_cluster: Replaces all peers of this node.

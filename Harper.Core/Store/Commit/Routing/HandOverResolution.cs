@@ -18,6 +18,7 @@ internal static class HandOverResolution
     public static CommitResult Take(CommitGroup group, CommitRequest.TakeRows request)
     {
         var (done, changed, arrived) = (new bool[request.Rows.Length], 0, ImmutableHashSet.CreateBuilder<int>());
+        if (request.AreNews) group.State.NoteUnlogged(request.Table);
         if (!group.State.Tables.TryGetValue(request.Table, out var table) || !request.Under.Equals(table.Definition.Routing?.Layout)) return Kept(done, 0);
         for (var i = 0; i < done.Length; i++)
         {
