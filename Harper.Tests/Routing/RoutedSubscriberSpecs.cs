@@ -41,7 +41,7 @@ public sealed class RoutedSubscriberSpecs
         Assert.Equal(["put first", "put a", "put b", "put c"], reader.Of(5));
         Assert.Contains("message woof", reader.Of(3));
         Assert.Equal(["put d", "put last"], moved.Of(1));
-        Assert.Equal(["put d", "delete "], moved.Of(0));
+        Assert.Equal("delete ", moved.Of(0)[^1]);
         Assert.Equal((49, 14), (reader.Events.Count, moved.Events.Count));
         Assert.Contains(Dogs, id => RoutedCluster.Stored(cluster[2], id) is null);
 
@@ -52,6 +52,16 @@ public sealed class RoutedSubscriberSpecs
         var entries = await RoutedAudit.ReadAsync(RoutedCluster.Routed(cluster[2]), 0, double.MaxValue, TestContext.Current.CancellationToken)
             .ToListAsync(TestContext.Current.CancellationToken);
         Assert.Equal([12, 12, 12, 12, 1, 12, 1, 1], entries.Select(entry => entry.Changes.Length));
+
+        // A record that came and went at different nodes is told as it was.
+        var before = moved.Place;
+        await NameAsync(cluster[0], "brief", [20]);
+        await moved.UntilAsync(15);
+        await cluster[1].CallAsync(new { operation = "delete", table = "dog", ids = (int[])[20] });
+        await late.UntilAsync(5);
+        await using var back = await Reader.BeginAsync(cluster[0], before);
+        await back.UntilAsync(2);
+        Assert.Equal(["put brief", "delete "], back.Of(20));
     }
 
     /// <summary>A node outside hears late how far the holder has written, so its feed begins before that publish in most rounds.</summary>

@@ -11,7 +11,7 @@ namespace Harper.Actors.Membership;
 /// </summary>
 internal sealed class NodeLife
 {
-    private const string Disowned = "Removed", Alone = "Alone", Drained = "Drained";
+    private const string Disowned = "Removed", Alone = "Alone", Drained = "Drained", Deleted = "Deleted";
     private const int MostProbers = 64;
 
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(50), Later = TimeSpan.FromMilliseconds(250), Rarely = TimeSpan.FromSeconds(1);
@@ -150,6 +150,8 @@ internal sealed class NodeLife
     {
         lock (_lock)
         {
+            // The ports open before the node records are read.
+            var wasDeleted = !_parts.View.Ready.IsCompleted && _mark is Drained or Deleted;
             var (before, known) = (_facts, _parts.View.Current);
             var (own, hasPeers) = (known.Records.Find(_parts.Self), !known.Plan.Peers.IsEmpty);
 
@@ -159,7 +161,7 @@ internal sealed class NodeLife
             _drain = own is { IsLeaving: true } ? _drain ?? new NodeDrain(_parts) : null;
             _facts = new LifeFacts(_parts.Self)
             {
-                IsDeleted = known.Records.IsRemoved(_parts.Self),
+                IsDeleted = wasDeleted || known.Records.IsRemoved(_parts.Self),
                 IsDisowned = _mark == Disowned,
                 RunsAlone = _mark == Alone,
                 IsLeaving = _drain is not null,
@@ -208,6 +210,7 @@ internal sealed class NodeLife
             var isDisowned = await _news.JudgeAsync(_facts.IsDisowned, stopping).ConfigureAwait(false) ?? _facts.IsDisowned;
             await MarkAsync(isDisowned ? Disowned : null).ConfigureAwait(false);
         }
+        else if (_mark is null) await MarkAsync(Deleted).ConfigureAwait(false);
 
         if (_facts.SendsClientsAway) _ = MoveClientsAsync();
 

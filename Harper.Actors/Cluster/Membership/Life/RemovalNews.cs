@@ -49,7 +49,10 @@ internal sealed class RemovalNews(LifeParts parts)
         try
         {
             var state = await parts.Others.CallAsync(peer, new { Operation = "node_state" }, AskDeadline, cancellation).ConfigureAwait(false);
-            return !(state.TryGetProperty(Field, out var isTold) && isTold.ValueKind == JsonValueKind.True);
+            if (state.TryGetProperty(Field, out var isTold) && isTold.ValueKind == JsonValueKind.True) return false;
+
+            // A node that has just joined again may not have heard of this removal yet.
+            return state.GetProperty("state").GetString() is "joining" or "copying" ? null : true;
         }
         catch (PeerCallException failure)
         {
