@@ -47,7 +47,7 @@ internal sealed class NearScan(NearSearch search) : MergedScan
 
         // A node without vectors has a space that fits no long target, and no sketch to compare one with.
         if (SketchedTarget.Of(sketches.Space, sketches.Count == 0 ? [] : search.Distance.Target) is not { } target) return null;
-        return Placed(view, new SearchPlan(table, new AccessPath.Nearest(search, sketches, target), null, false, []));
+        return Placed(view, new SearchPlan(table, new AccessPath.Nearest(search with { IsExact = true }, sketches, target), null, false, []));
     }
 
     private IEnumerable<(IndexPlace, VisibleRecord)> Placed(IReadView view, SearchPlan plan)

@@ -12,6 +12,9 @@ internal sealed record NearSearch(DistanceTo Distance, double Within, bool IsOrd
     /// <summary>A guess at how many records a threshold finds.</summary>
     private const double UsuallyWithin = 20;
 
+    /// <summary>No record may be missed, however many vectors there are. Searches of spread tables promise that.</summary>
+    public bool IsExact { get; init; }
+
     /// <summary>How the plan through the index is named.</summary>
     public string Text => $"vectors {Distance.Path[0]}";
 

@@ -13,7 +13,7 @@ internal sealed class NearestCursor(IReadView view, SearchPlan plan, NearSearch 
     /// <summary>So many of the records that wait for their turn are kept. The others are read again.</summary>
     private const int MaxKept = 64;
 
-    private readonly Candidates _candidates = new(sketches, target);
+    private readonly Candidates _candidates = new(sketches, target, search.IsExact);
     private readonly PriorityQueue<VisibleRecord?, (double Distance, RecordKey Key)> _measured = new();
     private readonly HashSet<RecordKey> _read = [];
     private IRecordCursor? _others;

@@ -26,10 +26,10 @@ internal sealed class Candidates : IDisposable
 
     private float[] _bounds;
 
-    public Candidates(Sketches sketches, SketchedTarget target)
+    public Candidates(Sketches sketches, SketchedTarget target, bool isExact)
     {
         (_sketches, _target) = (sketches, target);
-        var groups = new (int First, float Least)[sketches.Count <= ExactUpTo ? 0 : (sketches.Count + Lanes - 1) / Lanes];
+        var groups = new (int First, float Least)[isExact || sketches.Count <= ExactUpTo ? 0 : (sketches.Count + Lanes - 1) / Lanes];
         _bounds = ArrayPool<float>.Shared.Rent(groups.Length * Lanes);
         for (var group = 0; group < groups.Length; group++)
         {
