@@ -68,7 +68,7 @@ internal sealed class ForwardedWrites(SpreadTables tables, WritePipeline pipelin
             var receives = tables.Membership.LinkWith(passed.Sender, LocalDatabase.Of(catalog)).Receives;
             foreach (var name in request.Writes.Select(one => one.Table).Distinct().Where(name => !LocalTables.MayPass(catalog, name, receives)))
             {
-                if (Array.Exists(pipeline.PoliciesOf(write), policy => policy.Admits(write, database.Require(name, 404)))) continue;
+                if (Array.Exists(pipeline.PoliciesOf(database, writes), policy => policy.Admits(write, database.Require(name, 404)))) continue;
                 throw OperationError.Bad($"The transaction belongs on {tables.Peers.Self}, which takes no changes of '{name}' from {passed.Sender}: "
                     + "write the tables apart, or open the direction");
             }

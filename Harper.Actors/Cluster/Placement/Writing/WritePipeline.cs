@@ -36,7 +36,14 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     /// <summary>Called while the node is put together. In each stage the policy that was added last is asked first.</summary>
     public void Add(WritePolicy policy) => _policies = [policy, .. _policies];
 
-    public WritePolicy[] PoliciesOf(PendingWrite write) => Array.FindAll(_policies, policy => policy.Concerns(write.Database, write.Writes));
+    /// <summary>Allocates nothing for a write that no policy concerns.</summary>
+    public WritePolicy[] PoliciesOf(IDatabaseHandle database, WriteList writes)
+    {
+        WritePolicy[] concerned = [];
+        foreach (var policy in _policies)
+            if (policy.Concerns(database, writes)) concerned = [.. concerned, policy];
+        return concerned;
+    }
 
     /// <summary>Commits the writes, and releases their memory.</summary>
     /// <exception cref="OperationError">It states its case.</exception>
@@ -45,10 +52,11 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     {
         try
         {
-            if (wish.Nodes == 0 && IsForWriterAlone(database, writes)
+            var policies = PoliciesOf(database, writes);
+            if (wish.Nodes == 0 && IsForWriterAlone(policies, writes)
                 && WriteResult.Of(await database.CommitAsync(writes.ToRequest(user)).ConfigureAwait(false)) is { Case: not WriteCase.Replan } result)
                 return result.OrThrow();
-            return (await RunAsync(new PendingWrite(database, writes, user, wish, cancellation)).ConfigureAwait(false)).OrThrow();
+            return (await RunAsync(new PendingWrite(database, writes, user, wish, cancellation), policies).ConfigureAwait(false)).OrThrow();
         }
         finally
         {
@@ -59,21 +67,24 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     /// <summary>The same for the short way, whose caller may go on in the writer's turn. That caller leaves a new plan to the long way.</summary>
     public Task<CommitResult> CommitForWritersTurnAsync(IDatabaseHandle database, WriteList writes, string? user)
     {
-        return IsForWriterAlone(database, writes) ? database.CommitForWritersTurnAsync(writes.ToRequest(user))
-            : WrittenAsync(RunAsync(new PendingWrite(database, writes, user, default, default)));
+        var policies = PoliciesOf(database, writes);
+        return IsForWriterAlone(policies, writes) ? database.CommitForWritersTurnAsync(writes.ToRequest(user))
+            : WrittenAsync(RunAsync(new PendingWrite(database, writes, user, default, default), policies));
 
         static async Task<CommitResult> WrittenAsync(Task<WriteResult> running) => (await running.ConfigureAwait(false)).OrThrow();
     }
 
     /// <summary>The result is <see cref="WriteCase.Replan"/> only for a write that the sender must plan again, because this node may not pass it on.</summary>
-    public async Task<WriteResult> RunAsync(PendingWrite write)
+    /// <param name="policies">Those of the first attempt, if the caller has asked for them.</param>
+    public async Task<WriteResult> RunAsync(PendingWrite write, WritePolicy[]? policies = null)
     {
         var (split, setBackAt) = ((SplitWrite?)null, double.PositiveInfinity);
         try
         {
             for (var pause = 0; ; pause = Math.Clamp(2 * pause, FirstPauseMs, LongestPauseMs))
             {
-                var (plan, result) = await PlanAsync(write).ConfigureAwait(false);
+                if (pause > 0 || policies is not [_, ..]) policies = PoliciesOf(write.Database, write.Writes);
+                var (plan, result) = await PlanAsync(policies, write).ConfigureAwait(false);
                 if (plan?.Parts.Count > 1) split ??= new SplitWrite(write.Writes);
 
                 // One part follows the other, and none follows one that has failed.
@@ -81,7 +92,8 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
                 {
                     var part = plan?.Parts[number];
                     var own = split is null ? write : write with { Writes = split.Begin(part?.Writes ?? []) };
-                    result = await (IsHere(part) ? TakeAsync(own) : Forwarding!.SendAsync(own, plan!, part!.Nodes)).ConfigureAwait(false);
+                    var ofPart = split is null ? policies : PoliciesOf(own.Database, own.Writes);
+                    result = await (IsHere(part) ? TakeAsync(ofPart, own) : Forwarding!.SendAsync(own, plan!, part!.Nodes)).ConfigureAwait(false);
                     split?.End(own.Writes, result);
                 }
 
@@ -101,24 +113,21 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     }
 
     /// <summary>All stages but the decision are empty for such a write, so it needs no plan and allocates nothing here.</summary>
-    public bool IsForWriterAlone(IDatabaseHandle database, WriteList writes)
-    {
-        foreach (var policy in _policies)
-            if (policy.Concerns(database, writes)) return false;
-        return writes.Count > 0 && !writes.MixesKeys;
-    }
+    public bool IsForWriterAlone(IDatabaseHandle database, WriteList writes) => IsForWriterAlone(PoliciesOf(database, writes), writes);
+
+    private static bool IsForWriterAlone(WritePolicy[] policies, WriteList writes) => policies.Length == 0 && writes.Count > 0 && !writes.MixesKeys;
 
     private bool IsHere(WritePart? part) => part is null || (part.Nodes is [var first, ..] && first == self);
 
     /// <returns>No plan and no error: this node takes the whole write.</returns>
-    private async ValueTask<(WritePlan? Plan, WriteResult Failure)> PlanAsync(PendingWrite write)
+    private async ValueTask<(WritePlan? Plan, WriteResult Failure)> PlanAsync(WritePolicy[] policies, PendingWrite write)
     {
         if (write.Database.Fence?.Refusal is { } fenced) return (null, WriteResult.Of(new CommitResult.Rejected(CommitRejection.Stopping, fenced)));
         try
         {
-            foreach (var policy in _policies)
+            foreach (var policy in policies)
             {
-                if (!policy.Concerns(write.Database, write.Writes) || await policy.PlanAsync(write).ConfigureAwait(false) is not { } plan) continue;
+                if (await policy.PlanAsync(write).ConfigureAwait(false) is not { } plan) continue;
                 return write.Hops > 0 || plan.Parts.TrueForAll(IsHere) ? (plan, default)
                     : (null, WriteResult.Of(WriteResult.Replan($"{self} can neither take the write nor pass it on, so nothing was written: try again")));
             }
@@ -132,9 +141,9 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     }
 
     /// <summary>Runs the stages on the node that takes the write. How far they have come says what a failure means.</summary>
-    private async Task<WriteResult> TakeAsync(PendingWrite write)
+    private async Task<WriteResult> TakeAsync(WritePolicy[] policies, PendingWrite write)
     {
-        var (policies, mayBeStored, result) = (PoliciesOf(write), false, default(WriteResult));
+        var (mayBeStored, result) = (false, default(WriteResult));
         try
         {
             confirmation.Check(write.Database.Name, write.Wish);
