@@ -6,6 +6,7 @@ using Harper.Actors.Consensus;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Membership;
+using Harper.Actors.Node;
 using Harper.Actors.Operations;
 using Harper.Actors.Resources;
 using Harper.Core.Configuration;
@@ -176,7 +177,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         await listening.ConfigureAwait(false);
         var node = await starting.ConfigureAwait(false);
         LogPhase(log, "databases open");
-        Undo(Outsiders.Watch(RootFolder.SpoolOf(Config), node.Running.Databases));
+        Undo(Outsiders.Watch(RootFolder.SpoolOf(Config), node.Running.Databases, node.Cluster.View));
         loggers = new WithholdingLoggers(loggers, isUnknown => node.Cluster.View.Current.Records.All.Skip(1).Any() is var hasPeers
             && ((isUnknown && hasPeers) || node.Running.Databases.MayBeOutside(hasPeers)));
 

@@ -201,7 +201,7 @@ internal sealed partial class OperationsEndpoint(
         try
         {
             var most = refusal is null ? RequestBody.MaxBytes : RequestBody.MaxStrangerBytes;
-            return await RequestBody.ReadAsync(context.Request, most, spoolFolder, context.RequestAborted).ConfigureAwait(false);
+            return await RequestBody.ReadAsync(context.Request, most, spoolFolder, context.RequestAborted, isOperation: true).ConfigureAwait(false);
         }
         catch (OperationError) when (refusal is not null)
         {

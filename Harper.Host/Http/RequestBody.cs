@@ -44,16 +44,19 @@ internal sealed class RequestBody : IDisposable
 
     private readonly long _most;
 
+    /// <summary>The body may be for a strict table that is unknown here, so it stays in memory. Null: that was not asked yet.</summary>
+    private bool? _mayBeStrict;
+
     private RequestBody(long most) => _most = most;
 
     public ReadOnlyMemory<byte> Bytes => _mapped is null ? _buffer.AsMemory(0, _length) : _mapped.Memory;
 
     /// <param name="folder">The folder for large bodies.</param>
     /// <exception cref="OperationError">413: longer than <paramref name="most"/>. 503: too much at once. 507: the disk is full.</exception>
-    public static async ValueTask<RequestBody> ReadAsync(HttpRequest request, long most, string folder, CancellationToken cancellation)
+    public static async ValueTask<RequestBody> ReadAsync(HttpRequest request, long most, string folder, CancellationToken cancellation, bool isOperation = false)
     {
         if (request.ContentLength > most) throw TooLarge(most);
-        var body = new RequestBody(most);
+        var body = new RequestBody(most) { _mayBeStrict = isOperation ? null : false };
         try
         {
             await body.FillAsync(request.BodyReader, request.ContentLength ?? 0, folder, cancellation).ConfigureAwait(false);
@@ -97,7 +100,7 @@ internal sealed class RequestBody : IDisposable
             var total = (_file?.Position ?? _length) + read.Buffer.Length;
             if (total > _most) throw TooLarge(_most);
             if (_file is null && (total > MemoryBytes || !TryReserve(total, Math.Min(claimed, MemoryBytes))))
-                await MoveToFileAsync(folder, total > MemoryBytes, cancellation).ConfigureAwait(false);
+                await MakeRoomAsync(folder, total, claimed, cancellation).ConfigureAwait(false);
             if (_file is { } file) await WriteAsync(file, read.Buffer, cancellation).ConfigureAwait(false);
             else
             {
@@ -111,9 +114,17 @@ internal sealed class RequestBody : IDisposable
         }
     }
 
-    private async ValueTask MoveToFileAsync(string folder, bool isTooLong, CancellationToken cancellation)
+    private ValueTask MakeRoomAsync(string folder, long total, long claimed, CancellationToken cancellation)
     {
-        if (Outsiders.Owns(folder)) throw isTooLong ? NotSpooled() : TooMuch();
+        if (Outsiders.Owns(folder)) throw total > MemoryBytes ? NotSpooled() : TooMuch();
+        if (!(_mayBeStrict ??= Outsiders.MayNotKnow(folder, Bytes.Span))) return MoveToFileAsync(folder, cancellation);
+        if (TryReserve(total, claimed > 0 ? claimed : Math.Min(2 * total, BudgetBytes))) return default;
+        throw new OperationError(503, "This node has no memory for the body, and keeps it off its disk because it may be for a strict table that is not "
+            + "known here: name an existing 'table' before the records, or send several requests");
+    }
+
+    private async ValueTask MoveToFileAsync(string folder, CancellationToken cancellation)
+    {
         _file = Guard(() =>
         {
             Directory.CreateDirectory(folder);

@@ -1,4 +1,5 @@
 using Harper.Core.Mqtt;
+using Harper.Tests.Components;
 using Harper.Tests.Histories;
 using Harper.Tests.Mqtt;
 using Harper.Tests.Support;
@@ -42,6 +43,29 @@ public sealed class UnknownTableLogSpecs
         await outside.RunAsync(new { operation = "system_information", attributes = (string[])["time"] });
         await Wait.UntilAsync(() => IsLogged("system_information"), "the log is written");
         Assert.Empty(Traces.InFiles(outside.Root, "SECRET").Concat(Traces.InFiles(outside.Root, data)));
+
+        await PostLongAsync("patient", isSpooled: false);
+        await PostLongAsync("open", isSpooled: true);
+
+        var broker = new Application { ["schema.graphql"] = """type Topic @table @export(name: "") { id: ID @primaryKey }""" };
+        await outside.CallAsync(broker.Deployment("broker", replicated: false));
+        using var device = await MqttProbe.ConnectAsync(outside.Address, MqttProbe.Hello("device"));
+        await outside.CallAsync(Upsert("Topic", "patient/early"));
+        nodes.MendAll();
+        await Wait.UntilAsync(
+            async () => (await inside.RunAsync(new { operation = "check_residency" })).Body.ToString().Contains("has taken topics"), "the check finds it");
+        Assert.Equal(MqttReason.TopicInvalid, await device.PublishAsync(MqttProbe.Message("patient/SECRET", "SECRET")));
+
+        // A file for a body is gone with its request, so a folder in which none can be made shows the attempt.
+        async Task PostLongAsync(string table, bool isSpooled)
+        {
+            var spool = Path.Combine(outside.Root, "tmp");
+            if (Directory.Exists(spool)) Directory.Delete(spool, recursive: true);
+            await File.WriteAllTextAsync(spool, "");
+            var (status, body) = await outside.RunAsync(new { operation = "delete", table, ids = (int[])[1], rest = new string('x', 33 << 20) });
+            File.Delete(spool);
+            Assert.True(isSpooled == (status == 507), $"{table}: {status} {body}");
+        }
 
         static object Upsert(string table, string id) => new { operation = "upsert", table, records = new[] { new { id } } };
 

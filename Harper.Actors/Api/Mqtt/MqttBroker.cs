@@ -85,7 +85,7 @@ internal sealed partial class MqttBroker : IAsyncDisposable
             if (_space is { } known && known.Item1 == all) return known.Item2;
             var tables = all.Values.OfType<TableResource>().Where(table => !table.Table.HasNoTopics)
                 .Select(table => new TopicTable(table.Path, table.Database, table.Table));
-            return (_space = new(all, new TopicSpace(tables, all.Keys))).Item2;
+            return (_space = new(all, new TopicSpace(tables, all.Keys.Concat(_parts.Resources.Closed)))).Item2;
         }
     }
 

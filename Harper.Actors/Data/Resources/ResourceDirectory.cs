@@ -27,6 +27,9 @@ public sealed class ResourceDirectory : IDisposable
     /// <summary>All current resources, by path.</summary>
     public IReadOnlyDictionary<string, IResource> All => Known.ByPath;
 
+    /// <inheritdoc cref="Borders.Outsiders.StrictPaths"/>
+    internal IEnumerable<string> Closed => Known.Closed;
+
     private Paths Known
     {
         get
@@ -66,7 +69,7 @@ public sealed class ResourceDirectory : IDisposable
         if (found is not null) return found;
         foreach (var (pattern, resource) in known.Patterns)
             if (pattern.Matches(path)) return resource;
-        return known.Root;
+        return known.Closed.Count > 0 && known.Closed.Contains(rest.ToString().Split('/', 2)[0]) ? null : known.Root;
     }
 
     public void Dispose()
@@ -87,7 +90,7 @@ public sealed class ResourceDirectory : IDisposable
             foreach (var table in database.Engine.Catalog.Tables.Values.Where(table => table.Exported).OrderBy(table => table.Name.Value, StringComparer.Ordinal))
                 byPath.TryAdd(table.ExportPath ?? table.Name.Value, new TableResource(database.Name, table));
         foreach (var (path, resource) in _added) byPath[path] = resource;
-        return new Paths(byPath);
+        return new Paths(byPath) { Closed = byPath.GetValueOrDefault("") is TableResource ? [.. Borders.Outsiders.StrictPaths(_databases)] : [] };
     }
 
     private void OnChanged(DatabaseName name, IDatabaseHandle? database)
@@ -107,6 +110,8 @@ public sealed class ResourceDirectory : IDisposable
             .. byPath.Values.Where(resource => resource.HasParameters).Select(resource => (Pattern: new PathPattern(resource.Path), Resource: resource))
                 .OrderBy(one => one.Pattern.Rank, StringComparer.Ordinal).ThenBy(one => one.Resource.Path, StringComparer.Ordinal),
         ];
+
+        public required HashSet<string> Closed { get; init; }
 
         /// <summary>The number of parts of the longest path.</summary>
         public int Depth { get; } = byPath.Keys.Select(path => path.Count(letter => letter == '/') + 1).DefaultIfEmpty(0).Max();

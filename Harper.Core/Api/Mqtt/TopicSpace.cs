@@ -46,7 +46,8 @@ internal sealed class TopicSpace
         if (!TopicFilter.IsTopic(topic)) throw Invalid("A topic is not empty, and has no wildcards");
         if (topic.StartsWith("$share/", StringComparison.Ordinal)) throw Invalid("$share begins filters: publish to the topic after the name of the share");
         if (!TryFind(topic, out var table)) throw Invalid("No exported table has this topic: export one under its first level, or under the empty name");
-        if (table is null) throw Invalid("This path has no topics: a class of an application answers it, or its table is exported with mqtt: false");
+        if (table is null)
+            throw Invalid("This path has no topics: a class of an application answers it, its table has mqtt: false, or is strict and not exported here");
         var key = KeyTextOf(table, topic);
         if (key.Length == 0) return (table, null);
         try

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Harper.Actors.Databases;
 using Harper.Actors.Residency;
+using Harper.Core.Keys;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Storage.Layout;
@@ -24,6 +25,7 @@ internal static class BorderFindings
         if (spread.Database.Engine.CleanSince(table) is not { } cleanSince)
             found.Add($"its log and its files may hold records from before the rule, which it removes by itself: {spread.Scrub.Progress}");
         else if (cleanSince > 0) found.AddRange(OlderCopies(tables, spread, cleanSince));
+        if (spread.Database.Engine.IsOutside(table)) found.AddRange(TakenTopics(tables.Databases!, $"{Outsiders.PathOf(table)}/"));
         return found;
     }
 
@@ -73,6 +75,22 @@ internal static class BorderFindings
         var findings = new List<string>();
         for (var parser = new ByteParser(bytes); parser.Left > 0;) findings.Add(parser.Name());
         return findings;
+    }
+
+    /// <summary>Until a node hears of a table, a topic of that table is one like any other.</summary>
+    private static IEnumerable<string> TakenTopics(IDatabaseDirectory databases, string prefix)
+    {
+        var first = KeyCodec.FromText(prefix);
+        foreach (var database in databases.All)
+        {
+            using var view = database.OpenView();
+            foreach (var general in view.Catalog.Tables.Values.Where(table => table is { Exported: true, ExportPath: "", IsStrict: false }))
+            {
+                using var records = view.Scan(general, first);
+                if (records.MoveNext() && records.Current.Key.Span.StartsWith(first.Span))
+                    yield return $"its table '{general.Name}', which is exported under the empty name, has taken topics below '{prefix}': delete those records";
+            }
+        }
     }
 
     private static IEnumerable<string> OlderCopies(SpreadTables tables, SpreadTable spread, double cleanSince)

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using Harper.Actors.Databases;
+using Harper.Actors.Node;
 using Harper.Core.Identity;
+using Harper.Core.Operations;
 using Harper.Core.Schema;
 
 namespace Harper.Actors.Borders;
@@ -12,7 +14,7 @@ namespace Harper.Actors.Borders;
 internal static class Outsiders
 {
     /// <summary>Code that writes passing files knows its node only by the folder for them, and a process may have several nodes.</summary>
-    private static readonly ConcurrentDictionary<string, IDatabaseDirectory> ByFolder = new();
+    private static readonly ConcurrentDictionary<string, (IDatabaseDirectory Databases, IClusterMembers Members)> ByFolder = new();
 
     public static IEnumerable<TableDefinition> TablesKeptOut(this IDatabaseDirectory databases) => databases.All
         .Where(database => database.Engine.Catalog.HasStrictTables)
@@ -29,14 +31,34 @@ internal static class Outsiders
         databases.Find(name)?.Engine is { } engine && engine.Catalog.Find(table) is { } found && engine.IsOutside(found);
 
     /// <summary>Says whose passing files a folder and those below it hold. The result takes that back.</summary>
-    public static Action Watch(string folder, IDatabaseDirectory databases)
+    public static Action Watch(string folder, IDatabaseDirectory databases, IClusterMembers members)
     {
-        ByFolder[folder] = databases;
-        return () => ByFolder.TryRemove(KeyValuePair.Create(folder, databases));
+        ByFolder[folder] = (databases, members);
+        return () => ByFolder.TryRemove(KeyValuePair.Create(folder, (databases, members)));
     }
 
     public static bool Owns(string folder) => ByFolder.Any(node =>
-        (folder == node.Key || folder.StartsWith(node.Key + Path.DirectorySeparatorChar, StringComparison.Ordinal)) && node.Value.IsOutside());
+        (folder == node.Key || folder.StartsWith(node.Key + Path.DirectorySeparatorChar, StringComparison.Ordinal)) && node.Value.Databases.IsOutside());
+
+    /// <summary>
+    /// Whether an operation that begins so may hold records of a strict table of which this node has not heard: it names an unknown table, or it names none
+    /// while this node is not sure to know all.
+    /// </summary>
+    public static bool MayNotKnow(string folder, ReadOnlySpan<byte> operation)
+    {
+        if (!ByFolder.TryGetValue(folder, out var node) || node.Members.Of(DatabaseName.Data) is not [_, ..] members) return false;
+        var head = OperationHead.Of(operation);
+        if (head.Table is not { } table)
+            return head.MayHoldRecords && (node.Databases.MayBeOutside(hasPeers: true) || members.Any(member => member.AwaySinceMs is not null));
+        return !node.Databases.All.Any(database => (head.Database ?? database.Name.Value) == database.Name.Value
+            && database.Engine.Catalog.Tables.Keys.Any(known => known.Value == table));
+    }
+
+    /// <summary>A table that is exported under the empty name would take the paths and topics of strict tables which this node does not export.</summary>
+    public static IEnumerable<string> StrictPaths(this IDatabaseDirectory databases) => databases.All
+        .SelectMany(database => database.Engine.Catalog.Tables.Values).Where(table => table.IsStrict).Select(PathOf).Where(path => path.Length > 0);
+
+    public static string PathOf(TableDefinition table) => table.ExportPath ?? table.Name.Value;
 
     /// <summary>The key for a new passing file; null: it needs none.</summary>
     public static Keystream? KeyFor(string folder) => Owns(folder) ? new Keystream() : null;
