@@ -56,8 +56,8 @@ public sealed class DataAccess(
     internal Task CatchUpAsync(CancellationToken cancellation) => _writes?.Agreed?.CatchUpAsync(cancellation) ?? Task.CompletedTask;
 
     /// <inheritdoc cref="Agreement.AgreedTables.DecideDropAsync"/>
-    internal Task DecideDropAsync(DatabaseName name, TableName? table, CancellationToken cancellation) =>
-        writes?.Agreed?.DecideDropAsync(name, table, cancellation) ?? Task.CompletedTask;
+    internal Task<bool> DecideDropAsync(DatabaseName name, TableName? table, CancellationToken cancellation) =>
+        writes?.Agreed?.DecideDropAsync(name, table, cancellation) ?? Task.FromResult(true);
 
     /// <inheritdoc cref="Agreement.AgreedTables.IsShared"/>
     internal bool SharesAgreedTables() => _writes?.Agreed?.IsShared == true;

@@ -18,7 +18,8 @@ internal static class AgreementComposition
             Voters = () => cluster.Consensus.OtherVoters,
         };
         node.Running.Services.ClusterTime = new ClusterTime(cluster.Others, clock, parts.Voters).OfMajorityAsync;
-        cluster.Consensus.Register(AgreedTopic.Tables, () => all.Machine = new TablesMachine(parts), new AttachedProposals(cluster.View, databases).RelayAsync);
+        var attached = new AttachedProposals(cluster.View, databases, cluster.Consensus);
+        cluster.Consensus.Register(AgreedTopic.Tables, () => all.Machine = new TablesMachine(parts), attached.RelayAsync);
         cluster.AddAlarms(() => tables.Alarms(clock.NowMs));
         return (tables, new MemberPositions(all));
     }

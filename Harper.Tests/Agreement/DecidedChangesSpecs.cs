@@ -40,6 +40,16 @@ public sealed class DecidedChangesSpecs : IDisposable
     }
 
     [Fact]
+    public async Task A_drop_should_outlast_any_number_of_later_ones_and_a_snapshot()
+    {
+        var (leader, late) = (Machine(), Machine());
+        var drops = Enumerable.Range(1, 300).Select(number => new TableDrop(new TableName($"t{number}"), number, 0));
+        await ApplyAsync(leader, (Decided(0, 1) with { Drops = [.. drops] }).With([]));
+        await late.RestoreAsync(await leader.SnapshotAsync(default), default);
+        Assert.Equal(drops.Reverse(), late.Find(DatabaseName.Data)!.Drops);
+    }
+
+    [Fact]
     public async Task Entries_that_come_again_after_a_start_should_change_nothing()
     {
         await ApplyAsync(Machine(), Decided(0, 1), Decided(1, 2));

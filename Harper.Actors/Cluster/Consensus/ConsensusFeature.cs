@@ -6,6 +6,7 @@ using Harper.Actors.ControlPlane;
 using Harper.Actors.Membership;
 using Harper.Actors.Node;
 using Harper.Actors.Transport;
+using Harper.Core.Consensus;
 using Harper.Core.Identity;
 using Harper.Core.Metrics;
 using Harper.Core.Operations;
@@ -28,7 +29,7 @@ internal sealed class ConsensusFeature : IConsensus
     private readonly MembershipView _view;
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<AgreedTopic, Func<IAgreedMachine>> _machines = new();
-    private readonly ConcurrentDictionary<NodeName, bool> _canVote = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _canVote = new(), _isOlder = new();
     private readonly ConcurrentDictionary<AgreedTopic, RelayGuard?> _guards = new();
     private ConsensusParts? _parts;
     private volatile Started? _started;
@@ -50,6 +51,12 @@ internal sealed class ConsensusFeature : IConsensus
 
     public IReadOnlyList<NodeName>? OtherVoters =>
         _started?.Keeper.Reach is { Distance: 0 } reach ? [.. reach.Voters.Where(name => _view.Current.Plan.Find(name) is not null)] : null;
+
+    public IEnumerable<NodeName> OlderVoters => _started?.Keeper is not { Raft.Log.Voters: var voters } ? []
+        : voters.Select(voter => voter.Name).Where(name => _isOlder.GetValueOrDefault(name));
+
+    /// <summary>What this node tells each peer that it replicates with, which may be cut off again before the voters have greeted it.</summary>
+    public IEnumerable<string> Traits => _started?.Keeper.Raft?.Log.Seat.Weight == LogWeight.Firm ? [WireCapabilities.Seated] : [];
 
     private Started Running => _started ?? Begin();
 
@@ -143,7 +150,9 @@ internal sealed class ConsensusFeature : IConsensus
     /// <summary>Notes what a peer has announced.</summary>
     public void Met(NodeName peer, ControlFrame.PeerName name)
     {
+        if (_parts is { } parts && name.Announcement?.Capabilities.Contains(WireCapabilities.Seated) == true) ConsensusFolder.NoteGroup(parts.Folder);
         var canVote = name.Announcement?.Capabilities.Contains(WireCapabilities.Consensus) == true;
+        _isOlder[peer] = canVote && !name.Announcement!.Capabilities.Contains(WireCapabilities.Attached);
         if (_canVote.TryGetValue(peer, out var known) && known == canVote) return;
         _canVote[peer] = canVote;
         Wake();

@@ -22,6 +22,9 @@ internal interface IConsensus
     /// <summary>The other voters; null: this node does not vote.</summary>
     IReadOnlyList<NodeName>? OtherVoters { get; }
 
+    /// <summary>The voters of a version that cannot ask through a hub.</summary>
+    IEnumerable<NodeName> OlderVoters { get; }
+
     /// <summary>Begins to found or join the group, and returns at once. Founding takes seconds, so it should not wait for the first write.</summary>
     void Start();
 

@@ -111,7 +111,7 @@ internal sealed class SeatKeeper
     };
 
     /// <summary>A node whose folder is new has never replicated with a member that is away, and may have been a voter with it in its former life.</summary>
-    private bool MayHaveMissedGroup => ConsensusFolder.WasSetAside(_parts.Folder) || Fellows.All.Any(fellow => fellow is { IsOuter: false, IsUnmet: false }
+    private bool MayHaveMissedGroup => ConsensusFolder.IsMissed(_parts.Folder) || Fellows.All.Any(fellow => fellow is { IsOuter: false, IsUnmet: false }
         && !_parts.Databases.All.Any(database => database.Engine.Positions.PeerIncarnations.ContainsKey(fellow.Name)));
 
     private bool IsRemoved => _parts.View.Current.Records.IsRemoved(Self);
@@ -279,6 +279,7 @@ internal sealed class SeatKeeper
         _unsettled = true;
         _seat = _parts.View.Settings.IsLeaf ? null : await OpenSeat.OpenAsync(_parts, Fellows.LinkTo, anew).ConfigureAwait(false);
         if (_seat is not null) Volatile.Write(ref _ledAt, Stopwatch.GetTimestamp());
+        if (_seat is not null) ConsensusFolder.NoteGroup(_parts.Folder);
         (_unsettled, _failure) = (false, null);
         _opened.TrySetResult();
     }

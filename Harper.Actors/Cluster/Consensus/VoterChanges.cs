@@ -60,11 +60,13 @@ internal sealed class VoterChanges(ConsensusParts parts)
         foreach (var name in strangers) _unknown.TryAdd(name, Stopwatch.GetTimestamp());
         var nodes = fellows.Append(new Fellow(parts.Self, own, null) { IsOuter = own.Reach!.IsOuter })
             .Concat(strangers.Where(name => Stopwatch.GetElapsedTime(_unknown[name]) < GossipPatience).Select(name => new Fellow(name, null, null)))
-            .Where(node => !node.IsOuter && (node.Says is not null || voters.Contains(node.Name)) && !HasLeft(node.Name))
+            .Where(node => (!node.IsOuter || node.Heard is { Reach: null }) && (node.Says is not null || voters.Contains(node.Name)))
+            .Where(node => !HasLeft(node.Name))
             .ToDictionary(node => node.Name, node => node.Says);
 
-        // An older node can ask the leader only as a voter.
-        var older = nodes.Where(node => node.Value is { Reach: null } && !own.Reach.Apart.Contains(node.Key)).Select(node => node.Key);
+        // An older node can ask the leader only as a voter, so it keeps the vote that it has.
+        var older = fellows.Where(fellow => fellow.Heard is { Reach: null }).Select(fellow => fellow.Name)
+            .Where(name => nodes.ContainsKey(name) && (voters.Contains(name) || !own.Reach.Apart.Contains(name)));
         return [.. VoterChoice.Of(nodes, voters, isUsed: own.Seat?.Weight == LogWeight.Firm), .. older];
 
         bool HasLeft(NodeName name) =>

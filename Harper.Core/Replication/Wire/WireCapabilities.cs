@@ -54,7 +54,13 @@ public static class WireCapabilities
     /// <summary>The node takes writes that a peer passes on, and states the case of each result.</summary>
     internal const string Writes = "writes-1";
 
-    /// <summary>Everything that this version announces.</summary>
+    /// <summary>Only some nodes say this: while it is attached, the node keeps every record of spread tables.</summary>
+    internal const string KeepsAll = "keeps-all";
+
+    /// <summary>Only some nodes say this: the node has the log of a group of voters that has decided something, or has grown.</summary>
+    internal const string Seated = "seated";
+
+    /// <summary>What every node of this version announces.</summary>
     public static readonly System.Collections.Immutable.ImmutableArray<string> All =
         [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain];
 }

@@ -57,6 +57,8 @@ internal static class Exclusions
         Refused(UnsharedDatabase, "a database that is sharded, or that a voter does not list", Agreed,
             "The cluster agrees on '{table}', so it must replicate between all voters, but it does not between this node and {name}: "
             + "list the database in 'replication.databases', without 'sharded'"),
+        Refused(OlderVoter, "a voter of an earlier version that does not exchange the table whole", Agreed,
+            "The cluster agrees on '{table}', and {name} votes without having all of it, because it runs an earlier version: upgrade that node"),
         Refused(OneWayWrite, "a write from a node that does not exchange the table both ways", Agreed,
             "Nothing was changed, because the directions of {table} do not allow it to {name}"),
         Refused(Uniqueness, "`@unique`", "a table that is not agreed",

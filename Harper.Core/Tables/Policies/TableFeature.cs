@@ -19,6 +19,7 @@ internal enum TableFeature
     RowFilter,
     LocalDrop,
     UnsharedDatabase,
+    OlderVoter,
     OneWayWrite,
     Uniqueness,
     SpreadingLocal,

@@ -100,8 +100,9 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         // The decision of the cluster may have dropped the table here before the operation was passed on to this node.
         bool HasEnded() => Core.Agreement.TableDrop.HasEnded(database.Engine.Catalog, arguments.Table);
         if (database.Engine.Catalog.Find(arguments.Table) is null && !(IsForThisNode(call) && HasEnded())) database.Require(arguments.Table, 404);
-        if (!IsForThisNode(call) && Data is not null) await Data.DecideDropAsync(arguments.Database, arguments.Table, cancellation).ConfigureAwait(false);
-        SchemaEdit[] mark = call.Origin != CallOrigin.Socket && IsForThisNode(call) && database.Engine.Catalog.Find(arguments.Table) is { } table
+        var isAlone = IsForThisNode(call) ? call.Origin != CallOrigin.Socket
+            : Data is not null && !await Data.DecideDropAsync(arguments.Database, arguments.Table, cancellation).ConfigureAwait(false);
+        SchemaEdit[] mark = isAlone && database.Engine.Catalog.Find(arguments.Table) is { } table
             ? [new SchemaEdit.MarkDroppedAlone(table.Name, table.Id, true)] : [];
         var dropped = await database.CommitAsync(new CommitRequest.Schema([.. mark, new SchemaEdit.DropTable(arguments.Table)])).ConfigureAwait(false);
         if (!HasEnded()) DatabaseLookup.OrThrow<CommitResult.SchemaChanged>(dropped);

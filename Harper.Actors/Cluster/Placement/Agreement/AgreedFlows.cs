@@ -4,6 +4,7 @@ using Harper.Core.Agreement;
 using Harper.Core.Consensus;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
@@ -25,6 +26,22 @@ internal static class AgreedFlows
     public static bool Allows(Proposal proposal, TableFilter down, TableFilter up) =>
         !down.IsNone && proposal.Tables.All(table => down.Allows(table.Name) && (!proposal.IsDrop || up.Allows(table.Name)))
         && proposal.Request.Writes.All(write => write.Mode == WriteMode.Check || up.Allows(write.Table));
+
+    /// <summary>A voter gets every decision and may lead. An older one cannot do without its vote, so the tables that it lacks wait for its upgrade.</summary>
+    /// <exception cref="OperationError">400.</exception>
+    public static void RefuseBeside(IEnumerable<NodeName> olderVoters, MembershipSnapshot known, Proposal proposal, DatabaseCatalog? catalog)
+    {
+        foreach (var voter in olderVoters)
+        {
+            if (proposal.IsDrop || known.Plan.Find(voter) is not { } peer) continue;
+            var link = LinkOf(known, peer, proposal.Database, catalog);
+            foreach (var (name, _) in proposal.Tables)
+            {
+                if (catalog?.Find(name) is { IsAgreed: true } && !(link.Sends.Allows(name) && link.Receives.Allows(name)))
+                    throw OperationError.Bad(Exclusions.WordsOf(TableFeature.OlderVoter, $"{proposal.Database}.{name}", voter.Value));
+            }
+        }
+    }
 
     /// <summary>The hubs through which this node may send a proposal. A current read needs one that keeps all agreed records here up to date.</summary>
     public static Func<NodeName, bool> HubsFor(MembershipView view, IDatabaseHandle? database, Proposal proposal) => hub =>

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Harper.Actors.Cluster;
 using Harper.Actors.Consensus;
 using Harper.Actors.Databases;
@@ -26,6 +28,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     private const double AlarmMs = 86_400_000;
 
     private static readonly TimeSpan ArrivalDeadline = TimeSpan.FromSeconds(5);
+
+    private readonly ConcurrentDictionary<DatabaseName, double> _droppedTo = new();
 
     /// <summary>Starts the consensus with the first agreed table, so that the first write need not wait for its founding.</summary>
     public void Watch()
@@ -78,13 +82,22 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     /// <summary>Has the cluster decide that a table ends, if it is agreed, so that nodes which are away drop it too. An older leader decides nothing.</summary>
     /// <param name="only">Null: all tables of the database.</param>
-    public async Task DecideDropAsync(DatabaseName name, TableName? only, CancellationToken cancellation)
+    /// <returns>False: no majority is in reach, so only the nodes that get the operation drop the table.</returns>
+    public async Task<bool> DecideDropAsync(DatabaseName name, TableName? only, CancellationToken cancellation)
     {
-        if (others.All.Count == 0 || databases.Find(name) is not { } database) return;
+        if (others.All.Count == 0 || databases.Find(name) is not { } database) return true;
         var tables = database.Engine.Catalog.Tables.Values
             .Where(table => table.IsAgreed && (only ?? table.Name) == table.Name && AgreedFlows.IsForAll(view.Settings, name, table));
         var proposal = Proposal.WithoutWrites(name, only is null ? ProposalPurpose.DropAll : ProposalPurpose.Drop, tables.Select(table => table.Name));
-        if (!proposal.Tables.IsEmpty) WriteResult.Of(await AskAsync(database, proposal, cancellation).ConfigureAwait(false)).OrThrow();
+        try
+        {
+            if (!proposal.Tables.IsEmpty) WriteResult.Of(await AskAsync(database, proposal, cancellation).ConfigureAwait(false)).OrThrow();
+            return true;
+        }
+        catch (OperationError error) when (error.LacksAgreement)
+        {
+            return false;
+        }
     }
 
     /// <summary>Whether other nodes may judge writes too.</summary>
@@ -148,6 +161,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
         if (await database.EndTablesAsync(verdict.Drops).ConfigureAwait(false) is { } refusal)
             throw Unavailable($"The cluster has dropped a table of '{database.Name}', and this node cannot yet: {refusal}");
+        if (proposal.Purpose == ProposalPurpose.Judge && verdict.Drops.Length > 0)
+            await EndEarlierTablesAsync(database, verdict.Drops, cancellation).ConfigureAwait(false);
         if (proposal.IsDrop || (onlyReads && !database.Engine.Catalog.HasAgreedTables)) return verdict.Result;
 
         // A refusal waits too, so that a caller who reads again finds what made it fail.
@@ -162,6 +177,14 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
             : Unavailable($"{behind}, so the write {UndecidedException.Words}: read on another node before you repeat it").As(WriteCase.Unknown);
     }
 
+    /// <summary>An answer names only the latest drops, the newest first. A node that knew none of them may have missed earlier ones.</summary>
+    private async Task EndEarlierTablesAsync(IDatabaseHandle database, ImmutableArray<TableDrop> latest, CancellationToken cancellation)
+    {
+        if (latest[^1].Version > _droppedTo.GetValueOrDefault(database.Name))
+            await AskAsync(database, Proposal.WithoutWrites(database.Name, ProposalPurpose.ListDrops, []), cancellation).ConfigureAwait(false);
+        _droppedTo[database.Name] = latest[0].Version;
+    }
+
     /// <summary>False: a peer with narrower directions has brought a version without the changes of a table that this node gets from another.</summary>
     private bool Covers(IDatabaseHandle database, NodeName origin) => !database.Engine.Positions.Covers.TryGetValue(origin, out var covered)
         || database.Engine.Catalog.Tables.Values.All(table => !table.IsAgreed || covered.Allows(table.Name) || table.AgreedSince > database.VersionOf(origin)
@@ -171,6 +194,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     private void RefuseUnshared(DatabaseCatalog catalog, Proposal proposal)
     {
         var known = view.Current;
+        AgreedFlows.RefuseBeside(consensus.OlderVoters, known, proposal, catalog);
         foreach (var (name, _) in proposal.Tables)
         {
             if (catalog.Find(name) is not { IsAgreed: true } table || AgreedFlows.IsForAll(known.Settings, catalog.Database, table)) continue;

@@ -10,7 +10,7 @@ using Harper.Core.Values;
 namespace Harper.Actors.Agreement;
 
 /// <summary>At a hub: passes the proposals of an attached node on, as far as the hub's own directions and filter allow them.</summary>
-internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory databases)
+internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory databases, IConsensus consensus)
 {
     private static readonly TimeSpan SchemaDeadline = TimeSpan.FromSeconds(3), ArrivalPatience = TimeSpan.FromMilliseconds(200);
 
@@ -30,6 +30,7 @@ internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory 
         // A leader that lacks a table resigns, and an attached node with a schema of its own must not cause that.
         if (!proposal.Tables.IsEmpty && await proposal.LackAsync(databases, SchemaDeadline, cancellation).ConfigureAwait(false) is { } lack)
             throw Rounds.Unwritten($"the hub {self} does not know {lack}: declare the table alike on every node");
+        AgreedFlows.RefuseBeside(consensus.OlderVoters, known, proposal, database?.Engine.Catalog);
         if (link.Rows?.Filter is { } filter && filter.Edge == asker && proposal.Tables.Any(table => filter.Up.ContainsKey(table.Name)))
             request = (proposal with { Request = proposal.Request with { Rows = filter } }).Write();
         var verdict = Verdict.Read((await passOn(request, AgreedFlows.HubsFor(view, database, proposal)).ConfigureAwait(false)).Span);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Agreement;
 
@@ -16,13 +17,14 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
     /// <summary>Beyond this the oldest waiting decisions are given up. The database then gets their changes from a peer, as after a long absence.</summary>
     private const long MaxWaitingBytes = 32 << 20;
 
-    /// <summary>The answer to each current read names all that are kept.</summary>
+    /// <summary>The answer to each current read names so many.</summary>
     private const int MostDrops = 256;
 
     private readonly Lock _gate = new();
     private readonly Queue<Decision> _waiting = new();
     private readonly DecidedNames _names = new();
     private Decision? _last;
+    private (DatabaseCatalog? In, ImmutableArray<TableDrop> Of, ImmutableArray<TableDrop> Drops) _due;
     private long _waitingBytes;
     private volatile Task _applying = Task.CompletedTask;
 
@@ -35,8 +37,10 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
 
     public int Waiting => _waiting.Count;
 
-    /// <summary>The latest drop of each table.</summary>
+    /// <summary>The latest drop of each table, the newest first.</summary>
     public ImmutableArray<TableDrop> Drops { get; private set; } = [];
+
+    public ImmutableArray<TableDrop> LatestDrops => Drops is var all && all.Length > MostDrops ? all[..MostDrops] : all;
 
     /// <summary>Takes the next entry of the log, unless it builds on an older one than the last.</summary>
     public void Take(Decision decision)
@@ -103,13 +107,22 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
         while (!TryApply());
     }
 
+    /// <summary>The drops that this node has yet to carry out. Every round asks, so the answer is kept.</summary>
+    public ImmutableArray<TableDrop> DueIn(DatabaseCatalog catalog)
+    {
+        lock (_gate)
+        {
+            if (!ReferenceEquals(_due.In, catalog) || _due.Of != Drops) _due = (catalog, Drops, Drops.RemoveAll(drop => !drop.IsDueIn(catalog)));
+            return _due.Drops;
+        }
+    }
+
     private bool TryApply()
     {
         lock (_gate)
         {
             if (databases.Find(name) is not { } database) return true;
-            foreach (var drop in Drops)
-                if (drop.IsDueIn(database.Engine.Catalog)) return false;
+            if (!DueIn(database.Engine.Catalog).IsEmpty) return false;
             ForgetApplied(database);
             if (!_waiting.TryPeek(out var first)) return true;
 
@@ -134,7 +147,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
     {
         _names.Take(decision);
         if (!decision.Drops.IsEmpty)
-            Drops = [.. Drops.Concat(decision.Drops).OrderByDescending(drop => drop.Version).DistinctBy(drop => drop.Table).Take(MostDrops)];
+            Drops = [.. Drops.Concat(decision.Drops).OrderByDescending(drop => drop.Version).DistinctBy(drop => drop.Table)];
     }
 
     private void Add(Decision decision)

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Harper.Actors.Cluster;
 using Harper.Actors.Databases;
 using Harper.Core.Commit;
@@ -27,11 +28,10 @@ internal static class LoneDrops
 
     public static async Task CompareAsync(AgreementParts parts, IDatabaseHandle database, TableDefinition table, CancellationToken cancellation)
     {
-        var question = new { Operation = "table_digest", Database = database.Name.Value, Table = table.Name.Value, Form = "values" };
         try
         {
             var answers = await Task.WhenAll(
-                Witnesses(parts, database, table).Select(peer => parts.Others.CallAsync(peer, question, DigestDeadline, cancellation))).ConfigureAwait(false);
+                Witnesses(parts, database, table).Select(peer => DigestOfAsync(parts, peer, database, table, cancellation))).ConfigureAwait(false);
             if (answers.Length > 0 && OwnDigest() is var own && answers.All(answer => answer.GetProperty("digest").GetString() == own))
                 await database.CommitAsync(new CommitRequest.Schema([new SchemaEdit.MarkDroppedAlone(table.Name, table.Id, false)])).ConfigureAwait(false);
         }
@@ -46,6 +46,10 @@ internal static class LoneDrops
             return TableDigest.Of(view, table, DigestForm.Values).Sha256;
         }
     }
+
+    public static Task<JsonElement> DigestOfAsync(
+        AgreementParts parts, NodeName peer, IDatabaseHandle database, TableDefinition table, CancellationToken cancellation) => parts.Others.CallAsync(
+        peer, new { Operation = "table_digest", Database = database.Name.Value, Table = table.Name.Value, Form = "values" }, DigestDeadline, cancellation);
 
     private static IEnumerable<NodeName> Witnesses(AgreementParts parts, IDatabaseHandle database, TableDefinition table) =>
         parts.Voters() ?? parts.Others.Deciding.Where(peer => parts.Others.Receives(peer, database.Name, table.Name));

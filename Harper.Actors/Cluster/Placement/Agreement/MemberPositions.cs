@@ -23,10 +23,14 @@ internal sealed class MemberPositions(AgreedDatabases all)
 
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
 
-    /// <summary>A voter whose table began before this node's, and that has more records of it or cannot be compared; null: none that answers.</summary>
+    /// <summary>A voter whose table began before this node's, and that has more records of it or cannot be compared; null: none.</summary>
+    /// <exception cref="OperationError">503: those that answer are no majority with this node, so the others may have the records.</exception>
     public static async Task<NodeName?> WhoHasMoreAsync(AgreementParts parts, IDatabaseHandle database, TableDefinition table, Stamp last)
     {
-        return (await Task.WhenAll((parts.Voters() ?? []).Select(AskAsync)).ConfigureAwait(false)).FirstOrDefault(peer => peer is not null);
+        var silent = 0;
+        var answers = await Task.WhenAll((parts.Voters() ?? []).Select(AskAsync)).ConfigureAwait(false);
+        return answers.FirstOrDefault(peer => peer is not null) ?? (2 * silent <= answers.Length ? null
+            : throw Rounds.Refusal(parts, $"has made '{table.Name}' again, and too few voters say whether they have more records of it: try again"));
 
         async Task<NodeName?> AskAsync(NodeName peer)
         {
@@ -36,19 +40,30 @@ internal sealed class MemberPositions(AgreedDatabases all)
                 do
                 {
                     var answer = await parts.Others.CallAsync(peer, new { Operation, Database = database.Name.Value }, Deadline, default).ConfigureAwait(false);
-                    if (!answer.TryGetProperty(Tables, out var tables) || !tables.TryGetProperty(table.Name.Value, out var theirs)) return null;
-                    if (theirs.GetProperty("dropped").GetDouble() < table.DroppedUpTo || theirs.GetProperty("began").GetDouble() >= table.Began) return null;
-                    if (TakenVersions.Read(answer.GetProperty(TakenVersions.Member))!.GetValueOrDefault(last.Origin) >= last.Version
-                        && theirs.GetProperty("rows").GetInt64() <= database.Engine.Counts.Rows.GetValueOrDefault(table.Name)) return null;
+                    var isInStep = TakenVersions.Read(answer.GetProperty(TakenVersions.Member))!.GetValueOrDefault(last.Origin) >= last.Version;
+                    if (await RowsOfAsync(peer, answer).ConfigureAwait(false) is not { } rows) return null;
+                    if (isInStep && rows <= database.Engine.Counts.Rows.GetValueOrDefault(table.Name)) return null;
                     await Task.Delay(100).ConfigureAwait(false);
                 }
                 while (Stopwatch.GetElapsedTime(began) < Deadline);
                 return peer;
             }
-            catch (PeerCallException)
+            catch (PeerCallException failure)
             {
+                if (!failure.Answered) Interlocked.Increment(ref silent);
                 return null;
             }
+        }
+
+        // An older voter does not say when its table began, and counts its records only for a digest.
+        async Task<long?> RowsOfAsync(NodeName peer, JsonElement answer)
+        {
+            if (!answer.TryGetProperty(Tables, out var tables))
+                return (await LoneDrops.DigestOfAsync(parts, peer, database, table, default).ConfigureAwait(false)).GetProperty("rows").GetInt64();
+            return tables.TryGetProperty(table.Name.Value, out var theirs)
+                && theirs.GetProperty("dropped").GetDouble() >= table.DroppedUpTo && theirs.GetProperty("began").GetDouble() < table.Began
+                ? theirs.GetProperty("rows").GetInt64()
+                : null;
         }
     }
 

@@ -79,7 +79,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         try
         {
             var database = await ReadyDatabaseAsync().ConfigureAwait(false);
-            if (await database.EndTablesAsync(decided.Drops).ConfigureAwait(false) is { } refusal) throw Resign(lead, parts, $"cannot drop a table: {refusal}");
+            if (await database.EndTablesAsync(decided.DueIn(database.Engine.Catalog)).ConfigureAwait(false) is { } refusal) throw Resign(lead, parts, $"cannot drop a table: {refusal}");
             var now = await time.NowAsync().ConfigureAwait(false);
             (round, Count) = (Take(), Count + 1);
             await (round is [{ IsDrop: true } drop] ? DropAsync(database, drop, now) : DecideAsync(database, round, now)).ConfigureAwait(false);
@@ -163,7 +163,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
 
         // An appended entry counts whatever has come after it, and the next leader would carry out its writes a second time.
         for (var i = 0; i < round.Count; i++)
-            round[i].TrySetResult(round[i].Request.Writes.IsEmpty ? Verdict.Current(last, decided.Drops) : new Verdict(last, drafted.Results[i]));
+            round[i].TrySetResult(round[i].Request.Writes.IsEmpty ? Verdict.Current(last, decided.LatestDrops) : new Verdict(last, drafted.Results[i]));
     }
 
     private async Task ConfirmAsync(Stamp last)

@@ -1,0 +1,54 @@
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Consensus.VoterCluster;
+
+namespace Harper.Tests.Consensus;
+
+/// <summary>What nodes do while they cannot reach a majority of their voters (ADR 22). Each refusal takes its ten seconds.</summary>
+public sealed class FoundingSpecs
+{
+    [Fact]
+    public async Task Nodes_that_have_lost_their_logs_should_found_no_second_group_for_locks()
+    {
+        await using var cluster = await JoinedAsync(3);
+        await GrantAsync(cluster.Nodes[0]);
+        await UntilVotersAsync(cluster.Nodes);
+        await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));
+        foreach (var node in cluster.Nodes[1..])
+        {
+            Directory.Delete(Path.Combine(node.Root, "consensus"), recursive: true);
+            await node.StartAgainAsync();
+        }
+
+        await AssertRefusedAsync(cluster.Nodes[1], "may have a group already");
+    }
+
+    [Fact]
+    public async Task A_replicated_drop_without_a_majority_should_drop_the_table_where_it_arrives_and_give_no_key_twice()
+    {
+        await using var cluster = await JoinedAsync(2);
+        var (here, away) = (cluster.Nodes[0], cluster.Nodes[1]);
+        var create = new { operation = "create_table", table = "seat", primary_key = "id", consistency = "cluster" };
+        var insert = new { operation = "insert", table = "seat", records = new[] { new { id = 1 } } };
+        await here.CallAsync(create);
+        await UntilVotersAsync(cluster.Nodes);
+        Assert.Equal(200, (await DecideAsync(away, () => insert)).Status);
+        await away.StopAsync();
+
+        Assert.Contains("failed", (await here.CallAsync(new { operation = "drop_table", table = "seat", replicated = true })).ToString());
+        await here.CallAsync(create);
+        await UntilAlarmAsync(here, "alone, and may lack records");
+        await away.StartAgainAsync();
+        Assert.Equal(0, (await DecideAsync(here, () => insert)).Body.GetProperty("inserted_hashes").GetArrayLength());
+    }
+
+    private static async Task<VoterCluster> JoinedAsync(int nodes)
+    {
+        var cluster = new VoterCluster(nodes);
+        await cluster.StartAsync();
+        foreach (var node in cluster.Nodes[1..]) await JoinAsync(node, cluster.Nodes[0]);
+        await Wait.UntilAsync(
+            () => cluster.Nodes.All(node => node.Databases.All.Any(database => database.Engine.Positions.PeerIncarnations.Count == nodes - 1)), "all have met");
+        return cluster;
+    }
+}
