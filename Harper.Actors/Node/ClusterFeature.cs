@@ -21,6 +21,7 @@ using Harper.Core.Membership;
 using Harper.Core.Metrics;
 using Harper.Core.Operations;
 using Harper.Core.Time;
+using Harper.Core.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Cluster;
@@ -314,6 +315,7 @@ public sealed class ClusterFeature
             Spread = Spread,
             Met = Consensus.Met,
             Votes = Consensus.Votes,
+            Traits = () => View.Settings.KeepsAll ? [WireCapabilities.KeepsAll, .. Consensus.Traits] : Consensus.Traits,
             NodeId = _parts.NodeId,
             Databases = databases,
             Operations = _operations,

@@ -17,7 +17,7 @@ internal static class ConfiguredMembership
             Self = new NodeName(config.NodeName),
             Url = replication.Port is null && replication.SecurePort is null ? null : replication.Url,
             Shard = replication.Shard,
-            KeepsAll = !config.Get<bool>(ConfigCatalogue.RouteToHolders),
+            KeepsAll = !config.Get<bool>(ConfigCatalogue.AskHubs),
             Hubs = [.. replication.Hubs.Select(hub => new NodeName(hub))],
             Databases = replication.Databases is { } databases
                 ? ReplicatedDatabases.Only(databases.Select(database => new DatabaseName(database.Name))) with

@@ -53,7 +53,8 @@ internal sealed class RequestBody : IDisposable
 
     /// <param name="folder">The folder for large bodies.</param>
     /// <exception cref="OperationError">413: longer than <paramref name="most"/>. 503: too much at once. 507: the disk is full.</exception>
-    public static async ValueTask<RequestBody> ReadAsync(HttpRequest request, long most, string folder, CancellationToken cancellation, bool isOperation = false)
+    public static async ValueTask<RequestBody> ReadAsync(
+        HttpRequest request, long most, string folder, CancellationToken cancellation, bool isOperation = false)
     {
         if (request.ContentLength > most) throw TooLarge(most);
         var body = new RequestBody(most) { _mayBeStrict = isOperation ? null : false };

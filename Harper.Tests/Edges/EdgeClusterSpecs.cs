@@ -88,15 +88,7 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         await edge.CallAsync(new { operation = "cluster_set_routes", routes = new[] { RouteTo(Hub) } });
         await HasAsync(edge, 1);
         await hub.CallAsync(new { operation = "set_residency", database = "data", table = "orders", replicateTo = 1 });
-        await AlarmAsync(hub, "nothing of orders flows, because an edge of a spread table");
         await WriteAsync(hub, "update", """{"id":1,"store":"porto"},{"id":2,"store":"lisbon"}""");
-        foreach (var (node, host) in new[] { (hub, Edge), (edge, Hub) })
-        {
-            var entries = Entries("lisbon", trusted: true);
-            await node.CallAsync(new { operation = "cluster_delete_routes", routes = new[] { host } });
-            await node.CallAsync(new { operation = "cluster_set_routes", routes = new[] { new { host, sendsTo = entries, receivesFrom = entries } } });
-        }
-
         await HasAsync(edge, 2);
         await hub.CallAsync(new { operation = "set_residency", table = "orders", residency = new { strict = true, nodes = new[] { Hub } } });
         await AlarmAsync(hub, "strict tables take no filter on rows, so nothing of orders flows");
@@ -169,8 +161,42 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
             "the alarm ends");
     }
 
-    private static object[] Entries(string store, string edge = Edge, bool trusted = false) =>
-        [new { database = "system" }, new { database = "data", edge, trusted, where = new { orders = new { store } } }];
+    [Fact]
+    public async Task Hubs_that_replicate_through_a_third_node_should_end_alike_without_an_operator()
+    {
+        var (hub, edge, third, middle) = (await OfChainAsync(Hub), await OfChainAsync(Edge), await OfChainAsync(Third), await OfChainAsync("127.0.0.77"));
+        await hub.CallAsync(new { operation = "create_table", table = "orders", primary_key = "id" });
+        await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon"}""");
+        foreach (var hostname in (string[])[Hub, Third]) await middle.CallAsync(new { operation = "add_node", hostname, authorization = Credentials });
+        await HasAsync(third, 1);
+        foreach (var each in (string[])[Hub, Third]) await LinkAsync(edge, "add_node", "lisbon", each);
+        await HasAsync(edge, 1);
+
+        await third.CallAsync(new { operation = "pause_link", hostname = "*" });
+        await hub.CallAsync(new { operation = "pause_link", hostname = middle.Name });
+        await Wait.UntilAsync(() => third.IsCutOff && middle.IsCutOff, "the links pause");
+        await WriteAsync(third, "update", """{"id":1,"store":"porto"}""");
+        await WriteAsync(edge, "update", """{"id":1,"paid":true}""");
+        await PaidAsync(hub);
+        await third.CallAsync(new { operation = "resume_link", hostname = "*" });
+        await Wait.UntilAsync(() => Refused() == 1 && EngineOf(middle).Positions.Through.ContainsKey(new(Edge)), "the refusal has overtaken the write");
+        await hub.CallAsync(new { operation = "resume_link", hostname = middle.Name });
+        await PaidAsync(third);
+        await Wait.UntilAsync(() => Refused() == 0, "the refusal ends");
+
+        long Refused() => EngineOf(third).Counts.QuarantinedTransactions;
+
+        static Harper.Core.Commit.IDatabaseEngine EngineOf(ClusterNode node) => node.Databases.Find(new("data"))!.Engine;
+
+        static Task PaidAsync(ClusterNode node) => Wait.UntilAsync(
+            async () => (await node.CallAsync(new { operation = "sql", sql = "SELECT * FROM data.orders" })).ToString().Contains("true"), "it is paid");
+
+        Task<ClusterNode> OfChainAsync(string name) =>
+            StartAsync(new ClusterNodeOptions(name) { Network = Network, IsBrisk = true, Databases = ["data"], CompareInterval = TimeSpan.FromSeconds(1) });
+    }
+
+    private static object[] Entries(string store, string edge = Edge) =>
+        [new { database = "system" }, new { database = "data", edge, where = new { orders = new { store } } }];
 
     private static object RouteTo(string host) => new { host, sendsTo = Entries("lisbon"), receivesFrom = Entries("lisbon") };
 

@@ -50,7 +50,7 @@ internal sealed class Retailer : IAsyncDisposable
         var shop = Nodes.Start(("REPLICATION_HUBS", string.Join(',', hubs.Select(hub => hub.Address))));
         await shop.WaitUntilAnsweringAsync();
         var where = new { spread = new { region }, plain = new { region } };
-        object[] entries = [new { database = "system" }, new { database = "data", edge = shop.Address, where, trusted = true }];
+        object[] entries = [new { database = "system" }, new { database = "data", edge = shop.Address, where }];
         var authorization = new { username = "admin", password = "Abc1234!" };
         foreach (var url in hubs.Select(hub => CuttableLinks.UrlOf(hub.Address)))
             await shop.CallAsync(new { operation = "add_node", url, authorization, sendsTo = entries, receivesFrom = entries });

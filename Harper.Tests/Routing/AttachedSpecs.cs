@@ -1,6 +1,8 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Harper.Core.Operations;
 using Harper.Tests.Support;
+using Harper.Tests.V5;
 using Xunit;
 
 namespace Harper.Tests.Routing;
@@ -9,7 +11,7 @@ namespace Harper.Tests.Routing;
 public sealed class AttachedSpecs
 {
     private const int Rows = 24;
-    private const string A = "127.0.0.1", B = "127.0.0.2";
+    private const string A = "127.0.0.1", B = "127.0.0.2", Original = "127.0.0.9";
 
     private static readonly int[] Ids = [.. Enumerable.Range(0, Rows)];
     private static readonly object Credentials = new { username = ClusterNode.Administrator, password = ClusterNode.Password };
@@ -54,8 +56,8 @@ public sealed class AttachedSpecs
         await ReadsAsync(cluster, leaf, Ids);
 
         await cluster.StartAgainAsync(hub);
-        leaf = await cluster.StartAgainAsync(leaf, options => options with { Residency = RoutedCluster.Quick with { RouteToHolders = false } });
-        await UntilAsync(cluster, () => RoutedCluster.Routed(leaf).Routing is null, "a leaf that does not route keeps the table");
+        leaf = await cluster.StartAgainAsync(leaf, options => options with { KeepsAll = true });
+        await UntilAsync(cluster, () => RoutedCluster.Routed(leaf).Routing is null, "a leaf that does not ask keeps the table");
         await cluster[2].CallAsync(new { operation = "delete", table = "dog", ids = Ids[12..] });
         await HoldsAsync(cluster, leaf, Ids[..12]);
         await LieAsync(cluster, 3 * 12);
@@ -114,6 +116,102 @@ public sealed class AttachedSpecs
     }
 
     [Fact]
+    public async Task An_edge_should_neither_take_nor_overwrite_the_rows_of_others()
+    {
+        await using var cluster = await FilledAsync(3, copies: 1);
+        var shop = await cluster.AddAsync(options => options with { Hubs = [A] }, joins: false);
+        await FilterAsync(shop, "add_node", store: 1);
+        int[] own = [.. Ids.Where(id => id % 3 == 1)];
+        await HoldsAsync(cluster, shop, own);
+
+        await shop.CallAsync(new { operation = "upsert", table = "dog", records = Ids.Select(id => new { id, name = "shop", store = 1 }) });
+        await HoldsAsync(cluster, shop, own);
+        await LieAsync(cluster, Rows + own.Length);
+        await ReadsAsync(cluster, cluster[2], own, "WHERE name = 'shop'");
+        Assert.Equal(Rows - own.Length, RoutedCluster.Routed(cluster[0]).Table.Database.Engine.Counts.QuarantinedTransactions);
+
+        // A hub that starts has forgotten which rows it has sent.
+        await cluster.StartAgainAsync(cluster[0]);
+        await cluster[2].CallAsync(new { operation = "delete", table = "dog", ids = Ids[12..] });
+        await HoldsAsync(cluster, shop, own[..4]);
+    }
+
+    [Fact]
+    public async Task A_bridged_v5_should_miss_neither_an_addition_below_a_sum_nor_the_writes_of_a_replica_that_is_away()
+    {
+        await using var cluster = await FilledAsync(2, copies: 1);
+        var (hub, far, v5) = (cluster[0], cluster[1], new V5Node(Original) { Operation = (_, _) => new { nodeName = Original } }.Listen(cluster.Network));
+        var shop = await cluster.AddAsync(options => options with { Hubs = [B] }, joins: false);
+        await FilterAsync(shop, "add_node", store: 1, B);
+        await HoldsAsync(cluster, shop, Ids.Where(id => id % 3 == 1));
+        await far.CallAsync(new { operation = "pause_link", hostname = shop.Name });
+        await UntilAsync(cluster, () => !far.Board.Find(new(shop.Name))!.Databases.Any(each => each is { Key: "data", Value.Connected: true }), "it pauses");
+        await AddAsync(shop, 1000);
+        var added = 0;
+        for (; !cluster.Nodes.Exists(node => RoutedCluster.Stored(node, 1)?.Adds.Any(add => add.IsSum) == true); added++)
+        {
+            await AddAsync(hub, 1);
+            if (added > 40) await Task.Delay(100, TestContext.Current.CancellationToken);
+            Assert.InRange(added, 0, 600);
+        }
+
+        await hub.CallAsync(new { operation = "add_node", hostname = Original, authorization = Credentials, isLeader = true });
+        double cursor;
+        await using (var first = await DialAsync(0))
+        {
+            await WaitsAsync($"the last additions of {shop.Name}");
+            await far.CallAsync(new { operation = "resume_link", hostname = shop.Name });
+            await UntilAsync(cluster, () => v5.Row("dog", 1)?["n"]?.ToString() == $"{1000 + added}" && first.Cursor > 1, "v5 has every addition");
+            cursor = first.Cursor;
+        }
+
+        await far.CallAsync(new { operation = "update", table = "dog", records = Ids.Select(id => new { id, name = "far" }), replicatedConfirmation = 1 });
+        await cluster.StopAsync(far);
+        await using var second = await DialAsync(cursor);
+        await WaitsAsync(B);
+        await cluster.StartAgainAsync(far);
+        await UntilAsync(cluster, () => Ids.All(id => v5.Row("dog", id)?["name"]?.ToString() == "far"), "v5 has the writes of the replica");
+
+        foreach (var id in Ids[12..]) v5.Delete("dog", id);
+        await LieAsync(cluster, 12 + 4);
+
+        static Task AddAsync(ClusterNode node, int value) =>
+            node.CallAsync(new { operation = "update", table = "dog", records = new[] { new { id = 1, n = new { __op__ = "add", value } } } });
+
+        Task WaitsAsync(string why) => Wait.UntilAsync(
+            async () => Regex.IsMatch(await StatusAsync(hub), $"on their way to {Original}[^\"]*{why}"), $"v5 waits for {why}", ask: () => StateAsync(cluster));
+
+        async Task<V5Receiving> DialAsync(double from)
+        {
+            var socket = new V5Receiving(v5, new(A), await cluster.Network.DialAsync(Original, A));
+            await socket.AskAsync(from);
+            return socket;
+        }
+    }
+
+    [Fact]
+    public async Task The_end_of_a_chain_should_keep_every_record_unless_it_is_to_ask()
+    {
+        await using var cluster = new RoutedCluster(RoutedCluster.Quick, options => options with { Databases = ["data"], IsBrisk = true, KeepsAll = true });
+        while (cluster.Nodes.Count < 4) await cluster.AddAsync(joins: false);
+        await cluster[0].CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", residency = new { copies = 1 } });
+        await FillAsync(cluster[0]);
+        await cluster[1].CallAsync(new { operation = "add_node", url = cluster[0].Url, authorization = Credentials });
+        await UntilAsync(cluster, () => cluster[1].Spread.All.Any(table => table.Routed is { IsProven: true, Routing.Filters: true }), "two route the table");
+        foreach (var at in new[] { 2, 3 })
+        {
+            await cluster[at].CallAsync(new { operation = "add_node", url = cluster[at - 1].Url, authorization = Credentials });
+            await HoldsAsync(cluster, cluster[at], Ids);
+        }
+
+        await cluster[0].CallAsync(new { operation = "delete", table = "dog", ids = Ids[18..] });
+        await cluster[3].CallAsync(new { operation = "delete", table = "dog", ids = Ids[12..18] });
+        await LieAsync(cluster, 3 * 12);
+        await cluster.StopAsync(cluster[1]);
+        await ReadsAsync(cluster, cluster[2], Ids[..12]);
+    }
+
+    [Fact]
     public async Task A_chain_without_node_records_should_leave_the_records_where_they_were()
     {
         await using var cluster = new RoutedCluster(RoutedCluster.Quick, options => options with { Databases = ["data"], IsBrisk = true });
@@ -145,10 +243,10 @@ public sealed class AttachedSpecs
     private static Task<JsonElement> FillAsync(ClusterNode node) =>
         node.CallAsync(new { operation = "insert", table = "dog", records = Ids.Select(id => new { id, name = "rex", store = id % 3 }) });
 
-    private static Task<JsonElement> FilterAsync(ClusterNode edge, string operation, int store)
+    private static Task<JsonElement> FilterAsync(ClusterNode edge, string operation, int store, string hostname = A)
     {
-        object[] entries = [new { database = "system" }, new { database = "data", edge = edge.Name, trusted = true, where = new { dog = new { store } } }];
-        return edge.CallAsync(new { operation, hostname = A, authorization = Credentials, sendsTo = entries, receivesFrom = entries });
+        object[] entries = [new { database = "system" }, new { database = "data", edge = edge.Name, where = new { dog = new { store } } }];
+        return edge.CallAsync(new { operation, hostname, authorization = Credentials, sendsTo = entries, receivesFrom = entries });
     }
 
     private static int[] Held(ClusterNode node) => [.. Ids.Where(id => RoutedCluster.Stored(node, id) is { Exists: true })];

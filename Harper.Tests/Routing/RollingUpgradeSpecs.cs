@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text.Json;
+using Harper.Tests.Consensus;
 using Harper.Tests.Releases;
 using Harper.Tests.Support;
 using Xunit;
@@ -100,7 +101,7 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
             // One leaf is upgraded before its hub, and the other when the centre routes the table.
             foreach (var at in new[] { 3, 0, 1, 2, 4 })
             {
-                if (at == 4) await Wait.UntilAsync(async () => await StatusAsync(_nodes[3], "data") is { } status && IsRouted(status), "the table is routed");
+                if (at == 4) await Wait.UntilAsync(async () => await StatusAsync(_nodes[0], "data") is { } status && IsRouted(status), "the table is routed");
                 await load.UntilItHasGoneOnAsync();
                 await load.WithoutAsync(_nodes[at], async () =>
                 {
@@ -114,11 +115,42 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
 
         await UntilAllSayAsync("data", status => IsRouted(status) && status.GetProperty("state").ValueEquals("in place"), "the records are in place");
         foreach (var node in _nodes) await load.UntilAllIsOnAsync(node);
-        foreach (var leaf in _nodes[3..])
+        foreach (var node in _nodes[..3]) await node.StopAsync();
+        foreach (var leaf in _nodes[3..]) await load.UntilAllIsOnAsync(leaf);
+    }
+
+    [LongRunFact]
+    [StartsProcesses]
+    public async Task An_edge_of_a_release_should_take_locks_while_its_hubs_are_upgraded()
+    {
+        _earlier = await ReleasedNode.BuildAsync("355cc100");
+        while (_nodes.Count < 3) await AddEarlierAsync();
+        var (hub, edge) = (_nodes[0], _nodes[2]);
+        var sale = new { operation = "upsert", table = "voucher", records = new[] { new { id = 1, store = 2 } } };
+        await hub.CallAsync(new { operation = "create_table", table = "voucher", primary_key = "id", consistency = "cluster" });
+        var before = await VoterCluster.GrantAsync(edge);
+        object[] entries = [new { database = "system" }, new { database = "data", edge = edge.Address, where = new { voucher = new { store = 1 } } }];
+        await edge.CallAsync(new { operation = "update_node", hostname = hub.Address, sendsTo = entries, receivesFrom = entries });
+        await VoterCluster.UntilAnsweredAsync(hub, sale, "must replicate both ways");
+
+        // The edge is away meanwhile, so that one of the others leads.
+        await edge.StopAsync();
+        foreach (var node in _nodes[..2]) await UpgradeAsync(node);
+        await VoterCluster.GrantAsync(hub);
+        await edge.StartAgainAsync();
+        await VoterCluster.AssertHeldAsync(edge, before);
+        await VoterCluster.GrantAsync(edge);
+        await VoterCluster.UntilAnsweredAsync(hub, sale, "upgrade that node");
+
+        await UpgradeAsync(edge);
+        await VoterCluster.UntilAnsweredAsync(hub, sale, "upserted 1");
+        await VoterCluster.AssertHeldAsync(edge, before);
+
+        static async Task UpgradeAsync(TestNode node)
         {
-            await Wait.UntilAsync(
-                async () => (await leaf.CallAsync(new { operation = "residency_status", exact_count = true })).GetProperty("tables")[0]
-                    .GetProperty("held").GetInt32() == 0, "the leaf holds no record");
+            await node.StopAsync();
+            ((HostProcess)node).Program = null;
+            await node.StartAgainAsync();
         }
     }
 

@@ -88,6 +88,7 @@ internal sealed class RoutedCluster(ResidencySettings settings, Func<ClusterNode
     public Task UntilProvenAsync(string table = "dog") => Wait.UntilAsync(
         () => Task.FromResult(Nodes.TrueForAll(node => Find(node, table) is { IsProven: true, Routing: { Filters: true, Relied: [var layout] } } routed
             && layout.Equals(Find(Nodes[0], table)?.Layout) && layout.Rule.Json == routed.Table.Definition?.Residency?.Rule.Json
+            && !routed.Reunion.IsPending
             && layout.Has(routed.Self, routed.Table.Life) && Nodes.TrueForAll(other => routed.IsPresent(new NodeName(other.Name))))),
         $"{table} is routed and proven",
         ask: async () => string.Join('\n', await Task.WhenAll(Nodes.Select(node => node.CallAsync(new { operation = "residency_status" })))));

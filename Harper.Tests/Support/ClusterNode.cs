@@ -222,7 +222,7 @@ public sealed class ClusterNode : IAsyncDisposable
             Url = Url,
             Shard = _options.Shard,
             Hubs = [.. _options.Hubs.Select(hub => new NodeName(hub))],
-            KeepsAll = !_options.Residency.RouteToHolders,
+            KeepsAll = _options.KeepsAll,
             Databases = _options.Databases is { } databases ? ReplicatedDatabases.Only(databases.Select(name => new DatabaseName(name))) : ReplicatedDatabases.All,
             Routes = _options.Configuration.Routes,
             DefaultScheme = _options.Secure is null ? "ws" : "wss",
@@ -345,6 +345,8 @@ public sealed record ClusterNodeOptions(string Name)
 
     /// <summary>Not empty: the node is a leaf, and does not listen.</summary>
     public string[] Hubs { get; init; } = [];
+
+    public bool KeepsAll { get; init; }
 
     /// <summary>False: in memory, it treats the sockets of leaves as earlier versions do.</summary>
     public bool KnowsLeaves { get; init; } = true;

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Streams;
 using Akka.Streams.Stage;
 using Harper.Actors.Databases;
+using Harper.Actors.Routing;
 using Harper.Core;
 using Harper.Core.Commit;
 using Harper.Core.Sessions;
@@ -14,11 +15,13 @@ namespace Harper.Actors.Apply;
 /// flight. It emits their results in order, many at once. <see cref="InboundWindow"/> bounds what waits here. After a refusal nothing more is tried.
 /// </summary>
 /// <param name="session">Is told <see cref="ApplyProtocol.Ready"/> before anything else of the stream.</param>
-internal sealed class ApplyStage(IDatabaseHandle database, int maxInFlight, long maxBytes, IActorRef session) : GraphStage<SourceShape<AppliedBatch>>
+internal sealed class ApplyStage(IDatabaseHandle database, int maxInFlight, long maxBytes, IActorRef session, EdgeLoans? loans)
+    : GraphStage<SourceShape<AppliedBatch>>
 {
     public override SourceShape<AppliedBatch> Shape { get; } = new(new Outlet<AppliedBatch>("apply.out"));
 
-    protected override GraphStageLogic CreateLogic(Attributes inheritedAttributes) => new Logic(Shape, database, maxInFlight, maxBytes, session);
+    protected override GraphStageLogic CreateLogic(Attributes inheritedAttributes) =>
+        new Logic(Shape, database, maxInFlight, maxBytes, session) { Loans = loans };
 
     private sealed class Logic : GraphStageLogic
     {
@@ -31,7 +34,7 @@ internal sealed class ApplyStage(IDatabaseHandle database, int maxInFlight, long
         private readonly Queue<ReceivingEffect.Apply> _waiting = new();
         private readonly Queue<(Task<CommitResult>? Answer, ReceivingEffect.Apply Item)> _inFlight = new();
         private long _inFlightBytes;
-        private bool _failed;
+        private bool _failed, _isBorrowing;
 
         public Logic(SourceShape<AppliedBatch> shape, IDatabaseHandle database, int maxInFlight, long maxBytes, IActorRef session) : base(shape)
         {
@@ -39,6 +42,8 @@ internal sealed class ApplyStage(IDatabaseHandle database, int maxInFlight, long
             _answered = GetAsyncCallback<Task>(_ => OnAnswered());
             SetHandler(_out, EagerTerminateOutput);
         }
+
+        public EdgeLoans? Loans { get; init; }
 
         public override void PreStart() =>
             _session.Tell(new ApplyProtocol.Ready(GetAsyncCallback<ImmutableArray<ReceivingEffect.Apply>>(OnApply)), ActorRefs.NoSender);
@@ -63,10 +68,24 @@ internal sealed class ApplyStage(IDatabaseHandle database, int maxInFlight, long
             while (!_failed && _waiting.Count > 0 && !Threshold.TransactionsInFlight.IsReached(_inFlight.Count, _maxInFlight)
                 && (_inFlightBytes < _maxBytes || _inFlight.Count == 0))
             {
+                if (AwaitsLoan()) return;
                 var item = _waiting.Dequeue();
-                _inFlight.Enqueue((item.Request is { } request ? _database.CommitForWritersTurnAsync(request) : null, item));
+                _inFlight.Enqueue((item.Request is { } request ? _database.CommitForWritersTurnAsync(Loans?.Complete(request) ?? request) : null, item));
                 _inFlightBytes += item.Bytes;
             }
+        }
+
+        private bool AwaitsLoan()
+        {
+            if (_isBorrowing || Loans?.Borrow(_waiting.Select(item => item.Request)) is not { } borrowing) return _isBorrowing;
+            borrowing.ContinueWith(GetAsyncCallback<Task>(OnBorrowed), TaskScheduler.Default);
+            return _isBorrowing = true;
+        }
+
+        private void OnBorrowed(Task borrowing)
+        {
+            _isBorrowing = false;
+            OnApply([]);
         }
 
         /// <summary>Wakes the stage once when the oldest request is answered. That turn covers all requests that are answered by then.</summary>

@@ -24,17 +24,18 @@ internal static class InboundStream
     /// <summary>Runs the stream until the calling actor stops. The task fails when a stage does.</summary>
     /// <param name="cancellation">Ends the reading, which goes on after the stream until the socket has ended.</param>
     public static Task Run(
-        IActorContext owner, IMaterializer materializer, IPeerSocket socket, IDatabaseHandle database, ConnectionServices services,
+        IActorContext owner, IMaterializer materializer, ReceivingConnection connection, ConnectionServices services,
         IncomingLink link, CancellationToken cancellation)
     {
-        var (session, settings) = (owner.Self, services.Settings);
+        var (session, settings, database) = (owner.Self, services.Settings, connection.Database);
+        var loans = Routing.EdgeLoans.For(services.Spread?.SuppliedTo(connection.Peer, database), database, connection.Rows, cancellation);
         var changes = new IncomingChanges(FrameLimits.Default) { WholeBytes = settings.WholeBytes };
-        var reader = new ConnectionReader(socket, changes, services.Budget) { Link = link };
+        var reader = new ConnectionReader(connection.Socket, changes, services.Budget) { Link = link };
         var graph = GraphDsl.Create(Sink.ForEach<object>(message => session.Tell(message, ActorRefs.NoSender)), (builder, toSession) =>
         {
             var window = builder.Add(new InboundWindow(settings.InboundBytes, services.Budget));
             builder.From(builder.Add(new InboundSource(reader, cancellation))).To(window.In0);
-            builder.From(builder.Add(new ApplyStage(database, settings.InFlightTransactions, settings.InboundBytes, session))).To(window.In1);
+            builder.From(builder.Add(new ApplyStage(database, settings.InFlightTransactions, settings.InboundBytes, session, loans))).To(window.In1);
             builder.From(window.Out).To(toSession);
             return ClosedShape.Instance;
         });

@@ -18,7 +18,9 @@ internal sealed class SubscriptionPump
         Dialect = StreamDialect.For(source, work);
         _output = Dialect.Output;
         _copy = work.Copy is { } plan ? new CopyReader(source, plan, Dialect) : null;
-        _log = new LogReader(source, work.Plan, Dialect, source.Supplied is { } supplied ? new ReplicaLog(supplied, source.Database) : null);
+        var takesRelays = work.Plan is { ByVersion: false, OnlyStarts: false, Carrier: not null };
+        var replicas = source.Supplied is { } supplied ? new ReplicaLog(supplied, source.Database) { TakesRelays = takesRelays } : null;
+        _log = new LogReader(source, work.Plan, Dialect, replicas);
         _gate = source.Spread is var (tables, peer) ? new StreamGate(tables, source.Database, peer) : null;
     }
 

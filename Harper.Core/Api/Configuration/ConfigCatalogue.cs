@@ -48,6 +48,12 @@ public static class ConfigCatalogue
     public static readonly ConfigKey ReplicateTo = Add(new("replication.replicateTo", Whole) { Says = "How many copies each record has beside the first, in tables without a rule of their own; 0: one on every node ([sharding.md](../operate/sharding.md))" });
     public static readonly ConfigKey RepairAfter = Add(new("replication.repairAfter", Duration) { Default = "5m", SetByNodes = true, Says = "How long a node may be away before the others take over its share of spread tables. Not in the original" });
     public static readonly ConfigKey RepairRate = Add(new("replication.repairRate", Whole) { Default = "10000", Min = 100, Max = 10_000_000, SetByNodes = true, Says = "How many records a node moves in a second at most: it sends those of routed tables, and fetches those of other spread tables. Not in the original" });
+    internal static readonly ConfigKey AskHubs = Add(new("replication.askHubs", Flag)
+    {
+        Default = "false",
+        Says = "A leaf or another [attached node](../operate/sharding.md#which-nodes-take-part) asks its hubs for the records of spread tables; "
+            + "false: it keeps all of them. Not in the original",
+    });
     internal static readonly ConfigKey RouteToHolders = Add(new("replication.routeToHolders", Flag) { Default = "true", Says = "Changes of spread tables travel to their holders only, once all members can do that; false: to every node ([sharding.md](../operate/sharding.md)). Not in the original" });
     public static readonly ConfigKey FailOver = Add(new("replication.failOver", Flag) { Default = "true", Says = "Changes of a node that cannot be reached are taken from the others; false: from that node alone. Also spelled `failover`" });
     public static readonly ConfigKey PingInterval = Add(new("replication.pingInterval", Milliseconds) { Default = "30000", Min = 100, Max = Day, SetByNodes = true, Says = "How often a quiet connection is tried" });

@@ -27,16 +27,12 @@ internal static class EdgeLinks
         }
 
         var (whole, closed) = (TableFilter.AllBut(filter.Tables), filter.Tables.Where(database.Placed.Contains).Select(table => table.Value).ToList());
-        var untrusted = filter.Tables.Where(table => !filter.IsTrusted && database.Unguarded.Contains(table)).Select(table => table.Value).ToList();
-        var open = TableFilter.AllBut(closed.Concat(untrusted).Select(table => new TableName(table)));
+        var open = TableFilter.AllBut(closed.Select(table => new TableName(table)));
         if (filter.Edge == self) open = open.And(TableFilter.AllBut(filter.Tables.Where(database.Shared.Contains)));
         return new DatabaseLink(link.Database, link.Receives.And(whole), link.Sends.And(whole))
         {
             Rows = new FilteredLink(filter, link.Receives.And(open), link.Sends.And(open)),
-            Problem = closed.Count > 0 ? Exclusions.WordsOf(TableFeature.RowFilter, Listed(closed))
-                : untrusted.Count == 0 ? null
-                : $"nothing of {Listed(untrusted)} flows, because an edge of a spread table hears keys of other rows and can take or overwrite those rows: "
-                    + "accept that with 'trusted': true beside each 'where'",
+            Problem = closed.Count > 0 ? Exclusions.WordsOf(TableFeature.RowFilter, Listed(closed)) : null,
         };
 
         static string Listed(List<string> tables) => string.Join(", ", tables.Order(StringComparer.Ordinal));
@@ -48,12 +44,11 @@ internal static class EdgeLinks
     public static (RowFilter? Filter, string? Problem) Between(NodeName self, NodeName peer, DatabaseName database, FlowRule? route, FlowRule? agreed)
     {
         NodeName? edge = null;
-        var isTrusted = true;
         ImmutableDictionary<TableName, RowCondition> sends = [], receives = [];
         var problem = Add(route?.SendsTo, ref sends) ?? Add(agreed?.SendsTo, ref sends)
             ?? Add(route?.ReceivesFrom, ref receives) ?? Add(agreed?.ReceivesFrom, ref receives);
         if (problem is not null || edge is not { } known) return (null, problem);
-        return (known == self ? new RowFilter(known, receives, sends, isTrusted) : new RowFilter(known, sends, receives, isTrusted), null);
+        return (known == self ? new RowFilter(known, receives, sends) : new RowFilter(known, sends, receives), null);
 
         string? Add(ImmutableArray<FlowEntry>? entries, ref ImmutableDictionary<TableName, RowCondition> conditions)
         {
@@ -63,7 +58,6 @@ internal static class EdgeLinks
                 if (rows.Problem is not null) return rows.Problem;
                 if ((rows.Edge != self && rows.Edge != peer) || rows.Edge != (edge ??= rows.Edge))
                     return $"'edge' must be {self} or {peer}, and the same in all entries of a database";
-                isTrusted &= rows.IsTrusted;
                 foreach (var (table, condition) in rows.Where)
                 {
                     if (conditions.GetValueOrDefault(table)?.IsSame(condition) == false) return $"one direction has two conditions on '{table}'";

@@ -10,9 +10,6 @@ namespace Harper.Core.Edges;
 /// <param name="Problem">Why they cannot be understood. The entry is kept all the same, and closes its link: without it everything would flow.</param>
 internal sealed record EntryRows(NodeName? Edge, ImmutableDictionary<TableName, RowCondition> Where, string? Problem)
 {
-    /// <summary>The operator accepts that the edge hears keys of other rows of spread tables, and that its writes to them are not judged.</summary>
-    public bool IsTrusted { get; init; }
-
     /// <summary>Null: the entry has neither.</summary>
     public static EntryRows? Parse(JsonElement entry, DatabaseName? database)
     {
@@ -30,7 +27,7 @@ internal sealed record EntryRows(NodeName? Edge, ImmutableDictionary<TableName, 
                 + $"or with a list of up to {RowCondition.MostValues} of them");
         }
 
-        return new EntryRows(edge, conditions.ToImmutable(), null) { IsTrusted = Find(entry, "trusted") is { ValueKind: JsonValueKind.True } };
+        return new EntryRows(edge, conditions.ToImmutable(), null);
 
         EntryRows Wrong(string problem) => new(edge, [], problem);
     }
@@ -43,7 +40,6 @@ internal sealed record EntryRows(NodeName? Edge, ImmutableDictionary<TableName, 
     public void WriteMembers(Utf8JsonWriter writer)
     {
         if (Edge is { } edge) writer.WriteString("edge", edge.Value);
-        if (IsTrusted) writer.WriteBoolean("trusted", true);
         RowFilter.Write(writer, "where", Where);
     }
 

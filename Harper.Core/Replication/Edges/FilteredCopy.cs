@@ -43,9 +43,10 @@ internal sealed class FilteredCopy(RowFilter filter, NodeName self, bool givesAw
         where _toEdge && transaction.Stamp.Origin == filter.Edge && held.Entry.ReleaseAt is null
         from change in transaction.Changes
         where change.Kind != ChangeKind.Message && filter.Down.ContainsKey(change.Table) && copied.Allows(change.Table)
-        let row = view.Catalog.Find(change.Table) is { } table ? view.ReadRow(table, change.Key) : null
-        where row is not null
-        from stamp in new[] { filter.Down[change.Table].DecidedBy(row), transaction.Stamp }
+        let table = view.Catalog.Find(change.Table)
+        let row = table is null ? null : view.ReadRow(table, change.Key)
+        where row is not null || (table is not null && Routing.SpreadFilter.Applies(table))
+        from stamp in row is null ? [transaction.Stamp] : new[] { filter.Down[change.Table].DecidedBy(row), transaction.Stamp }
         select (RowSifting.StubOf(change.Table, change.Key), stamp);
 
     /// <summary>The changes by which an edge has given rows away, as far as no row of its copy shows them. The copy's vector passes over them.</summary>

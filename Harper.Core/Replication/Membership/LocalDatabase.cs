@@ -15,20 +15,15 @@ public sealed record LocalDatabase(DatabaseName Name, ImmutableHashSet<TableName
     /// <inheritdoc cref="Routing.SpreadFilter.Shared"/>
     internal ImmutableHashSet<TableName> Shared { get; init; } = [];
 
-    /// <inheritdoc cref="Routing.SpreadFilter.Unguarded"/>
-    internal ImmutableHashSet<TableName> Unguarded { get; init; } = [];
-
     public static LocalDatabase Of(DatabaseCatalog catalog) =>
         new(catalog.Database, [.. catalog.Tables.Values.Where(table => table.Replicate == true).Select(table => table.Name)])
         {
             Placed = [.. catalog.Tables.Values.Where(table => !table.Allows(TableFeature.RowFilter)).Select(table => table.Name)],
             Shared = Routing.SpreadFilter.Shared(catalog),
-            Unguarded = Routing.SpreadFilter.Unguarded(catalog),
         };
 
     public bool Equals(LocalDatabase? other) =>
-        other is not null && Name == other.Name && OptedIn.SetEquals(other.OptedIn) && Placed.SetEquals(other.Placed) && Shared.SetEquals(other.Shared)
-        && Unguarded.SetEquals(other.Unguarded);
+        other is not null && Name == other.Name && OptedIn.SetEquals(other.OptedIn) && Placed.SetEquals(other.Placed) && Shared.SetEquals(other.Shared);
 
     public override int GetHashCode() => Name.GetHashCode();
 }

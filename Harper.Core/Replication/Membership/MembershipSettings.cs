@@ -17,7 +17,7 @@ public sealed record MembershipSettings
     /// <summary>The only nodes with which this one exchanges, as a leaf. It then has no listener, and its URL only names it. Empty: it is no leaf.</summary>
     internal ImmutableArray<NodeName> Hubs { get; init; } = [];
 
-    /// <summary>As a leaf, this node keeps every record of spread tables instead of asking its hubs.</summary>
+    /// <summary>While it is attached, this node keeps every record of spread tables instead of asking its hubs.</summary>
     internal bool KeepsAll { get; init; }
 
     internal bool IsLeaf => !Hubs.IsEmpty;

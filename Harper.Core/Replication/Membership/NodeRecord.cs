@@ -13,7 +13,7 @@ public sealed record NodeRecord(NodeName Name, ImmutableArray<NodeField> Fields)
 {
     public const string Table = SystemTables.NodesName;
     public const string Key = SystemTables.NodesKey;
-    internal const string Leaving = "leaving", Drained = "drained", KeepsAllField = "keepsAll";
+    internal const string Leaving = "leaving", Drained = "drained";
 
     public string? Url => Text("url");
 
@@ -48,9 +48,6 @@ public sealed record NodeRecord(NodeName Name, ImmutableArray<NodeField> Fields)
 
     /// <summary>The leaving node takes no more writes and its peers have those that it took, so its rows and its vote may go.</summary>
     internal bool IsDrained => IsLeaving && Find(Drained) is { ValueKind: JsonValueKind.True };
-
-    /// <inheritdoc cref="MembershipSettings.KeepsAll"/>
-    internal bool KeepsAll => Find(KeepsAllField) is { ValueKind: JsonValueKind.True };
 
     public string? Ca => Text("ca");
 

@@ -44,8 +44,6 @@ public static class NodeRecordGossip
         if (own?.Replicates is not { } written || !SameRule(written, rule)) changes.Add(NodeField.Of("replicates", rule.WriteTo));
         if (settings.Shard is { } shard && own?.Shard != shard) changes.Add(NodeField.Number("shard", shard));
         if (!settings.Hubs.SequenceEqual(own?.Hubs ?? [])) changes.Add(Tree.ToField(settings.Hubs));
-        var keepsAll = settings is { IsLeaf: true, KeepsAll: true };
-        if (keepsAll != (own?.KeepsAll == true)) changes.Add(NodeField.Flag(NodeRecord.KeepsAllField, keepsAll));
         if (settings.Authority is { } authority && !authority.IsSameAs(own?.Ca)) changes.AddRange(authority.Fields);
         return changes.ToImmutable();
     }

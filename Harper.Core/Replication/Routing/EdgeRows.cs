@@ -11,23 +11,28 @@ namespace Harper.Core.Routing;
 
 /// <summary>
 /// Decides what an edge hears of one stretch of the log about spread tables. No log says whose their rows were. So a changed row goes whole if it is the
-/// edge's now, and otherwise its key goes if the change may have taken it away.
+/// edge's now, and otherwise its key goes if the edge may have it.
 /// </summary>
-internal sealed class EdgeRows(RowFilter filter, IReadOnlySet<TableName> tables)
+internal sealed class EdgeRows(RowFilter filter, IReadOnlyDictionary<TableName, EdgeKeys> tables)
 {
     private readonly Dictionary<(TableName Table, RecordKey Key), (Stamp Stamp, bool IsChanged, bool MayLeave)> _named = [];
     private readonly Dictionary<(TableName, RecordKey), RowNote> _own = [];
+    private readonly List<(TableName Table, RecordKey Key, Stamp Stamp)> _refused = [];
     private readonly List<(LoggedChange Logged, Stamp Stamp)> _sent = [];
 
     /// <summary>The versions that the rows must have.</summary>
     public ImmutableDictionary<NodeName, double> AtLeast { get; private set; } = [];
 
+    /// <summary>The edge must lose a row that has a refused write, also if it gets the row of the replicas in its place.</summary>
+    private ILookup<(TableName, RecordKey), Stamp> Refused => field ??= _refused.ToLookup(each => (each.Table, each.Key), each => each.Stamp);
+
+    /// <summary>The keys whose rows must be looked up.</summary>
     public IEnumerable<RecordKey> KeysOf(TableName table) => _named.Keys.Where(each => each.Table == table).Select(each => each.Key);
 
     /// <summary>Takes an entry of which the edge has not heard from this hub.</summary>
     public void Note(LoggedTransaction entry)
     {
-        foreach (var logged in entry.Changes.Where(logged => tables.Contains(logged.Change.Table) && (logged.IsTaken || logged.IsStub)))
+        foreach (var logged in entry.Changes.Where(logged => tables.ContainsKey(logged.Change.Table) && (logged.IsTaken || logged.IsStub)))
         {
             var change = logged.Change;
             var (before, isChange) = (_named.GetValueOrDefault((change.Table, change.Key)), change.Kind != ChangeKind.Message);
@@ -36,6 +41,12 @@ internal sealed class EdgeRows(RowFilter filter, IReadOnlySet<TableName> tables)
             _named[(change.Table, change.Key)] =
                 (entry.Stamp > before.Stamp ? entry.Stamp : before.Stamp, before.IsChanged || isChange, before.MayLeave || mayLeave);
             if (!double.IsNaN(entry.Previous)) AtLeast = AtLeast.SetItem(entry.Stamp.Origin, entry.Stamp.Version);
+            else if (logged is { IsStub: true, Note: { Before.IsEmpty: true, After.IsEmpty: true } } && entry.Stamp.Origin == filter.Edge)
+                _refused.Add((change.Table, change.Key, entry.Stamp));
+
+            // Another hub may have sent the row while this change made it the edge's.
+            if (mayLeave && (entry.Stamp.Origin == filter.Edge || filter.Down[change.Table].Matches(new Row(entry.Stamp, true, change.Value, [], [], null))))
+                tables[change.Table].Add(change.Key);
         }
     }
 
@@ -45,7 +56,10 @@ internal sealed class EdgeRows(RowFilter filter, IReadOnlySet<TableName> tables)
         var (condition, (stamp, isChanged, mayLeave)) = (filter.Down[table], _named[(table, key)]);
         var isOwn = condition.Matches(row);
         if (isOwn) _own[(table, key)] = RowNote.Of([condition.Attribute], row, row, stamp);
-        if (!isChanged || !(isOwn || mayLeave)) return;
+        if (!isChanged || !(isOwn || (mayLeave && tables[table].Has(key)))) return;
+        tables[table].Add(key);
+        foreach (var refused in Refused[(table, key)])
+            if (row?.Has(refused) != true) _sent.Add((RowSifting.StubOf(table, key), refused));
         if (!isOwn && row is not { HasValues: false, IsGoneHere: false })
         {
             _sent.Add((RowSifting.StubOf(table, key), row is null ? stamp : condition.DecidedBy(row)));
@@ -65,6 +79,6 @@ internal sealed class EdgeRows(RowFilter filter, IReadOnlySet<TableName> tables)
         return stretch with { Transactions = [rows, .. entries] };
     }
 
-    private LoggedChange Noted(LoggedChange logged) => !tables.Contains(logged.Change.Table) ? logged
+    private LoggedChange Noted(LoggedChange logged) => !tables.ContainsKey(logged.Change.Table) ? logged
         : logged with { Note = logged.IsMessage ? _own.GetValueOrDefault((logged.Change.Table, logged.Change.Key)) : null };
 }

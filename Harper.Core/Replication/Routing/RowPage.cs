@@ -89,7 +89,7 @@ internal sealed class RowsWithSums(ICopiedRows rows, CopiedPages pages, Edges.Ro
 {
     public long Add(TableDefinition table, RecordKey key, Row row, ImmutableArray<CopiedChange>.Builder changes) =>
         !pages.Tables.Contains(table.Name) || !SummedRows.HasSums(row) ? rows.Add(table, key, row, changes)
-        : filter?.Down.ContainsKey(table.Name) == true || (pages.KnowsSums && Values.BlobValue.Files(row.Value) is null)
-        ? CopyWalk.Add(SummedRows.Changes(table.Name, CopyWalk.Owned(key), row), changes)
+        : filter?.Down.ContainsKey(table.Name) == true ? CopyWalk.Add(SummedRows.Changes(table.Name, CopyWalk.Owned(key), row), changes)
+        : pages.KnowsSums ? CopyWalk.Add(SummedRows.Copied(table.Name, CopyWalk.Owned(key), row), changes)
         : rows.Add(table, key, SummedRows.AsSet(row), changes);
 }

@@ -74,6 +74,9 @@ public abstract record CommitRequest
         /// <summary>The filter on rows with <see cref="Via"/>; null: there is none.</summary>
         internal Edges.RowFilter? Rows { get; init; }
 
+        /// <summary>Null unless an edge writes a spread table.</summary>
+        internal Routing.EdgeLoan? Lent { get; init; }
+
         /// <summary>The run that brought the messages of the transaction; null: it has none, or cannot come twice.</summary>
         internal Messages.MessageRun? Run { get; init; }
     }
@@ -109,6 +112,9 @@ public abstract record CommitRequest
     internal sealed record FilteredRows(Edges.RowFilter Filter, NodeName Via, ImmutableArray<Edges.FilteredChange> Changes, Edges.RowSweep? Sweep)
         : CommitRequest
     {
+        /// <inheritdoc cref="Remote.Lent"/>
+        public Routing.EdgeLoan? Lent { get; init; }
+
         /// <inheritdoc cref="CopyChunk.AskedAt"/>
         public double AskedAt { get; init; } = double.PositiveInfinity;
     }

@@ -1,3 +1,4 @@
+using Harper.Actors.Routing;
 using Harper.Core.Commit;
 using Harper.Core.Membership;
 using Harper.Core.Sessions;
@@ -13,6 +14,10 @@ internal sealed class OurReceivingEnd(SimulatedSession session, SimulatedNode no
 {
     private readonly IncomingChanges _incoming = new(FrameLimits.Default);
     private readonly ReceivingChecks _checks = new(session, node);
+    private readonly Queue<ReceivingEffect.Apply> _waiting = new();
+
+    private readonly EdgeLoans? _loans =
+        EdgeLoans.For(session.Network.SuppliedTo(session.Sender, node), node, session.Network.RowsBetween(node, session.Sender), default);
 
     public ReceivingState State { get; private set; } = ReceivingState.Start(new ReceivingContext(
         node.Self, Guid.Empty, session.Sender.Self, node.Name, session.Network.Flows?.AtReceiver(node, session.Sender) ?? TableFilter.All, null,
@@ -71,6 +76,7 @@ internal sealed class OurReceivingEnd(SimulatedSession session, SimulatedNode no
     public void On(ReceivingEvent happened)
     {
         if (session.IsClosed || State.Phase == ReceivingPhase.Ended) return;
+        Commit();
         var step = State.On(happened, node.Moment());
         _checks.After(State, happened, step);
         State = step.State;
@@ -82,7 +88,8 @@ internal sealed class OurReceivingEnd(SimulatedSession session, SimulatedNode no
         switch (effect)
         {
             case ReceivingEffect.Send send: session.ToSender.Enqueue(ControlFrameCodec.Encode(send.Frame)); break;
-            case ReceivingEffect.Apply apply: node.Enqueue(apply.Request ?? new CommitRequest.Positions([]), result => Answer(apply, result)); break;
+            case ReceivingEffect.Apply apply: _waiting.Enqueue(apply);
+                Commit(); break;
             case ReceivingEffect.AskTurn ask:
                 var isFirst = ask.Copy
                     && node.Engine.Positions is { HasHistory: false, Copy: null, Cursors.IsEmpty: true, Through.IsEmpty: true, Floor.IsEmpty: true };
@@ -92,6 +99,17 @@ internal sealed class OurReceivingEnd(SimulatedSession session, SimulatedNode no
             case ReceivingEffect.CopyEnded: session.Network.Coordinate(node, state => state.CopyEnded(session.Id)); break;
             case ReceivingEffect.Alarm alarm: node.Warn($"{session}: {alarm.Text}"); break;
             case ReceivingEffect.Close close: session.Close($"receiver: {close.Reason.Reason}"); break;
+        }
+    }
+
+    private void Commit()
+    {
+        while (_waiting.Count > 0 && _loans?.Borrow(_waiting.Select(apply => apply.Request)) is null)
+        {
+            var apply = _waiting.Dequeue();
+            var request = apply.Request ?? new CommitRequest.Positions([]);
+            session.Network.Received(node, request);
+            node.Enqueue(_loans?.Complete(request) ?? request, result => Answer(apply, result));
         }
     }
 

@@ -106,13 +106,13 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
 
         try
         {
-            if (!_toOurs) node.WithoutWaiting(() => _pump!.ReadyAsync(CancellationToken.None));
+            if (!_toOurs && _supplied is null) node.WithoutWaiting(() => _pump!.ReadyAsync(CancellationToken.None));
             var batch = _pump!.Read();
             foreach (var message in batch.Messages) _unsent.Enqueue(message);
             _idleAt = batch is { Messages.IsEmpty: true, Position: not null } && batch.Position == _readTo ? node.Commits : -1;
             (_endsCopy, _readTo) = (batch.CopyEnds, batch.Position);
         }
-        catch (OriginReturnedException returned)
+        catch (StreamOutdatedException returned)
         {
             _pump = null;
             On(new SendingEvent.StreamBroken(returned.Message));

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
@@ -22,8 +23,11 @@ internal sealed class RoutedLedger
     {
         if (row is not { HasValues: true }) return "none";
         if (!PartialRow.IsWhole(row.Value)) return "partial";
-        return string.Join(' ', V5Receiving.JsonOf(Counter.Visible(row)).AsObject().Select(member => $"{member.Key}={member.Value}").Order());
+        return TextOf(V5Receiving.JsonOf(Counter.Visible(row)));
     }
+
+    public static string TextOf(JsonObject? record) =>
+        record is null ? "none" : string.Join(' ', record.Where(member => member.Key != "id").Select(member => $"{member.Key}={member.Value}").Order());
 
     public void Note(NodeName node, LoggedTransaction transaction)
     {
@@ -34,11 +38,13 @@ internal sealed class RoutedLedger
         }
     }
 
+    public void Note(Stamp stamp, Change change) => _written.Add((stamp, change));
+
     /// <summary>The last put or delete that a node has written itself; default: none.</summary>
     public Stamp LastBaseBy(NodeName node, RecordKey key) =>
         _written.LastOrDefault(each => each.Stamp.Origin == node && each.Change.Key == key && each.Change.Kind != ChangeKind.Patch).Stamp;
 
-    /// <summary>The row that all changes give. Of a node that is gone, those count that another node has logged, or that the found row shows.</summary>
+    /// <summary>The row that all changes give. Of a node that is gone or judged, those count that another node has logged, or that the row shows.</summary>
     public Row? Expected(RecordKey key, Row? found, NodeName? gone)
     {
         Row? row = null;

@@ -14,10 +14,12 @@ using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
 using Harper.Core.Schema;
+using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 using Harper.Tests.Core.Convergence;
 using Harper.Tests.Support;
+using Harper.Tests.V5;
 using Xunit;
 
 namespace Harper.Tests.Core.Replication;
@@ -40,6 +42,9 @@ internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool L
 
     /// <summary>A node is lost while records are deleted and the routing ends, and then returns.</summary>
     public bool EndsRouting { get; init; }
+
+    /// <summary>The hubs judge the writes of the edge.</summary>
+    public bool Guards { get; init; }
 }
 
 /// <summary>A cluster with a routed table in virtual time, from a seed. Engine, sessions, steering, keepers, writers and readers are the real ones.</summary>
@@ -49,6 +54,9 @@ internal sealed class RoutedWorld : SimulatedNetwork
     private const int FirstLasting = 8, Keys = 14;
 
     private static readonly TableName Table = ModelWorld.Table;
+
+    /// <summary>Two records that are never the edge's. It tries to take the first, and must not hear of the second.</summary>
+    private static readonly RecordKey Coveted = KeyCodec.FromNumber(Keys), Secret = KeyCodec.FromNumber(Keys + 1);
 
     private readonly RoutedTraits _traits;
     private readonly ModelChanges _changes;
@@ -61,6 +69,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
     private NodeName? _gone;
     private bool _isHealed = true;
     private SimulatedNode? _leaving;
+    private SimulatedOriginal? _original;
 
     public RoutedWorld(int seed, RoutedTraits traits) : base(seed)
     {
@@ -81,7 +90,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
     public HashSet<NodeName> Drained { get; } = [];
 
     /// <summary>Null: all nodes are central.</summary>
-    public SimulatedAttachments? Attached => _traits.Attaches.Length == 0 ? null : field ??= new(_nodes);
+    public SimulatedAttachments? Attached => _traits.Attaches.Length == 0 ? null : field ??= new(_nodes, _traits.Guards);
 
     private int Central => _nodes.Count(node => node.Index < (int)Attaching.Leaf);
 
@@ -95,6 +104,11 @@ internal sealed class RoutedWorld : SimulatedNetwork
     public override void Logged(SimulatedNode node, ImmutableArray<LoggedTransaction> logged)
     {
         foreach (var transaction in logged) _ledger.Note(node.Self, transaction);
+    }
+
+    public override void Received(SimulatedNode node, CommitRequest request)
+    {
+        if (request is CommitRequest.FilteredRows rows) Assert.DoesNotContain(rows.Changes, each => each.Copied.Change.Key == Secret);
     }
 
     /// <summary>The task may end with an error for its caller, but with no other exception.</summary>
@@ -132,12 +146,15 @@ internal sealed class RoutedWorld : SimulatedNetwork
         ComeToRest();
         foreach (var key in Enumerable.Range(FirstLasting, Keys - FirstLasting))
             Write(Any(), [new LocalWrite(Table, KeyCodec.FromNumber(key), WriteMode.Put, _changes.NextPut().Value)]);
+        if (_traits.Guards) Write(Any(), [PutOf(Coveted, x: 2)]);
         ComeToRest();
         _isHealed = false;
         if (_traits.EndsRouting) EndRoutingWithout(_nodes[^1]);
         var early = _traits.Attaches.Length == 0 ? 0 : Chance.Next(steps / 3);
         for (var i = 0; i < early; i++) Happen();
-        _nodes.AddRange(_traits.Attaches.Select(kind => new SimulatedNode(this, (int)kind, Chance.Next(-20, 20), sync: true)));
+        if (_traits.Attaches is [Attaching.Original]) _original = new SimulatedOriginal(this, (int)Attaching.Original, 0.5, PeerKind.Original4, isEarly: false);
+        else _nodes.AddRange(_traits.Attaches.Select(kind => new SimulatedNode(this, (int)kind, Chance.Next(-20, 20), sync: true)));
+        _original?.Node.Table(Table.Value);
         for (var i = early; i < steps; i++) Happen();
         if (_traits.EndsRouting) _nodes.ForEach(node => node.Enqueue(new CommitRequest.Schema([NextRule()]), _ => { }));
         if (_traits.ReplacesAll) ReplaceAll();
@@ -157,6 +174,9 @@ internal sealed class RoutedWorld : SimulatedNetwork
         switch (Chance.Next(100))
         {
             case < 25 when _traits.Counts: Count(node); break;
+            case < 8 when _original is not null: WriteOnOriginal(Chance.Next(Keys), Chance.Next(10)); break;
+            case < 15 when _traits.Guards && _nodes.Find(IsEdge) is { } edge: Write(edge, [.. SomeKeys().Select(NextWrite), PutOf(Coveted, x: 1)]); break;
+            case < 20 when _traits.Guards: Write(_nodes[2], [PutOf(Secret, x: 2)]); break;
             case < 40: Write(node, [.. SomeKeys().Select(NextWrite)]); break;
             case < 60 when HolderOf(node) is { Table.Definition.IsRouted: true } holder: Watch(ReadAsync(holder)); break;
             case < 70 when HolderOf(node) is { Table.Definition.IsRouted: true } holder: Watch(ScanAsync(holder)); break;
@@ -193,6 +213,13 @@ internal sealed class RoutedWorld : SimulatedNetwork
 
         foreach (var ended in _watched.FindAll(task => task.IsCompleted))
             if (_watched.Remove(ended) && ended.Exception?.InnerException is { } failure and not OperationError) Assert.Fail($"{failure}\n{State()}");
+        Exchange(receiver, sender);
+        if (_original is not null && receiver == sender) Exchange(_original, sender);
+        if (_original is not null && receiver == sender) Exchange(receiver, _original);
+    }
+
+    private void Exchange(SimulatedMember receiver, SimulatedMember sender)
+    {
         if (receiver == sender || !IsLinked(receiver, sender) || SimulatedAttachments.Is(sender, Attaching.Receiver)) return;
         if (Between(receiver, sender) is not { } session) Dial(receiver, sender);
         else if (Chance.Next(3) == 0) session.Advance();
@@ -221,13 +248,37 @@ internal sealed class RoutedWorld : SimulatedNetwork
     {
         var change = _changes.Next();
         while (key >= FirstLasting && change.Kind != ChangeKind.Patch) change = _changes.Next();
+
+        // An original loses patches that cross a copy in any table, which MixedWorld is about.
+        if (_traits.Attaches is [Attaching.Original] && change.Kind == ChangeKind.Patch) change = _changes.NextPut();
         var mode = change.Kind switch
         {
             ChangeKind.Delete => WriteMode.Delete,
-            ChangeKind.Put => Chance.Next(3) == 0 ? WriteMode.Insert : WriteMode.Put,
+            ChangeKind.Put => key < FirstLasting && Chance.Next(3) == 0 ? WriteMode.Insert : WriteMode.Put,
             _ => Chance.Next(3) == 0 ? WriteMode.Update : WriteMode.Patch,
         };
         return new LocalWrite(Table, KeyCodec.FromNumber(key), mode, change.Value);
+    }
+
+    private static bool IsEdge(SimulatedNode node) => SimulatedAttachments.Is(node, Attaching.Edge);
+
+    private static LocalWrite PutOf(RecordKey key, int x) => new(Table, key, WriteMode.Put, Support.Records.Record(("x", x)));
+
+    private void WriteOnOriginal(int key, int x)
+    {
+        var (node, put) = (_original!.Node, PutOf(KeyCodec.FromNumber(key), x));
+        var change = new V5Change(node.Tick(), node.Name, node.Table(Table.Value), put.Key, ScriptedNode.PutAction, new() { ["x"] = (double)x });
+        node.Take(change);
+        _ledger.Note(new Stamp(change.Version, node.Name), new Change(Table, put.Key, ChangeKind.Put, put.Value));
+    }
+
+    /// <summary>An edge keeps the writes to itself that it does not give, so it makes none.</summary>
+    private static void WriteOwn(SimulatedNode edge, ImmutableArray<LocalWrite> writes)
+    {
+        edge.CommitSome(int.MaxValue);
+        var given = writes.Select(write => SimulatedAttachments.Own.Matches(RowOf(edge, write.Key)) ? write : PutOf(write.Key, x: 1));
+        edge.Enqueue(new CommitRequest.Local([.. given], null), _ => { });
+        edge.CommitSome(1);
     }
 
     private void Count(SimulatedNode node)
@@ -240,7 +291,8 @@ internal sealed class RoutedWorld : SimulatedNetwork
     {
         if (SimulatedAttachments.Is(node, Attaching.Receiver)) return;
         if (!_traits.Syncs) node = _nodes[0];
-        if (node != _leaving && HolderOf(node) is { } holder) Watch(WriteAsync(holder));
+        if (_traits.Guards && IsEdge(node) && HolderOf(node) is not null) WriteOwn(node, writes);
+        else if (node != _leaving && HolderOf(node) is { } holder) Watch(WriteAsync(holder));
 
         async Task WriteAsync(SimulatedHolder at)
         {
@@ -420,7 +472,12 @@ internal sealed class RoutedWorld : SimulatedNetwork
         foreach (var key in _ledger.Keys)
         {
             var rows = _nodes.ConvertAll(node => RowOf(node, key));
-            var expected = _ledger.Expected(key, rows.Aggregate((Row?)null, (all, row) => RowUnion.Of(all, row, default)), _gone);
+            var judged = _traits.Guards ? _nodes.Find(IsEdge) : null;
+            var found = rows.Where((_, at) => _nodes[at] != judged).Aggregate((Row?)null, (all, row) => RowUnion.Of(all, row, default));
+            var expected = _ledger.Expected(key, found, judged?.Self ?? _gone);
+            if (key == Coveted && SimulatedAttachments.Own.Matches(expected)) return "the edge has taken the record of another";
+            if (_original is not null && RoutedLedger.TextOf(_original.Node.RowOf(Table, key)?.Value) is var there && there != RoutedLedger.TextOf(expected))
+                return $"the original has {there} for {RoutedLedger.TextOf(expected)}: {_ledger.StoryOf(key)}";
             foreach (var (node, row) in _nodes.Zip(rows))
             {
                 // A row without a place stays with the nodes that have its key, if any does.

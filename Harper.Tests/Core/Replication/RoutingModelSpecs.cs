@@ -67,6 +67,14 @@ public sealed class RoutingModelSpecs
     public Task Attached_edges_and_receivers_should_count_each_addition_once() =>
         CheckAsync(new(ByKey, Settles: true, Counts: true) { Attaches = [Attaching.Edge, Attaching.Receiver] }, 0, 1);
 
+    [Fact]
+    public Task Attached_edges_should_neither_hear_of_other_records_nor_take_them() =>
+        CheckAsync(new([.. ByKey, .. Single]) { Attaches = [Attaching.Edge, Attaching.Receiver], Guards = true }, 0, 1);
+
+    [Fact]
+    public Task Attached_originals_should_write_any_record_and_end_with_all() =>
+        CheckAsync(new([.. ByKey, .. Single]) { Attaches = [Attaching.Original] }, 0, 1);
+
     /// <summary>Runs without a synchronization context, so that all code goes on in the very step that answers it.</summary>
     /// <param name="usual">The seeds of the usual run, unless they are the first few.</param>
     private static Task CheckAsync(RoutedTraits traits, params int[] usual) => Task.Run(() =>

@@ -24,12 +24,17 @@ internal enum Attaching
     Chain,
 
     ChainEnd,
+
+    /// <summary>A scripted 4.7, which exchanges with every central node.</summary>
+    Original,
 }
 
 /// <summary>Who exchanges with whom in a <see cref="RoutedWorld"/> that has attached nodes, and which rows these must have in the end.</summary>
-internal sealed class SimulatedAttachments(List<SimulatedNode> nodes)
+internal sealed class SimulatedAttachments(List<SimulatedNode> nodes, bool guards)
 {
-    private static readonly RowCondition Own = new("x", Enumerable.Range(0, 500).Select(half => $"{(2 * half) + 1}"));
+    public static readonly RowCondition Own = new("x", Enumerable.Range(0, 500).Select(half => $"{(2 * half) + 1}"));
+
+    private static readonly ImmutableDictionary<TableName, RowCondition> Where = [new(ModelWorld.Table, Own)];
 
     private readonly Dictionary<(NodeName Node, int Nodes), TableRoles> _roles = [];
     private RowFilter? _filter;
@@ -39,15 +44,15 @@ internal sealed class SimulatedAttachments(List<SimulatedNode> nodes)
     public static bool Keeps(SimulatedMember node) => Is(node, Attaching.Edge) || Is(node, Attaching.Receiver);
 
     public static bool AreLinked(SimulatedMember one, SimulatedMember other) => (Math.Min(one.Index, other.Index), (Attaching)Math.Max(one.Index, other.Index))
-        is (_, < Attaching.Leaf) or (0 or 1, Attaching.Leaf or Attaching.Edge) or (0, Attaching.Receiver or Attaching.Chain)
+        is (_, < Attaching.Leaf or Attaching.Original) or (0 or 1, Attaching.Leaf or Attaching.Edge) or (0, Attaching.Receiver or Attaching.Chain)
         or ((int)Attaching.Chain, Attaching.ChainEnd);
 
     public static bool ShouldHave(SimulatedMember node, Row row) => Is(node, Attaching.Receiver) || (Is(node, Attaching.Edge) && Own.Matches(row));
 
-    public bool Keeps(NodeName name) => nodes.Exists(node => node.Self == name && Keeps(node));
+    public bool Keeps(NodeName name) => !nodes.Exists(node => node.Self == name && !Keeps(node));
 
     public RowFilter? RowsBetween(SimulatedMember one, SimulatedMember other) => (one.Index > other.Index ? one : other) is var edge && Is(edge, Attaching.Edge)
-        ? _filter ??= new RowFilter(edge.Self, ImmutableDictionary<TableName, RowCondition>.Empty.Add(ModelWorld.Table, Own), [], isTrusted: true) : null;
+        ? _filter ??= new RowFilter(edge.Self, Where, guards ? Where : []) : null;
 
     public TableRoles RolesOf(SimulatedNode node)
     {

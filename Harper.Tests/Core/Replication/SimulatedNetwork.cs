@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
@@ -63,6 +64,10 @@ internal abstract class SimulatedNetwork(int seed)
     public virtual Harper.Actors.Routing.SuppliedTables? SuppliedTo(SimulatedMember receiver, SimulatedNode sender) => null;
 
     public virtual void Logged(SimulatedNode node, ImmutableArray<LoggedTransaction> logged)
+    {
+    }
+
+    public virtual void Received(SimulatedNode node, CommitRequest request)
     {
     }
 

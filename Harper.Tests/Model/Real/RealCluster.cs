@@ -82,7 +82,7 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
         Links.Open(edge.Address);
         await edge.StartAsync();
         var where = Shop.Filtered.ToDictionary(table => table.Name, _ => new { open = true });
-        object[] flow = [new { database = "system" }, new { database = "data", edge = edge.Address, trusted = true, where }];
+        object[] flow = [new { database = "system" }, new { database = "data", edge = edge.Address, where }];
         foreach (var url in Hubs.Select(hub => CuttableLinks.UrlOf(this[hub].Address)))
             await edge.DoAsync(new { operation = "add_node", url, authorization = Administrator, receivesFrom = flow, sendsTo = flow });
         await UntilRunsAsync(edge, Release.First);

@@ -71,6 +71,7 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
             ["REPLICATION_PORT"] = "9933",
             ["REPLICATION_SHARD"] = $"{Shop.ShardOf(name)}",
             ["REPLICATION_ROUTETOHOLDERS"] = routes ? "true" : "false",
+            ["REPLICATION_ASKHUBS"] = routes ? "true" : "false",
             ["REPLICATION_URL"] = CuttableLinks.UrlOf(address),
         };
         if (Hubs is not null) environment["REPLICATION_HUBS"] = Hubs;

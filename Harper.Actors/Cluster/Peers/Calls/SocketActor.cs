@@ -16,6 +16,9 @@ internal sealed record OwnedSocket(string Purpose, string Peer, IPeerSocket Sock
     /// <summary>Completes with true when another actor takes the socket over; null: none will.</summary>
     public Task<bool>? HandedOver { get; init; }
 
+    /// <summary>Reads the socket until it ends. Its failure is that of the actor. Null: the user of the socket reads it.</summary>
+    public Task? Reading { get; init; }
+
     public string NameOf(long number) => $"{Purpose}-{NodePaths.Escape(Peer)}-{number}";
 }
 
@@ -31,6 +34,7 @@ internal sealed class SocketActor : DescribedActor
     {
         _owned = owned;
         Receive<Ended>(_ => Context.Stop(Self));
+        Receive<Status.Failure>(void (failure) => throw new InvalidOperationException($"The socket to {owned.Peer} could not be read", failure.Cause));
     }
 
     public static Props Props(OwnedSocket owned) => ActorProps.Of(() => new SocketActor(owned)).WithDeploy(Deploy.Local);
@@ -41,7 +45,8 @@ internal sealed class SocketActor : DescribedActor
 
     protected override void PreStart()
     {
-        _owned.Socket.Ended.PipeTo(Self, success: _ => new Ended(), failure: _ => new Ended());
+        if (_owned.Reading is { } reading) reading.PipeTo(Self, success: () => new Ended());
+        else _owned.Socket.Ended.PipeTo(Self, success: _ => new Ended(), failure: _ => new Ended());
         _owned.HandedOver?.PipeTo(Self, success: _ => new Ended(), failure: _ => new Ended());
     }
 

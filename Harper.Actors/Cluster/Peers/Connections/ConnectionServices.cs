@@ -5,6 +5,7 @@ using Harper.Actors.Residency;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Time;
+using Harper.Core.Wire.Control;
 
 namespace Harper.Actors.Peers;
 
@@ -31,7 +32,7 @@ public sealed record ConnectionServices
     public SpreadTables? Spread { get; init; }
 
     /// <summary>Told what a peer announces.</summary>
-    internal Action<NodeName, Core.Wire.Control.ControlFrame.PeerName>? Met { get; init; }
+    internal Action<NodeName, ControlFrame.PeerName>? Met { get; init; }
 
     /// <summary>The nodes that were removed from the cluster, as of now.</summary>
     internal Func<ImmutableHashSet<NodeName>> Removed { get; init; } = () => [];
@@ -56,4 +57,11 @@ public sealed record ConnectionServices
 
     /// <summary>Which tables of a database may be taken from a peer, as of now.</summary>
     public required Func<NodeName, LocalDatabase, TableFilter> Receives { get; init; }
+
+    /// <summary>What this node announces beside the capabilities of its version.</summary>
+    internal Func<IEnumerable<string>> Traits { get; init; } = () => [];
+
+    internal ControlFrame WithTraits(ControlFrame frame) => frame is ControlFrame.PeerName { Announcement: { } ours } name
+        ? name with { Announcement = ours with { Capabilities = ours.Capabilities.AddRange(Traits()) } }
+        : frame;
 }

@@ -144,7 +144,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         WriterBarrier.PassAsync(_connection.Database, _connection.Peer, _connection.Rows).PipeTo(
             Self, success: () => ReceivingEvent.Opened.Instance,
             failure: error => new ConnectionProtocol.Close(PeerClose.Transient, error.GetBaseException().Message));
-        InboundStream.Run(Context, _materializer, _connection.Socket, _connection.Database, _services, _link, _shell.Ended)
+        InboundStream.Run(Context, _materializer, _connection, _services, _link, _shell.Ended)
             .PipeTo(Self, failure: error => new ApplyProtocol.Failed(error.GetBaseException()));
     }
 
@@ -244,7 +244,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
 
     private void Send(ControlFrame frame)
     {
-        if (!_shell.Writer.Send(frame)) End(ConnectionEndKind.Resume, PeerClose.Transient, "the peer does not read");
+        if (!_shell.Writer.Send(_services.WithTraits(frame))) End(ConnectionEndKind.Resume, PeerClose.Transient, "the peer does not read");
     }
 
     private void OnSocketEnded(PeerClose close)

@@ -61,6 +61,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     /// <summary>The tables that the directions let pass.</summary>
     private TableFilter _directed;
     private SendingState _state;
+    private Routing.SuppliedTables? _supplied;
     private IActorRef? _subscription;
     private RecordServing? _records;
     private Core.Routing.DirectStream? _direct;
@@ -283,7 +284,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             PeerVotes = () => _services.Votes(_connection.Peer),
             Peer = _connection.Peer,
             Spread = _services.Spread is { } spread ? (spread, _connection.Peer) : null,
-            Supplied = _services.Spread?.SuppliedTo(_connection.Peer, _database),
+            Supplied = _supplied ??= _services.Spread?.SuppliedTo(_connection.Peer, _database),
             Serving = () => Volatile.Read(ref _state).Serving,
             AwayUntil = () => Volatile.Read(ref _state).Supply.AwayUntil,
         };
@@ -336,7 +337,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     {
         if (frame is ControlFrame.DbSchema schema && _services.Databases.Find(schema.Database) is { } database)
             frame = _services.Spread?.SuppliedTo(_connection.Peer, database).Announced(schema, database.Engine.Catalog) ?? frame;
-        if (!_shell.Writer.Send(frame)) End(ConnectionEndKind.Resume, PeerClose.Transient, "the peer does not read");
+        if (!_shell.Writer.Send(_services.WithTraits(frame))) End(ConnectionEndKind.Resume, PeerClose.Transient, "the peer does not read");
     }
 
     private void OnClose(ConnectionProtocol.Close close)

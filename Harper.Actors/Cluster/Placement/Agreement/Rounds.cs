@@ -79,7 +79,8 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         try
         {
             var database = await ReadyDatabaseAsync().ConfigureAwait(false);
-            if (await database.EndTablesAsync(decided.DueIn(database.Engine.Catalog)).ConfigureAwait(false) is { } refusal) throw Resign(lead, parts, $"cannot drop a table: {refusal}");
+            if (await database.EndTablesAsync(decided.DueIn(database.Engine.Catalog)).ConfigureAwait(false) is { } refusal)
+                throw Resign(lead, parts, $"cannot drop a table: {refusal}");
             var now = await time.NowAsync().ConfigureAwait(false);
             (round, Count) = (Take(), Count + 1);
             await (round is [{ IsDrop: true } drop] ? DropAsync(database, drop, now) : DecideAsync(database, round, now)).ConfigureAwait(false);

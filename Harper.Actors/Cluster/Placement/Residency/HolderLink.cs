@@ -31,6 +31,8 @@ internal sealed class HolderLink<T>(NodeName peer, Func<Task<IPeerSocket>> dial,
     /// <summary>The socket is open, and the last question got an answer.</summary>
     public bool IsSound => _failure is null && _line is { IsCompletedSuccessfully: true, Result.Socket.Ended.IsCompleted: false };
 
+    public bool IsIdle => Volatile.Read(ref _open) == 0;
+
     /// <param name="question">Makes the frame for an id.</param>
     public async Task<T?> AskAsync(Func<long, ControlFrame> question, TimeSpan patience, CancellationToken cancellation)
     {
@@ -81,9 +83,9 @@ internal sealed class HolderLink<T>(NodeName peer, Func<Task<IPeerSocket>> dial,
     {
         var line = new Line(await dial().ConfigureAwait(false), new());
         line.Socket.Identified();
-        _ = ReadAsync(line);
         opened(new OwnedSocket("asking", peer.Value, line.Socket)
         {
+            Reading = ReadAsync(line),
             Figures = () => [new("asked", Interlocked.Read(ref _ids)), new("waiting", line.Waiting.Count)],
         });
         return line;

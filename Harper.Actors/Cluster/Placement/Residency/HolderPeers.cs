@@ -32,7 +32,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private readonly ConcurrentDictionary<NodeName, HolderLink<ControlFrame.HolderResponse>> _passing = new();
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
     private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Polling> _polls = new();
-    private readonly ConcurrentDictionary<NodeName, bool> _attaching = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _attaching = new(), _keeping = new();
     private long _meetings;
 
     public NodeName Self => view.Settings.Self;
@@ -53,6 +53,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _writing[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Writes) == true;
         _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
         _attaching[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Attached) == true;
+        _keeping[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.KeepsAll) == true;
         Interlocked.Increment(ref _meetings);
     }
 
@@ -195,22 +196,23 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     /// <summary>Asks the peers whose turn it is, and forgets peers and tables that are gone.</summary>
     /// <param name="ticks">How many intervals have passed. 0: only peers are asked that have news, or have not heard those of this node.</param>
-    public void Poll(IEnumerable<SpreadTable> tables, int ticks, CancellationToken stopping)
+    /// <returns>The polls that have begun, which the calling actor owns.</returns>
+    public List<Task> Poll(IEnumerable<SpreadTable> tables, int ticks, CancellationToken stopping)
     {
-        var asked = new HashSet<NodeName>();
+        var (asked, polls) = (new HashSet<NodeName>(), new List<Task>());
         foreach (var table in tables)
         {
             var around = Around(table);
             asked.UnionWith(around.Roles.Neighbours.Concat(around.Roles.Hubs).Concat(around.Gossiped));
-            if (ticks > 0) table.Links.Poll(around.Gossiped, stopping);
-            _ = table.Attachment.PollAsync(isDue: ticks > 0, stopping);
+            if (ticks > 0) polls.AddRange(table.Links.Poll(around.Gossiped, stopping));
+            polls.Add(table.Attachment.PollAsync(isDue: ticks > 0, stopping));
         }
 
         var shared = tables.SelectMany(table => PeersOf(table).Select(peer => (peer.Peer, Table: table))).ToHashSet();
         foreach (var gone in _heard.Keys.Except(shared))
             if (_heard.TryRemove(gone, out _)) gone.Table.Routed.Hear(gone.Peer, null);
         foreach (var gone in _links.Keys.Except(asked).Except(shared.Select(each => each.Peer)))
-            if (_links.TryRemove(gone, out var link)) link.Close();
+            if ((stopping.IsCancellationRequested || _links.GetValueOrDefault(gone) is { IsIdle: true }) && _links.TryRemove(gone, out var link)) link.Close();
         foreach (var gone in _passing.Keys.Where(peer => !IsPeer(peer)))
             if (_passing.TryRemove(gone, out var link)) link.Close();
         foreach (var gone in _polls.Keys.Except(shared.Select(each => (each.Peer, each.Table.Database.Name)))) _polls.TryRemove(gone, out _);
@@ -228,8 +230,10 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
                     || _links.GetValueOrDefault(peer) is not { IsSound: true }));
             if (!isDue || polling.IsAsking) continue;
             (polling.IsAsking, polling.IsUrgent, polling.OwnNews, polling.Rested) = (true, false, news, 0);
-            _ = PollAsync(peer, [.. group], polling, stopping);
+            polls.Add(PollAsync(peer, [.. group], polling, stopping));
         }
+
+        return polls;
     }
 
     private async Task PollAsync(NodeName peer, List<SpreadTable> tables, Polling polling, CancellationToken stopping)
@@ -283,7 +287,8 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         return table.Peers is { } known && known.IsOf(sources) ? known : table.Peers = WorkOut(sources, table);
     }
 
-    private TablePeers WorkOut(TablePeers.Sources sources, SpreadTable table) => new(sources, table.Name, peer => LevelOf(peer, table));
+    private TablePeers WorkOut(TablePeers.Sources sources, SpreadTable table) =>
+        new(sources, table.Name, peer => LevelOf(peer, table), _keeping.GetValueOrDefault);
 
     private Heard HeardOf(NodeName peer, SpreadTable table) =>
         _heard.GetOrAdd((peer, table), static (_, now) => new Heard(null, "it has not answered yet", now, now, now), Stopwatch.GetTimestamp());

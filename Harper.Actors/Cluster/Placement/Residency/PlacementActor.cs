@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Harper.Actors.Describe;
 using Harper.Actors.Node;
+using Harper.Actors.Routing;
 using Harper.Actors.Supervision;
 using Harper.Core.Identity;
 
@@ -18,6 +19,7 @@ internal sealed class PlacementActor : DescribedActor
     private readonly PlacementActors _all;
     private readonly (DatabaseName, Guid) _id;
     private readonly CancellationTokenSource _stopping = new();
+    private readonly Dictionary<NodeName, Need> _versions = [];
     private Turn? _turn;
     private Need _steering, _moving;
     private long _works;
@@ -29,6 +31,8 @@ internal sealed class PlacementActor : DescribedActor
         Receive<WorkDue>(due => StartWork(due.Table));
         Receive<Steered>(OnSteered);
         Receive<Moved>(OnMoved);
+        Receive<VersionWanted>(OnVersionWanted);
+        Receive<VersionAsked>(OnVersionAsked);
     }
 
     private enum Need { None, Running, RunsAgain }
@@ -116,6 +120,18 @@ internal sealed class PlacementActor : DescribedActor
         else _moving = Need.None;
     }
 
+    private void OnVersionWanted(VersionWanted wanted)
+    {
+        var asked = new VersionAsked(wanted);
+        if (!_versions.TryAdd(wanted.Origin, Need.Running)) _versions[wanted.Origin] = Need.RunsAgain;
+        else LateVersions.AskAsync(wanted.Table, wanted.Origin, _stopping.Token).PipeTo(Self, success: () => asked, failure: _ => asked);
+    }
+
+    private void OnVersionAsked(VersionAsked asked)
+    {
+        if (_versions.Remove(asked.Wanted.Origin, out var need) && need == Need.RunsAgain) OnVersionWanted(asked.Wanted);
+    }
+
     /// <summary>A restart would end the feed of the table's subscribers, and the next turn repeats the step anyway.</summary>
     private void Warn(Exception? failure)
     {
@@ -132,6 +148,10 @@ internal sealed class PlacementActor : DescribedActor
 
     /// <param name="By">The instance that began the step, which a restart replaces.</param>
     internal sealed record Steered(PlacementActor By, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    internal sealed record VersionWanted(RoutedTable Table, NodeName Origin) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    private sealed record VersionAsked(VersionWanted Wanted) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Moved(PlacementActor By, bool HasMore, Exception? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 }

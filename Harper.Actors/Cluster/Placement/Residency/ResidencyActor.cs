@@ -35,6 +35,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
         Receive<Woken>(_ => OnWoken());
         Receive<PlacementActor.Steered>(_ => OnSteered());
         Receive<Followed>(OnFollowed);
+        Receive<PollFailed>(failed => _log.Warning(failed.Cause, "A peer could not be asked about spread tables; trying again"));
         Receive<OwnedSocket>(socket => Context.ActorOf(SocketActor.Props(socket), socket.NameOf(++_sockets)));
     }
 
@@ -74,7 +75,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
         if (tables.Count == 0 && !_hadTables && !_tables.Databases!.All.Any(database => _tables.Settings.ReplicateTo(database.Name) > 0)) return;
         _hadTables = tables.Count > 0;
         if (++_ticks < HolderPeers.IdleIntervals && Rests(tables)) return;
-        _tables.Peers.Poll(tables, _ticks, _stopping.Token);
+        Poll(tables, _ticks);
         (_ticks, _seen) = (0, [.. StatesOf(tables)]);
         _tables.Referred.Keep(tables);
         var alarms = tables.SelectMany(ResidencyReport.AlarmsOf).Distinct().ToDictionary(alarm => alarm, alarm => _alarms.GetValueOrDefault(alarm) + 1);
@@ -87,6 +88,7 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     private bool Rests(List<SpreadTable> tables) =>
         tables.Count > 0 && _alarms.Count == 0 && _tables.Peers.AreCalm && StatesOf(tables).SequenceEqual(_seen, ReferenceEqualityComparer.Instance)
         && tables.TrueForAll(table => table is { Definition.IsRouted: true, Routed: { IsProven: true, IsBehind: false }, Status.Waiting: 0 }
+            && !table.Routed.Reunion.IsPending
             && table.Status.Followed >= table.Database.LogEnd && !(table.Definition is { IsStrict: true } strict && table.Scrub.IsDue(strict)));
 
     /// <summary>Values that are replaced whenever something changes in them.</summary>
@@ -116,7 +118,13 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     private void OnSteered()
     {
         _steering.Remove(Sender);
-        if (_steering.Count == 0) _tables.Peers.Poll(_tables.All, ticks: 0, _stopping.Token);
+        if (_steering.Count == 0) Poll(_tables.All, ticks: 0);
+    }
+
+    private void Poll(IEnumerable<SpreadTable> tables, int ticks)
+    {
+        foreach (var poll in _tables.Peers.Poll(tables, ticks, _stopping.Token))
+            if (!poll.IsCompletedSuccessfully) poll.PipeTo(Self, failure: error => new PollFailed(error));
     }
 
     private void OnFollowed(Followed followed)
@@ -128,6 +136,8 @@ internal sealed class ResidencyActor : DescribedActor, IWithTimers
     private sealed record Tick : INotInfluenceReceiveTimeout;
 
     private sealed record Woken;
+
+    private sealed record PollFailed(Exception Cause) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed record Followed(Exception? Failure) : INoSerializationVerificationNeeded;
 }

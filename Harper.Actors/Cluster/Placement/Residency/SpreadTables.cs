@@ -4,6 +4,7 @@ using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Describe;
 using Harper.Actors.Membership;
+using Harper.Actors.Node;
 using Harper.Actors.Operations;
 using Harper.Actors.Routing;
 using Harper.Actors.Transport;
@@ -91,6 +92,10 @@ public sealed class SpreadTables
         table.Residency is null || (Peers.RolesOf(Of(database, table)) is var roles
             && (table.IsRouted ? !roles.IsAttached && roles.Central.Contains(peer) : !(roles.IsAttached && _view.Settings.KeepsAll)));
 
+    /// <summary>The neighbours from which this node takes changes of the table.</summary>
+    internal IEnumerable<MemberPresence> WritersOf(SpreadTable table) =>
+        (_view.Of(table.Database.Name) ?? []).Where(member => Peers.Around(table).FlowOf(member.Name) is { Receives: true } or { IsFiltered: true });
+
     internal void NoteBlockedRead() => Interlocked.Increment(ref _blockedReads);
 
     /// <summary>Forgets tables that were dropped, and spreads those for which the configuration asks.</summary>
@@ -169,7 +174,6 @@ public sealed class SpreadTables
                 return new ControlFrame.HolderResponse(request.RequestId, await taking.ConfigureAwait(false));
             }
 
-            var sends = known.LinkWith(peer, LocalDatabase.Of(catalog)).Sends;
             if (question.Topic is HolderTopic.Tables or HolderTopic.Reports)
             {
                 // A node that keeps the rows would stop trusting them if it heard that the table is routed.
@@ -193,7 +197,7 @@ public sealed class SpreadTables
             if (asked.IsStrict && question.Topic == HolderTopic.Rows && !Peers.MayRoute(peer)) throw new OperationError(403, "the rule of the table is strict");
             return new ControlFrame.HolderResponse(request.RequestId, await HolderAnswers.AnswerAsync(spread, question, cancellation).ConfigureAwait(false));
 
-            bool MayRead(SpreadTable table) => LocalTables.MayPass(catalog, table.Name, sends) || Peers.Around(table).HandsOverWith(peer);
+            bool MayRead(SpreadTable table) => Peers.Around(table) is var around && (around.FlowOf(peer).Sends || around.HandsOverWith(peer));
         }
         catch (Exception failure)
         {

@@ -22,7 +22,7 @@ internal sealed class TablePeers
     private readonly TableName _table;
     private readonly NodeName _self;
 
-    public TablePeers(Sources sources, TableName table, Func<NodeName, PeerLevel> levelOf)
+    public TablePeers(Sources sources, TableName table, Func<NodeName, PeerLevel> levelOf, Func<NodeName, bool> keepsAll)
     {
         var (known, local, definition) = (sources.Membership, LocalDatabase.Of(sources.Catalog), sources.Catalog.Find(table));
         (_sources, _table, _self) = (sources, table, known.Settings.Self);
@@ -62,7 +62,7 @@ internal sealed class TablePeers
 
         // A peer whose record is still on its way is about to be a member.
         var joining = able.Select(peer => peer.Peer).Except(listed).Where(peer => _flows[peer].IsWhole);
-        var asking = attaching.Where(peer => Roles.Neighbours.Contains(peer) && (rule.IsStrict || known.Plan.Peers[peer].Record?.KeepsAll != true));
+        var asking = attaching.Where(peer => Roles.Neighbours.Contains(peer) && (rule.IsStrict || !keepsAll(peer)));
         _sharing = members.Concat(asking).Concat(Roles.Hubs).Concat(joining).ToFrozenSet();
         Obstacle = ObstacleOf(members, levelOf);
 

@@ -15,10 +15,11 @@ internal static class RoutedAnswers
     public static async Task<RoutedAnswer> AnswerAsync(RoutedTable table, RoutedQuestion question, CancellationToken cancellation)
     {
         if (table.Routing is null) throw new OperationError(503, "it does not route the table");
-        table.Versions.AskFor(question.AtLeast);
+        LateVersions.AskFor(table, question.AtLeast);
         for (int waited = 0, pause = 1; !HasReached(table, question) && waited < LongestWaitMs; waited += pause, pause = Math.Min(pause * 2, 50))
             await table.Table.Holders.PauseAsync(pause, cancellation).ConfigureAwait(false);
 
+        var isApart = table.Reunion.Awaits(question.Asker) || (table.Layout.IsScattered && table.Reunion.IsCrossedBy(question.AtLeast));
         var before = table.Header() with { HasReached = HasReached(table, question) };
         var body = await BodyAsync(table, question, cancellation).ConfigureAwait(false);
         var after = table.Header();
@@ -30,6 +31,7 @@ internal static class RoutedAnswers
             HasReached = before.HasReached,
             IsProven = before.IsProven && after.IsProven && before.LayoutId == after.LayoutId,
             IsBehind = before.IsBehind || after.IsBehind,
+            IsReturning = before.IsReturning || isApart,
             Relied = isSame ? after.Relied : before.Relied.IsEmpty || after.Relied.IsEmpty ? [] : [.. before.Relied.Except(after.Relied), .. after.Relied],
         };
         return new RoutedAnswer(header, body);

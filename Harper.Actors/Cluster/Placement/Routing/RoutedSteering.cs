@@ -49,7 +49,9 @@ internal sealed class RoutedSteering(RoutedTable routed)
         if (Interlocked.Exchange(ref _isStepping, 1) == 1) return;
         try
         {
-            var (before, sight) = (_seen, _seen = Look());
+            var (before, sight) = (_seen, Look());
+            routed.Reunion.Note(sight.Present);
+            _seen = sight;
             WatchProgress(sight);
             var edit = Table.IsAttached ? await Table.Attachment.NextEditAsync().ConfigureAwait(false) : EditFor(sight.Situation);
             if (edit is not null && Table.Definition is not null)
@@ -120,7 +122,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
             IsBehind = routing is { IsRouted: true } && routed.IsBehind,
             PlacedTo = routed.PlacedTo,
             Delivered = routed.Delivered,
-            Records = Table.Database.Engine.Statistics.Rows.GetValueOrDefault(Table.Name),
+            Records = Table.Database.Engine.Counts.Rows.GetValueOrDefault(Table.Name),
         };
     }
 

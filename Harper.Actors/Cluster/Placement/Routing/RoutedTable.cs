@@ -22,7 +22,8 @@ internal sealed class RoutedTable
     private int _dropping;
     private double _droppedAt = double.NegativeInfinity;
 
-    public RoutedTable(SpreadTable table) => (Table, Steering, Deliveries) = (table, new RoutedSteering(this), new Deliveries(this));
+    public RoutedTable(SpreadTable table) =>
+        (Table, Steering, Deliveries, Reunion) = (table, new RoutedSteering(this), new Deliveries(this), new Reunion(this, table));
 
     public SpreadTable Table { get; }
 
@@ -30,9 +31,9 @@ internal sealed class RoutedTable
 
     public Deliveries Deliveries { get; }
 
-    public RoutedKeeper Keeper => LazyInitializer.EnsureInitialized(ref field, () => new RoutedKeeper(this));
+    public Reunion Reunion { get; }
 
-    public LateVersions Versions => LazyInitializer.EnsureInitialized(ref field, () => new LateVersions(this));
+    public RoutedKeeper Keeper => LazyInitializer.EnsureInitialized(ref field, () => new RoutedKeeper(this));
 
     public NodeName Self => Table.Self;
 
@@ -76,6 +77,10 @@ internal sealed class RoutedTable
 
     public bool IsPresent(NodeName node) => node == Self || Steering.Seen.Present.Contains(node);
 
+    /// <summary>Whether an origin has said that every holder has its changes up to a version.</summary>
+    public bool HasDelivered(NodeName origin, double version) =>
+        Reports.GetValueOrDefault(origin) is { Walked: true } report && report.Delivered.Values.All(delivered => delivered >= version);
+
     public bool HasWalked(TableRouting routing) => _walked is { } walked && (walked.Layout.Id, walked.Since) == (routing.Layout.Id, routing.Since);
 
     /// <param name="under">The routing with which the walk began; null: the table must be walked again.</param>
@@ -105,6 +110,7 @@ internal sealed class RoutedTable
         return new RoutedHeader(Self, Table.Life, routing?.Layout.Id ?? 0, Steering.Proves(routing), IsBehind, routing?.Relied ?? [])
         {
             Drops = Drops,
+            IsReturning = Reunion.IsPending,
             QuietMs = Volatile.Read(ref _dropping) > 0 ? 0 : Table.Now - Volatile.Read(ref _droppedAt),
         };
     }
@@ -115,13 +121,14 @@ internal sealed class RoutedTable
         NodeName node, byte topic, ReadOnlyMemory<byte> body, TimeSpan patience, CancellationToken cancellation,
         ImmutableDictionary<NodeName, double>? atLeast = null, Layout? under = null)
     {
-        var layout = under ?? Layout;
+        var (layout, wasApart) = (under ?? Layout, Reunion.Awaits(node));
         var question = new RoutedQuestion(topic, Self, layout.Id, atLeast ?? Nothing, body);
         try
         {
             if (node == Self) return (await RoutedAnswers.AnswerAsync(this, question, cancellation).ConfigureAwait(false), null);
             var asking = HubQuestions.AskAsync(Table, node, Table.Question(HolderTopic.Routed) with { Body = question.Write() }, patience, cancellation);
-            return (RoutedAnswer.Read(await asking.ConfigureAwait(false), node, layout), null);
+            var answer = RoutedAnswer.Read(await asking.ConfigureAwait(false), node, layout);
+            return (wasApart ? answer with { Header = answer.Header with { IsReturning = true } } : answer, null);
         }
         catch (Exception failure) when (failure is OperationError or InvalidDataException or ValueFormatException)
         {

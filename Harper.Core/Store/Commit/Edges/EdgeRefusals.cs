@@ -1,6 +1,8 @@
 using Harper.Core.Commit;
+using Harper.Core.Records;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
+using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 
@@ -35,9 +37,17 @@ internal static class EdgeRefusals
         var (transaction, stamp) = (request.Transaction, request.Transaction.Stamp);
         if (request.Rows is not null || group.Positions.FilterOfEdge(stamp.Origin) is not { } filter || RepeatedChanges.IsSetAside(group, stamp)) return false;
         var lacking = transaction.Changes.RemoveAll(change => change.Kind == ChangeKind.Message || !filter.Limits(change.Table, toEdge: false)
-            || !group.State.Tables.TryGetValue(change.Table, out var table) || Routing.SpreadFilter.Applies(table.Definition)
-            || group.Find(table, change.Key).Current?.Has(stamp) == true);
-        return !lacking.IsEmpty && RemoteResolution.Apply(group, transaction with { Changes = lacking }, RemoteResolution.Unordered, request);
+            || !group.State.Tables.TryGetValue(change.Table, out var table)
+            || (Routing.SpreadFilter.Applies(table.Definition) ? !Withdraw(group, change, stamp) : group.Find(table, change.Key).Current?.Has(stamp) == true));
+        if (lacking.IsEmpty) return false;
+
+        // A keeper may have brought the row first, but the peers that have read past the refusal hear of the change only from this log.
+        var isSpread = lacking.Any(change => EdgeResolution.IsOfSpreadTable(group, change));
+        if (RemoteResolution.Apply(group, transaction with { Changes = lacking }, RemoteResolution.Unordered, isSpread ? null : request)) return true;
+        if (isSpread) group.Log(stamp, RemoteResolution.Unordered, transaction.User, [.. lacking.Select(Logged)]);
+        return isSpread;
+
+        LoggedChange Logged(Change change) => new(change, IsStub: false, TransactionChanges.HeldOf(group, change));
     }
 
     /// <summary>Comes after the last request of a group.</summary>
@@ -48,6 +58,35 @@ internal static class EdgeRefusals
             ReviseStored(group);
         foreach (var (filter, copied) in group.Refused?.DistinctBy(each => (each.Copied.Stamp, each.Copied.Change.Table, each.Copied.Change.Key)) ?? [])
             if (!Ends(group, filter, copied)) SetAside(group, filter, copied);
+    }
+
+    /// <summary>Ends the refusal of a change. A hub may lack the row of a spread table, so only that refusal tells that it lacks the change.</summary>
+    /// <returns>False: there is no such refusal.</returns>
+    private static bool Withdraw(CommitGroup group, Change change, Stamp stamp)
+    {
+        if (group.Refused is { } refused && refused.FindIndex(each => IsSame(each.Copied.Change) && each.Copied.Stamp == stamp) is >= 0 and var at)
+        {
+            var withdrawn = refused[at];
+            refused.RemoveAt(at);
+            group.OnUndo(() => refused.Insert(at, withdrawn));
+            return true;
+        }
+
+        if (group.State.Quarantine.Transactions == 0) return false;
+        var (key, value) = (new ByteBuilder(32), new ByteBuilder(256));
+        QuarantineCodec.WriteKey(key, stamp, group.State.Origins, change.Key);
+
+        // The store still shows the entry when the change comes from two peers in one group.
+        if (!group.State.Store.TryGet(Family.Quarantine, key.Written, value) || group.Logged.Any(HasTaken)
+            || QuarantineCodec.Read(value.Written).Entry is not { ReleaseAt: null } entry || !entry.Transaction.Changes.All(IsSame))
+            return false;
+        group.Batch.Delete(Family.Quarantine, key.Written);
+        QuarantineResolution.Count(group, -1, -value.Length);
+        return true;
+
+        bool IsSame(Change other) => other.Table == change.Table && other.Key == change.Key;
+
+        bool HasTaken(LoggedTransaction logged) => logged.Stamp == stamp && logged.Changes.Any(each => IsSame(each.Change));
     }
 
     /// <summary>Only a change that is not newer than a refused one can end its refusal, so most groups read no entry.</summary>
@@ -72,6 +111,7 @@ internal static class EdgeRefusals
     private static bool Ends(CommitGroup group, RowFilter filter, CopiedChange copied)
     {
         var (change, stamp) = copied;
+        if (EdgeResolution.IsOfSpreadTable(group, change)) return false;
         if (!group.State.Tables.TryGetValue(change.Table, out var table) || group.Find(table, change.Key) is not { Changed: true, Current: { } row })
             return false;
         if (row.Has(stamp)) return true;

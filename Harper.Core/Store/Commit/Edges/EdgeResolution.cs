@@ -65,14 +65,15 @@ internal static class EdgeResolution
     }
 
     /// <summary>Returns the transaction without the changes that this node does not take.</summary>
-    public static Transaction Guard(CommitGroup group, RowFilter filter, NodeName via, Transaction transaction)
+    public static Transaction Guard(CommitGroup group, RowFilter filter, CommitRequest.Remote request)
     {
-        var isEdge = filter.Edge == group.State.Self;
+        var (isEdge, via, transaction) = (filter.Edge == group.State.Self, request.Via, request.Transaction);
 
         // The row may have become another's since the hub took the change.
         var isKnown = !isEdge && transaction.Stamp.Version <= group.Positions.Through.GetValueOrDefault(via);
         var taken = transaction.Changes.RemoveAll(change =>
-            filter.Limits(change.Table, isEdge) && (isKnown || Taken(group, filter, via, [new CopiedChange(change, transaction.Stamp)]).Count == 0));
+            filter.Limits(change.Table, isEdge)
+            && (isKnown || Taken(group, filter, via, [new CopiedChange(change, transaction.Stamp)], request.Lent).Count == 0));
         return taken.Length == transaction.Changes.Length ? transaction : transaction with { Changes = taken };
     }
 
@@ -92,8 +93,9 @@ internal static class EdgeResolution
 
             while (end < changes.Length && changes[end] is { Leaves: false, Copied.Change: var next } && next.Key == change.Key && next.Table == change.Table)
                 end++;
-            var taken = Taken(group, filter, request.Via, [.. changes[first..end].Select(each => Adopted(group, request.Via, each.Copied))], isRow: true);
-            var summed = filter.Edge == group.State.Self && filter.IsTrusted && taken.Count > 0 ? CopiedSums.United(group, taken) : null;
+            List<CopiedChange> ofRow = [.. changes[first..end].Select(each => Adopted(group, request.Via, each.Copied))];
+            var taken = Taken(group, filter, request.Via, ofRow, request.Lent, isRow: true);
+            var summed = filter.Edge == group.State.Self && taken.Count > 0 && IsOfSpreadTable(group, change) ? CopiedSums.United(group, taken) : null;
             taken.RemoveAll(copied => IsAddedUp(group, copied));
 
             // A hub logs all, because its peers hear of these rows by no copy.
@@ -140,6 +142,9 @@ internal static class EdgeResolution
         group.State.NoteUnlogged(row.Table.Name);
     }
 
+    public static bool IsOfSpreadTable(CommitGroup group, in Change change) =>
+        group.State.Tables.TryGetValue(change.Table, out var table) && SpreadFilter.Applies(table.Definition);
+
     private static CopiedChange Adopted(CommitGroup group, NodeName via, in CopiedChange copied) =>
         Values.BlobValue.Files(copied.Change.Value) is null ? copied : copied with { Change = group.State.Blobs.Adopt(group, via, copied.Change) };
 
@@ -157,16 +162,24 @@ internal static class EdgeResolution
     }
 
     /// <summary>Judges the changes of one row together, and returns all of them or none.</summary>
-    private static List<CopiedChange> Taken(CommitGroup group, RowFilter filter, NodeName via, List<CopiedChange> changes, bool isRow = false)
+    private static List<CopiedChange> Taken(CommitGroup group, RowFilter filter, NodeName via, List<CopiedChange> changes, EdgeLoan? lent, bool isRow = false)
     {
         var (first, isEdge) = (changes[0].Change, filter.Edge == group.State.Self);
         if (TableChanges.FindOrMake(group, first.Table) is not { } table || !table.Definition.Allows(TableFeature.RowFilter)) return [];
         if (filter.ConditionOf(first.Table, isEdge) is not { } condition) return changes;
         var before = group.Find(table, first.Key).Current is { IsGoneHere: false } current ? current : null;
 
-        // The edge also hears of the deletes of other rows, whose keys it must not store.
-        if (filter.IsTrusted && SpreadFilter.Applies(table.Definition) && (!isEdge || (before is null && changes is [{ Change.Kind: ChangeKind.Delete }])))
-            return isEdge ? [] : changes;
+        before = lent?.With(first, before, table.Expiry) ?? before;
+        if (SpreadFilter.Applies(table.Definition) && first.Kind != ChangeKind.Message)
+        {
+            // An edge may hear of the delete of a row that it has lost before.
+            if (isEdge && before is null && changes is [{ Change.Kind: ChangeKind.Delete }]) return [];
+
+            // The replicas may have the change from another hub. It does no harm, and nodes that keep rows need it from this log.
+            if (!isEdge && before is not null && !changes.Exists(copied => RowMerge.Apply(before, copied.Change, copied.Stamp, table.Expiry).Changed))
+                return changes;
+        }
+
         if (isEdge && before is null && AgreedGuard.HasLeftEdge(group, changes)) return [];
         if (isEdge) return EdgeTakes(condition, table, before, changes) ? changes : [];
         if (HubTakes(condition, table, before, changes, group.Now, isRow)) return changes;

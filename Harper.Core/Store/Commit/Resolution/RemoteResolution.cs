@@ -16,7 +16,7 @@ internal static class RemoteResolution
 
     public static CommitResult Resolve(CommitGroup group, CommitRequest.Remote request)
     {
-        if (request.Rows is { } rows) request = request with { Transaction = Edges.EdgeResolution.Guard(group, rows, request.Via, request.Transaction) };
+        if (request.Rows is { } rows) request = request with { Transaction = Edges.EdgeResolution.Guard(group, rows, request) };
         if (request.HasBlobs) request = request with { Transaction = WithContents(group, request) };
         return request.Run is { IsUnversioned: true } ? MessageResolution.Unversioned(group, request) : Merge(group, request);
     }

@@ -11,9 +11,9 @@ namespace Harper.Core.Edges;
 /// <summary>The rows that pass between an edge and a hub in one database (rule 48). Both nodes have the same filter, or the database does not flow.</summary>
 internal sealed class RowFilter : IEquatable<RowFilter>
 {
-    public RowFilter(NodeName edge, ImmutableDictionary<TableName, RowCondition> down, ImmutableDictionary<TableName, RowCondition> up, bool isTrusted = false)
+    public RowFilter(NodeName edge, ImmutableDictionary<TableName, RowCondition> down, ImmutableDictionary<TableName, RowCondition> up)
     {
-        (Edge, Down, Up, IsTrusted) = (edge, down, up, isTrusted);
+        (Edge, Down, Up) = (edge, down, up);
         var json = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(json))
         {
@@ -27,9 +27,6 @@ internal sealed class RowFilter : IEquatable<RowFilter>
     }
 
     public NodeName Edge { get; }
-
-    /// <summary>The operator accepts that no hub guards the rows of spread tables.</summary>
-    public bool IsTrusted { get; }
 
     /// <summary>What the edge gets.</summary>
     public ImmutableDictionary<TableName, RowCondition> Down { get; }
@@ -47,8 +44,7 @@ internal sealed class RowFilter : IEquatable<RowFilter>
     public static RowFilter Parse(string text)
     {
         using var json = JsonDocument.Parse(text);
-        var isTrusted = json.RootElement.TryGetProperty("trusted", out _);
-        return new RowFilter(new NodeName(json.RootElement.GetProperty("edge").GetString()!), Read("gets"), Read("gives"), isTrusted);
+        return new RowFilter(new NodeName(json.RootElement.GetProperty("edge").GetString()!), Read("gets"), Read("gives"));
 
         ImmutableDictionary<TableName, RowCondition> Read(string name) => json.RootElement.GetProperty(name).EnumerateObject()
             .ToImmutableDictionary(table => new TableName(table.Name), table => RowCondition.Parse(table.Value)!);
@@ -72,7 +68,6 @@ internal sealed class RowFilter : IEquatable<RowFilter>
     public void WriteMembers(Utf8JsonWriter writer)
     {
         writer.WriteString("edge", Edge.Value);
-        if (IsTrusted) writer.WriteBoolean("trusted", true);
         Write(writer, "gets", Down);
         Write(writer, "gives", Up);
     }

@@ -41,11 +41,14 @@ internal sealed record RoutedHeader(NodeName Node, string Life, ulong LayoutId, 
 
     /// <summary>The node had come to <see cref="RoutedQuestion.AtLeast"/>.</summary>
     public bool HasReached { get; init; } = true;
+
+    /// <summary>A cut has just ended, so the node does not answer for a row alone. Unlike one that is behind, it makes no reader wait.</summary>
+    public bool IsReturning { get; init; }
 }
 
 internal sealed record RoutedAnswer(RoutedHeader Header, ReadOnlyMemory<byte> Body)
 {
-    private const int Proven = 1, Behind = 2, Reached = 4, AsAsked = 8;
+    private const int Proven = 1, Behind = 2, Reached = 4, AsAsked = 8, Returning = 16;
 
     /// <param name="asked">The layout that the question named.</param>
     /// <exception cref="InvalidDataException">The bytes are no answer.</exception>
@@ -59,6 +62,7 @@ internal sealed record RoutedAnswer(RoutedHeader Header, ReadOnlyMemory<byte> Bo
         var header = new RoutedHeader(node, life, id, (flags & Proven) != 0, (flags & Behind) != 0, RoutingBytes.ReadLayouts(ref from, asked))
         {
             HasReached = (flags & Reached) != 0,
+            IsReturning = (flags & Returning) != 0,
             Drops = (long)from.Double(),
             QuietMs = from.Double(),
         };
@@ -71,7 +75,8 @@ internal sealed record RoutedAnswer(RoutedHeader Header, ReadOnlyMemory<byte> Bo
         var bytes = new ArrayBufferWriter<byte>(Body.Length + 128);
         var to = new StoredWriter(bytes);
         var isAsAsked = Header.LayoutId == asked && Header.Relied is [.., var last] && last.Id == asked && last.Has(Header.Node, Header.Life);
-        to.Number((Header.IsProven ? Proven : 0) | (Header.IsBehind ? Behind : 0) | (Header.HasReached ? Reached : 0) | (isAsAsked ? AsAsked : 0));
+        to.Number((Header.IsProven ? Proven : 0) | (Header.IsBehind ? Behind : 0) | (Header.HasReached ? Reached : 0) | (isAsAsked ? AsAsked : 0)
+            | (Header.IsReturning ? Returning : 0));
         if (!isAsAsked)
         {
             to.Text(Header.Life);

@@ -5,13 +5,14 @@ using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Records;
 using Harper.Core.Residency;
+using Harper.Core.Routing;
 
 namespace Harper.Actors.Routing;
 
 /// <summary>The questions between attached nodes and their hubs. One of them wraps a question for a node that the asker does not reach itself.</summary>
 internal static class HubQuestions
 {
-    public const byte Centre = 1, Links = 2, Relayed = 3;
+    public const byte Centre = 1, Links = 2, Relayed = 3, Keys = 4;
 
     /// <summary>Nodes that know other links may pass a question in a circle.</summary>
     private const int MostHops = 16, LongestPatienceMs = 600_000;
@@ -33,6 +34,7 @@ internal static class HubQuestions
     {
         if (body.Span is [Centre, ..]) return table.Attachment.Answer(peer, body[1..]);
         if (body.Span is [Links, ..]) return table.Links.Answer();
+        if (body.Span is [Keys, ..]) return KeysFor(peer, table, body[1..]);
         if (body.Span is not [Relayed, ..]) throw OperationError.Bad(HolderAnswers.UnknownTopic);
         var (node, hops, patienceMs, bytes) = Unwrap(body);
         var question = HolderQuestion.Read(bytes);
@@ -50,6 +52,15 @@ internal static class HubQuestions
     public static ReadOnlyMemory<byte> Innermost(ReadOnlyMemory<byte> question) =>
         question.Span is [(byte)HolderTopic.Attached, ..] && HolderQuestion.Read(question).Body is { Span: [Relayed, ..] } body
             ? Unwrap(body).Question : question;
+
+    private static ReadOnlyMemory<byte> KeysFor(NodeName hub, SpreadTable table, ReadOnlyMemory<byte> after)
+    {
+        using var view = table.Database.OpenView();
+        var filter = table.Database.Engine.Positions.RowFilters.GetValueOrDefault(hub);
+        return filter?.Edge == table.Self && filter.Down.ContainsKey(table.Name) && table.In(view.Catalog) is { } definition
+            ? EdgeKeys.Page(view, definition, filter, after)
+            : throw new OperationError(403, $"it gets no rows of the table from {hub}");
+    }
 
     /// <summary>The next hub is tried only if the one before has failed at once, so that the asker's deadline holds.</summary>
     private static async Task<ReadOnlyMemory<byte>> AskThroughAsync(

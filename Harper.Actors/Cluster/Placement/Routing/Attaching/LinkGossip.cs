@@ -26,11 +26,10 @@ internal sealed class LinkGossip(SpreadTable table)
         }
     }
 
-    public void Poll(ImmutableArray<NodeName> peers, CancellationToken cancellation)
+    public List<Task> Poll(ImmutableArray<NodeName> peers, CancellationToken cancellation)
     {
         if (peers.IsEmpty) Volatile.Write(ref _others, Others.Clear());
-        foreach (var peer in peers)
-            if (_asked.TryAdd(peer, true)) _ = AskAsync(peer, cancellation);
+        return [.. peers.Where(peer => _asked.TryAdd(peer, true)).Select(peer => AskAsync(peer, cancellation))];
     }
 
     private async Task AskAsync(NodeName peer, CancellationToken cancellation)

@@ -18,6 +18,7 @@ internal sealed class ReplicaCopy(SuppliedTables kept, CopyPlan plan, int pageRo
 
     private Task<RowPage?> _fetching = Task.FromResult<RowPage?>(null);
     private CopyPlace? _at;
+    private SumBarrier? _barrier;
 
     /// <summary>The copy reads on when this has ended.</summary>
     public Task Pending => _fetching;
@@ -33,7 +34,7 @@ internal sealed class ReplicaCopy(SuppliedTables kept, CopyPlan plan, int pageRo
     {
         Pages = new CopiedPages([.. kept.In(catalog).Keys.Where(name => catalog.Find(name)!.IsRouted)], _at, SuppliedTables.OutcomeOf(_fetching))
         {
-            KnowsSums = kept.In(catalog).Values.All(table => !(table.Tables?.Peers.LevelOf(kept.Peer, table) < PeerLevel.Attaching)),
+            KnowsSums = kept.In(catalog).Values.All(KnowsSums),
             Local = [.. kept.HandedUp(catalog)],
         },
     };
@@ -41,8 +42,19 @@ internal sealed class ReplicaCopy(SuppliedTables kept, CopyPlan plan, int pageRo
     public void Fetch(CopyPlace at, DatabaseCatalog catalog)
     {
         if (kept.In(catalog).GetValueOrDefault(at.Table!.Value) is not { } table) return;
-        if (at.After is null) table.Waits.OnCopy(kept.Peer);
-        (_at, _fetching) = (at, kept.TryAsync(table, ReadAsync(table.Routed, at.After), static _ => null));
+        (_at, _fetching) = (at, kept.TryAsync(table, ReadWithSumsAsync(table, at.After), static _ => null));
+    }
+
+    private bool KnowsSums(SpreadTable table) => !(table.Tables?.Peers.LevelOf(kept.Peer, table) < PeerLevel.Attaching);
+
+    private async Task<RowPage> ReadWithSumsAsync(SpreadTable table, RecordKey? after)
+    {
+        var page = await ReadAsync(table.Routed, after).ConfigureAwait(false);
+        if (KnowsSums(table)) return page;
+        if (_barrier?.Table != table) _barrier = new SumBarrier(table, kept.Peer, plan.Vector);
+        if (_barrier.Passes(page)) return page;
+        await _barrier.ListenAsync().ConfigureAwait(false);
+        return await _barrier.CompleteAsync(await ReadAsync(table.Routed, after).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
     private async Task<RowPage> ReadAsync(RoutedTable routed, RecordKey? after)
@@ -78,6 +90,5 @@ internal sealed class ReplicaCopy(SuppliedTables kept, CopyPlan plan, int pageRo
     }
 
     /// <summary>The copy's vector must pass over no write that only an absent node has.</summary>
-    private bool HasDelivered(RoutedTable routed, NodeName node) => !plan.Vector.TryGetValue(node, out var version)
-        || (routed.Reports.GetValueOrDefault(node) is { Walked: true } report && report.Delivered.Values.All(delivered => delivered >= version));
+    private bool HasDelivered(RoutedTable routed, NodeName node) => !plan.Vector.TryGetValue(node, out var version) || routed.HasDelivered(node, version);
 }

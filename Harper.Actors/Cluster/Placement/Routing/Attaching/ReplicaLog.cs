@@ -16,8 +16,8 @@ using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.Routing;
 
-/// <summary>An origin whose changes a stream has left out answers again. The session ends, and the next one brings them by the peer's vector.</summary>
-internal sealed class OriginReturnedException(NodeName origin) : Exception($"the changes of {origin} can be passed on again");
+/// <summary>Ends a session in favour of a new one, which goes on from what the peer has.</summary>
+internal sealed class StreamOutdatedException(string reason) : Exception(reason);
 
 /// <summary>
 /// Completes the log for one stream to a peer that keeps rows of spread tables: with the changes that only their origins have whole, and for an edge with the
@@ -25,7 +25,7 @@ internal sealed class OriginReturnedException(NodeName origin) : Exception($"the
 /// </summary>
 internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
 {
-    private const int KeysAtOnce = 256;
+    private const int KeysAtOnce = ReplicaRows.KeysAtOnce;
     private const double WithheldAtLeastMs = 2000;
 
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
@@ -36,6 +36,9 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
 
     /// <summary>How far the transactions before one entry were sent, when they were too many for one stretch.</summary>
     private (double Position, double Through, double LastSent) _cut;
+
+    /// <summary>The peer is an original that takes the changes of all origins from this stream.</summary>
+    public bool TakesRelays { get; init; }
 
     /// <summary>The stream reads on when this has ended; null: nothing is being fetched.</summary>
     public Task? Pending => _completing;
@@ -62,6 +65,10 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         tables = tables.RemoveRange(tables.Keys.Where(name => !LocalTables.MayPass(catalog, name, plan.Filter)));
         if (tables.Count != _tables.Count || !tables.All(_tables.Contains)) (_tables, _completing) = (tables, null);
         WatchWithheld();
+
+        // A session that ends before its copy is confirmed would take that copy again.
+        if (kept.AreKeysOutgrown && database.Engine.Positions.Confirmed.GetValueOrDefault(kept.Peer) > plan.RowsAfter)
+            throw new StreamOutdatedException("the edge is to list its keys anew");
         if (_completing is null && (tables.IsEmpty || stretch.Transactions.IsEmpty)) return stretch;
         _completing ??= kept.TryAsync(tables.Values.First(), CompleteAsync(stretch, after, plan), _ => Waiting());
         if (!_completing.IsCompleted) return null;
@@ -85,21 +92,6 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         return count == entries.Length ? stretch : new LogStretch(entries[..count], entries[count - 1].Position);
     }
 
-    private static async Task<IEnumerable<Row?>> RowsOfAsync(SpreadTable table, RecordKey[] keys, ImmutableDictionary<NodeName, double> atLeast)
-    {
-        using var view = new SpreadView(table.Database.OpenView(), table.Database, table.Tables);
-        var definition = table.In(view.Catalog) ?? throw RoutedReads.Dropped(table);
-        if (definition.IsRouted)
-        {
-            var found = await RoutedLookup.FindAsync(table, keys, new LookupOptions { AsksAll = true, AtLeast = atLeast }, default).ConfigureAwait(false);
-            return found.Failure is { } unknown ? throw unknown : keys.Select((_, at) => found[at]);
-        }
-
-        var loans = Array.ConvertAll(keys, key => view.ReadRow(definition, key) is { } row ? new RowLoan(key, row) : null);
-        return await view.BorrowAsync(definition, [.. loans.OfType<RowLoan>()], null, default).ConfigureAwait(false) is { } failure
-            ? throw failure : loans.Select(loan => loan?.Seen is { IsEvicted: false } row ? row : null);
-    }
-
     private string? Waiting() => _withheld.IsEmpty ? null : $"only {string.Join(", ", _withheld.Keys.Order())} can complete its last writes";
 
     private void WatchWithheld()
@@ -109,14 +101,13 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
             var isOver = !_tables.ContainsValue(routed.Table) || routed.Routing is not { IsRouted: true } || !IsReplica(routed, origin)
                 || (routed.IsPresent(origin) && database.Now - since > WithheldAtLeastMs);
             routed.Table.Waits.Note(kept.Peer, isOver ? null : Waiting());
-            if (isOver) throw new OriginReturnedException(origin);
+            if (isOver) throw new StreamOutdatedException($"the changes of {origin} can be passed on again");
         }
     }
 
     private async Task<Completed> CompleteAsync(LogStretch stretch, double after, SendPlan plan)
     {
-        var filtered = _tables.Keys.Where(name => plan.Rows is { IsTrusted: true } rows && rows.Edge == kept.Peer && rows.Down.ContainsKey(name))
-            .ToHashSet();
+        var filtered = _tables.Keys.Where(name => plan.Rows is { } rows && rows.Edge == kept.Peer && rows.Down.ContainsKey(name)).ToHashSet();
         if (filtered.Count > 0) stretch = Shortened(stretch, filtered);
         var first = stretch.Transactions[0];
         var isResumed = _cut.Position == first.Position;
@@ -138,10 +129,12 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         var cut = log.CutAt > 0 ? (first.Position, log.CutAt, log.LastSent) : default;
         if (filtered.Count == 0) return new Completed(stretch, cut);
 
-        var changed = new EdgeRows(plan.Rows!, filtered);
+        var changed = new EdgeRows(plan.Rows!, filtered.ToDictionary(name => name, kept.KeysOf));
         foreach (var entry in stretch.Transactions.Where(entry => IsNews(entry, isFiltered: true))) changed.Note(entry);
+        foreach (var name in filtered.Where(name => changed.KeysOf(name).Any())) await kept.ListKeysAsync(_tables[name]).ConfigureAwait(false);
         foreach (var (name, keys) in filtered.SelectMany(name => changed.KeysOf(name).Chunk(KeysAtOnce).Select(keys => (name, keys))))
-            foreach (var (key, row) in keys.Zip(await RowsOfAsync(_tables[name], keys, changed.AtLeast).ConfigureAwait(false))) changed.Found(name, key, row);
+            foreach (var (key, row) in keys.Zip(await ReplicaRows.OfAsync(_tables[name], keys, changed.AtLeast, default).ConfigureAwait(false)))
+                changed.Found(name, key, row);
         return new Completed(changed.In(stretch), cut);
     }
 
@@ -160,18 +153,23 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         var asks = isReplica && (isOwed || routed.IsPresent(origin));
         var stretch = asks ? (await logs.HearAsync(origin, question, default).ConfigureAwait(false)).Stretch : null;
         var isShort = !isReplica || stretch is { IsShort: true } || (stretch is { HasMore: false } && stretch.Through < until);
-        var isBridged = !plan.ByVersion && routed.Table.Tables?.Membership.Records.Find(routed.Self)?.TermsWith(kept.Peer) is { IsBridge: true };
-        if (isBridged && (stretch is null || isShort)) routed.Table.Waits.Doubt(kept.Peer, origin);
+        var isBridged = TakesRelays && routed.Table.Tables?.Membership.Records.Find(routed.Self)?.TermsWith(kept.Peer) is { IsBridge: true };
         if (stretch is null)
         {
             // An original gets what the logs of the others lack from the origin itself, when that is back (rule 15).
             if (isReplica && isOwed) ImmutableInterlocked.TryAdd(ref _withheld, origin, (routed, database.Now));
-            (stretch, _) = await logs.AskOthersAsync(question, awaitsAll: false, default).ConfigureAwait(false);
+            (stretch, var isWhole) = await logs.AskOthersAsync(question, awaitsAll: false, default).ConfigureAwait(false);
+
+            // A bridged one reaches no origin, and has no vector by which it could ask for the rest later.
+            if (isBridged && isReplica && !(isWhole && !stretch.IsShort && routed.HasDelivered(origin, until)))
+                throw new OperationError(502, $"only {origin} can complete its last writes");
         }
 
-        if (isOwed && isShort
-            && await database.CommitAsync(new CommitRequest.Positions([new PositionUpdate.Incomplete(origin, until)])).ConfigureAwait(false)
-                is CommitResult.Rejected refused) throw new OperationError(503, refused.Message);
+        PositionUpdate? copy = !isShort ? null
+            : isOwed ? new PositionUpdate.Incomplete(origin, until)
+            : isBridged ? new PositionUpdate.CopyDue(kept.Peer) : null;
+        if (copy is not null
+            && await database.CommitAsync(new CommitRequest.Positions([copy])).ConfigureAwait(false) is CommitResult.Rejected refused) throw new OperationError(503, refused.Message);
         return (origin, stretch);
     }
 

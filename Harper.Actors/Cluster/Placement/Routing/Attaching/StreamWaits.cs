@@ -4,31 +4,24 @@ using Harper.Core.Identity;
 
 namespace Harper.Actors.Routing;
 
-/// <summary>Why streams and copies of one table to attached nodes wait. A stream repeats its word, so none outlives it. Safe for any thread.</summary>
+/// <summary>Why streams and copies of one table wait, to attached nodes or from them. A stream repeats its word, so none outlives it.</summary>
+/// <remarks>Safe for any thread.</remarks>
 internal sealed class StreamWaits(SpreadTable table)
 {
     private const double ShownAfterMs = 2000, ForgottenAfterMs = 30_000;
 
-    private readonly ConcurrentDictionary<NodeName, (string Why, double Since, double At)> _waits = new();
-    private readonly ConcurrentDictionary<NodeName, NodeName> _doubts = new();
+    private readonly ConcurrentDictionary<(NodeName Peer, bool IsFrom), (string Why, double Since, double At)> _waits = new();
 
-    public IEnumerable<string> Alarms => Waiting.Concat(_doubts.Select(doubt =>
-        $"{doubt.Key} may lack writes of {doubt.Value}, which no log in reach had whole: send 'resync_database' with 'to' once all replicas answer"));
-
-    private IEnumerable<string> Waiting =>
-        _waits.Where(wait => table.Now - wait.Value.Since > ShownAfterMs && table.Now - wait.Value.At < ForgottenAfterMs)
-        .GroupBy(wait => wait.Value.Why, wait => wait.Key)
-        .Select(peers => $"Changes wait on their way to {string.Join(", ", peers.Order())} until the replicas are back or removed: {peers.Key}");
-
-    /// <summary>An original that does not reach the origin has been led past its writes.</summary>
-    public void Doubt(NodeName peer, NodeName origin) => _doubts[peer] = origin;
-
-    public void OnCopy(NodeName peer) => _doubts.TryRemove(peer, out _);
+    public IEnumerable<string> Alarms =>
+        from wait in _waits
+        where table.Now - wait.Value.Since > ShownAfterMs && table.Now - wait.Value.At < ForgottenAfterMs
+        group wait.Key.Peer by (wait.Value.Why, Way: wait.Key.IsFrom ? "from" : "to") into peers
+        select $"Changes wait on their way {peers.Key.Way} {string.Join(", ", peers.Order())} until the missing nodes are back or removed: {peers.Key.Why}";
 
     /// <param name="why">Null: the stream goes on.</param>
-    public void Note(NodeName peer, string? why)
+    public void Note(NodeName peer, string? why, bool isFrom = false)
     {
-        if (why is null) _waits.TryRemove(peer, out _);
-        else _waits[peer] = (why.TrimEnd('.'), _waits.TryGetValue(peer, out var before) ? before.Since : table.Now, table.Now);
+        if (why is null) _waits.TryRemove((peer, isFrom), out _);
+        else _waits[(peer, isFrom)] = (why.TrimEnd('.'), _waits.TryGetValue((peer, isFrom), out var before) ? before.Since : table.Now, table.Now);
     }
 }

@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 using Harper.Actors.Residency;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Routing;
 using Harper.Core.Schema;
+using Harper.Core.Sessions;
 using Harper.Core.Wire.Control;
 
 namespace Harper.Actors.Routing;
@@ -11,13 +13,53 @@ namespace Harper.Actors.Routing;
 internal sealed class SuppliedTables(NodeName peer, Func<TableDefinition, SpreadTable> tableOf)
 {
     private const int PauseMs = 250;
+    private static readonly TimeSpan ListPatience = TimeSpan.FromSeconds(10);
+
+    private ImmutableDictionary<TableName, EdgeKeys> _keys = [];
 
     public NodeName Peer => peer;
+
+    /// <inheritdoc cref="EdgeKeys.IsOutgrown"/>
+    public bool AreKeysOutgrown => !_keys.IsEmpty && _keys.Values.Any(keys => keys.IsOutgrown);
 
     /// <summary>What a task that has ended gave; null: nothing yet.</summary>
     public static T? OutcomeOf<T>(Task<T?> task)
         where T : class => task is { IsCompletedSuccessfully: true, Result: var result } ? result
         : task.Exception is { } failure ? throw failure.GetBaseException() : null;
+
+    /// <summary>Null: the table is not spread, or is strict.</summary>
+    public SpreadTable? Find(DatabaseCatalog catalog, TableName name) =>
+        catalog.Find(name) is { Residency: not null, IsStrict: false } definition ? tableOf(definition) : null;
+
+    /// <summary>The keys that the peer may have, if it is an edge. All copies and streams of one connection add to them.</summary>
+    public EdgeKeys KeysOf(TableName table) => ImmutableInterlocked.GetOrAdd(ref _keys, table, static _ => new EdgeKeys());
+
+    /// <summary>The rows of a copy may still be on their way when the edge lists its keys.</summary>
+    public void NoteCopied(CopyChunkRead chunk, DatabaseCatalog catalog)
+    {
+        if (chunk.Range?.Table is not { } table || Find(catalog, table) is null) return;
+        foreach (var copied in chunk.Changes) KeysOf(table).Add(copied.Change.Key);
+    }
+
+    /// <exception cref="OperationError">502: the edge does not answer.</exception>
+    public async Task ListKeysAsync(SpreadTable table)
+    {
+        var (keys, hashes) = (KeysOf(table.Name), new List<ulong>());
+        for (byte[] after = []; !keys.IsListed;)
+        {
+            try
+            {
+                var asking = table.Holders.AskAsync(peer, HubQuestions.Of(table, HubQuestions.Keys, after), ListPatience, CancellationToken.None);
+                after = EdgeKeys.ReadPage(await asking.ConfigureAwait(false), hashes);
+            }
+            catch (OperationError failure)
+            {
+                throw new OperationError(502, $"{peer} does not list its keys ({failure.Message})");
+            }
+
+            if (after.Length == 0) keys.List(hashes);
+        }
+    }
 
     public ImmutableDictionary<TableName, SpreadTable> In(DatabaseCatalog catalog)
     {
@@ -45,7 +87,7 @@ internal sealed class SuppliedTables(NodeName peer, Func<TableDefinition, Spread
         return schema with { Tables = [.. schema.Tables.Select(each => Hides(each) ? each with { Options = each.Options! with { IsRouted = false } } : each)] };
 
         bool Hides(AnnouncedTable announced) => announced.Options is { IsRouted: true }
-            && catalog.Find(announced.Table) is { Residency: not null, IsStrict: false } definition && tableOf(definition) is var table
+            && Find(catalog, announced.Table) is { } table
             && (table.Holders.Keeps(table, peer) || (table.Roles is { IsAttached: true } roles && !roles.Behind.Contains(peer)));
     }
 

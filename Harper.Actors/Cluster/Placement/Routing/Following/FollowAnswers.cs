@@ -27,6 +27,7 @@ internal static class FollowAnswers
         Latest => await LatestEvents.AnswerAsync(routed, question.Body, token).ConfigureAwait(false),
         Retained => RetainedKeys.Answer(routed, question.Body),
         ReplicaCopy.Topic => ReplicaCopy.Answer(routed, question.Body),
+        SumBarrier.Topic => SumBarrier.Answer(routed.Table),
         Content => RoutedBlobs.Answer(routed, question.Body),
         _ => throw OperationError.Bad(HolderAnswers.UnknownTopic),
     };

@@ -22,15 +22,9 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     private readonly AwayOrigins _away = new(routed);
     private volatile KeeperShift? _shift;
     private double? _disagreeingSince;
-    private double _placedTo, _apartAt = routed.Table.Now;
-    private volatile bool _isUnited;
+    private double _placedTo;
     private long _taken, _dropped;
     private int _isStepping;
-
-    /// <summary>
-    /// All members have placed what they wrote while one was out of reach. Until then a record may lie in two places. Safe for any thread.
-    /// </summary>
-    public bool IsUnited => _isUnited;
 
     /// <summary>Safe for any thread.</summary>
     public void Count(int taken = 0, int dropped = 0)
@@ -78,7 +72,6 @@ internal sealed class RoutedKeeper(RoutedTable routed)
             _shift = shift = new KeeperShift(routed, routing, table.Database.Engine.CursorOf(definition));
 
         var present = routing.Layout.Nodes.Select(node => node.Name).Where(node => node != routed.Self && routed.IsPresent(node)).ToHashSet();
-        if (!routed.Members.All(routed.IsPresent)) (_isUnited, _apartAt) = (false, now);
         var path = new SlowPath(routed, routing, present, cancellation);
         if (notes.TakeCrowded() is { Count: > 0 } crowded)
         {
@@ -94,6 +87,7 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         _disagreeingSince = others.Count == 0 ? null : _disagreeingSince ?? now;
         var hasMore = others.Count == 0 && routing.Mode != RoutingMode.Routed && await shift.StepAsync(path, notes).ConfigureAwait(false);
         if (others.Count == 0) await _away.StepAsync(routing.Layout, present, cancellation).ConfigureAwait(false);
+        if (others.Count == 0) await routed.Reunion.StepAsync(routing.Layout, present, cancellation).ConfigureAwait(false);
         Settle(shift, notes, now);
         var status = table.Status;
         table.Status = shift.Describe(status) with
@@ -121,7 +115,6 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         // A member under another layout may keep rows that nobody owes a delete, such as one that was lost.
         var least = routed.Members.Min(node => node == routed.Self ? routed.PlacedTo
             : routed.Reports.GetValueOrDefault(node) is { } report && report.LayoutId == shift.Routing.Layout.Id ? report.PlacedTo : 0);
-        if (least > _apartAt) _isUnited = true;
         notes.SettleLimit = Math.Max(0, least - SettleMarginMs);
     }
 }

@@ -116,7 +116,7 @@ internal sealed class RoutedLookup
 
         // The old holder of a strict record is not told at once that it has moved, nor is any holder of a write beyond a cut.
         // So for a session it cannot answer alone.
-        if (row is not { Alive: true, IsPassing: false } || (atLeast is { Count: > 0 } && (layout.IsStrict || !routed.Keeper.IsUnited))) return false;
+        if (row is not { Alive: true, IsPassing: false } || (atLeast is { Count: > 0 } && (layout.IsStrict || !routed.Reunion.IsOver))) return false;
 
         // A patch that has moved the record here may have met an older form of it.
         return (row.Patched.IsEmpty && row.Adds.IsEmpty) || !routed.Keeper.IsMoving(table);
@@ -188,7 +188,7 @@ internal sealed class RoutedLookup
     private async Task AskAllAsync(List<int> open, double started, TimeSpan patience, bool isPatient)
     {
         var (members, isNarrow) = (_routed.Members, _isSteady && !isPatient);
-        var asked = members.Where(node => node != _routed.Self && (isPatient || (_routed.IsPresent(node) && !_failures.ContainsKey(node))))
+        var asked = members.Where(node => node != _routed.Self && (isPatient || (MayAnswer(node) && !_failures.ContainsKey(node))))
             .Select(node => (Node: node, Share: isNarrow ? open.FindAll(i => _layout.Holds(node, _keys[i], null)) : [.. open]))
             .Where(each => each.Share.Count > 0).ToList();
         var answers = await AskAsync(asked, patience).ConfigureAwait(false);
@@ -219,6 +219,8 @@ internal sealed class RoutedLookup
         open.RemoveAll(i => _found.Known[i]);
     }
 
+    private bool MayAnswer(NodeName node) => _routed.IsPresent(node) || (_layout.IsScattered && _routed.Reunion.IsCrossedBy(_options.AtLeast, node));
+
     /// <summary>A version that a session has seen is on the nodes that have reached it, and else on its origin.</summary>
     private (bool IsComplete, bool IsFresh) Judge(List<RoutedHeader> headers, Func<List<RoutedHeader>, bool> isComplete, int members) =>
         !isComplete(headers) ? default
@@ -226,7 +228,7 @@ internal sealed class RoutedLookup
 
     /// <summary>A record that was found with its holder is an answer, though other places are silent.</summary>
     private bool IsVouched(int index, List<RoutedHeader> headers) => _layout.IsScattered && _found[index] is { Alive: true } row
-        && headers.Exists(header => RoutedReads.IsCalm(header, _layout) && _layout.Holds(header.Node, _keys[index], row));
+        && headers.Exists(header => RoutedReads.IsCalm(header with { IsReturning = false }, _layout) && _layout.Holds(header.Node, _keys[index], row));
 
     private async Task<List<(RoutedHeader Header, List<int> Share)>> AskAsync(List<(NodeName Node, List<int> Share)> asked, TimeSpan patience)
     {

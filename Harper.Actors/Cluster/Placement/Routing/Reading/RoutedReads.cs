@@ -16,7 +16,7 @@ internal static class RoutedReads
 
     /// <summary>The node has its whole share under this layout, with all that the asker needs.</summary>
     public static bool IsCalm(RoutedHeader header, Layout layout) =>
-        header is { IsProven: true, IsBehind: false, HasReached: true } && header.LayoutId == layout.Id;
+        header is { IsProven: true, IsBehind: false, IsReturning: false, HasReached: true } && header.LayoutId == layout.Id;
 
     public static RoutedHeader OwnHeader(RoutedTable routed, ImmutableDictionary<NodeName, double>? atLeast)
     {

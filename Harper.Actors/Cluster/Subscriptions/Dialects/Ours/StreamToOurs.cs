@@ -77,7 +77,9 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         ICopiedRows form = plan.Pages is null ? new RowsForOurs(view) : new RowsWithSums(new RowsForOurs(view), plan.Pages, Work.Plan.Rows);
         var chunk = CopyWalk.Next(
             view, place, tables, _filtered?.Over(form, view) ?? form, settings.CopyChunkRows, settings.CopyChunkBytes, plan.Since, plan.Pages);
-        return _filtered?.Bounded(chunk, place) ?? chunk;
+        chunk = _filtered?.Bounded(chunk, place) ?? chunk;
+        if (Work.Plan.Rows?.Edge == Source.Peer) Source.Supplied?.NoteCopied(chunk, view.Catalog);
+        return chunk;
     }
 
     /// <summary>The end says how far the log has come meanwhile, which the receiver must reach before it holds whole transactions only (rule 23).</summary>

@@ -7,12 +7,8 @@ namespace Harper.Core.Routing;
 /// <summary>What a filter on rows does differently in a spread table.</summary>
 internal static class SpreadFilter
 {
-    /// <summary>The hub may lack the row. So it takes every write of its edge, and tells the edge of rows instead of changes.</summary>
+    /// <summary>The hub may lack the row. So it borrows the rows that its edge writes, and tells the edge of rows instead of changes.</summary>
     public static bool Applies(TableDefinition table) => table.Residency is not null;
-
-    /// <summary>The tables that flow only to an edge that is trusted, because no hub can guard their rows.</summary>
-    public static ImmutableHashSet<TableName> Unguarded(DatabaseCatalog catalog) =>
-        !catalog.HasSpreadTables ? [] : [.. catalog.Tables.Values.Where(table => Applies(table) && !table.IsStrict).Select(table => table.Name)];
 
     /// <summary>The tables of which a node may still have a share. As an edge it must hand that over before a copy removes it.</summary>
     public static ImmutableHashSet<TableName> Shared(DatabaseCatalog catalog) =>

@@ -33,6 +33,23 @@ internal static class SummedRows
         })];
     }
 
+    /// <summary>
+    /// The same for a copy, in which a change with a blob travels by itself. Those go first, and the values to which the sums add are named once more.
+    /// </summary>
+    public static ImmutableArray<CopiedChange> Copied(TableName table, RecordKey key, Row row)
+    {
+        var hasBlob = Changes(table, key, row).ToLookup(each => BlobValue.Files(each.Change.Value) is not null);
+        var starts =
+            from name in row.Adds.Select(add => add.Name).Distinct()
+            from apart in hasBlob[true]
+            where apart.Stamp == new AttributeStamps(row, 1).Of(name)
+            select apart with { Change = apart.Change with { Kind = ChangeKind.Patch, Value = new EncodedRecord(new Shape([name]), StartOf(row, name)) } };
+        return [.. hasBlob[true], .. starts, .. hasBlob[false]];
+    }
+
+    /// <summary>The row with those of the additions that it does not count yet.</summary>
+    public static Row With(Row row, IEnumerable<CounterAdd> adds) => row with { Adds = RowUnion.Of(row, row with { Adds = [.. adds] }, default).Adds };
+
     /// <summary>The hub's row; null: it has no sums.</summary>
     public static Row? RowOf(List<CopiedChange> changes, ExpiryRule expiry)
     {
@@ -49,7 +66,7 @@ internal static class SummedRows
         foreach (var name in hubs.Adds.Select(add => add.Name).Distinct())
         {
             if (new AttributeStamps(own, 1).Of(name) == new AttributeStamps(hubs, 1).Of(name))
-                values.Set(name, RowOverlay.Find(hubs.Value, name) is { IsEmpty: false } value ? value : new byte[] { 0 });
+                values.Set(name, StartOf(hubs, name));
         }
 
         return RowUnion.Of(own with { Value = values.Build() }, hubs, expiry);
@@ -69,4 +86,7 @@ internal static class SummedRows
 
         return row;
     }
+
+    private static ReadOnlyMemory<byte> StartOf(Row row, string name) =>
+        RowOverlay.Find(row.Value, name) is { IsEmpty: false } value ? value : new byte[] { 0 };
 }

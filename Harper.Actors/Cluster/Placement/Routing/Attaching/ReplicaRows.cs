@@ -1,0 +1,31 @@
+using System.Collections.Immutable;
+using Harper.Actors.Residency;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Records;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>Looks rows of a spread table up for the sake of an edge, with all that any node has of them.</summary>
+internal static class ReplicaRows
+{
+    public const int KeysAtOnce = 256;
+
+    /// <exception cref="OperationError">The replicas of a row do not answer.</exception>
+    public static async Task<IEnumerable<Row?>> OfAsync(
+        SpreadTable table, RecordKey[] keys, ImmutableDictionary<NodeName, double> atLeast, CancellationToken cancellation)
+    {
+        using var view = new SpreadView(table.Database.OpenView(), table.Database, table.Tables);
+        var definition = table.In(view.Catalog) ?? throw RoutedReads.Dropped(table);
+        if (definition.IsRouted)
+        {
+            var found = await RoutedLookup.FindAsync(table, keys, new() { AsksAll = true, AtLeast = atLeast }, cancellation).ConfigureAwait(false);
+            return found.Failure is { } unknown ? throw unknown : keys.Select((_, at) => found[at]);
+        }
+
+        var loans = Array.ConvertAll(keys, key => view.ReadRow(definition, key) is { } row ? new RowLoan(key, row) : null);
+        return await view.BorrowAsync(definition, [.. loans.OfType<RowLoan>()], null, cancellation).ConfigureAwait(false) is { } failure
+            ? throw failure : loans.Select(loan => loan?.Seen is { IsEvicted: false } row ? row : null);
+    }
+}

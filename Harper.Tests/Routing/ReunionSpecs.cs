@@ -1,0 +1,63 @@
+using System.Runtime.CompilerServices;
+using Harper.Actors.Residency;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Routing;
+
+/// <summary>A replica that is back answers questions before the changes that it has missed are there.</summary>
+public sealed class ReunionSpecs
+{
+    [Fact]
+    public async Task No_read_should_go_back_to_what_a_returning_replica_still_has()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(3, new { copies = 2 }, options: options => options with { IsBrisk = true });
+        var (writer, away, ids) = (cluster[0], cluster[2], Enumerable.Range(0, 24).ToArray());
+        object[] places = [new { value = "old", nodes = new[] { away.Name } }, new { value = "new", nodes = new[] { writer.Name } }];
+        await cluster.CreateAsync("placed", new { by = "home", copies = 1, places });
+        await cluster.UntilStreamingAsync();
+        await WriteAsync("insert", "dog", "old", 2);
+        await WriteAsync("insert", "placed", "old", 1);
+        await Wait.UntilAsync(() => ids.All(id => RoutedCluster.Stored(writer, id, "placed") is null), "the records have left their writer");
+
+        await cluster.StopAsync(away);
+        foreach (var node in cluster.Nodes) await node.CallAsync(new { operation = "pause_link", hostname = away.Name });
+        await Wait.UntilAsync(() => cluster.Nodes.SelectMany(node => node.Spread.All).All(table => !table.Routed.IsPresent(new(away.Name))), "it is away");
+        foreach (var node in cluster.Nodes) await TurnOfKeepers(node.Spread.Actors).WaitAsync(TestContext.Current.CancellationToken);
+        await WriteAsync("update", "dog", "new", 0);
+        await WriteAsync("insert", "placed", "new", 0);
+        await cluster.StartAgainAsync(away);
+        await Wait.UntilAsync(
+            () => cluster.Nodes.SelectMany(node => node.Spread.All).Select(table => table.Routed)
+                .All(routed => routed is { IsProven: true, IsBehind: false } && routed.Members.All(routed.IsPresent)),
+            "it is back");
+
+        var stale = new List<string>();
+        foreach (var (node, table) in cluster.Nodes.SelectMany(node => new[] { (node, "dog"), (node, "placed") }))
+        {
+            object[] reads =
+            [
+                new { operation = "search_by_id", table, ids, get_attributes = (string[])["home"] },
+                new { operation = "sql", sql = $"SELECT home FROM data.{table} WHERE home = 'old'" },
+                new { operation = "sql", sql = $"SELECT home, COUNT(*) FROM data.{table} GROUP BY home" },
+            ];
+            foreach (var read in reads)
+                if ((await node.CallAsync(read)).ToString().Contains("old", StringComparison.Ordinal)) stale.Add($"{node.Name} {read}");
+        }
+
+        Assert.True(stale.Count == 0, string.Join('\n', stale));
+        foreach (var node in cluster.Nodes[..2])
+        {
+            TurnOfKeepers(node.Spread.Actors).Release();
+            await node.CallAsync(new { operation = "resume_link", hostname = away.Name });
+        }
+
+        await Wait.UntilAsync(() => cluster.Nodes.SelectMany(node => node.Spread.All).All(table => table.Routed.Reunion.IsOver), "one answer is enough again");
+
+        Task WriteAsync(string operation, string table, string home, int replicatedConfirmation) =>
+            writer.CallAsync(new { operation, table, records = ids.Select(id => new { id, home }), replicatedConfirmation });
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_mover")]
+    private static extern ref SemaphoreSlim TurnOfKeepers(PlacementActors actors);
+}
