@@ -47,6 +47,17 @@ public sealed class HandOverSpecs : IDisposable
     }
 
     [Fact]
+    public void An_addition_that_comes_after_its_sum_should_count_once_and_be_logged_whole()
+    {
+        var (key, row) = RowOf(Put("a1"), 5);
+        Take(Route(ByKey).Layout, (key, row with { Adds = [new CounterAdd("n", new Stamp(2000, B), 40) { IsSum = true }] }));
+        Receive(Patch("a1", ("n", Counter.EncodeAdd(1))));
+
+        Assert.Equal("id=a1 n=40", _database.Read("a1"));
+        Assert.False(_database.Engine.ReadLog(0, int.MaxValue).Transactions[^1].Changes[0].IsStub);
+    }
+
+    [Fact]
     public void A_strict_table_should_store_no_row_that_has_moved_away_and_no_tombstone_of_a_key_that_it_does_not_have()
     {
         Route(ByHome);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Routing.Following;
 using Harper.Core.TransactionLog;
 
@@ -67,10 +68,15 @@ internal sealed class CompletedLog(bool byVersion)
         return new LogStretch(entries.DrainToImmutable(), stretch.ReadThrough);
     }
 
-    /// <summary>Every log has the published messages, but a note only with its write.</summary>
+    /// <summary>Every log has the published messages, but a note only with its write. A stub does not say whose its row was, so it gives way.</summary>
     private static ImmutableArray<LoggedChange> United(LoggedTransaction here, LoggedTransaction whole)
     {
-        var known = here.Changes.Where(logged => !logged.IsMessage).Select(logged => (logged.Change.Table, logged.Change.Key)).ToHashSet();
-        return [.. here.Changes, .. whole.Changes.Where(logged => !logged.IsPublished && !known.Contains((logged.Change.Table, logged.Change.Key)))];
+        var written = whole.Changes.Where(logged => !logged.IsMessage).Select(RowOf).ToHashSet();
+        written.IntersectWith(here.Changes.Where(logged => logged is { IsStub: true, IsMessage: false }).Select(RowOf));
+        var kept = here.Changes.RemoveAll(logged => !logged.IsPublished && written.Contains(RowOf(logged)));
+        var known = kept.Where(logged => !logged.IsMessage).Select(RowOf).ToHashSet();
+        return [.. kept, .. whole.Changes.Where(logged => !logged.IsPublished && !known.Contains(RowOf(logged)))];
+
+        static (TableName, RecordKey) RowOf(LoggedChange logged) => (logged.Change.Table, logged.Change.Key);
     }
 }

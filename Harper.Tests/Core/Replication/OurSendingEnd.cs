@@ -173,7 +173,7 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
             Serving = () => State.Serving,
             LastHeard = _progress.LastHeard,
         };
-        _direct = node.Streams.Begin(session.Receiver.Self, plan, node.Self);
+        _direct = node.Streams.Begin(session.Receiver.Self, plan, node.Self, copy);
         _pump = new SubscriptionPump(source, work);
         _rounds = (_pump.Dialect as StreamToV5)?.Rounds;
         (_idleAt, _readTo) = (-1, null);

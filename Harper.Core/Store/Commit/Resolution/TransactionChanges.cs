@@ -111,7 +111,7 @@ internal sealed class TransactionChanges
             var isWanted = before is not null && before.Latest > stamp
                 && _group.State.ConflictWatch.OnLate(_group, row!, before, change, stamp, Received!.User);
             anyChanged |= changed;
-            logged.Add(changed || row is null || row.Current?.Has(stamp) == true ? new LoggedChange(change, false, HeldOf(_group, change))
+            logged.Add(changed || row is null || Shows(row.Current, stamp) ? new LoggedChange(change, false, HeldOf(_group, change))
                 : isWanted && HeldOf(_group, change) == HeldKind.None ? new LoggedChange(change, true) { IsPassedOn = true } : Stub(change));
             if (_group.Watched(change.Table) is { IsDefault: false } watched) logged[i] = logged[i] with { Note = NoteOf(watched, i, was, stamp) };
             row?.Table.Rules.Log(_group, row, was, stamp, changed, logged);
@@ -119,6 +119,9 @@ internal sealed class TransactionChanges
 
         return logged.MoveToImmutable();
     }
+
+    /// <summary>A sum may come before its additions, which a node that follows this log still needs (rule 53).</summary>
+    private static bool Shows(Row? row, Stamp stamp) => row is not null && (row.Has(stamp) || row.Adds.Any(add => add.IsSum && add.Counts(stamp)));
 
     /// <summary>A message belongs to whom the record of its key belongs.</summary>
     private Edges.RowNote? NoteOf(ImmutableArray<string> watched, int index, Row? before, Stamp stamp)

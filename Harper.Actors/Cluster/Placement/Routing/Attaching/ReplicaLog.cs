@@ -169,7 +169,8 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
             : isOwed ? new PositionUpdate.Incomplete(origin, until)
             : isBridged ? new PositionUpdate.CopyDue(kept.Peer) : null;
         if (copy is not null
-            && await database.CommitAsync(new CommitRequest.Positions([copy])).ConfigureAwait(false) is CommitResult.Rejected refused) throw new OperationError(503, refused.Message);
+            && await database.CommitAsync(new CommitRequest.Positions([copy])).ConfigureAwait(false) is CommitResult.Rejected refused)
+            throw new OperationError(503, refused.Message);
         return (origin, stretch);
     }
 
