@@ -56,13 +56,14 @@ public sealed class UnknownTableLogSpecs
             async () => (await inside.RunAsync(new { operation = "check_residency" })).Body.ToString().Contains("has taken topics"), "the check finds it");
         Assert.Equal(MqttReason.TopicInvalid, await device.PublishAsync(MqttProbe.Message("patient/SECRET", "SECRET")));
 
-        // A file for a body is gone with its request, so a folder in which none can be made shows the attempt.
+        // A file for a body is gone with its request, so a folder in which none can be made shows the attempt. The body is only just too long for
+        // the memory, so that all of it is sent before the refusal.
         async Task PostLongAsync(string table, bool isSpooled)
         {
             var spool = Path.Combine(outside.Root, "tmp");
             if (Directory.Exists(spool)) Directory.Delete(spool, recursive: true);
             await File.WriteAllTextAsync(spool, "");
-            var (status, body) = await outside.RunAsync(new { operation = "delete", table, ids = (int[])[1], rest = new string('x', 33 << 20) });
+            var (status, body) = await outside.RunAsync(new { operation = "delete", table, ids = (int[])[1], rest = new string('x', 32 << 20) });
             File.Delete(spool);
             Assert.True(isSpooled == (status == 507), $"{table}: {status} {body}");
         }

@@ -39,6 +39,7 @@ internal static class HandOverResolution
 
             if (!done[i] || (ReferenceEquals(united, before) && !before.IsPassing)) continue;
             Learn(group, table, key, united);
+            NoteWish(table.Keeping, united);
             group.Replace(row, united);
             group.State.ConflictWatch.OnLent(table.Id, given);
             group.Head = Math.Max(group.Head, united.Latest.Version);
@@ -98,7 +99,7 @@ internal static class HandOverResolution
         if (stamp.Origin != self && !row.Table.Definition.Routing!.Layout.Holds(self, row.Key, next))
             notes.StrayAt = Math.Max(group.NextVersion, stamp.Version);
         if (Referral.Is(next.Value)) notes.HasReferrals = true;
-        if (stamp.Origin != self && Placement.WishedBy(next.Value) is { } wish) notes.Wished = TableRouting.Fewest(notes.Wished, wish.Fewest);
+        if (stamp.Origin != self) NoteWish(notes, next);
         if (next.Adds.Length <= OwnAdds) return;
         for (var i = 0; i < next.Adds.Length && own <= OwnAdds && stamp.Origin == self; i++)
             if (next.Adds[i] is { IsSum: false } add && add.Stamp.Origin == self) own++;
@@ -130,4 +131,10 @@ internal static class HandOverResolution
     }
 
     private static CommitResult.Kept Kept(bool[] done, int changed) => new([.. done], changed);
+
+    /// <summary>The wish of an attached node shows only in its row, which may be handed over before the change comes.</summary>
+    private static void NoteWish(KeeperNotes notes, Row row)
+    {
+        if (Placement.WishedBy(row.Value) is { } wish) notes.Wished = TableRouting.Fewest(notes.Wished, wish.Fewest);
+    }
 }
