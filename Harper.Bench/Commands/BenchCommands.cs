@@ -34,6 +34,7 @@ internal static class BenchCommands
         root.Subcommands.Add(Loop("copy-loop", "A copy and a catch-up without sockets and actors, stage by stage", CopyLoop.Execute));
         root.Subcommands.Add(Rivals());
         root.Subcommands.Add(Queries());
+        root.Subcommands.Add(JoinedQueries());
         root.Subcommands.Add(Mqtt());
         root.Subcommands.Add(AgreedWrites());
         root.Subcommands.Add(NearVectors());
@@ -85,6 +86,13 @@ internal static class BenchCommands
         var rounds = new Option<int>("--rounds") { Description = "How often each system is measured, in alternation", DefaultValueFactory = _ => 3 };
         var command = new Command("rivals", "Single inserts, reads and batches beside the original, PostgreSQL and MariaDB Galera") { names, rounds };
         command.SetAction(parse => Guard(() => RivalsCommand.Execute(Settings(parse), parse.GetValue(names) ?? [], parse.GetValue(rounds))));
+        return command;
+    }
+
+    private static Command JoinedQueries()
+    {
+        var command = JoinsCommand.Create();
+        command.SetAction(parse => Guard(() => JoinsCommand.Execute(Settings(parse), parse)));
         return command;
     }
 

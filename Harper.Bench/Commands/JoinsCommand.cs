@@ -1,0 +1,86 @@
+using System.CommandLine;
+using Harper.Bench.Joins;
+using Harper.Bench.Measure;
+using Harper.Bench.Systems;
+
+namespace Harper.Bench.Commands;
+
+/// <summary>Prints what 22 queries that are derived from TPC-H cost here, in PostgreSQL and in DuckDB.</summary>
+internal static class JoinsCommand
+{
+    private static readonly string[] AllSides = ["ours", "postgres", "duckdb"];
+
+    private static readonly Argument<string[]> Names = new("queries")
+    {
+        Description = "Numbers of queries, or whole SELECT statements with an order; all 22 without any",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+    private static readonly Option<double[]> Scales =
+        new("--scale") { Description = "1 is six million lines of orders; may be repeated", DefaultValueFactory = _ => [0.05, 0.5] };
+    private static readonly Option<string[]> Sides = new Option<string[]>("--side")
+    {
+        Description = "Measure only this system, and show the kept figures of the others; may be repeated",
+        DefaultValueFactory = _ => AllSides,
+    }.AcceptOnlyFromAmong(AllSides);
+    private static readonly Option<int> Rounds = new("--rounds") { Description = "Runs of each query after its first", DefaultValueFactory = _ => 5 };
+    private static readonly Option<bool> Keep = new("--keep") { Description = "Leave the loaded tables and the figures in the folder, for the next run" };
+
+    public static Command Create() =>
+        new("joins", "The CPU of 22 queries derived from TPC-H beside PostgreSQL and DuckDB, with answers compared") { Names, Scales, Sides, Rounds, Keep };
+
+    public static int Execute(BenchSettings settings, ParseResult parse)
+    {
+        var ours = new Lazy<SystemUnderTest>(() => settings.Build(Console.WriteLine));
+        try
+        {
+            return parse.GetValue(Scales)!.Sum(scale => Run(scale, Path.Combine(settings.Folder, $"joins-{scale}"), ours, parse)) == 0 ? 0 : 1;
+        }
+        finally
+        {
+            RunningNodes.KillAll();
+        }
+    }
+
+    /// <returns>How many answers differed.</returns>
+    private static int Run(double scale, string folder, Lazy<SystemUnderTest> ours, ParseResult parse)
+    {
+        if (scale is not (>= 0.001 and <= 30)) throw new BenchFailure("a scale lies between 0.001 and 30");
+        var (all, tables) = (TradeQueries.All(scale), new TradeTables(scale).All);
+        var names = parse.GetValue(Names) is [_, ..] given ? given : [.. all.Select((_, place) => $"{place + 1}")];
+        var statements = Array.ConvertAll(names, name => name.Contains(' ') ? name
+            : all.ElementAtOrDefault(int.TryParse(name, out var number) ? number - 1 : -1)
+            ?? throw new BenchFailure($"there is no query '{name}': take 1 to 22"));
+        var runs = Array.ConvertAll(AllSides, side => new TradeRun(Path.Combine(folder, side)));
+        Func<string, ITradeSide>[] starts = [own => new OurSide(ours.Value, own, tables), own => new PostgresSide(own), own => new DuckSide(own)];
+        foreach (var (side, run, start) in AllSides.Zip(runs, starts).Where(each => parse.GetValue(Sides)!.Contains(each.First)))
+        {
+            if (side == "duckdb" && Tool.Run("duckdb", "-version") is null) Console.WriteLine("DuckDB is left out: put its program duckdb on the PATH");
+            else run.Measure(start, tables, statements, Math.Max(1, parse.GetValue(Rounds)));
+        }
+
+        var wrong = Print(scale, names.Zip(statements, (name, text) => (name, Array.ConvertAll(runs, run => run.Figures.GetValueOrDefault(text)))));
+        if (!parse.GetValue(Keep) && Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
+        return wrong;
+    }
+
+    private static int Print(double scale, IEnumerable<(string Name, TradeFigure?[] Sides)> queries)
+    {
+        Console.WriteLine($"\n| ms of CPU, scale {scale} | rows | first time | this system | PostgreSQL | DuckDB | ratio |\n|---|---|---|---|---|---|---|");
+        var (ratios, wrong) = (new List<(double? Postgres, double? Duck)>(), 0);
+        foreach (var (name, sides) in queries)
+        {
+            var (ours, postgres, duck) = (sides[0], sides[1], sides[2]);
+            var differs = Array.Exists(sides, other => other is not null && ours?.AgreesWith(other) == false);
+            ratios.Add((ours?.Later / postgres?.Later, ours?.Later / duck?.Later));
+            wrong += differs ? 1 : 0;
+            Console.WriteLine($"| {name} | {ours?.Rows.Length} | {ours?.First:0} | {ours?.Later:0.0} | {postgres?.Later:0.0} | {duck?.Later:0.0} | "
+                + $"{ratios[^1].Postgres:0.00}{(differs ? ", ANOTHER ANSWER" : "")} |");
+        }
+
+        Console.WriteLine($"\nGeometric mean {Mean(ratios.Select(one => one.Postgres)):0.00} of PostgreSQL's, worst {ratios.Max(one => one.Postgres):0.00}; "
+            + $"{Mean(ratios.Select(one => one.Duck)):0.00} of DuckDB's; {wrong} with another answer.");
+        return wrong;
+    }
+
+    private static double Mean(IEnumerable<double?> ratios) => Math.Exp(ratios.Average(ratio => Math.Log(ratio ?? double.NaN)));
+}
