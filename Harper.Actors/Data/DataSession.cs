@@ -99,6 +99,7 @@ public sealed class DataSession : IDisposable, IQueryScope
         {
             Counts = table.Counts,
             Session = this,
+            Database = table.Database,
             Ticks = _ticks,
             Watched = Statement ?? new WatchedSearch(_settings, Caller, table, query),
             Replan = query.Near is null || spread is not null ? null : NearPlanning.Of(query, plan, ViewOf(table), _access.Vectors),

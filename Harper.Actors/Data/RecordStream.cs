@@ -81,6 +81,8 @@ public sealed class RecordStream : IDisposable
 
     internal DataSession? Session { get; init; }
 
+    internal Databases.IDatabaseHandle? Database { get; init; }
+
     /// <summary>Awaited before the first move. A plan that it returns takes the place of the stream's own.</summary>
     internal Func<ReadSlices, ValueTask<SearchPlan?>>? Replan { get; set; }
 
@@ -254,6 +256,9 @@ public sealed class RecordStream : IDisposable
         }
 
         rows.Dispose();
+
+        // Any commit stores what was learnt. If this one is refused, the next does it.
+        if (_view.StoreOf(_chosen.Table) is { State.Surveys.HasNews: true }) _ = Database?.CommitAsync(new Core.Commit.CommitRequest.Positions([]));
         Choose(CostPlanner.Plan(_view, _chosen.Table, _query, readsOthers: false, maySurvey: false));
         return Step.Changed;
     }

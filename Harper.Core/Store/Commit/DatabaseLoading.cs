@@ -24,6 +24,7 @@ internal static class DatabaseLoading
         for (; cursor.Valid; cursor.Next()) Take(state, cursor.Key, cursor.Value, unreadable);
         foreach (var table in state.ById.Values) Place(state, table);
         LoadQuarantine(state);
+        state.Surveys.Load(state);
         state.Blobs.Load();
         state.UnreadablePositions = unreadable.Count;
         PositionMending.Mend(state, unreadable);
@@ -55,6 +56,7 @@ internal static class DatabaseLoading
     {
         var kind = MetaKeys.Kind(key);
         var first = MetaKeys.First(key);
+        if (kind == MetaKind.Survey) return;
         if (!MetaKeys.TryOpen(key, stored, out var value))
         {
             // When a position is lost, data is fetched again. When a definition is lost, no data can be read.
@@ -90,6 +92,7 @@ internal static class DatabaseLoading
             case MetaKind.LogBytes:
                 state.LogBytes = parser.Number();
                 state.IndexMark = parser.Left > 0 ? parser.Guid() : null;
+                state.Surveys.Mark = parser.Left > 0 ? parser.Guid() : null;
                 break;
             default:
                 state.Positions = PositionsStore.Read(state.Positions, kind, first, value, state.Origins);

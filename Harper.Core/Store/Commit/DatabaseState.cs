@@ -71,6 +71,8 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>The stored mark of <see cref="DeclaredIndexing"/>; null: there is none.</summary>
     public Guid? IndexMark { get; set; }
 
+    public StoredSurveys Surveys { get; } = new();
+
     public bool HasDeclaredIndexes { get; set; }
 
     /// <summary>Another version has written since the declared indexes were last kept.</summary>

@@ -56,8 +56,8 @@ internal sealed class GroupSealing
         if (positions.Skipped is (var opened, null) && group.Head > opened)
             positions = positions with { Skipped = (opened, group.Logged is [var first, ..] ? first.Position : group.Head) };
         PositionsStore.Write(group.Batch, group.State.Positions, positions, group.State.Origins);
-        WriteCounts(group);
         WriteNames(group);
+        WriteCounts(group);
         _index.WriteTo(group.Batch);
         return positions;
     }
@@ -165,15 +165,17 @@ internal sealed class GroupSealing
             MetaKeys.Put(group.Batch, _key.Written, _value);
         }
 
-        var mark = DeclaredIndexing.MarkOf(group.State, group.Positions.Incarnation);
-        if (_logBytes == group.State.LogBytes && mark == group.State.IndexMark) return;
-        (_logBytes, group.State.IndexMark) = (group.State.LogBytes, mark);
+        var surveyed = group.State.Surveys.IsEmpty ? default(Guid?) : group.Positions.Incarnation;
+        var mark = DeclaredIndexing.MarkOf(group.State, group.Positions.Incarnation) ?? (surveyed is null ? null : Guid.Empty);
+        if (_logBytes == group.State.LogBytes && mark == group.State.IndexMark && surveyed == group.State.Surveys.Mark) return;
+        (_logBytes, group.State.IndexMark, group.State.Surveys.Mark) = (group.State.LogBytes, mark, surveyed);
         MetaKeys.Write(_key.Clear(), MetaKind.LogBytes);
         _value.Clear().Number(Math.Max(0, group.State.LogBytes));
-        MetaKeys.Put(group.Batch, _key.Written, mark is { } kept ? _value.Guid(kept) : _value);
+        if (mark is { } kept) _value.Guid(kept);
+        MetaKeys.Put(group.Batch, _key.Written, surveyed is { } life ? _value.Guid(life) : _value);
     }
 
-    /// <summary>Writes the names and shapes that got an id while the group was encoded, in the same batch as the data that uses them.</summary>
+    /// <summary>Writes the names and shapes that got an id while the group was encoded, and what surveys have learnt, in the batch of their data.</summary>
     private void WriteNames(CommitGroup group)
     {
         foreach (var id in group.State.Origins.Added)
@@ -186,6 +188,7 @@ internal sealed class GroupSealing
         group.State.Origins.Added.Clear();
         foreach (var (_, table) in group.State.ById)
         {
+            group.State.Surveys.Seal(group, table);
             if (table.Shapes.Added.Count == 0) continue;
             foreach (var id in table.Shapes.Added)
             {

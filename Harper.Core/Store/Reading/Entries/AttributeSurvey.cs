@@ -31,7 +31,7 @@ internal enum ValueKinds
 /// <summary>
 /// What an index does not say of its attribute: which kinds of values it has, and which records have no single value. Searches learn that from the rows, and
 /// the committer adds the old and the new form of each row before it writes them. So it covers every snapshot from <see cref="Since"/> on, and may say too much
-/// but never too little. It is not stored, so no other build can make it wrong. Safe for any thread.
+/// but never too little. A complete one is stored with the next commit. Safe for any thread.
 /// </summary>
 internal sealed class AttributeSurvey(AttributeDefinition attribute)
 {
@@ -43,7 +43,7 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
     private const int MaxOddBytes = 256 << 10;
 
     private readonly Lock _lock = new();
-    private HashSet<RecordKey>? _odd = [];
+    private OrderedDictionary<RecordKey, bool>? _odd = [];
     private int _oddBytes;
     private int _kinds;
     private int _isTaken;
@@ -74,6 +74,17 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
 
     public bool Has(ValueKinds kinds) => (Kinds & kinds) != 0;
 
+    /// <summary>A stored survey may be old, so it counts as changed, and is made anew if it costs searches much.</summary>
+    public static AttributeSurvey Restored(AttributeDefinition attribute, ValueKinds kinds, List<RecordKey>? odd) => new(attribute)
+    {
+        Since = 0,
+        HasChanged = true,
+        _isComplete = true,
+        _kinds = (int)kinds,
+        _odd = odd is null ? null : new(odd.Select(key => KeyValuePair.Create(key, true))),
+        _oddBytes = odd?.Sum(key => key.Length) ?? 0,
+    };
+
     public static ValueKinds KindOf(ReadOnlySpan<byte> value)
     {
         if (value.IsEmpty) return ValueKinds.Missing;
@@ -94,9 +105,10 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
     public static bool IsSure(ReadOnlySpan<byte> text) => text.Length < SureTextBytes && OrderedText.FirstEscaped(text) < 0;
 
     /// <summary>The keys of the records that may have no single value; null: there are too many to keep.</summary>
-    public RecordKey[]? OddKeys()
+    /// <param name="from">So many of them are left out, in the order in which they were found.</param>
+    public RecordKey[]? OddKeys(int from = 0)
     {
-        lock (_lock) return _odd?.ToArray();
+        lock (_lock) return _odd?.Keys.Skip(from).ToArray();
     }
 
     public bool TryTake() => Interlocked.Exchange(ref _isTaken, 1) == 0;
@@ -107,9 +119,10 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
         Volatile.Write(ref _isTaken, 0);
     }
 
-    public void Note(ReadOnlySpan<byte> key, Row? row, ByteBuilder scratch)
+    /// <returns>Whether the row has told it anything new.</returns>
+    public bool Note(ReadOnlySpan<byte> key, Row? row, ByteBuilder scratch)
     {
-        if (row is not { IsListed: true }) return;
+        if (row is not { IsListed: true }) return false;
         var kinds = row.ExpiresAt is null ? ValueKinds.None : ValueKinds.Expiring;
         try
         {
@@ -123,12 +136,14 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
             kinds |= ValueKinds.Others | ValueKinds.Unsure;
         }
 
-        if ((kinds & ~Kinds) != 0) Interlocked.Or(ref _kinds, (int)kinds);
-        if ((kinds & (ValueKinds.Missing | ValueKinds.Others)) == 0 || _odd is null) return;
+        var isNew = (kinds & ~Kinds) != 0;
+        if (isNew) Interlocked.Or(ref _kinds, (int)kinds);
+        if ((kinds & (ValueKinds.Missing | ValueKinds.Others)) == 0 || _odd is null) return isNew;
         lock (_lock)
         {
-            if (_odd?.Add(new RecordKey(key.ToArray())) == true
-                && ((_oddBytes += key.Length) > MaxOddBytes || Threshold.OddKeys.IsExceeded(_odd.Count, MaxOddKeys))) _odd = null;
+            if (_odd?.TryAdd(new RecordKey(key.ToArray()), true) != true) return isNew;
+            if ((_oddBytes += key.Length) > MaxOddBytes || Threshold.OddKeys.IsExceeded(_odd.Count, MaxOddKeys)) _odd = null;
+            return true;
         }
     }
 }

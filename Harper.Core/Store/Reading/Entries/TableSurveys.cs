@@ -16,6 +16,10 @@ internal sealed class TableSurveys
     private AttributeSurvey[] _told = [];
     private ByteBuilder? _scratch;
     private long _commit = -1;
+    private volatile bool _hasNews;
+
+    /// <summary>A survey was completed, changed or dropped since the last commit.</summary>
+    public bool HasNews => _hasNews;
 
     /// <summary>Called by the committer for each row, before the batch is written.</summary>
     public void Note(PendingRow row, long commit)
@@ -28,10 +32,28 @@ internal sealed class TableSurveys
         foreach (var survey in _told)
         {
             survey.HasChanged = true;
-            survey.Note(row.Key.Span, row.Stored, _scratch ??= new ByteBuilder(64));
-            survey.Note(row.Key.Span, row.Current, _scratch);
+            _scratch ??= new ByteBuilder(64);
+
+            // A complete survey knows the stored form already.
+            if (!survey.IsComplete) survey.Note(row.Key.Span, row.Stored, _scratch);
+            if (survey.Note(row.Key.Span, row.Current, _scratch)) _hasNews = true;
         }
     }
+
+    /// <summary>Called by the committer before it asks for the <see cref="Complete"/> ones.</summary>
+    public bool TakeNews()
+    {
+        if (!_hasNews) return false;
+        lock (_lock) _hasNews = false;
+        return true;
+    }
+
+    public List<AttributeSurvey> Complete(TableDefinition table)
+    {
+        lock (_lock) return [.. _all.Where(survey => survey.IsComplete && table.Find(survey.Attribute.Name)?.Id == survey.Attribute.Id)];
+    }
+
+    public void Add(AttributeSurvey restored) => _all = [.. _all, restored];
 
     /// <summary>Null: no complete survey covers the snapshot.</summary>
     public AttributeSurvey? Known(AttributeDefinition attribute, long commits) =>
@@ -40,7 +62,7 @@ internal sealed class TableSurveys
     /// <summary>Drops a survey, because what it holds against its attribute may be true no longer.</summary>
     public void Forget(AttributeSurvey survey)
     {
-        lock (_lock) _all = [.. _all.Where(other => other != survey)];
+        lock (_lock) (_all, _hasNews) = ([.. _all.Where(other => other != survey)], true);
     }
 
     /// <summary>Goes on with the surveys of some attributes for at most so many rows each. It yields after each row, so that its caller can pause.</summary>
@@ -67,6 +89,7 @@ internal sealed class TableSurveys
             finally
             {
                 survey.GiveBack(isComplete);
+                if (isComplete) _hasNews = true;
             }
         }
     }
@@ -83,7 +106,8 @@ internal sealed class TableSurveys
         lock (_lock)
         {
             if (Find(attribute) is { } begun) return begun;
-            if (_all.Length >= MaxSurveys) _all = [.. _all.Where(survey => table.Find(survey.Attribute.Name)?.Id == survey.Attribute.Id)];
+            if (_all.Length >= MaxSurveys)
+                (_all, _hasNews) = ([.. _all.Where(survey => table.Find(survey.Attribute.Name)?.Id == survey.Attribute.Id)], true);
             if (_all.Length >= MaxSurveys) return null;
             _all = [.. _all, new AttributeSurvey(attribute) { Since = _commit }];
             return _all[^1];

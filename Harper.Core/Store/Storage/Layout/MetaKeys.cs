@@ -36,6 +36,7 @@ internal enum MetaKind : byte
     RowFilter = 40,
     GivenWhole,
     TrimmedTo,
+    Survey = 60,
 }
 
 /// <summary>Keys of the meta family, and the checksum around its values.</summary>
