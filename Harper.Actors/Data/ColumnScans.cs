@@ -8,7 +8,7 @@ namespace Harper.Actors.Data;
 /// </summary>
 internal sealed class ColumnScans(long bytes, TimeProvider time)
 {
-    private const long MostBytes = 64L << 20;
+    private const long MostBytes = 512L << 20;
 
     /// <summary>A scan gets help once it has read so many blocks from the store, which one with a LIMIT seldom does, and if so many rows are left.</summary>
     private const int BlocksBeforeHelp = 8, RowsForHelp = 50_000;

@@ -49,6 +49,15 @@ internal enum Threshold
     SpilledJoin,
     SpilledSubSelect,
     SpilledBlock,
+    RowsForKeyFilters,
+    RowsForJoinedSubSelect,
+    GatheredRows,
+    SoughtKeys,
+    PairsOfBlock,
+    BlocksBeforeSharing,
+
+    /// <summary>Stands for all the sizes at which another way to join a table is the cheapest. It has no usual value.</summary>
+    JoinsPassedOver,
 
     // Answers.
     FlushedBytes,

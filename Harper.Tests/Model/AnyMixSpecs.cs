@@ -116,6 +116,7 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
     private static Threshold[] OnTheWayTo(Threshold threshold) => threshold switch
     {
         >= RowsForBlocks and <= UnevenHalves => [RowsForBlocks, BlockWeight, RowsBeforeSifting, BlocksBeforeSecondCore, RowsForSecondCore],
+        >= RowsForKeyFilters and <= JoinsPassedOver => [RowsForKeyFilters, RowsForJoinedSubSelect, RowsForBlocks, BlockWeight],
         TicksBeforePause => [StepsBeforePause],
         RecentKeys => [BusyTable],
         SpilledBlock => [SpilledSort],

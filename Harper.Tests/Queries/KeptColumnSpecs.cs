@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Harper.Core.Identity;
 using Harper.Core.Reading;
-using Harper.Core.Sql.Cells;
 using Harper.Core.Values;
 using Harper.Tests.Sql;
 using Harper.Tests.Support;
@@ -138,9 +137,11 @@ public sealed class KeptColumnSpecs : IDisposable
         List<object?> values = [];
         while (scan.Next() is { } block)
         {
-            var places = new int[names.Length];
             for (var cell = 0; cell < block.Rows * names.Length; cell++)
-                values.Add(CellCodec.Read(block.Columns[cell % names.Length], ref places[cell % names.Length]).Box());
+            {
+                var value = new Harper.Core.Storage.Layout.ByteBuilder(16);
+                values.Add(block.Columns[cell % names.Length].TryWrite(cell / names.Length, value) ? Harper.Core.Sql.SqlCodec.Decode(value.Written) : null);
+            }
         }
         stored = scan.Stored;
         return values;

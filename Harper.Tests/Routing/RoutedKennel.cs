@@ -70,8 +70,10 @@ public sealed class RoutedKennel : IAsyncLifetime
         await UntilCalmAsync();
     }
 
-    public Task UntilCalmAsync() => Wait.UntilAsync(
-        () => Cluster.Nodes.TrueForAll(node => node.Spread.All.All(table => table.Routed is { IsProven: true, IsBehind: false } && !HasPassingRows(table))),
+    public Task UntilCalmAsync() => UntilCalmAsync(Cluster);
+
+    internal static Task UntilCalmAsync(RoutedCluster cluster) => Wait.UntilAsync(
+        () => cluster.Nodes.TrueForAll(node => node.Spread.All.All(table => table.Routed is { IsProven: true, IsBehind: false } && !HasPassingRows(table))),
         "the tables are calm");
 
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();

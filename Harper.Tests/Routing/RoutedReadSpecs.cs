@@ -39,6 +39,15 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
         Statement("SELECT COUNT(*) AS n FROM data.TABLE WHERE age = 2 OR region = 'south'"),
         Statement("SELECT COUNT(DISTINCT age) AS n FROM data.TABLE WHERE id < 100"),
         Statement("SELECT id FROM data.TABLE WHERE name LIKE '%x 100'"),
+
+        // The story is what makes a record long, so each of these reads it.
+        Statement("SELECT DISTINCT region FROM data.TABLE WHERE LENGTH(story) > 1"),
+        Statement("SELECT COUNT(DISTINCT region) AS n, SUM(LENGTH(story)) AS s, AVG(age) AS a FROM data.TABLE"),
+        Statement("SELECT DISTINCT ON (region) id, story FROM data.TABLE ORDER BY region, weight DESC"),
+        Statement("SELECT * FROM (SELECT story, ROW_NUMBER() OVER (PARTITION BY region ORDER BY age DESC) AS place FROM data.TABLE) t WHERE place <= 2"),
+        Statement("SELECT w.age, COUNT(*) AS n, MAX(t.story) > 'a' AS m, AVG(t.weight) AS a FROM whole w JOIN data.TABLE t ON t.region = w.region GROUP BY 1"),
+        Statement("SELECT w.id, t.story FROM whole w LEFT JOIN data.TABLE t ON t.name = w.name WHERE w.id < 6"),
+        Statement("SELECT id FROM whole w WHERE id < 20 AND EXISTS (SELECT 1 FROM data.TABLE t WHERE t.id = w.age AND t.story > w.story)"),
         Statement("SELECT id, weight FROM data.TABLE ORDER BY weight * -1, name DESC LIMIT 3 OFFSET 1"),
         """{"operation":"search_by_id","table":"TABLE","ids":[7,"8",9999,3,305,7],"get_attributes":["id","age"]}""",
     ];

@@ -13,7 +13,10 @@ public sealed class SqliteComparisonSpecs
     [Theory]
     [InlineData("@indexed", 1 << 20, 1)]
     [InlineData("", 300, 2)]
-    public async Task Generated_statements_should_answer_as_in_SQLite(string indexed, long stepBytes, int seed)
+    public Task Generated_statements_should_answer_as_in_SQLite(string indexed, long stepBytes, int seed) =>
+        CompareAllAsync(indexed, stepBytes, seed, LongRun.Scale(400, 20_000), dice => dice.Query());
+
+    internal static async Task CompareAllAsync(string indexed, long stepBytes, int seed, int rounds, Func<StatementDice, string> draw)
     {
         var memory = new MemoryBudget(64 << 20);
         using var sql = new SqlNode(new OperationSettings { Memory = memory, ReadDeadline = Wait.Deadline }, stepBytes);
@@ -26,9 +29,9 @@ public sealed class SqliteComparisonSpecs
             RowsOf(sqlite, $"CREATE TABLE {table} (id INTEGER PRIMARY KEY, x INTEGER, y INTEGER)");
             for (var id = 0; id < 9; id++) await ChangeAsync($"INSERT INTO {table} (id, x, y) VALUES ({id}, {Value()}, {Value()})");
         }
-        for (var round = 1; round <= LongRun.Scale(400, 20_000); round++)
+        for (var round = 1; round <= rounds; round++)
         {
-            await CompareAsync(dice.Query());
+            await CompareAsync(draw(dice));
             if (round % 20 != 0) continue;
             var change = dice.Change();
             await ChangeAsync(change);

@@ -16,6 +16,32 @@ internal sealed class StatementDice(int seed)
         return with + (OneIn(4) ? Combined([], 2) : Select([], 2));
     }
 
+    /// <summary>A SELECT over up to four tables, with ORs across them and sub-selects of the kinds that become joins.</summary>
+    public string Joins()
+    {
+        _common.Clear();
+        string[] own = [Name()];
+        var from = $"FROM {Source([], 1)} {own[0]}";
+        for (var left = _random.Next(4); left > 0; left--)
+        {
+            var next = Name();
+            from += $" {(OneIn(15) ? "FULL" : Any("", "", "LEFT"))} JOIN {Source([], 1)} {next} ON {Tie([next], own)}";
+            own = [.. own, next];
+        }
+
+        var rows = $"{from} WHERE {(OneIn(3) ? "1 = 1" : Asking(own))}{Any("", "", $" AND {Column(own)} < 4", $" {Any("AND", "OR")} {Asking(own)}")}";
+        var value = OneIn(2) ? Looked(own) : $"COALESCE({Column(own)} * 2 - {Column(own)}, CASE WHEN {Condition(own, 0)} THEN {Column(own)} END)";
+        var (one, rank) = ((string[])[Any(own)], $"ROW_NUMBER() OVER (PARTITION BY {Column(own)} ORDER BY {own[0]}.y DESC, {own[0]}.x)");
+        return _random.Next(7) switch
+        {
+            5 => $"SELECT {Column(own)}, COUNT({Any("*", Column(one))}), TOTAL({Column(one)}), MAX({Column(own)}) {rows} GROUP BY 1",
+            6 => $"SELECT * FROM (SELECT {own[0]}.x, {own[0]}.y, {rank} AS place {rows}) ranked WHERE place <= 2{Any("", " AND x > 0")}",
+            0 => $"SELECT {Column(own)}, {Any(Column(own), "NULL")}, COUNT(*), TOTAL({value}), {Aggregate(own, 0)} {rows} GROUP BY 1, 2",
+            1 => $"SELECT COUNT({Column(own)}), TOTAL({value}) {rows}",
+            _ => $"SELECT {Any("", "", "DISTINCT ")}{Column(own)}, {Column(own)}, {value} {rows}",
+        };
+    }
+
     public string Change()
     {
         var (with, table) = (With(), Any(Tables));
@@ -32,6 +58,43 @@ internal sealed class StatementDice(int seed)
     private T Any<T>(params IReadOnlyList<T> choices) => choices[_random.Next(choices.Count)];
 
     private string Name() => $"t{_names++}";
+
+    private string Tie(string[] own, string[] others)
+    {
+        string[] all = [.. own, .. others];
+        var equal = $"{Column(own)} = {Column(others)}";
+        return _random.Next(8) switch
+        {
+            0 => $"(({equal} AND {Condition(own, 0)} AND {Condition(others, 0)}) OR ({Condition(all, 0)} AND {equal}))",
+            1 => $"{equal} AND {Column(own)} = {Column(others)}{Any("", " + 1")}",
+            2 or 3 => $"{equal} AND {Condition(Any(own, all), 0)}",
+            _ => equal,
+        };
+    }
+
+    private string Asking(string[] outer)
+    {
+        var (from, own) = From([], 0);
+        var (rows, not) = ($"{from} WHERE {Tie(own, outer)}{(OneIn(6) ? $" AND {Asking(own)}" : "")}", Any("", "NOT "));
+        return _random.Next(6) switch
+        {
+            0 or 1 => $"{not}EXISTS (SELECT * {rows})",
+            2 => $"{Column(outer)} {not}IN (SELECT {Column(own)} {Any(rows, $"{from} WHERE {Condition(own, 0)}")})",
+            3 => $"(+{Column(outer)}, +{Column(outer)}) {not}IN (SELECT {Column(own)}, {Column(own)} {rows})",
+            _ => $"{Column(outer)} {Any("=", ">=", "<")} {Looked(outer)}",
+        };
+    }
+
+    private string Looked(string[] outer)
+    {
+        var (from, own) = From([], 0);
+        return _random.Next(4) switch
+        {
+            0 => $"(SELECT COALESCE(k.y, 7) FROM {Any(Tables)} k WHERE k.id = {Column(outer)})",
+            1 => $"(SELECT {Column(own)} {from} WHERE {Tie(own, outer)} ORDER BY {Column(own)} DESC, 1 LIMIT 1)",
+            _ => $"(SELECT {Aggregate(own, 0)}{Any("", $" + {Column(outer)}")} {from} WHERE {Tie(own, outer)})",
+        };
+    }
 
     private string With()
     {

@@ -32,6 +32,11 @@ public interface ISqlHost
     /// <summary>Lets the holders of a routed table fill the groups. Null: they cannot. Otherwise how many records they have taken in.</summary>
     internal Task<long?> TallyAsync(DatabaseName database, TableName table, SearchQuery query, Sharing.PartialGroups groups) => Task.FromResult<long?>(null);
 
+    /// <summary>Begins work on a further core, if one is free. Nobody waits for it, and it must not throw.</summary>
+    internal void RunAside(Action work)
+    {
+    }
+
     /// <summary>Is told how the statement reads, in case it turns out slow.</summary>
     internal void Planned(Planning.SelectPlan? plan)
     {

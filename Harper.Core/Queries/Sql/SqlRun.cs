@@ -11,10 +11,11 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
 
     private const int MaxPatternChars = 4096;
     private const int MaxPatterns = 256;
+    private const int RowsBetweenLooks = 32;
 
     private readonly Dictionary<(string Language, string Pattern), object> _compiled = [];
     private long _held = heldBytes;
-    private long _made;
+    private long _made, _spared;
 
     public ISqlHost Host => host;
 
@@ -37,6 +38,11 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
 
     public long Held => _held;
 
+    public Planning.TableSizes Sizes => field ??= new Planning.TableSizes(this);
+
+    /// <summary>Grants memory that only saves time, up to a quarter of that of one step for the whole statement.</summary>
+    public bool TrySpare(long bytes) => (_spared += bytes) <= host.StepBytes / 4;
+
     /// <summary>Counts memory that a step keeps over many rows. A negative number gives it back.</summary>
     public void Hold(long bytes) => host.Memory.Need(_held += bytes);
 
@@ -57,6 +63,14 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
 
     /// <summary>The same for a step that awaits nothing. Not null: the statement must wait for this before it goes on.</summary>
     public Task? NextRow() => Pending(NextRowAsync());
+
+    /// <summary>The same after a block of rows. A host looks at its clock only every so many rows.</summary>
+    public Task? NextBlock()
+    {
+        for (var row = 0; row < RowsBetweenLooks; row++)
+            if (NextRow() is { } pause) return pause;
+        return null;
+    }
 
     private static Task? Pending(ValueTask pause) => pause.IsCompletedSuccessfully ? null : pause.AsTask();
 

@@ -67,6 +67,12 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     /// <summary>Any thread may use these.</summary>
     public Reading.KeptColumns Columns { get; } = new();
 
+    /// <summary>Null: no join has needed one. Any thread may set this.</summary>
+    public Reading.TableSample? Sample { get; set; }
+
+    /// <summary>How many rows were written since the start. Any thread may read this.</summary>
+    public long Changes { get; private set; }
+
     /// <summary>Stored behind the number of rows, which nearly every batch with a generated key writes anyway.</summary>
     public KeyMarks KeyMarks { get; } = new();
 
@@ -100,6 +106,7 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     /// <summary>Notes that a batch stores or deletes a row under this key.</summary>
     public void Touches(RecordKey key)
     {
+        Changes++;
         if (key.Span[0] < FirstOfText) _holdsNumbers = true;
         if (!_greatestKnown) return;
         if (IsAboveAll(key))
@@ -153,7 +160,7 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
         Stored = next;
         (Rules, Guards) = (RowRules.Of(Definition), WriteGuard.Of(Definition));
         VectorIndexes = IsDropped ? null : Vectors.TableVectors.After(VectorIndexes, Definition);
-        _expiry = null;
+        (_expiry, Sample) = (null, null);
         _plans.Clear();
         (_lastShape, _lastPlan) = (null, null);
     }

@@ -15,7 +15,8 @@ internal sealed class TinyThresholds(IReadOnlyDictionary<Threshold, int> values)
     public static int[] ValuesOf(Threshold threshold) => threshold switch
     {
         ShortPage or OddKeys or RecordsBeforeWayOut or UnionBranches or LongSoughtText or MeasuredRecords or SearchedValues or ManyElements
-            or CountedEntries or BusyTable or WritesBeforeColumnsGo or CostForJoinOrder or RowsForSecondCore => [0, 0, 1, 2],
+            or CountedEntries or BusyTable or WritesBeforeColumnsGo or CostForJoinOrder or RowsForSecondCore
+            or RowsForKeyFilters or RowsForJoinedSubSelect or BlocksBeforeSharing => [0, 0, 1, 2],
         SavingForSurvey => [int.MinValue, 0],
         SurveyedRows => [1, 3, 10_000, 10_000],
         StepsBeforePause or VectorChanges => [4, 7],

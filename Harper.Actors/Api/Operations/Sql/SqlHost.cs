@@ -41,6 +41,8 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
 
     void ISqlHost.Planned(Core.Sql.Planning.SelectPlan? plan) => watched?.Planned = plan;
 
+    void ISqlHost.RunAside(Action work) => SecondCore.Offer(work);
+
     public double NextRandom() => Random.Shared.NextDouble();
 
     public IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query) =>

@@ -13,7 +13,7 @@ namespace Harper.Actors.Operations.Sql;
 public sealed record SqlSettings(OperationSettings Operations, string ScratchFolder, IShapes Shapes, TimeProvider Time)
 {
     /// <summary>See <see cref="ISqlHost.StepBytes"/>.</summary>
-    public long StepBytes { get; init; } = Math.Min(16L << 20, Operations.Memory.Limit / 8);
+    public long StepBytes { get; init; } = Math.Min(Math.Clamp(Operations.Memory.Limit / 64, 16L << 20, 64L << 20), Operations.Memory.Limit / 8);
 }
 
 /// <summary><c>sql</c> (R-SQL-01, R-SQL-02). A statement reads and writes through a <see cref="DataSession"/>, which asks the role for each table and attribute.</summary>

@@ -5,8 +5,8 @@ namespace Harper.Core.Reading;
 /// <summary>Decides when a reader that needs only some attributes, and tests its conditions itself, takes blocks in place of a search.</summary>
 internal static class BlockChoice
 {
-    /// <summary>Fetching one record costs as much as about so many rows of blocks, of which some are kept and some are not.</summary>
-    private const int RowsPerFetch = 15;
+    /// <summary>Fetching one record, in the units of <see cref="KeptColumns.CostOfRow"/>.</summary>
+    private const int FetchCost = 30;
 
     /// <summary>A reader that stops after fewer rows would pay more for its one block.</summary>
     private const int LeastWanted = 256;
@@ -22,7 +22,8 @@ internal static class BlockChoice
             var isLarge = range is { From: null, To: null } || ColumnScan.Pays(plan.Estimate ?? 0) || ColumnScan.Pays(store.Guess(rows));
             return isLarge && !(query.Expected < LeastWanted && query.Condition is null) ? (store, rows) : null;
         }
-        if (query.Expected is not null || plan.Estimate is not { } found || !ColumnScan.Pays(4 * found) || found < store.Rows / RowsPerFetch) return null;
+        if (query.Expected is not null || plan.Estimate is not { } found || !ColumnScan.Pays(4 * found)) return null;
+        if (found * FetchCost < store.Rows * store.State.Columns.CostOfRow(query.Needs ?? [], store.Rows)) return null;
         var takesKeyOrder = query.Sort is [{ IsKey: true, Descending: false }]
             || (query.Sort.IsEmpty && (query.AnyOrder || RuleOrder.IsByKey(SearchPlanner.Plan(plan.Table, query).Path)));
         return takesKeyOrder ? (store, store.AllRows) : null;

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Harper.Core.Keys;
 using Harper.Core.Search;
 using Harper.Core.Storage.Layout;
@@ -75,10 +74,9 @@ internal sealed class SiftedScan(IReadView view, SearchPlan plan, string[] attri
         using var blocks = open(rows, [.. attributes, ColumnScan.Keys]);
         while (blocks.Next() is { } block)
         {
-            var places = new int[block.Columns.Length];
             for (var left = block.Rows; left > 0; left--)
             {
-                if (Sift(block.Columns, places, rows) is { } key) keys.Add(key);
+                if (Sift(block.Columns, block.Rows - left, rows) is { } key) keys.Add(key);
                 // A record without a key lets the reader pause.
                 if (left % 32 == 1) yield return default;
             }
@@ -95,21 +93,13 @@ internal sealed class SiftedScan(IReadView view, SearchPlan plan, string[] attri
         _hasEnded = true;
     }
 
-    /// <summary>The key of the next row of a block, if it passes.</summary>
-    private RecordKey? Sift(byte[][] columns, int[] places, Stretch rows)
+    /// <summary>The key of a row of a block, if it passes.</summary>
+    private RecordKey? Sift(BlockColumn[] columns, int row, Stretch rows)
     {
         var present = 0;
         _values.Clear();
-        for (var column = 0; column < attributes.Length; column++)
-        {
-            var rest = columns[column].AsSpan(places[column]);
-            var length = rest[0] == ColumnBlock.Absent ? 0 : ValueLength.Of(rest);
-            _values.Bytes(rest[..length]);
-            present |= length > 0 ? 1 << column : 0;
-            places[column] += Math.Max(1, length);
-        }
-        var key = columns[^1].AsMemory(places[^1] + 2, BinaryPrimitives.ReadUInt16BigEndian(columns[^1].AsSpan(places[^1])));
-        places[^1] += 2 + key.Length;
+        for (var column = 0; column < attributes.Length; column++) present |= columns[column].TryWrite(row, _values) ? 1 << column : 0;
+        var key = ((StoredColumn)columns[^1])[row][2..];
         if (key.Span.SequenceCompareTo(rows.From.AsSpan(StoreKeys.TablePrefix)) < 0) return null;
         if (_left.To is not null && key.Span.SequenceCompareTo(rows.To.AsSpan(StoreKeys.TablePrefix)) >= 0) return null;
         if (plan.Filter!.Matches(new EncodedRecord(_shapes[present] ?? ShapeOf(present), _values.WrittenMemory))) return new RecordKey(key);

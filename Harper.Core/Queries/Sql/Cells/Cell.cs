@@ -74,6 +74,10 @@ internal readonly struct Cell
     private Cell ReadBack() =>
         _held is string text && Encoding.UTF8.GetBytes(text) is var bytes ? OfText(bytes, 0, bytes.Length) : Unbox(SqlCodec.Decode(SqlCodec.Encode(_held)));
 
+    /// <summary>Some characters of a text; null: this is none, or its characters up to there are not one byte each.</summary>
+    public Cell? AsciiPart(int start, int length) => IsText && Math.Min(start + length, (int)_bits) is var end && start < end && Ascii.IsValid(Text[..end])
+        ? new Cell(_held, (((_bits >> 32) + start) << 32) | (uint)(end - start)) : null;
+
     /// <summary>The value with bytes of its own.</summary>
     public Cell Copy() => Kind == CellKind.Text ? OfText(Text.ToArray(), 0, (int)_bits) : this;
 

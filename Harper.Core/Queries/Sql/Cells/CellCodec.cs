@@ -27,6 +27,7 @@ internal static class CellCodec
             Token.UInt16 => Past(Cell.Of(BinaryPrimitives.ReadUInt16BigEndian(bytes.AsSpan(at + 1, 2))), 3, ref at),
             Token.UInt32 => Past(Cell.Of(BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(at + 1, 4))), 5, ref at),
             Token.Text8 => Past(Cell.OfText(bytes, at + 2, bytes[at + 1]), 2 + bytes[at + 1], ref at),
+            Token.FixExtension4 when bytes[at + 1] == Token.TypeDate => Past(Cell.OfDate(DateForm.Read(bytes.AsSpan(at + 2, 4))), 6, ref at),
             _ => ReadRare(bytes, ref at),
         };
     }
@@ -36,6 +37,7 @@ internal static class CellCodec
         if (cell.IsNumber) to.Advance(NumberForm.Write(to.GetSpan(NumberForm.MaxBytes), cell.Number));
         else if (cell.IsText) new ValueWriter(to).Text(cell.Text);
         else if (cell.IsNull) to.Byte(Token.Null);
+        else if (cell.IsNumeric) new ValueWriter(to).Date(cell.Number);
         else SqlCodec.Encode(cell.Box(), new ValueWriter(to));
     }
 

@@ -24,6 +24,18 @@ internal abstract class CellCondition : CellFormula
             return one.IsNull || other.IsNull ? null : OfRare(one, other);
         }
 
+        public override Lane? Of(RowBlock block)
+        {
+            if (left.Of(block) is not { } one || right.Of(block) is not { } other) return null;
+            if (one is NumberLane first && other is NumberLane second && first.IsNumeric == second.IsNumeric)
+                return block.Compare(first, second, _ifLess, _ifEqual, _ifGreater);
+            return block.Test(right is Constant or Steady ? one : null, row => OfAlike(one[row], other[row]));
+        }
+
+        private double OfAlike(in Cell one, in Cell other) => one.IsNull || other.IsNull ? double.NaN
+            : one.Kind != other.Kind || one.Kind == CellKind.Boxed || one.Text.Length >= ShortText ? RowBlock.Undecided
+            : NumberLane.Of(CellOrder.Compare(one, other) switch { < 0 => _ifLess, > 0 => _ifGreater, _ => _ifEqual });
+
         private bool? OfRare(Cell one, Cell other)
         {
             if (one.Kind != CellKind.Truth) run.Host.CheckDeadline();
@@ -45,28 +57,47 @@ internal abstract class CellCondition : CellFormula
             }
             return whole;
         }
+
+        public override Lane? Of(RowBlock block)
+        {
+            var whole = parts.FirstOrDefault()?.Test(block);
+            for (var index = 1; index < parts.Length && whole is not null; index++)
+                whole = parts[index].Test(block) is { } next ? block.Join(whole, next, decisive) : null;
+            return whole;
+        }
+
+        /// <summary>The conditions that must all hold for a formula to hold.</summary>
+        public static IEnumerable<CellFormula> Split(CellFormula whole) => (whole as Junction)?.Required?.SelectMany(Split) ?? [whole];
+
+        private CellFormula[]? Required => decisive ? null : parts;
     }
 
     public sealed class Not(CellFormula inner) : CellCondition
     {
         public override bool? Test(Cell[] row) => !inner.Test(row);
+
+        public override Lane? Of(RowBlock block) =>
+            inner.Test(block) is { } truths ? block.Compare(truths, block.Filled(0, CellKind.Truth), ifLess: false, ifEqual: true, ifGreater: false) : null;
     }
 
     public sealed class IsNull(CellFormula inner) : CellCondition
     {
         public override bool? Test(Cell[] row) => inner.Of(row).IsNull;
+
+        public override Lane? Of(RowBlock block) => inner.Of(block) switch
+        {
+            null => null,
+            NumberLane numbers => block.Nulls(numbers),
+            var lane => block.Test(lane, row => lane[row].IsNull ? 1 : 0),
+        };
     }
 
-    public sealed class Among(CellFormula sought, HashSet<Cell> constants, SqlRun run) : CellCondition
+    /// <param name="values">Null: they are not in memory, and the general formula finds them.</param>
+    public sealed class Among(CellFormula sought, Func<CellSet?> values, CellFormula? general, SqlRun run) : CellCondition
     {
-        private readonly bool? _otherwise = constants.Contains(default) ? null : false;
+        public override bool? Test(Cell[] row) => values() is { } set ? set.Has(sought.Of(row), run) : general!.Test(row);
 
-        public override bool? Test(Cell[] row)
-        {
-            var value = sought.Of(row);
-            if (value.Size() > 1000) run.Host.CheckDeadline();
-            return value.IsNull ? null : constants.Contains(value) | _otherwise;
-        }
+        public override Lane? Of(RowBlock block) => values() is { } set && sought.Of(block) is { } lane ? set.Has(lane, block) : null;
     }
 
     /// <param name="general">Decides where the pattern cannot.</param>
@@ -77,5 +108,8 @@ internal abstract class CellCondition : CellFormula
             var value = text.Of(row);
             return value.IsNull ? null : (value.IsText ? pattern.Fits(value.Text) : null) ?? general.Test(row);
         }
+
+        public override Lane? Of(RowBlock block) => text.Of(block) is not { } lane ? null : block.Test(lane, row => lane[row] is var value && value.IsNull
+            ? double.NaN : value.IsText && pattern.Fits(value.Text) is { } fits ? NumberLane.Of(fits) : RowBlock.Undecided);
     }
 }

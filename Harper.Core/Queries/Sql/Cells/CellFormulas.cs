@@ -12,13 +12,25 @@ internal readonly struct CellFormulas(Formulas formulas)
     public CellFormula Of(Expression whole, Formula general) => whole is Field field ? new CellFormula.Slot(field.Slot)
         : (whole.Parts().All(IsPlain) ? Unboxed(whole) : null) ?? Boxing(whole, general);
 
-    private static bool IsPlain(Expression part) =>
-        part is Call call ? !Aggregates.Is(call) && call.Detail is not SlotValue : part is Field or Literal || Formulas.IsConstant(part);
+    /// <summary>The slots that an expression reads.</summary>
+    public static IEnumerable<int> SlotsOf(Expression whole) => whole.Parts()
+        .Select(part => part switch { Field field => field.Slot, Call { Detail: SlotValue value } => value.Slot, _ => -1 }).Where(slot => slot >= 0);
 
-    private static CellFormula.Boxing Boxing(Expression whole, Formula general) =>
-        new(general, whole.Parts().All(IsPlain) ? [.. whole.Parts().OfType<Field>().Select(field => field.Slot).Distinct()] : null);
+    private static bool IsPlain(Expression part) => part is Call call ? !Aggregates.Is(call) : part is Field or Literal;
 
-    private static Cell Stored(object? value) =>
+    /// <summary>The part gives the same for the same slots, during the whole statement.</summary>
+    private static bool IsSteady(Expression part) =>
+        part is not Call call || (call.Detail is null or SlotValue or SubSelect && !Formulas.IsRandom(call) && call.Name != KindFunctions.Part);
+
+    private CellFormula Boxing(Expression whole, Formula general)
+    {
+        int[]? slots = whole.Parts().All(IsPlain) ? [.. SlotsOf(whole).Distinct()] : null;
+        var boxing = new CellFormula.Boxing(general, slots);
+        return slots is not { Length: <= 1 } || !whole.Parts().All(IsSteady) ? boxing
+            : slots is [var only] ? new CellFormula.Remembered(boxing, only, formulas.Run) : new CellFormula.Steady(boxing);
+    }
+
+    public static Cell Stored(object? value) =>
         Cell.Unbox(value) is var cell && value is string text && !text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF') ? cell.AsStored() : cell;
 
     private CellFormula Of(Expression part) => Unboxed(part) ?? Boxing(part, formulas.Of(part));
@@ -27,12 +39,19 @@ internal readonly struct CellFormulas(Formulas formulas)
     {
         Field field => new CellFormula.Slot(field.Slot),
         Literal literal => new CellFormula.Constant(Stored(literal.Value)),
+        Call { Detail: SlotValue value } => new CellFormula.Slot(value.Slot),
+        Call { Detail: SubSelect { IsForEachRow: false, IsPlainIn: true } sub } call =>
+            new CellCondition.Among(Of(call.Arguments[0]), () => (sub.Answer as ValueSet)?.Cells, Boxing(call, formulas.Of(call)), formulas.Run),
         Call call => Unboxed(call),
         _ => null,
     };
 
     private CellFormula? Unboxed(Call call) => (call.Name, call.Arguments) switch
     {
+        (_, [var left, var right]) when call.Function is { OfNumbers: { } compute, TakesNull: false } =>
+            new CellFormula.Checked(compute, Of(left), Of(right), OfBoxes(call)),
+        ("SUBSTRING" or "SUBSTR", [Field text, var from, var length]) => TextPart(call, text, CountOf(from) - 1, CountOf(length)),
+        ("LEFT", [Field text, var length]) => TextPart(call, text, 0, CountOf(length)),
         ("AND" or "OR", var parts) => new CellCondition.Junction(Array.ConvertAll(parts, Of), decisive: call.Name == "OR"),
         ("NOT", [var inner]) => new CellCondition.Not(Of(inner)),
         ("=" or "<>" or "<" or "<=" or ">" or ">=", [var left, var right]) => Comparison(call.Name, Operand(left, right), Operand(right, left)),
@@ -48,6 +67,12 @@ internal readonly struct CellFormulas(Formulas formulas)
         _ => null,
     };
 
+    private static int? CountOf(Expression value) =>
+        value is Literal { Value: double count and >= 1 and <= 1000 } && double.IsInteger(count) ? (int)count : null;
+
+    private CellFormula.TextPart? TextPart(Call call, Field text, int? start, int? length) =>
+        start is null || length is null ? null : new CellFormula.TextPart(text.Slot, start.Value, length.Value, Boxing(call, formulas.Of(call)));
+
     private CellCondition.Comparison Comparison(string sign, CellFormula left, CellFormula right) => new(sign, left, right, formulas.Run);
 
     private CellFormula Operand(Expression operand, Expression other) =>
@@ -55,13 +80,13 @@ internal readonly struct CellFormulas(Formulas formulas)
 
     private CellCondition.Among Among(Expression sought, Expression[] items)
     {
-        var constants = new HashSet<Cell>(CellOrder.Equality);
+        var constants = new CellSet();
         foreach (var item in items)
         {
             formulas.Run.Host.CheckDeadline();
             constants.Add(Stored(formulas.Constant(item, sought)));
         }
-        return new CellCondition.Among(Of(sought), constants, formulas.Run);
+        return new CellCondition.Among(Of(sought), () => constants, general: null, formulas.Run);
     }
 
     /// <summary>The general operator, applied to two values that are computed already.</summary>

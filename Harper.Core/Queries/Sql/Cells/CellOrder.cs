@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Cells;
@@ -53,7 +54,8 @@ internal sealed class CellOrder : IEqualityComparer<Cell>
 
     int IEqualityComparer<Cell>.GetHashCode(Cell obj) => Hash(obj);
 
-    private static int Hash(double number)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int Hash(double number)
     {
         var bits = (BitConverter.DoubleToUInt64Bits(number + 0d) ^ Seed) * 0xBF58476D1CE4E5B9;
         return (int)(((bits ^ (bits >> 32)) * 0x94D049BB133111EB) >> 32);

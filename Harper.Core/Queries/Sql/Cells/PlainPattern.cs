@@ -12,7 +12,9 @@ internal sealed class PlainPattern
 
     /// <summary>The Kelvin sign is the only other character that is a case of an ASCII letter.</summary>
     private readonly bool _hasK;
-    private byte[] _lowered = [];
+
+    [ThreadStatic]
+    private static byte[]? _lowered;
 
     private PlainPattern(string lowered) => (_parts, _hasK) = (Array.ConvertAll(lowered.Split('%'), Encoding.ASCII.GetBytes), lowered.Contains('k'));
 
@@ -37,9 +39,9 @@ internal sealed class PlainPattern
         return true;
     }
 
-    private ReadOnlySpan<byte> Lowered(ReadOnlySpan<byte> text)
+    private static ReadOnlySpan<byte> Lowered(ReadOnlySpan<byte> text)
     {
-        if (_lowered.Length < text.Length) _lowered = new byte[2 * text.Length];
+        if (_lowered is null || _lowered.Length < text.Length) _lowered = new byte[2 * text.Length];
         Ascii.ToLower(text, _lowered, out var at);
         for (; at < text.Length; at++) _lowered[at] = (byte)(char.IsAsciiLetterUpper((char)text[at]) ? text[at] | 0x20 : text[at]);
         return _lowered.AsSpan(0, text.Length);

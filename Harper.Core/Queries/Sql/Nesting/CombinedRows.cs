@@ -1,3 +1,4 @@
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Planning;
@@ -17,6 +18,8 @@ internal sealed class CombinedRows(List<(CompoundPart Part, RowSource Rows)> par
         parts.Select(one => one.Rows.Columns).Aggregate((columns, next) => [.. columns.Zip(next, Merged)]);
 
     public override long Estimate => parts.Sum(one => one.Rows.Estimate);
+
+    public override double Records => parts.Max(one => one.Rows.Records);
 
     public override IEnumerable<object?[]> Steps => parts.SelectMany((one, place) => place == 0 ? one.Rows.Steps : one.Rows.Steps.Append(
         [$"{one.Part.Operator}{(one.Part.All ? " ALL" : "")}".ToLowerInvariant(), null, place < _sorted ? "by sorting" : "one after the other"]));
@@ -54,6 +57,10 @@ internal sealed class CombinedRows(List<(CompoundPart Part, RowSource Rows)> par
         for (var part = _sorted; part < parts.Count; part++)
             await foreach (var row in RowsOf(part).ConfigureAwait(false)) yield return row;
     }
+
+    public override IEnumerable<Task?> Read(Cell[] row, int[] slots, RowWish? wish) =>
+        _sorted > 0 || parts.Exists(one => Array.Exists(one.Rows.Columns, column => column.Time == TimeKind.Days))
+            ? base.Read(row, slots, wish) : parts.SelectMany(one => one.Rows.Read(row, slots, wish));
 
     /// <summary>The rows of a part. A difference of unknown values that shares its column with days is refused where it has milliseconds.</summary>
     private IAsyncEnumerable<object?[]> RowsOf(int place)

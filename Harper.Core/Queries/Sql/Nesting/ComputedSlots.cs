@@ -6,10 +6,13 @@ namespace Harper.Core.Sql.Nesting;
 /// <summary>A step that checks conditions and then computes values into slots. Unlike other steps it can wait for sub-selects.</summary>
 internal sealed class ComputedSlots(ColumnBinder binder)
 {
-    private readonly List<Expression> _conditions = [];
+    private readonly List<Expression> _conditions = [], _fields = [];
     private readonly List<(Expression Value, int Slot)> _values = [];
 
     public bool IsEmpty => _conditions.Count == 0 && _values.Count == 0;
+
+    /// <summary>The slots that it reads, or has handed out as they are.</summary>
+    public IEnumerable<int> Inputs => _conditions.Concat(_values.Select(computed => computed.Value)).Concat(_fields).SelectMany(Cells.CellFormulas.SlotsOf);
 
     public void Require(Expression condition) => _conditions.Add(condition);
 
@@ -27,7 +30,12 @@ internal sealed class ComputedSlots(ColumnBinder binder)
 
     public int SlotOf(Expression value)
     {
-        if (value is Field field) return field.Slot;
+        if (value is Field field)
+        {
+            _fields.Add(field);
+            return field.Slot;
+        }
+
         binder.Scope.Run.Host.CheckDeadline();
         if (_values.Find(known => known.Value.IsSameAs(value)) is (not null, var slot) && !value.Parts().Any(Formulas.IsRandom)) return slot;
         _values.Add((value, binder.NewSlot()));

@@ -1,4 +1,5 @@
 using Harper.Core.Schema;
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
 
@@ -73,8 +74,12 @@ internal static class FromTables
 
         public override long Estimate => rows.Estimate;
 
+        public override double Records => rows.Records;
+
         public override IEnumerable<object?[]> Steps => rows.Steps;
 
         public override IAsyncEnumerable<object?[]> ReadAsync() => rows.ReadAsync();
+
+        public override IEnumerable<Task?> Read(Cell[] row, int[] slots, RowWish? wish) => rows.Read(row, slots, wish);
     }
 }

@@ -10,31 +10,33 @@ namespace Harper.Core.Sql.Nesting;
 /// </summary>
 internal static class InnerSteps
 {
-    /// <param name="first">Holds for the rows that DISTINCT ON keeps; null: all are kept.</param>
-    public static (BoundSelect Select, IEnumerable<object?[]> Steps) Lift(BoundSelect select, Expression? first)
+    public static (BoundSelect Select, IEnumerable<object?[]> Steps) Lift(BoundSelect select)
     {
         var binder = select.Binder;
         var (joined, grouped, shown) = (new ComputedSlots(binder), new ComputedSlots(binder), new ComputedSlots(binder));
         var windows = new WindowSteps(binder, grouped);
-        var where = joined.Take(JoinSubSelects.Move(binder, select.Where));
+        var where = joined.Take(select.Where);
         var keys = select.Keys.ConvertAll(joined.Lift);
         var having = grouped.Take(select.Having?.Replace(InAggregate));
-        if (first is not null) shown.Require(Plain(first));
+        if (select.First is { } first) shown.Require(Plain(first));
         var lifted = select with
         {
             Where = where,
             Keys = keys,
             Having = having,
+            First = null,
+            Ranked = select.First is Call isFirst ? RankedRows.Of(select, isFirst.Arguments[0], isFirst) : select.Ranked,
             Items = select.Items.ConvertAll(item => item with { Value = shown.Lift(Plain(item.Value)) }),
             Order = select.Order.ConvertAll(term => term with { Value = shown.Lift(Plain(term.Value)) }),
         };
         lifted = lifted with
         {
+            StepSlots = [.. joined.Inputs, .. grouped.Inputs, .. shown.Inputs],
             AfterJoins = joined.StepOf(new Formulas(binder.Scope.Run)),
             AfterGroups = grouped.IsEmpty && shown.IsEmpty && !select.HasWindows ? null
                 : formulas => Chain(grouped.StepOf(formulas), windows.Apply, shown.StepOf(formulas)),
         };
-        return (lifted, binder.SubSelects.SelectMany(sub => sub.Steps).Concat(windows.Steps));
+        return (lifted, windows.Steps);
 
         Expression Plain(Expression value) => value.Replace(InAggregate).Replace(part => part is Call call && Aggregates.Is(call) ? part : windows.Lift(part));
 

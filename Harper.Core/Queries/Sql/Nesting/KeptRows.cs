@@ -1,3 +1,4 @@
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Keeping;
 using Harper.Core.Sql.Planning;
 
@@ -19,6 +20,8 @@ internal sealed class KeptRows(RowSource rows, StatementState state) : RowSource
 
     public override long Estimate => rows.Estimate;
 
+    public override double Records => rows.Records;
+
     /// <summary>Only the first reader shows the steps, since names that each read the one before twice would double them again and again.</summary>
     public override IEnumerable<object?[]> Steps
     {
@@ -34,6 +37,14 @@ internal sealed class KeptRows(RowSource rows, StatementState state) : RowSource
         if (IsShared && !Varies) return KeptAsync();
         IsShared = true;
         return rows.ReadAsync();
+    }
+
+    /// <summary>Rows that are kept serve all readers, so no wish narrows them.</summary>
+    public override IEnumerable<Task?> Read(Cell[] row, int[] slots, RowWish? wish)
+    {
+        if (IsShared && !Varies) return base.Read(row, slots, wish);
+        IsShared = true;
+        return rows.Read(row, slots, wish);
     }
 
     private async IAsyncEnumerable<object?[]> KeptAsync()

@@ -1,3 +1,5 @@
+using Harper.Core.Schema;
+using Harper.Core.Search;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
 
@@ -5,29 +7,92 @@ namespace Harper.Core.Sql.Nesting;
 
 /// <summary>
 /// Plans a SELECT again just before it runs, when the answers of its first sub-selects and the values of the outer row are known. Indexes then serve them as
-/// they serve constants.
+/// they serve constants, and the rows to expect decide which other sub-selects become joins.
 /// </summary>
-/// <param name="matching">Takes over once reading the tables a single time is cheaper; null: it never is.</param>
-internal sealed class LatePlan(BoundSelect select, Func<BoundSelect, SelectPlan> plan, bool usesOuter, OuterMatching? matching)
+internal sealed class LatePlan
 {
     /// <summary>More values than a search takes are only looked up in their set.</summary>
-    private const int MaxSearched = 1000;
+    private const int MaxSearchedKeys = 1000, MaxSearchedValues = 100;
 
-    private readonly StatementState _state = select.Binder.Scope.State;
+    private readonly BoundSelect _written, _lifted;
+    private readonly IEnumerable<object?[]> _windows;
+    private readonly StatementState _state;
+    private readonly bool _isChange;
+
+    /// <summary>Takes over once reading the tables a single time is cheaper; null: it never is.</summary>
+    private readonly OuterMatching? _matching;
+
+    /// <summary>It finds the mistakes before any record is read.</summary>
+    private readonly SelectPlan _first;
     private SelectPlan? _last;
 
-    public async ValueTask<SelectPlan> FinalAsync()
+    private LatePlan(BoundSelect select, bool isChange)
     {
-        if (!usesOuter && _last is not null) return _last;
-        foreach (var early in select.Binder.SubSelects)
-            if (!early.IsForEachRow) await early.PrepareAsync().ConfigureAwait(false);
-        if (matching?.IsDue() == true) return await matching.PlanAsync(plan).ConfigureAwait(false);
-        return _last = _state.WithValues(() => plan(select.Binder.SubSelects.Count == 0 ? select : select with { Where = Narrowed(select.Where) }));
+        (_written, _state, _isChange) = (select, select.Binder.Scope.State, isChange);
+        (_lifted, _windows) = isChange ? (select, []) : InnerSteps.Lift(select);
+        _matching = select is { UsesOuter: true, JoinsUseOuter: false } ? OuterMatching.Of(_lifted) : null;
+        _first = Plan(_lifted, []);
     }
 
-    /// <summary>Adds the list of its values to each IN with a small sub-select.</summary>
-    private static Expression? Narrowed(Expression? where) => Conditions.All(Conditions.Split(where).SelectMany(IEnumerable<Expression> (condition) =>
-        condition is Call { Detail: SubSelect { Answer: ValueSet set }, Arguments: [Field field, ..] } && set.Values(MaxSearched) is { } values
-            ? [new Call(condition.At, "IN", [field with { Type = null }, .. values.Select(value => new Literal(condition.At, value))])]
-            : [condition]));
+    private List<SubSelect> SubSelects => _written.Binder.SubSelects;
+
+    private bool MayJoin => !_isChange && !_written.UsesOuter && _first.Tables.Length > 0 && SubSelects.Count > 0 && !_state.Run.AsksSubtracted;
+
+    public static SelectPlan Of(BoundSelect select) =>
+        select is { Binder.SubSelects.Count: 0, HasWindows: false, UsesOuter: false } ? Plain(select) : new LatePlan(select, isChange: false).First();
+
+    /// <summary>Plans the reading of an UPDATE or a DELETE.</summary>
+    public static SelectPlan OfChange(BoundSelect select) => new LatePlan(select, isChange: true).First();
+
+    private static SelectPlan Plain(BoundSelect select)
+    {
+        var plan = new SelectPlanner(select, select.Binder.Scope.Run).Plan();
+        if (plan.Tables is [{ Table: { Rows: null } only }]) plan = ReadRules.Of(only.Definition).Paged(plan, select);
+        return Sharing.HoldersWork.AddedTo(select.IgnoresOrder ? plan with { Sort = [] } : plan, select);
+    }
+
+    private SelectPlan First() => !_written.UsesOuter && SubSelects.Count == 0 ? _first
+        : _first with { Final = FinalAsync, Expected = () => _last ?? Joined(_first, Unread(), select => select) };
+
+    private async ValueTask<SelectPlan> FinalAsync()
+    {
+        if (!_written.UsesOuter && _last is not null) return _last;
+        var unread = Unread();
+        var early = SubSelects.FindAll(sub => !sub.IsForEachRow && !unread.Contains(sub));
+        foreach (var sub in early) await sub.PrepareAsync().ConfigureAwait(false);
+        if (_matching?.IsDue() == true) return await _matching.PlanAsync(select => Plan(select, [])).ConfigureAwait(false);
+        var isSame = unread.Count > 0 || (early.Count == 0 && !_written.UsesOuter);
+        return _last = _state.WithValues(() => Joined(isSame ? _first : Plan(Narrowed(_lifted), []), unread, Narrowed));
+    }
+
+    private List<SubSelect> Unread() => MayJoin ? new SubSelectJoins(_written, _first).LargeSets() : [];
+
+    /// <param name="plain">The plan in which no sub-select is a join.</param>
+    private SelectPlan Joined(SelectPlan plain, List<SubSelect> sets, Func<BoundSelect, BoundSelect> narrowed) =>
+        (sets.Count > 0 || MayJoin) && new SubSelectJoins(_written, plain).Rewritten(sets) is var (select, joined)
+            ? Plan(narrowed(InnerSteps.Lift(select).Select), joined) : plain;
+
+    private SelectPlan Plan(BoundSelect select, IEnumerable<SubSelect> joined)
+    {
+        var steps = SubSelects.Except(joined).SelectMany(sub => sub.Steps).Concat(_windows);
+        var plan = _isChange ? new SelectPlanner(select, _state.Run).PlanChange() : Plain(select);
+        return plan with { InnerSteps = _matching is null ? steps : steps.Prepend(_matching.Step) };
+    }
+
+    /// <summary>Gives each IN with a small sub-select the list of its values, and lets a larger one filter the tables.</summary>
+    private BoundSelect Narrowed(BoundSelect select)
+    {
+        if (SubSelects.Count == 0) return select;
+        var (conditions, sieves) = (Conditions.Split(select.Where).ToArray(), select.Sieves.ToList());
+        foreach (ref var condition in conditions.AsSpan())
+        {
+            if (condition is not Call { Detail: SubSelect { Answer: ValueSet set }, Arguments: [Field field, ..] }) continue;
+            var table = select.Binder.Tables[field.Table].Definition;
+            if (set.Values(table.PrimaryKey == field.Name || !table.Allows(TableFeature.IndexAlone) ? MaxSearchedKeys : MaxSearchedValues) is { } values)
+                condition = new Call(condition.At, "IN", [field with { Type = null }, .. values.Select(value => new Literal(field.At, value))]);
+            else if (KeySieve.Of(field, set.Cells?.Keys) is { } sieve) sieves.Add(sieve);
+        }
+
+        return select with { Where = Conditions.All(conditions), Sieves = [.. sieves] };
+    }
 }

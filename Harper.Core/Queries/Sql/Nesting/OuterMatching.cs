@@ -12,36 +12,21 @@ internal sealed class OuterMatching
 {
     private readonly BoundSelect _select;
     private readonly StatementState _state;
-    private readonly List<(Expression Inner, Expression Outer)> _equal = [];
-    private readonly List<Expression> _fixed = [];
-    private readonly List<Expression> _varying = [];
+    private readonly OuterTies _ties;
     private long? _runsLeft;
     private SelectPlan? _plan;
 
-    private OuterMatching(BoundSelect select)
-    {
-        (_select, _state) = (select, select.Binder.Scope.State);
-        foreach (var condition in Conditions.Split(select.Where))
-        {
-            if (IsFixed(condition)) _fixed.Add(condition);
-            else if (condition is not Call { Name: "=", Arguments: [var left, var right] }) _varying.Add(condition);
-            else if (IsFixed(left) && IsOuter(right)) _equal.Add((left, right));
-            else if (IsFixed(right) && IsOuter(left)) _equal.Add((right, left));
-            else _varying.Add(condition);
-        }
-    }
+    private OuterMatching(BoundSelect select) => (_select, _state, _ties) = (select, select.Binder.Scope.State, new OuterTies(select));
 
     /// <summary>A table of which an index serves an equality; null: there is none.</summary>
-    private BoundTable? Searched => _equal.Select(pair => pair.Inner).OfType<Field>()
-        .Select(inner => (Table: _select.Binder.Tables[inner.Table], inner.Name))
-        .FirstOrDefault(inner => inner.Table.Rows is null && inner.Table.Definition.Find(inner.Name) is { IsPrimaryKey: true } or { Indexed: true }).Table;
+    private BoundTable? Searched => _ties.Searched is { } inner ? _select.Binder.Tables[inner.Table] : null;
 
     public object?[] Step => ["match", null, Searched is null ? "the outer row by hash" : "the outer row by key or index, or by hash once that is cheaper"];
 
     /// <summary>Null: no equality ties the SELECT to the outer row.</summary>
     /// <param name="select">Its tables and joins do not depend on the outer row.</param>
     public static OuterMatching? Of(BoundSelect select) =>
-        select.Binder.Tables.Length > 0 && new OuterMatching(select) is { _equal.Count: > 0 } matching ? matching : null;
+        select.Binder.Tables.Length > 0 && new OuterMatching(select) is { _ties.Equal.Count: > 0 } matching ? matching : null;
 
     /// <summary>Counts a run, and returns whether the runs so far have cost as much as reading the tables.</summary>
     public bool IsDue()
@@ -56,19 +41,19 @@ internal sealed class OuterMatching
         if (_plan is not null) return _plan;
         var (binder, formulas) = (_select.Binder, new Formulas(_state.Run));
         var fields = binder.Tables.SelectMany((table, number) => table.Slots.Keys.ToList().Select(name => binder.FieldOf(0, number, name))).ToArray();
-        var items = _equal.Select(pair => pair.Inner).Concat(fields).Select(value => new SelectItem(value, "")).ToList();
-        var whole = new BoundSelect(binder, items, Conditions.All(_fixed)) { Names = [.. items.Select(item => item.Name)] };
-        var rows = new KeyedRows(_equal.Count, isSet: false, _state.Kept);
+        var items = _ties.Equal.Select(pair => pair.Inner).Concat(fields).Select(value => new SelectItem(value, "")).ToList();
+        var whole = new BoundSelect(binder, items, Conditions.All(_ties.Fixed)) { Names = [.. items.Select(item => item.Name)] };
+        var rows = new KeyedRows(_ties.Equal.Count, isSet: false, _state.Kept);
         var source = new SelectSource(_state.WithValues(() => new SelectPlanner(whole, _state.Run).Plan()), [], _state.Run);
         await _state.ReadAsync(source, Keep, rows.CloseAsync).ConfigureAwait(false);
 
-        var (key, filter) = (formulas.Of(_equal.Select(pair => pair.Outer)), formulas.All(_varying));
+        var (key, filter) = (formulas.Of(_ties.Equal.Select(pair => pair.Outer)), formulas.All(_ties.Varying));
         return _plan = plan(_select with { ReadsTables = false, AfterJoins = _ => _select.AfterJoins?.Invoke(MatchesAsync()) ?? MatchesAsync() });
 
         bool Keep(object?[] row)
         {
             // Null equals nothing.
-            if (Array.IndexOf(row, null, 0, _equal.Count) < 0) rows.Add(row[..items.Count]);
+            if (Array.IndexOf(row, null, 0, _ties.Equal.Count) < 0) rows.Add(row[..items.Count]);
             return true;
         }
 
@@ -78,13 +63,9 @@ internal sealed class OuterMatching
             {
                 await _state.Run.NextRowAsync().ConfigureAwait(false);
                 var row = new object?[binder.Width];
-                for (var index = 0; index < fields.Length; index++) row[fields[index].Slot] = kept[_equal.Count + index];
+                for (var index = 0; index < fields.Length; index++) row[fields[index].Slot] = kept[_ties.Equal.Count + index];
                 if (Formulas.Holds(filter, row)) yield return row;
             }
         }
     }
-
-    private static bool IsFixed(Expression value) => !OuterValues.IsIn(value) && !value.Parts().Any(Formulas.IsRandom);
-
-    private static bool IsOuter(Expression value) => !value.Parts().Any(part => part is Field || Formulas.IsRandom(part));
 }

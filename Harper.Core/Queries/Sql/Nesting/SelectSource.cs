@@ -1,3 +1,4 @@
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Running;
 
@@ -7,6 +8,12 @@ namespace Harper.Core.Sql.Nesting;
 internal sealed class SelectSource(SelectPlan plan, SourceColumn[] columns, SqlRun run) : RowSource
 {
     private long? _estimate;
+    private double? _records;
+
+    /// <summary>What the plan was made from; null: it cannot be planned in another way.</summary>
+    public BoundSelect? Select { get; init; }
+
+    public override double Records => _records ??= Checked.Tables.Select(table => run.Sizes.Weight(table.Table)).DefaultIfEmpty().Max();
 
     public override SourceColumn[] Columns => columns;
 
@@ -25,10 +32,17 @@ internal sealed class SelectSource(SelectPlan plan, SourceColumn[] columns, SqlR
 
     public override IAsyncEnumerable<object?[]> ReadAsync() => plan.Limit == 0 ? AsyncEnumerable.Empty<object?[]>() : SelectRows.Of(Checked, run);
 
+    public override IEnumerable<Task?> Read(Cell[] row, int[] slots, RowWish? wish)
+    {
+        if (Checked.Limit == 0) return [];
+        var narrowed = wish is not null && Select is { UsesOuter: false } && TableSizes.IsLarge(Records) ? Narrowing.Of(Select, slots, wish) : null;
+        return SelectRows.Into(narrowed is null ? plan : LatePlan.Of(narrowed), row, slots, run);
+    }
+
     private long Guess()
     {
         if (Checked is not { Tables: [.., var last], Groups: not { Key.Length: 0 } }) return 1;
-        var rows = (last.Estimate ?? JoinPlanner.SizeOf(last).Rows) / (plan.Groups is null ? 1 : 10);
+        var rows = (last.Estimate ?? run.Sizes.Of(last, TableSizes.IsLarge(Records)).Rows) / (plan.Groups is null ? 1 : 10);
         return (long)Math.Clamp(Math.Min(rows, plan.Limit ?? rows), 1, 1e12);
     }
 }

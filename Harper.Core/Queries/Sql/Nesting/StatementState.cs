@@ -67,12 +67,17 @@ internal sealed class StatementState(SqlRun run)
             throw OperationError.Bad($"SELECTs that read each other have at most {MaxHeight} steps, one for each SELECT, table and window function: use fewer");
     }
 
-    public SelectPlan WithValues(Func<SelectPlan> plan)
+    public SelectPlan WithValues(Func<SelectPlan> plan, bool knows = true)
     {
-        KnowsValues = true;
-        var planned = plan();
-        KnowsValues = false;
-        return planned;
+        (var before, KnowsValues) = (KnowsValues, knows);
+        try
+        {
+            return plan();
+        }
+        finally
+        {
+            KnowsValues = before;
+        }
     }
 
     /// <summary>

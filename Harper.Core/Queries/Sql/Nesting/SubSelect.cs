@@ -28,7 +28,7 @@ internal sealed class SubSelect : ILateValue
         _state.CountParts(at, Parts);
         var checksWords = query.Kind == SubQueryKind.Any || (query.Kind != SubQueryKind.Exists && (binder.IsWrite || binder.Scope.ChecksWords));
         var inner = binder.Scope with { Outer = _outer, Recurring = null, ChecksWords = checksWords };
-        _rows = SelectBinder.RowsOf(query.Query, inner, ignoresOrder: query.Kind != SubQueryKind.List);
+        _rows = SelectBinder.RowsOf(Bare(Query = query), inner, ignoresOrder: query.Kind != SubQueryKind.List, isProbed: query.Kind == SubQueryKind.Exists);
         var wanted = Math.Max(1, _compared);
         if (query.Kind != SubQueryKind.Exists && _rows.Columns.Length != wanted)
             throw _state.Run.Text.Invalid(at, $"this SELECT must give {wanted} column{(wanted > 1 ? "s" : "")}, but gives {_rows.Columns.Length}");
@@ -40,6 +40,7 @@ internal sealed class SubSelect : ILateValue
                 ? literal with { Value = SqlValue.Numeric(text) ?? text } : compared[place];
             (compared[place], readers[place]) = TimeComparisons.WithRows(sought, column.Time, _state.Run.Text);
         }
+        ComparesPlainly = Array.TrueForAll(readers, read => read is null);
         _begin = () => SubAnswer.Begin(at, query, readers, _state.Kept);
         Column = query.Kind == SubQueryKind.Value ? _rows.Columns[0]
             : new SourceColumn("") { Elements = query.Kind == SubQueryKind.List ? _rows.Columns[0].Time : TimeKind.None };
@@ -48,6 +49,18 @@ internal sealed class SubSelect : ILateValue
 
     /// <summary>It takes values from the row. Otherwise it runs before its SELECT is planned.</summary>
     public bool IsForEachRow { get; }
+
+    public SubQuery Query { get; }
+
+    public RowSource Rows => _rows;
+
+    /// <summary>How many of the arguments are compared with the rows.</summary>
+    public int Compared => _compared;
+
+    /// <summary>These are compared as they are, and not as the times or numbers that they spell.</summary>
+    public bool ComparesPlainly { get; }
+
+    public bool IsPlainIn => Query is { Kind: SubQueryKind.Any, Sign: "=" } && _compared == 1 && ComparesPlainly;
 
     public bool IsKnown => !IsForEachRow && _state.KnowsValues;
 
@@ -101,6 +114,11 @@ internal sealed class SubSelect : ILateValue
         _bytes += answer.Bytes;
         _answers[_wanted] = answer;
     }
+
+    /// <summary>The asterisk after EXISTS reads no attribute.</summary>
+    private static SelectStatement Bare(SubQuery query) => query.Kind == SubQueryKind.Exists
+        && query.Query is { Items: [{ Value: Column { Name: null, Table: [] } all }], From: [_, ..], GroupBy: [], OrderBy: [], Having: null }
+        && query.Query is { Distinct: false, DistinctOn: [] } ? query.Query with { Items = [new SelectItem(new Literal(all.At, 1d), "")] } : query.Query;
 
     private void Forget()
     {

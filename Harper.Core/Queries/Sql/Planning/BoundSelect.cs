@@ -1,4 +1,5 @@
 using Harper.Core.Sql.Syntax;
+using Harper.Core.Sql.Windows;
 
 namespace Harper.Core.Sql.Planning;
 
@@ -24,9 +25,45 @@ internal sealed record BoundSelect(ColumnBinder Binder, List<SelectItem> Items, 
     /// <summary>An aggregate or a window gives another value if the rows come in another order.</summary>
     public bool DependsOnOrder { get; init; }
 
-    /// <summary>The answer is the same in whatever order the rows come: it has one group, or ORDER BY names all keys of the groups.</summary>
-    public bool TakesAnyOrder => IsGrouped && !DependsOnOrder && !HasWindows
-        && (Keys.Count == 0 || (!Distinct && Keys.Count * Order.Count < 1000 && Keys.TrueForAll(key => Order.Exists(term => term.Value.IsSameAs(key)))));
+    /// <summary>The answer is the same for any order of the rows: its reader ignores that, it has one group, or ORDER BY names all their keys.</summary>
+    public bool TakesAnyOrder => !DependsOnOrder && !HasWindows && (IgnoresOrder || (IsGrouped
+        && (Keys.Count == 0 || (!Distinct && Keys.Count * Order.Count < 1000 && Keys.TrueForAll(key => Order.Exists(term => term.Value.IsSameAs(key)))))));
+
+    /// <summary>Its reader gives the same result for any order of the rows.</summary>
+    public bool IgnoresOrder { get; init; }
+
+    /// <summary>Its reader stops at the first row.</summary>
+    public bool IsProbed { get; init; }
+
+    /// <summary>Holds for the rows that DISTINCT ON keeps; null: all are kept.</summary>
+    public Expression? First { get; init; }
+
+    /// <summary>It takes values from the row of a SELECT around it.</summary>
+    public bool UsesOuter { get; init; }
+
+    /// <summary>It does so in FROM or in ON.</summary>
+    public bool JoinsUseOuter { get; init; }
+
+    /// <summary>It was rewritten, and may no longer need all the attributes that it was bound with.</summary>
+    public bool SkipsAttributes { get; init; }
+
+    /// <summary>Null: all rows of its windows are needed.</summary>
+    public RankedRows? Ranked { get; init; }
+
+    public KeySieve[] Sieves { get; init; } = [];
+
+    /// <summary>Sub-selects that are joined after its own tables.</summary>
+    public TablePlan[] Joins { get; init; } = [];
+
+    /// <summary>The slots that <see cref="AfterJoins"/> and <see cref="AfterGroups"/> read.</summary>
+    public int[] StepSlots { get; init; } = [];
+
+    /// <summary>All that is computed from the joined rows or their groups.</summary>
+    public IEnumerable<Expression> Shown =>
+        Items.Select(item => item.Value).Concat(Order.Select(term => term.Value)).Append(Having).Append(First).OfType<Expression>();
+
+    public IEnumerable<(Call Call, WindowCall Window)> Windows =>
+        from call in Shown.SelectMany(value => value.Parts()).OfType<Call>() where call.Detail is WindowCall select (call, (WindowCall)call.Detail!);
 
     /// <summary>Windows sort the rows anew, so the order in which a table is read is not that of the answer.</summary>
     public bool HasWindows { get; init; }

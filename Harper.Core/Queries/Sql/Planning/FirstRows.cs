@@ -28,15 +28,4 @@ internal sealed class FirstRows(List<TablePlan> readings, int width, SqlRun run)
                 yield return row;
         }
     }
-
-    /// <summary>The rows have their own keys, which the numbers of rows must not replace.</summary>
-    public override async IAsyncEnumerable<object?[]> ReadAsync(TablePlan plan, int width, SqlRun run)
-    {
-        await foreach (var values in ReadAsync().ConfigureAwait(false))
-        {
-            var row = new object?[width];
-            for (var column = 0; column < Columns.Length; column++) row[plan.Table.Slots[Columns[column].Name]] = values[column];
-            yield return row;
-        }
-    }
 }

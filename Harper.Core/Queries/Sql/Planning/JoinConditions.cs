@@ -75,10 +75,12 @@ internal sealed class JoinConditions
     /// <summary>Whether an outer join may put nulls in place of the table's row. WHERE must see those nulls.</summary>
     public bool MayBeMissing(int table) => Kinds[table].HasFlag(JoinKind.Left) || (IsFixed && Kinds.Skip(table + 1).Any(kind => kind.HasFlag(JoinKind.Right)));
 
-    private static IEnumerable<Expression> Split(Expression condition) => condition is Call { Name: "AND" } all ? all.Arguments.SelectMany(Split) : [condition];
+    private static IEnumerable<Expression> Split(Expression condition) => Nesting.Conditions.Split(condition)
+        .SelectMany(part => part is Call { Name: "OR" } any && BitOperations.PopCount(TablesOf(any)) > 1 ? Alternatives.Implied(any).Append(any) : [part]);
 
     private static bool NeedsRowOf(Expression condition, int table) =>
-        condition is Call { IsComparison: true } or Call { Name: "LIKE" } && ((Call)condition).Arguments[0] is Field field && field.Table == table;
+        (condition is Call { IsComparison: true } or Call { Name: "LIKE" } && ((Call)condition).Arguments[0] is Field field && field.Table == table)
+        || (condition is Call { IsComparison: true, Arguments: [_, Field second] } && second.Table == table);
 
     private void Place(Expression condition)
     {
@@ -101,14 +103,12 @@ internal sealed class JoinConditions
         foreach (var (field, known) in Own.SelectMany(own => own).Select(OfField).OfType<(Field, Call)>().ToList())
         {
             if (!equalities.Contains(field.Slot)) continue;
-            // The constants have taken the type of their own column, and must not take that of another.
-            Expression[] constants = [.. known.Arguments.Skip(1).Select(constant => new Literal(constant.At, formulas.Constant(constant, field)))];
             HashSet<int> reached = [field.Slot];
             for (var open = new Stack<Field>([field]); left > 0 && open.TryPop(out var from);)
             {
                 foreach (var to in equalities[from.Slot].Where(to => reached.Add(to.Slot)))
                 {
-                    Own[to.Table].Add(known with { Arguments = [to with { Type = null }, .. constants] });
+                    Own[to.Table].Add(For(to, field, known, formulas));
                     open.Push(to);
                     left--;
                 }
@@ -117,8 +117,14 @@ internal sealed class JoinConditions
         }
     }
 
+    /// <summary>The same comparison for another column. The constants have taken the type of their own column, and must not take that of the other.</summary>
+    public static Call For(Field other, Field own, Call comparison, Formulas formulas) => comparison with
+    {
+        Arguments = [other with { Type = null }, .. comparison.Arguments.Skip(1).Select(value => new Literal(value.At, formulas.Constant(value, own)))],
+    };
+
     /// <summary>A comparison of a column with constants, with the column first; null: the condition is none.</summary>
-    private static (Field, Call)? OfField(Expression condition) => condition switch
+    public static (Field, Call)? OfField(Expression condition) => condition switch
     {
         Call { Name: "=", Arguments: [var constant, Field field] } equal when Formulas.IsConstant(constant) =>
             (field, equal with { Arguments = [field, constant] }),

@@ -7,6 +7,15 @@ internal static class JoinCosts
 {
     public const double Scan = 2, Fetch = 25, Hold = 2, Probe = 1, Sort = 4;
 
+    /// <summary>A row that passes a join within a block, one that waits for the other side, and a record that another node sends.</summary>
+    public const double InBlock = 0.5, Wait = 3, Sent = 20;
+
+    /// <summary>In a large table a search costs so many times more, since its records lie far apart.</summary>
+    public const double Scattered = 3;
+
+    /// <summary>Planning and running a sub-select for one outer row.</summary>
+    public const double Run = 600;
+
     /// <summary>Below this cost no other order of the tables is looked for.</summary>
     public const double Slight = 500;
 

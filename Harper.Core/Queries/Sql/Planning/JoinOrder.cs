@@ -3,24 +3,45 @@ using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
 
-/// <summary>What reading one table by itself is expected to give and to cost.</summary>
-/// <param name="Records">All that it has.</param>
-/// <param name="Rows">Those that pass its own conditions.</param>
-internal readonly record struct TableSize(double Records, double Rows, double ReadingCost);
-
 /// <summary>What follows the joins, as far as it changes their cost.</summary>
 /// <param name="NeedsOrder">Rows that are joined in another order than the written one must be sorted back.</param>
 /// <param name="Leader">If this table is read first, the reading ends after <paramref name="Wanted"/> joined rows.</param>
-internal readonly record struct JoinWish(bool NeedsOrder, int? Leader = null, long Wanted = 0);
+/// <param name="MayEndEarly">The reader may stop after any row.</param>
+internal readonly record struct JoinWish(bool NeedsOrder, int? Leader, long Wanted, bool MayEndEarly);
 
 /// <param name="Rows">How many the join is expected to give.</param>
 /// <param name="Lookup">The equality by which partners are searched; null: the table is read once.</param>
-internal readonly record struct JoinStep(int Table, double Rows, double Cost, (Field Field, Expression Value)? Lookup);
+internal sealed record JoinStep(int Table, double Rows, double Cost, (Field Field, Expression Value)? Lookup)
+{
+    /// <summary>Null for the first table.</summary>
+    public JoinLink? Link { get; init; }
+
+    public JoinMethod Method { get; init; }
+
+    /// <inheritdoc cref="TablePlan.FirstGathered"/>
+    public double? FirstGathered { get; init; }
+}
+
+/// <summary>What ties a table to some that are joined before it.</summary>
+/// <param name="Share">The share of all pairs that have equal keys.</param>
+/// <param name="Others">How many conditions there are besides the keys.</param>
+internal sealed record JoinLink(bool HasKeys, double Share, int Others)
+{
+    /// <summary>The earlier table that its keys filter best, and the share of all pairs which that equality keeps; null: none.</summary>
+    public (int Table, double Share)? Filtered { get; init; }
+
+    /// <summary>Keys of the earlier tables can filter it.</summary>
+    public bool TakesKeys { get; init; }
+
+    /// <summary>The equality that an index serves, and the cost of one search; null: there is none.</summary>
+    public (Field Field, Expression Value, double Cost)? Search { get; init; }
+}
 
 /// <summary>Chooses the order of the tables. From each possible first table it adds the one that gives the fewest rows for the least work, and so on.</summary>
-internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinConditions conditions, JoinWish wish)
+/// <param name="large">Null: all tables are small, and are joined row by row.</param>
+internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinConditions conditions, JoinWish wish, TableSizes? large)
 {
-    /// <summary>Of many tables only the smallest are tried as the first.</summary>
+    /// <summary>Of many tables only the smallest and the largest are tried as the first.</summary>
     private const int MaxFirsts = 6;
 
     /// <summary>Estimates are rough, so the written order stays unless another is clearly cheaper.</summary>
@@ -28,6 +49,8 @@ internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinCond
 
     private readonly JoinCondition[][] _naming =
         [.. tables.Select((_, table) => conditions.Joining.Where(condition => ((condition.Tables >> table) & 1) != 0).ToArray())];
+
+    private readonly Dictionary<ulong, JoinLink>[] _links = Array.ConvertAll(tables, _ => new Dictionary<ulong, JoinLink>());
 
     public List<JoinStep> Choose()
     {
@@ -37,7 +60,8 @@ internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinCond
         var isFixed = conditions.IsFixed || conditions.Joining.Exists(condition => condition.Owner is { } owner && conditions.Kinds[owner] == JoinKind.Inner);
         if (isFixed || !Threshold.CostForJoinOrder.IsReached(least, JoinCosts.Slight)) return best;
         var firsts = Enumerable.Range(0, tables.Length).Where(table => conditions.Kinds[table] == JoinKind.Inner);
-        foreach (var first in firsts.OrderBy(table => table == wish.Leader ? 0 : sizes[table].Rows).Take(MaxFirsts))
+        foreach (var first in firsts.OrderBy(table => table == wish.Leader ? 0 : sizes[table].Rows).Take(MaxFirsts)
+            .Union(firsts.OrderByDescending(table => sizes[table].Rows).Take(large is null ? 0 : 2)))
             if (From(first, Cheapest) is var steps && CostOf(steps) is var cost && cost < least) (best, least) = (steps, cost);
         return best;
     }
@@ -61,12 +85,15 @@ internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinCond
         List<JoinStep> steps = [new(first, sizes[first].Rows, sizes[first].ReadingCost, null)];
         for (var joined = 1UL << first; steps.Count < tables.Length; joined |= 1UL << steps[^1].Table)
             steps.Add(Join(next(joined, steps[^1].Rows), joined, steps[^1].Rows));
-        if (first != wish.Leader || steps[^1].Rows <= wish.Wanted) return steps;
+        if (first != wish.Leader || steps[^1].Rows <= wish.Wanted) return WithMethods(steps);
         var (share, before) = (wish.Wanted / steps[^1].Rows, 1UL << first);
         steps[0] = steps[0] with { Rows = steps[0].Rows * share, Cost = Math.Min(steps[0].Cost, sizes[first].Records * share * JoinCosts.Fetch) };
         for (var place = 1; place < steps.Count; before |= 1UL << steps[place++].Table) steps[place] = Join(steps[place].Table, before, steps[place - 1].Rows);
-        return steps;
+        return WithMethods(steps);
     }
+
+    private List<JoinStep> WithMethods(List<JoinStep> steps) => large is null || conditions.IsFixed ? steps
+        : JoinMethods.Choose(steps, tables, sizes, conditions.Kinds, mayEndEarly: wish.MayEndEarly || steps[0].Table == wish.Leader);
 
     private double CostOf(List<JoinStep> steps) => steps.Sum(step => step.Cost)
         + (wish.NeedsOrder && steps.Where((step, place) => step.Table != place).Any() ? steps[^1].Rows * JoinCosts.Sort : 0);
@@ -79,7 +106,7 @@ internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinCond
         {
             if (((joined >> table) & 1) != 0 || !MayFollow(table, joined)) continue;
             var step = Join(table, joined, rows);
-            var cost = (step.Rows > rows && !Settled(table, joined).Any(), step.Cost + (step.Rows * JoinCosts.Fetch));
+            var cost = (step.Rows > rows && step.Link is { HasKeys: false, Others: 0 }, step.Cost + (step.Rows * JoinCosts.Fetch));
             if (best < 0 || cost.CompareTo(least) < 0) (best, least) = (table, cost);
         }
         return best;
@@ -90,29 +117,59 @@ internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinCond
 
     private JoinStep Join(int table, ulong joined, double leftRows)
     {
-        var (size, keys, kind) = (sizes[table], Keys(table, joined), conditions.Kinds[table]);
-        var share = keys.Count == 0 ? 1 : keys.Min(key => ShareOf(key.Left, key.Right, table));
-        var pairs = Math.Min(1e100, leftRows * size.Rows * share);
-        var rows = pairs * Math.Pow(0.5, Settled(table, joined).Count() - Math.Min(1, keys.Count));
+        var (size, link, kind) = (sizes[table], LinkOf(table, joined), conditions.Kinds[table]);
+        var pairs = Math.Min(1e100, leftRows * size.Rows * link.Share);
+        var rows = pairs * Math.Pow(0.5, link.Others);
         rows = Math.Max(rows, Math.Max(kind.HasFlag(JoinKind.Left) ? leftRows : 0, kind.HasFlag(JoinKind.Right) ? size.Rows : 0));
         var hashed = size.ReadingCost + (size.Rows * JoinCosts.Hold) + ((leftRows + pairs) * JoinCosts.Probe);
-        // Of several equalities an index serves only one, which may fit most records. Then reading the table once is safer.
-        var (value, searched) = keys.Find(key => key.Right is Field right && tables[table] is { Rows: null, Definition: var definition }
-            && definition.Find(right.Name) is { } attribute && (attribute.IsPrimaryKey || (attribute.Indexed && keys.Count == 1)));
-        if (searched is not Field field || kind.HasFlag(JoinKind.Right)) return new JoinStep(table, rows, hashed, null);
-        var lookups = leftRows * (JoinCosts.Search(tables[table]) + (size.Records * ShareOf(value, field, table) * JoinCosts.Fetch));
+        if (link.Search is not var (field, value, each) || kind.HasFlag(JoinKind.Right)) return new JoinStep(table, rows, hashed, null) { Link = link };
+
         // A join that searches changes to reading the table when that is due, so in doubt it begins by searching.
-        return new JoinStep(table, rows, Math.Min(lookups, hashed), lookups > 3 * hashed ? null : (field, value));
+        return new JoinStep(table, rows, Math.Min(leftRows * each, hashed), leftRows * each > 3 * hashed ? null : (field, value)) { Link = link };
     }
+
+    private JoinLink LinkOf(int table, ulong joined)
+    {
+        var near = 0UL;
+        foreach (var condition in _naming[table]) near |= condition.Tables & joined;
+        if (_links[table].TryGetValue(near, out var known)) return known;
+        var keys = Keys(table, near).Select(key => new Key(key.Left, key.Right, ShareOf(key.Left, key.Right, table))).OrderBy(key => key.Share).ToList();
+
+        // Of several equalities an index serves only one, which may fit most records. Without a sample, reading the table once is safer then.
+        var searched = keys.Find(key => key.Right is Field right && TableSizes.IsIndexed(tables[table], right)
+            && (keys.Count == 1 || right.Name == tables[table].Definition.PrimaryKey || large?.Values(tables[table], right) > 0));
+        var share = keys.GroupBy(key => key.Table).Aggregate(1d, (product, same) => product * ShareOf([.. same], table));
+        return _links[table][near] = new JoinLink(keys.Count > 0, share, Settled(table, near).Count() - keys.Count)
+        {
+            Filtered = keys.Find(key => key.Left is Field) is { } best ? (best.Table, best.Share) : null,
+            TakesKeys = keys.Exists(key => key.Right is Field),
+            Search = searched is null ? null
+                : ((Field)searched.Right, searched.Left, JoinCosts.Search(tables[table]) + (sizes[table].Records * searched.Share * JoinCosts.Fetch)),
+        };
+    }
+
+    /// <summary>Several equalities between the same two tables mostly name one record of the smaller.</summary>
+    private double ShareOf(Key[] keys, int table) => Math.Min(keys[0].Share, Math.Max(
+        keys.Aggregate(1d, (product, key) => product * key.Share), 1 / Math.Min(sizes[table].Records, sizes[keys[0].Table].Records)));
 
     /// <summary>The share of all pairs that an equality keeps.</summary>
     private double ShareOf(Expression left, Expression right, int table)
     {
-        var values = Math.Max(ValuesOf(left), ValuesOf(right));
+        var values = Math.Max(ValuesOf(left, null), ValuesOf(right, null)) is > 0 and var keys ? keys : Math.Max(ValuesOf(left, large), ValuesOf(right, large));
         return 1 / Math.Max(1, values > 0 ? values : Math.Min(sizes[table].Records, sizes[BitOperations.Log2(JoinConditions.TablesOf(left))].Records) / 2);
+    }
 
-        // Only the values of a key are known to differ. Where a constant has narrowed both sides, few of them are left.
-        double ValuesOf(Expression side) => side is Field field && tables[field.Table] is { Rows: null } owner && owner.Definition.PrimaryKey == field.Name
-            ? conditions.Narrowed.Contains(field.Slot) ? Math.Max(1, sizes[field.Table].Rows) : Math.Max(1, sizes[field.Table].Records) : 0;
+    /// <summary>Without samples only the values of a key are known to differ. Where a constant has narrowed both sides, few of them are left.</summary>
+    private double ValuesOf(Expression side, TableSizes? samples)
+    {
+        if (side is not Field field || tables[field.Table] is not { Rows: null } owner) return 0;
+        var size = sizes[field.Table];
+        var values = owner.Definition.PrimaryKey == field.Name ? size.Records : samples?.Values(owner, field) ?? 0;
+        return conditions.Narrowed.Contains(field.Slot) ? values * size.Rows / size.Records : values;
+    }
+
+    private sealed record Key(Expression Left, Expression Right, double Share)
+    {
+        public int Table => BitOperations.Log2(JoinConditions.TablesOf(Left));
     }
 }

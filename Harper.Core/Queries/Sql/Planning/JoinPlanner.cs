@@ -10,7 +10,7 @@ internal sealed class JoinPlanner
     private readonly BoundTable[] _tables;
     private readonly Formulas _formulas;
 
-    public JoinPlanner(BoundTable[] tables, Expression? where, Formulas formulas)
+    public JoinPlanner(BoundTable[] tables, Expression? where, Formulas formulas, KeySieve[] sieves)
     {
         (_tables, _formulas, Conditions) = (tables, formulas, new JoinConditions(tables, where, formulas));
         Alone = new TablePlan[tables.Length];
@@ -18,7 +18,13 @@ internal sealed class JoinPlanner
         {
             var (table, own) = (tables[number], Conditions.Own[number]);
             var query = new SearchQuery(own.Count == 0 ? null : new SearchConditions(table.Definition, formulas).All(own));
-            Alone[number] = new TablePlan(table, query, RowFormula.All(own, formulas)) { Run = formulas.Run, Number = number, Kind = Conditions.Kinds[number] };
+            Alone[number] = new TablePlan(table, query, RowFormula.All(own, formulas))
+            {
+                Run = formulas.Run,
+                Number = number,
+                Kind = Conditions.Kinds[number],
+                Sieves = sieves.Length == 0 || Conditions.MayBeMissing(number) ? [] : Array.FindAll(sieves, sieve => sieve.Field.Table == number),
+            };
         }
         Filter = RowFormula.All(Conditions.Rest, formulas);
     }
@@ -34,8 +40,10 @@ internal sealed class JoinPlanner
     /// <summary>The tables in the order in which they are joined.</summary>
     public TablePlan[] Join(JoinWish wish)
     {
-        var sizes = Array.ConvertAll(Alone, SizeOf);
-        var (order, joined) = (new JoinOrder(_tables, sizes, Conditions, wish), 0UL);
+        var known = _formulas.Run.Sizes;
+        var isLarge = TableSizes.IsLarge(_tables.Max(known.Weight));
+        var sizes = Array.ConvertAll(Alone, table => known.Of(table, samples: isLarge));
+        var (order, joined) = (new JoinOrder(_tables, sizes, Conditions, wish, isLarge ? known : null), 0UL);
         return [.. order.Choose().Select(step =>
         {
             var (keys, settled) = (order.Keys(step.Table, joined), order.Settled(step.Table, joined));
@@ -49,30 +57,12 @@ internal sealed class JoinPlanner
                 LeftKey = RowFormula.Of(keys.Select(key => key.Left), _formulas),
                 RightKey = RowFormula.Of(keys.Select(key => key.Right), _formulas),
                 Lookup = step.Lookup is var (field, value) ? (field, RowFormula.Of(value, _formulas)) : null,
-                ReadingCost = sizes[step.Table].ReadingCost + (sizes[step.Table].Rows * JoinCosts.Hold),
+                ReadingCost = sizes[step.Table].ReadingCost
+                    + (step is { Lookup: not null, FirstGathered: not null } ? 0 : sizes[step.Table].Rows * JoinCosts.Hold),
                 Estimate = step.Rows,
+                Method = step.Method,
+                FirstGathered = step.FirstGathered,
             };
         })];
-    }
-
-    public static TableSize SizeOf(TablePlan plan)
-    {
-        var conditions = plan.Filter?.Source switch { null => 0, Call { Name: "AND" } parts => parts.Arguments.Length, _ => 1 };
-        var (table, condition) = (plan.Table, plan.Query.Condition);
-        // A condition that no search knows is taken to keep a third of the rows.
-        var unknown = condition is null || table.Rows is not null ? conditions : condition.IsExact
-            ? 0 : conditions - ((condition as SearchCondition.And)?.Parts.Length ?? 1);
-        var share = Math.Pow(1d / 3, Math.Clamp(unknown, 0, 4));
-        if (table.Rows is { Estimate: var guess }) return new TableSize(guess, guess * share, guess * JoinCosts.Scan);
-        var view = plan.Run.Host.Scope.View(table.Source.Database);
-        var records = Math.Max(1, view.Count(table.Definition, exact: false));
-        var found = condition is null ? records : Math.Clamp(SearchEstimates.Of(view, table.Definition, condition), 1, records);
-        var cost = (condition is null ? null : SearchPlanner.Plan(table.Definition, plan.Query).Path) switch
-        {
-            null or AccessPath.KeyScan { Range: { From: null, To: null } } => records * JoinCosts.Scan,
-            AccessPath.KeyScan => found * JoinCosts.Scan,
-            _ => Math.Min(records * JoinCosts.Scan, found * JoinCosts.Fetch),
-        };
-        return new TableSize(records, Math.Max(1, found * share), JoinCosts.Search(table) + cost);
     }
 }

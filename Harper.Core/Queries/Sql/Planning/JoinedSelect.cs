@@ -16,7 +16,9 @@ internal sealed class JoinedSelect
         (_select, Order) = (select, [.. select.Order]);
         var isPlain = select is { IsGrouped: false, Distinct: false, HasWindows: false };
         var (leader, inOrder) = isPlain && select.Limit is not null && !joins.Conditions.IsFixed ? Leader(joins.Alone) : default;
-        Tables = joins.Join(new JoinWish(NeedsOrder: !select.TakesAnyOrder, inOrder is null ? null : leader, select.Offset + select.Limit ?? 0));
+        var mayEndEarly = select is { IsGrouped: false, HasWindows: false } && (select.IsProbed || select is { Limit: not null, Order: [] });
+        Tables = joins.Join(
+            new JoinWish(!select.TakesAnyOrder && !SortsGroups, inOrder is null ? null : leader, select.Offset + select.Limit ?? 0, mayEndEarly));
         var isMoved = Tables.Where((table, place) => table.Number != place).Any();
         var isLed = inOrder is not null && Tables[0].Number == leader;
         var isLocal = TableReads.IsLocal(Tables[0]);
@@ -25,7 +27,7 @@ internal sealed class JoinedSelect
         Tables[0] = Tables[0] with { Query = isLed ? inOrder! with { Expected = (long)Tables[0].Estimate!.Value + 1 } : first };
         for (var place = 1; place < Tables.Length; place++) Tables[place] = Joined(Tables[place], byKeys: !isMoved && !select.TakesAnyOrder, isLed);
         if (isLed && !isMoved && Order.Count <= 1) Order.Clear();
-        else if (isPlain && (isShuffled || isLed)) Order.AddRange(Keys(isMoved).Select(key => new OrderTerm(key, default)));
+        else if (isPlain && !select.TakesAnyOrder && (isShuffled || isLed)) Order.AddRange(Keys(isMoved).Select(key => new OrderTerm(key, default)));
         else if (isShuffled && !select.TakesAnyOrder) KeepFirstRows(isMoved);
         IsSortedByFirst = isLed && Order.Count > 0;
     }
@@ -40,6 +42,9 @@ internal sealed class JoinedSelect
     /// <inheritdoc cref="SelectPlan.IsSortedByFirst"/>
     public bool IsSortedByFirst { get; }
 
+    /// <summary>The groups can be put into the order of their first rows afterwards, so the rows need no sort.</summary>
+    private bool SortsGroups => _select is { IsGrouped: true, Distinct: false, DependsOnOrder: false, HasWindows: false };
+
     /// <summary>The table whose search can give the rows in the order of the first term, so that a page needs only the first of them.</summary>
     private (int Table, SearchQuery? InOrder) Leader(TablePlan[] tables)
     {
@@ -52,7 +57,9 @@ internal sealed class JoinedSelect
     /// <param name="byKeys">The join itself gives the order of the answer, so the partners of a row must come by their keys.</param>
     private TablePlan Joined(TablePlan table, bool byKeys, bool isLed)
     {
-        var sorts = byKeys && !TableOrder.IsInKeyOrder(table);
+        // Other nodes may serve the keys of the left rows from an index, which has another order.
+        var isSought = table is { Method: JoinMethod.LeftFirst, Table.Rows: null } && !TableReads.IsLocal(table);
+        var sorts = byKeys && (isSought || !TableOrder.IsInKeyOrder(table));
         return table with
         {
             KeepsOrder = byKeys || isLed,
@@ -67,9 +74,16 @@ internal sealed class JoinedSelect
     /// <summary>The order of the joins must not change which row, or which group, comes first.</summary>
     private void KeepFirstRows(bool isMoved)
     {
-        var isOfFirstTable = _select.Keys.TrueForAll(key => key.Parts().All(part => part is Call or Literal or Field { Table: 0 }));
-        if (_select is { IsGrouped: true, Distinct: false, DependsOnOrder: false, HasWindows: false } && isOfFirstTable)
-            Order.Add(new OrderTerm(new Call(_select.Keys[0].At, "MIN", [_select.Binder.KeyOf(0)]), default));
-        else KeySlots = [.. Keys(isMoved).Select(key => key.Slot)];
+        if (!SortsGroups)
+        {
+            KeySlots = [.. Keys(isMoved).Select(key => key.Slot)];
+            return;
+        }
+
+        // The first rows of two groups differ in a table that the groups are made by, or in one before it.
+        var last = _select.Keys.SelectMany(key => key.Parts()).Max(part =>
+            part switch { Field field => field.Table, Call { Detail: Nesting.SlotValue } or Call { Name: "RANDOM" } => Tables.Length - 1, _ => 0 });
+        Expression[] keys = [.. Enumerable.Range(0, last + 1).Select(_select.Binder.KeyOf)];
+        Order.Add(new OrderTerm(new Call(keys[0].At, "MIN", [keys is [var only] ? only : new Call(keys[0].At, "[]", keys)]), default));
     }
 }

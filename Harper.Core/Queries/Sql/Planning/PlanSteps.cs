@@ -15,7 +15,7 @@ internal static class PlanSteps
 
     public static IEnumerable<object?[]> Of(SelectPlan? plan, SqlTarget? target)
     {
-        foreach (var step in plan is null ? [] : Reading(plan, notes: null)) yield return step;
+        foreach (var step in plan is null ? [] : Reading(plan.Expected?.Invoke() ?? plan, notes: null)) yield return step;
         if (target is not null) yield return [target.Mode.ToString().ToLowerInvariant(), $"{target.Database}.{target.Table}", "one transaction"];
     }
 
@@ -32,7 +32,7 @@ internal static class PlanSteps
             var (source, note) = (table.Table.Source, notes?.Of(table));
             var name = table.Table.Rows is null ? $"{source.Database}.{source.Table}" : source.Alias ?? source.Table.Value;
             object?[] read = [place == 0 ? "read" : $"{table.Kind.ToString().ToLowerInvariant()} join", name, How(table, place, note)];
-            if (note is not null) rows = table.Estimate ?? JoinPlanner.SizeOf(table).Rows;
+            if (note is not null) rows = table.Estimate ?? table.Run.Sizes.Of(table, samples: false).Rows;
             yield return note is null ? read : [.. read, Math.Round(rows), (double)note.Rows, table.Table.Rows is null ? (double)note.Read : null];
         }
         if (plan.Filter is not null) yield return Step("filter", "each joined row", rows / 3);
@@ -53,8 +53,11 @@ internal static class PlanSteps
     {
         var (source, definition) = table.Table;
         var search = table.Table.Rows is not null ? "its rows" : PlanText.Of(table.Run.Host.Scope, source.Database, definition, table.Query);
+        if (table.OnHolders is not null) search += ", grouped on the replicas";
         if (place == 0) return search;
         var once = $"{search}, {(table.LeftKey.Length > 0 ? "matched by hash" : "compared with every row")}";
+        if (table.TakesFirst) once += " up to the first partner";
+        if (table.Method != JoinMethod.RowByRow) return $"{once}, {(table.Method == JoinMethod.RightFirst ? "read first" : "for the keys of the rows so far")}";
         if (table.Lookup is not var (field, _)) return once;
         var each = field.Name == definition.PrimaryKey ? "by key, for each row" : $"index {field.Name}, for each row";
         return note is { IsHashed: true } ? $"{each}, then {once}" : each;

@@ -1,4 +1,6 @@
 using Harper.Core.Schema;
+using Harper.Core.Sql.Cells;
+using Harper.Core.Sql.Running;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
@@ -11,29 +13,22 @@ internal abstract class RowSource
     /// <summary>A guess at the number of rows, for the order of joins.</summary>
     public virtual long Estimate => 1000;
 
+    /// <summary>The records of the largest stored table that it reads.</summary>
+    public virtual double Records => 0;
+
     /// <summary>What EXPLAIN shows before the step that reads these rows.</summary>
     public virtual IEnumerable<object?[]> Steps => [];
 
     /// <summary>Each row begins with the values of <see cref="Columns"/>. A reader must not change it.</summary>
     public abstract IAsyncEnumerable<object?[]> ReadAsync();
 
-    /// <summary>The rows that pass the filter of a table, with their values in its slots.</summary>
-    public virtual async IAsyncEnumerable<object?[]> ReadAsync(TablePlan plan, int width, SqlRun run)
-    {
-        var slots = Array.ConvertAll(Columns, column => plan.Table.Slots.GetValueOrDefault(column.Name, -1));
-        // The number of a row stands in for its key.
-        var (key, number) = (plan.Table.Slots.GetValueOrDefault(plan.Table.Definition.PrimaryKey, -1), 0d);
-        await foreach (var values in ReadAsync().ConfigureAwait(false))
-        {
-            await run.NextRowAsync().ConfigureAwait(false);
-            var row = new object?[width];
-            for (var column = 0; column < slots.Length; column++)
-                if (slots[column] >= 0) row[slots[column]] = values[column];
-            if (key >= 0) row[key] = number++;
-            if (Formulas.Holds(plan.Filter?.General, row)) yield return row;
-        }
-    }
+    /// <summary>Fills the slots of a row with row after row (<see cref="RowFlow"/>).</summary>
+    /// <param name="slots">For each column its slot, or -1 if nobody reads it.</param>
+    public virtual IEnumerable<Task?> Read(Cell[] row, int[] slots, RowWish? wish) => RowFlow.Unboxed(ReadAsync(), row, slots);
 }
+
+/// <summary>Which rows the reader of a source will drop, so that the source need not make them. It speaks of the reader's slots.</summary>
+internal sealed record RowWish(Expression? Filter, KeySieve[] Sieves, bool AnyOrder);
 
 /// <param name="Type">The declared type of the attribute that the column hands on; null: none.</param>
 internal sealed record SourceColumn(string Name, string? Type = null, TimeKind Time = TimeKind.None, FieldType? Declared = null)

@@ -1,4 +1,3 @@
-using Harper.Core.Search;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Nesting;
@@ -34,16 +33,25 @@ internal sealed class SelectBinder
 
     /// <summary>Binds a SELECT that stands within a statement.</summary>
     /// <param name="ignoresOrder">Its reader gives the same result for any order of the rows.</param>
-    public static RowSource RowsOf(SelectStatement select, SelectScope scope, bool ignoresOrder = false) => scope.State.Measure(() =>
+    /// <param name="isProbed">Its reader stops at the first row.</param>
+    public static RowSource RowsOf(SelectStatement select, SelectScope scope, bool ignoresOrder = false, bool isProbed = false) => scope.State.Measure(() =>
     {
         var inner = new SelectBinder(select, scope);
         if (scope.ChecksWords) select.Items.ForEach(item => inner._binder.CheckWords(item.Value));
-        var plan = inner.Plan(ignoresOrder && select is { Limit: null, Offset: 0 });
+        var bound = inner.Bind() with { IgnoresOrder = ignoresOrder && select is { Limit: null, Offset: 0 }, IsProbed = isProbed };
+        var plan = inner.Plan(bound);
         scope.State.AddSteps(1 + select.From.Count + inner._windows);
-        return new SelectSource(plan, [.. inner._items.Zip(plan.Names, (item, name) => inner._binder.Describe(item.Value, name))], scope.Run);
+        return new SelectSource(plan, [.. inner._items.Zip(plan.Names, (item, name) => inner._binder.Describe(item.Value, name))], scope.Run)
+        { Select = select.Limit == 0 ? null : bound };
     }).Rows;
 
-    public SelectPlan Plan(bool ignoresOrder = false)
+    public SelectPlan Plan() => Plan(Bind());
+
+    /// <summary>Within a statement LIMIT 0 means no rows, which no step of a plan expects.</summary>
+    private SelectPlan Plan(BoundSelect bound) =>
+        _select.Limit == 0 ? LatePlan.Of(bound) with { Final = null, Expected = null, Limit = 0 } : LatePlan.Of(bound);
+
+    private BoundSelect Bind()
     {
         _select.Quantifiers.ForEach(_binder.CheckQuantifier);
         var items = _items = Items();
@@ -57,10 +65,11 @@ internal sealed class SelectBinder
         _windows = calls.Count(call => call.Detail is WindowCall);
         var (isGrouped, hasWindows) = (keys.Count > 0 || having is not null || calls.Exists(Aggregates.Is), _windows > 0);
         if (isGrouped) shown.ForEach(value => CheckGrouped(value, keys));
-        var bound = new BoundSelect(_binder, items, where)
+        keys = keys.ConvertAll(Comparable);
+        return new BoundSelect(_binder, items, _binder.SubSelects.Count == 0 ? where : JoinSubSelects.Move(_binder, where))
         {
             Names = NamesOf(items),
-            Keys = keys.ConvertAll(Comparable),
+            Keys = keys,
             Having = having,
             Order = order,
             IsGrouped = isGrouped,
@@ -69,16 +78,10 @@ internal sealed class SelectBinder
             Limit = _select.Limit == 0 ? 1 : _select.Limit,
             HasWindows = hasWindows,
             DependsOnOrder = hasWindows || calls.Exists(Aggregates.DependsOnOrder),
+            First = first,
+            UsesOuter = UsesOuter,
+            JoinsUseOuter = _joinsUseOuter,
         };
-        // Within a statement LIMIT 0 means no rows, which no step of a plan expects.
-        if (_select.Limit == 0) return Planned(bound, first, Plain) with { Final = null, Limit = 0 };
-        return Planned(bound, first, ignoresOrder ? select => Plain(select) with { Sort = [] } : Plain);
-
-        SelectPlan Plain(BoundSelect select)
-        {
-            var plan = new SelectPlanner(select, _run).Plan();
-            return plan.Tables is [{ Table: { Rows: null } only }] ? ReadRules.Of(only.Definition).Paged(plan, select) : plan;
-        }
     }
 
     public SelectPlan PlanChange()
@@ -87,34 +90,14 @@ internal sealed class SelectBinder
         var items = _select.Items.ConvertAll(item => item with { Value = _binder.Bind(QuotedWords.AsText(item.Value)) });
         var where = _select.Where is null ? null : _binder.CheckCondition(_binder.Bind(_select.Where));
         var bound = new BoundSelect(_binder, items, where) { Limit = _select.Limit };
-        if (_binder.SubSelects.Count == 0) return Plain(bound);
+        if (_binder.SubSelects.Count == 0) return new SelectPlanner(bound, _run).PlanChange();
         // What a sub-select reads of the same table counts as read from each changed record, so two writers cannot both take the one that it chose.
         var changed = _binder.Tables[0].Source;
         foreach (var table in _binder.Scope.State.Tables.Where(table => (table.Source.Database, table.Source.Table) == (changed.Database, changed.Table)))
             foreach (var name in table.Slots.Keys.ToList()) _binder.FieldOf(changed.At, 0, name);
         var computed = new ComputedSlots(_binder);
         bound = bound with { Where = computed.Take(where), Items = items.ConvertAll(item => item with { Value = computed.Lift(item.Value) }) };
-        return Late(bound with { AfterJoins = computed.StepOf(new Formulas(_run)) }, Plain, _binder.SubSelects.SelectMany(sub => sub.Steps));
-
-        SelectPlan Plain(BoundSelect select) => new SelectPlanner(select, _run).PlanChange();
-    }
-
-    private SelectPlan Planned(BoundSelect bound, Expression? first, Func<BoundSelect, SelectPlan> plan)
-    {
-        if (_binder.SubSelects.Count == 0 && !bound.HasWindows && !UsesOuter) return plan(bound);
-        var (lifted, steps) = InnerSteps.Lift(bound, first);
-        return Late(lifted, plan, steps);
-    }
-
-    /// <summary>The first plan finds the mistakes and serves EXPLAIN.</summary>
-    private SelectPlan Late(BoundSelect bound, Func<BoundSelect, SelectPlan> plan, IEnumerable<object?[]> steps)
-    {
-        var matching = UsesOuter && !_joinsUseOuter ? OuterMatching.Of(bound) : null;
-        var isLate = UsesOuter || _binder.SubSelects.Exists(sub => !sub.IsForEachRow);
-        if (matching is not null) steps = steps.Prepend(matching.Step);
-        return Explained(bound) with { Final = isLate ? new LatePlan(bound, Explained, UsesOuter, matching).FinalAsync : null };
-
-        SelectPlan Explained(BoundSelect select) => plan(select) with { InnerSteps = steps };
+        return LatePlan.OfChange(bound with { AfterJoins = computed.StepOf(new Formulas(_run)) });
     }
 
     /// <summary>As in the original, an asterisk leaves out the columns that the statement selects by name.</summary>

@@ -36,6 +36,12 @@ internal sealed record SelectPlan(
     /// <summary>Runs the sub-selects that no row changes, and returns the plan to run in place of this one; null: this plan is final.</summary>
     public Func<ValueTask<SelectPlan>>? Final { get; init; }
 
+    /// <summary>Makes the plan that <see cref="Final"/> is expected to give, for EXPLAIN; null: this one.</summary>
+    public Func<SelectPlan>? Expected { get; init; }
+
+    /// <inheritdoc cref="BoundSelect.Ranked"/>
+    public Windows.RankedRows? Ranked { get; init; }
+
     /// <summary>What EXPLAIN shows of sub-selects and windows.</summary>
     public IEnumerable<object?[]> InnerSteps { get; init; } = [];
 }
@@ -52,6 +58,9 @@ internal sealed record BoundTable(TableSource Source, TableDefinition Definition
     public RowSource? Rows { get; init; }
 }
 
+/// <summary>Which side of a join is read first. Its keys then filter the other side.</summary>
+internal enum JoinMethod : byte { RowByRow, RightFirst, LeftFirst }
+
 /// <summary>How a table is read, and joined to those before it.</summary>
 /// <param name="Query">Finds all records that pass <paramref name="Filter"/>, and perhaps others.</param>
 internal sealed record TablePlan(BoundTable Table, SearchQuery Query, RowFormula? Filter)
@@ -63,6 +72,29 @@ internal sealed record TablePlan(BoundTable Table, SearchQuery Query, RowFormula
     public int Number { get; init; }
 
     public JoinKind Kind { get; init; }
+
+    public JoinMethod Method { get; init; }
+
+    /// <summary>How many left rows wait for the first reading of the table; null: the table is too small for that to pay.</summary>
+    public double? FirstGathered { get; init; }
+
+    /// <summary>A left row gets only its first partner.</summary>
+    public bool TakesFirst { get; init; }
+
+    /// <summary>No later step depends on the order of its rows.</summary>
+    public bool TakesAnyOrder { get; init; }
+
+    public KeySieve[] Sieves { get; init; } = [];
+
+    /// <summary>What its holders do beyond testing the filter; null: nothing.</summary>
+    public Sharing.HoldersWork? OnHolders { get; init; }
+
+    /// <summary>The slots that later steps read; null: all.</summary>
+    public int[]? Carried { get; init; }
+
+    /// <summary>The attributes that are read, with their slots.</summary>
+    public IEnumerable<KeyValuePair<string, int>> Attributes =>
+        Carried is null ? Table.Slots : Table.Slots.Where(slot => Carried.Contains(slot.Value) || Filter?.Slots.Contains(slot.Value) == true);
 
     /// <summary>The whole condition of the join.</summary>
     public RowFormula? On { get; init; }
@@ -98,6 +130,9 @@ internal sealed record GroupPlan(RowFormula[] Key, AggregatePlan[] Aggregates, R
 {
     /// <inheritdoc cref="BoundSelect.TakesAnyOrder"/>
     public bool AnyOrder { get; init; }
+
+    /// <summary>The slots of its first row that are read of a group.</summary>
+    public int[]? Shown { get; init; }
 }
 
 internal sealed record AggregatePlan(int Slot, RowFormula Value, Func<Aggregate> Begin)

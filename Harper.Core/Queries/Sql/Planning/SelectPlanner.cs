@@ -14,11 +14,11 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
 
     public SelectPlan Plan()
     {
-        var joins = select.ReadsTables ? new JoinPlanner(_binder.Tables, select.Where, _ofRows) : null;
+        var joins = select.ReadsTables ? new JoinPlanner(_binder.Tables, select.Where, _ofRows, select.Sieves) : null;
         var joined = joins is { Alone.Length: > 1 } ? new JoinedSelect(select, joins) : null;
         var (tables, order) = (joined?.Tables ?? joins?.Alone ?? [], joined?.Order ?? [.. select.Order]);
         var isLocal = tables is [var only] && TableReads.IsLocal(only);
-        var isFiltered = joins?.Filter is not null || select.AfterJoins is not null;
+        var isFiltered = joins?.Filter is not null || select.AfterJoins is not null || select.Joins.Length > 0;
         var offset = isLocal ? ReadLocal(ref tables[0], order, isFiltered) : select.Offset;
         var keySlots = tables.Length == 1 && !isLocal ? OrderOfOne(tables, order) : joined?.KeySlots ?? [];
 
@@ -28,7 +28,14 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
         var afterGroups = select.AfterGroups?.Invoke(ofGroups);
         if (tables is [{ Table.Rows: null }] && select is { IsGrouped: true, Keys: [] } && !isFiltered)
             tables[0] = TableReads.ForAggregates(tables[0], _aggregateCalls, _binder.Width, run);
-        var groups = select.IsGrouped ? new GroupPlan(RowFormula.Of(select.Keys, _ofRows), [.. _aggregates], kept) { AnyOrder = select.TakesAnyOrder } : null;
+        var shown = select.Shown.Concat(order.Select(term => term.Value));
+        var groups = !select.IsGrouped ? null : new GroupPlan(RowFormula.Of(select.Keys, _ofRows), [.. _aggregates], kept)
+        {
+            AnyOrder = select.TakesAnyOrder,
+            Shown = [.. shown.Select(WithoutAggregates).SelectMany(CellFormulas.SlotsOf).Union(select.StepSlots)],
+        };
+        if (tables.Length + select.Joins.Length > 1 || select.SkipsAttributes || select.IgnoresOrder || _binder.Tables is [{ Rows: not null }])
+            tables = Trimmed([.. tables, .. select.Joins], shown.Concat(select.Keys).Append(joins?.Filter?.Source), keySlots);
         return new SelectPlan(
             tables, joins?.Filter, groups, select.Names, values, select.Distinct, [.. order.Select(term => term.Direction)], offset, select.Limit, _binder.Width)
         { KeySlots = keySlots, IsSortedByFirst = joined?.IsSortedByFirst ?? false, AfterJoins = select.AfterJoins, AfterGroups = afterGroups };
@@ -38,9 +45,25 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
     public SelectPlan PlanChange()
     {
         var values = RowFormula.Of(select.Items.Select(item => item.Value), _ofRows);
-        var joins = new JoinPlanner(_binder.Tables, select.Where, _ofRows);
+        var joins = new JoinPlanner(_binder.Tables, select.Where, _ofRows, []);
         return new SelectPlan(joins.Alone, joins.Filter, Groups: null, Names: [], values, Distinct: false, Sort: [], Offset: 0, select.Limit, _binder.Width)
         { AfterJoins = select.AfterJoins };
+    }
+
+    private static Expression WithoutAggregates(Expression value) =>
+        value.Replace(part => part is Call call && Aggregates.Is(call) ? new Literal(part.At, null) : null);
+
+    /// <summary>Tells each table what later steps need of it, so that no join holds an attribute which only a condition has read.</summary>
+    private TablePlan[] Trimmed(TablePlan[] tables, IEnumerable<Expression?> later, int[] keySlots)
+    {
+        HashSet<int> used = [.. later.OfType<Expression>().SelectMany(CellFormulas.SlotsOf), .. keySlots, .. select.StepSlots];
+        foreach (var table in tables)
+            used.UnionWith([.. table.On?.Slots ?? [], .. table.After?.Slots ?? [], .. table.Sieves.Select(sieve => sieve.Field.Slot), table.SortsBy ?? -1]);
+        return Array.ConvertAll(tables, table => table with
+        {
+            Carried = [.. table.Table.Slots.Values.Where(used.Contains)],
+            TakesAnyOrder = select.TakesAnyOrder && !table.TakesFirst && (select.IgnoresOrder || table.Table.Rows is not null),
+        });
     }
 
     /// <summary>Lets the search give the order, which it then takes from the list, or else that of the keys.</summary>
@@ -79,8 +102,8 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
         if (!select.TakesAnyOrder && TableOrder.IsInKeyOrder(tables[0])) return [];
         tables[0] = tables[0] with { Query = tables[0].Query with { AnyOrder = true } };
         // Rows that an index gives in another order than their keys must not change which row, or which group, comes first.
+        if (select.TakesAnyOrder) return [];
         if (isPlain) order.Add(new OrderTerm(_binder.KeyOf(0), default));
-        else if (select.TakesAnyOrder) return [];
         else if (select.Distinct || select.DependsOnOrder || select.HasWindows) return [_binder.KeyOf(0).Slot];
         else order.Add(new OrderTerm(new Call(select.Keys[0].At, "MIN", [_binder.KeyOf(0)]), default));
         return [];

@@ -65,15 +65,25 @@ internal sealed class PartialGroups(StatementPart part)
 
     /// <summary>Puts one group after the other into a row, in the order of their first records.</summary>
     /// <param name="slots">Those of the aggregates.</param>
-    public IEnumerable<bool> Rows(Cell[] row, int[] slots)
+    /// <param name="read">Gives what such a slot gets.</param>
+    public IEnumerable<Task?> Rows(Cell[] row, int[] slots, Func<MergingAggregate, object?> read, SqlRun run)
     {
         // Without GROUP BY there is one group, even of no rows, and it has no first row.
         if (part.Keys.Length == 0) GroupOf([]).Row = new object?[part.Fields.Length];
-        foreach (var group in _groups.Values.OrderBy(group => group.First))
+        try
         {
-            for (var i = 0; i < part.Fields.Length; i++) row[part.Fields[i].Slot] = Cell.Unbox(group.Row[i]);
-            for (var i = 0; i < slots.Length; i++) row[slots[i]] = Cell.Unbox(group.States[i].Result());
-            yield return true;
+            run.Hold(Bytes);
+            foreach (var group in _groups.Values.OrderBy(group => group.First))
+            {
+                if (run.NextRow() is { } pause) yield return pause;
+                for (var i = 0; i < part.Fields.Length; i++) row[part.Fields[i].Slot] = Cell.Unbox(group.Row[i]);
+                for (var i = 0; i < slots.Length; i++) row[slots[i]] = Cell.Unbox(read(group.States[i]));
+                yield return null;
+            }
+        }
+        finally
+        {
+            run.Hold(-Bytes);
         }
     }
 
@@ -114,7 +124,7 @@ internal sealed class PartialGroups(StatementPart part)
         public object?[] Row { get; set; } = [];
     }
 
-    private sealed class KeyEquality : IEqualityComparer<Cell[]>
+    internal sealed class KeyEquality : IEqualityComparer<Cell[]>
     {
         public bool Equals(Cell[]? x, Cell[]? y) => x.AsSpan().SequenceEqual(y, CellOrder.Equality);
 

@@ -28,6 +28,11 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
     /// <summary>How many rows of <see cref="Order"/> are needed.</summary>
     public int Keep { get; init; }
 
+    /// <summary>
+    /// The page is wanted for each group of <see cref="Keys"/>. Such a page travels behind all else, so a holder of an older release sends every record.
+    /// </summary>
+    public bool IsOfPartitions { get; init; }
+
     public ReadOnlyMemory<byte> Bytes { get; private init; }
 
     /// <summary>Null: the table is not routed, or has no filter that its holders can test better than its search does.</summary>
@@ -42,7 +47,12 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
                 Order = [.. plan.Values[^plan.Sort.Length..].Zip(plan.Sort, (value, direction) => new OrderTerm(value.Source, direction))],
                 Keep = (int)(plan.Offset + plan.Limit.Value),
             }).Written()
-            : null;
+            : plan is { Ranked: var (partition, order, keep), Tables: [var only] } && Of(only) is { } whole
+            ? (whole with { Keys = partition, Order = order, Keep = keep, IsOfPartitions = true }).Written() : null;
+
+    /// <summary>Null: some expression cannot travel.</summary>
+    public static StatementPart? OfWork(TablePlan table, HoldersWork work) =>
+        Of(table) is { } part ? (part with { Keys = work.Keys, Aggregates = [.. work.Parts.Select(each => each.Call!)] }).Written() : null;
 
     /// <summary>Null: the holders cannot add up the groups.</summary>
     public static StatementPart? OfGroups(SelectPlan plan) =>
@@ -59,6 +69,8 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
         for (var i = 0; i < fields.Length; i++) fields[i] = (from.Text(), Slot(from.Number()));
         var filter = Read(ref from, 0);
         var (keys, aggregates, values) = (ReadAll(ref from, 0), ReadAll(ref from, 0), ReadAll(ref from, 0));
+        var isOfPartitions = values.Length == 0 && !from.AtEnd;
+        if (isOfPartitions) values = ReadAll(ref from, 0);
         var order = new OrderTerm[values.Length];
         for (var i = 0; i < order.Length; i++) order[i] = new OrderTerm(values[i], new Direction(from.Byte() != 0, from.Byte() != 0));
         return new StatementPart(fields, filter, now)
@@ -67,12 +79,13 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
             Aggregates = Array.ConvertAll(aggregates, each => each is Call call && PartialGroups.CanMerge(call) ? call : throw Malformed()),
             Order = order,
             Keep = Math.Min(keep, 2 * BestRecords.MostKept),
+            IsOfPartitions = isOfPartitions,
             Bytes = bytes,
         };
     }
 
     /// <summary>Null: nothing is left to do.</summary>
-    public StatementPart? WithoutPage() => Filter is null ? null : (this with { Order = [], Keep = 0 }).Written();
+    public StatementPart? WithoutPage() => Filter is null ? null : (this with { Order = [], Keep = 0, IsOfPartitions = false }).Written();
 
     private static StatementPart? Of(TablePlan table) =>
         table.Table is { Rows: null, Definition: { IsRouted: true } definition } && table.Table.Slots.Keys.All(name => definition.Derived.Find(name) is null)
@@ -111,6 +124,7 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
         Write(to, Filter);
         WriteAll(to, Keys);
         WriteAll(to, Aggregates);
+        if (IsOfPartitions) WriteAll(to, []);
         WriteAll(to, values);
         foreach (var (_, direction) in Order) to.Bytes([direction.Descending ? (byte)1 : (byte)0, direction.NullsLast ? (byte)1 : (byte)0]);
         return bytes.WrittenCount <= MostBytes ? this with { Bytes = bytes.WrittenMemory } : null;

@@ -63,7 +63,7 @@ internal sealed class StatementRows
     }
 
     /// <summary>Null: the statement has no page to be sorted for.</summary>
-    public IRecordChoice? Choice() => _order.Length == 0 ? null : new Page(this);
+    public IRecordChoice? Choice() => _order.Length == 0 && !_part.IsOfPartitions ? null : new Page(this);
 
     private Cell[]? Evaluated(Formula[] formulas)
     {
@@ -90,18 +90,23 @@ internal sealed class StatementRows
     /// <summary>The last of the rows that it keeps is the first to go.</summary>
     private sealed class Page(StatementRows rows) : IRecordChoice
     {
-        private const int MostTermBytes = 8 << 10;
+        private const int MostTermBytes = 8 << 10, MostBytes = 16 << 20;
 
-        private readonly PriorityQueue<RecordKey, Ranked> _kept = new(Comparer<Ranked>.Create((left, right) => rows.Compare(right, left)));
+        private readonly Comparer<Ranked> _lastFirst = Comparer<Ranked>.Create((left, right) => rows.Compare(right, left));
+        private readonly Dictionary<Cell[], PriorityQueue<RecordKey, Ranked>> _partitions = new(new PartialGroups.KeyEquality());
+        private long _bytes;
 
-        public IEnumerable<RecordKey> Chosen => _kept.UnorderedItems.Select(item => item.Element);
+        public IEnumerable<RecordKey> Chosen => _partitions.Values.SelectMany(kept => kept.UnorderedItems).Select(item => item.Element);
 
         public bool TryAdd(in VisibleRecord record)
         {
-            if (rows.Evaluated(rows._order) is not { } terms || terms.Sum(term => term.Size()) > MostTermBytes) return false;
-            var key = new RecordKey(record.Key.Span.ToArray());
-            _kept.Enqueue(key, new Ranked(terms, key));
-            if (_kept.Count > rows._part.Keep) _kept.Dequeue();
+            if (_bytes > MostBytes || rows.Evaluated(rows._order) is not { } terms || rows.Evaluated(rows._keys) is not { } partition) return false;
+            var (key, bytes) = (new RecordKey(record.Key.Span.ToArray()), terms.Concat(partition).Sum(term => term.Size()));
+            if (bytes > MostTermBytes) return false;
+            if (!_partitions.TryGetValue(partition, out var kept)) _partitions[partition] = kept = new(_lastFirst);
+            kept.Enqueue(key, new Ranked(terms, key));
+            if (kept.Count > rows._part.Keep) kept.Dequeue();
+            else _bytes += bytes;
             return true;
         }
     }

@@ -38,14 +38,7 @@ internal sealed class CellSorter(int[] slots, Direction[] directions, long? keep
     }
 
     /// <summary>Fills the slots with row after row.</summary>
-    public IEnumerable<Task?> InOrder(Cell[] row)
-    {
-        foreach (var _ in _parts.Count == 0 ? Sorted(row) : Merged(row))
-        {
-            if (run.NextRow() is { } pause) yield return pause;
-            yield return null;
-        }
-    }
+    public IEnumerable<Task?> InOrder(Cell[] row) => RowFlow.Paced(_parts.Count == 0 ? Sorted(row) : Merged(row), run);
 
     public IEnumerable<Task?> Of(IEnumerable<Task?> rows, Cell[] row)
     {

@@ -1,5 +1,5 @@
+using System.Runtime.CompilerServices;
 using Harper.Core.Sql.Cells;
-using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Storage.Layout;
 
@@ -12,14 +12,14 @@ namespace Harper.Core.Sql.Running;
 /// <param name="row">Its last slot is free.</param>
 internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates, Cell[] row, SqlRun run)
 {
-    private const int AggregateBytes = 64;
-
-    private readonly CellFormula[] _values = Array.ConvertAll(aggregates, aggregate => aggregate.Value.Cells);
     private readonly int[] _slots = [.. Enumerable.Range(0, row.Length - 1).Except(aggregates.Select(aggregate => aggregate.Slot))];
     private readonly Cell[] _key = new Cell[key.Length];
     private readonly ByteBuilder _bytes = new();
     private readonly HashedRows _groups = new(run);
-    private readonly List<Aggregate> _states = [];
+    private GroupStates[] _states = [];
+
+    /// <summary>How often the rows of this round were dealt, and the files for those of its groups that have no room.</summary>
+    private (int Level, Partitions? Later) _round;
     private long _stateBytes;
 
     /// <summary>The number of the current row among all.</summary>
@@ -28,25 +28,33 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
     /// <summary>Groups come in any order.</summary>
     public bool AnyOrder { get; init; }
 
+    /// <summary>The slots of its first row that are read of a group; null: all.</summary>
+    public int[]? Shown { get; init; }
+
     /// <summary>Without aggregates a group is known at its first row, so a LIMIT may end the reading.</summary>
-    private bool GivesAtOnce => aggregates.Length == 0 && key.Length > 0;
+    private bool GivesAtOnce => aggregates.Length == 0 && key.Length > 0 && !AnyOrder;
 
     public IEnumerable<Task?> Of(IEnumerable<Task?> rows)
     {
-        var later = new Partitions?[1];
-        foreach (var wait in Round(rows, level: 0, later)) yield return wait;
-        if (later[0] is not { } partitions) yield break;
+        foreach (var wait in Round(rows, level: 0)) yield return wait;
+        if (_round.Later is not { } partitions) yield break;
         var rest = Rounds(partitions, level: 1);
         foreach (var wait in AnyOrder ? rest : new CellSorter(RowSorter.TermsFirst(row.Length, 1), [default], null, run).Of(rest, row)) yield return wait;
+    }
+
+    /// <summary>Takes whole blocks while <see cref="Of"/> reads the pauses that this gives. Null: the groups need single rows.</summary>
+    public IEnumerable<Task?>? Taking(BlockFlow blocks, GroupPlan plan)
+    {
+        RowFormula[] values = [.. plan.Key, .. aggregates.Select(aggregate => aggregate.Value)];
+        return GivesAtOnce || values.Sum(value => 1 + value.Operators) > 2 * RowFormula.MostOperators ? null : blocks.Into(values, Take);
     }
 
     private IEnumerable<Task?> Rounds(Partitions partitions, int level)
     {
         foreach (var file in partitions.Files.Where(file => file.Count > 0))
         {
-            var later = new Partitions?[1];
-            foreach (var wait in Round(RowsOf(file), level, later)) yield return wait;
-            foreach (var wait in later[0] is { } rest ? Rounds(rest, level + 1) : []) yield return wait;
+            foreach (var wait in Round(RowsOf(file), level)) yield return wait;
+            foreach (var wait in _round.Later is { } rest ? Rounds(rest, level + 1) : []) yield return wait;
         }
     }
 
@@ -61,15 +69,15 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
     }
 
     /// <summary>Gives the groups that fit into memory, each with the turn of its first row in the last slot.</summary>
-    /// <param name="later">Gets the rows of the other groups.</param>
-    private IEnumerable<Task?> Round(IEnumerable<Task?> rows, int level, Partitions?[] later)
+    private IEnumerable<Task?> Round(IEnumerable<Task?> rows, int level)
     {
+        (_round, _states) = ((level, null), Array.ConvertAll(aggregates, aggregate => GroupStates.Of(aggregate, Hold)));
         try
         {
             // Without GROUP BY there is one group, even of no rows.
             if (key.Length == 0) Begin(0, new Cell[row.Length]);
             foreach (var wait in rows)
-                if (wait is not null || (Take(level, later) && GivesAtOnce)) yield return wait;
+                if (wait is not null || (Take() && GivesAtOnce)) yield return wait;
             for (var group = 1; group <= _groups.Count && !GivesAtOnce; group++)
             {
                 if (run.NextRow() is { } pause) yield return pause;
@@ -80,32 +88,95 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
         finally
         {
             _groups.Clear();
-            _states.Clear();
+            _states = [];
             Hold(-_stateBytes);
         }
     }
 
     /// <returns>Whether the row has begun a group.</returns>
-    private bool Take(int level, Partitions?[] later)
+    private bool Take()
     {
-        var (hash, turn) = (0, _turn++);
-        for (var part = 0; part < key.Length; part++) hash = (hash * 31) + CellOrder.Hash(_key[part] = key[part].Of(row).AsStored());
-        var group = key.Length == 0 ? 1 : _groups.First(hash);
-        while (group != 0 && !HasKey(group)) group = _groups.Next(group);
-        var isNew = group == 0;
-        if (isNew && (later[0] is not null || (_groups.Count > 0 && Threshold.SpilledGroups.IsExceeded(_groups.Bytes + _stateBytes, run.Host.StepBytes))))
+        for (var part = 0; part < key.Length; part++) _key[part] = key[part].Of(row).AsStored();
+        var (known, group) = (_groups.Count, key.Length == 0 ? 1 : GroupOfKey(block: null, 0));
+        _turn++;
+        if (group == 0) return false;
+        foreach (var states in _states) states.Add(group, row);
+        return group > known;
+    }
+
+    /// <param name="lanes">Those of the key, and then those of the aggregates.</param>
+    private void Take(RowBlock block, Lane[] lanes)
+    {
+        var groups = block.NewPlaces(block.Count).AsSpan(0, block.Count);
+        if (key.Length == 0) groups.Fill(1);
+        else FindGroups(block, lanes, groups);
+        _turn += block.Count;
+        for (var index = 0; index < _states.Length; index++) _states[index].Add(groups, lanes[key.Length + index], block);
+    }
+
+    /// <summary>Only the first of the rows that are known to have the same key is looked up.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private void FindGroups(RowBlock block, Lane[] lanes, Span<int> groups)
+    {
+        var codes = Encode(lanes.AsSpan(0, key.Length), groups);
+        var known = block.NewPlaces(codes).AsSpan(0, codes);
+        known.Clear();
+        for (var place = 0; place < groups.Length; place++)
         {
-            (later[0] ??= new Partitions(_slots, level, run)).Add(hash, row, turn);
-            return false;
+            ref var group = ref known[groups[place]];
+            if (group == 0)
+            {
+                for (var part = 0; part < key.Length; part++) _key[part] = lanes[part][place].AsStored();
+                group = GroupOfKey(block, place);
+            }
+
+            groups[place] = group;
         }
-        if (isNew)
+    }
+
+    /// <summary>Numbers the rows so that those with the same number have the same key: by the codes of the lanes, or else by runs of one number.</summary>
+    /// <returns>What all numbers are below.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static int Encode(ReadOnlySpan<Lane> key, Span<int> codes)
+    {
+        var count = 1d;
+        foreach (var lane in key) count *= lane.Codes is null ? double.PositiveInfinity : lane.CodeCount;
+        codes.Clear();
+        if (count > 4 * codes.Length)
         {
-            row[^1] = Cell.Of(turn);
-            group = Begin(hash, row);
+            var numbers = key is [NumberLane only] ? only.Values : null;
+            for (var place = 1; place < codes.Length; place++)
+                codes[place] = numbers is not null && numbers[place] == numbers[place - 1] ? codes[place - 1] : place;
+            return codes.Length;
         }
-        for (var index = 0; index < _values.Length; index++)
-            if (_states[((group - 1) * _values.Length) + index].Add(_values[index].Of(row)) is var grown and not 0) Hold(grown);
-        return isNew;
+
+        foreach (var lane in key)
+        {
+            var (own, factor) = (lane.Codes!(), lane.CodeCount);
+            for (var place = 0; place < codes.Length; place++) codes[place] = (codes[place] * factor) + own[place];
+        }
+
+        return (int)count;
+    }
+
+    /// <summary>Finds or begins the group of a row. 0: there is no room for it, and the row has gone to a file.</summary>
+    /// <param name="block">Has the row at this place; null: it is the current one.</param>
+    private int GroupOfKey(RowBlock? block, int place)
+    {
+        var hash = 0;
+        foreach (ref var part in _key.AsSpan()) hash = (hash * 31) + CellOrder.Hash(part);
+        for (var group = _groups.First(hash); group != 0; group = _groups.Next(group))
+            if (HasKey(group)) return group;
+        if (_round.Later is not null || (_groups.Count > 0 && Threshold.SpilledGroups.IsExceeded(_groups.Bytes + _stateBytes, run.Host.StepBytes)))
+        {
+            block?.Load(place, _slots, row);
+            (_round.Later ??= new Partitions(_slots, _round.Level, run)).Add(hash, row, _turn + place);
+            return 0;
+        }
+
+        block?.Load(place, Shown ?? _slots, row);
+        row[^1] = Cell.Of(_turn + place);
+        return Begin(hash, row);
     }
 
     private bool HasKey(int group)
@@ -120,10 +191,9 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
     {
         _bytes.Clear();
         foreach (ref var part in _key.AsSpan()) CellCodec.Write(part, _bytes);
-        if (!GivesAtOnce) CellCodec.Write(first[^1], CellCodec.Write(first, _slots, _bytes));
+        if (!GivesAtOnce) CellCodec.Write(first[^1], CellCodec.Write(first, Shown ?? _slots, _bytes));
         _groups.Add(hash, _bytes);
-        foreach (var aggregate in aggregates) _states.Add(aggregate.Begin());
-        Hold(AggregateBytes * aggregates.Length);
+        foreach (var states in _states) states.Begin(_groups.Count);
         return _groups.Count;
     }
 
@@ -131,10 +201,9 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
     {
         var bytes = _groups.At(group, out var at);
         for (var part = 0; part < key.Length; part++) CellCodec.Read(bytes, ref at);
-        CellCodec.Read(bytes, ref at, row, _slots);
+        CellCodec.Read(bytes, ref at, row, Shown ?? _slots);
         row[^1] = CellCodec.Read(bytes, ref at);
-        for (var index = 0; index < aggregates.Length; index++)
-            row[aggregates[index].Slot] = Cell.Unbox(_states[((group - 1) * aggregates.Length) + index].Result());
+        for (var index = 0; index < aggregates.Length; index++) row[aggregates[index].Slot] = _states[index].Result(group);
     }
 
     private void Hold(long bytes)

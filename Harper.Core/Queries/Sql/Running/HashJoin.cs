@@ -20,27 +20,33 @@ internal sealed class HashJoin(JoinedRows join, Cell[] row, SqlRun run)
     private readonly HashedRows _held = new(run);
     private readonly ByteBuilder _bytes = new();
 
-    public IEnumerable<Task?> Of(IEnumerable<Task?> left, IEnumerable<Task?> right)
+    /// <summary>The right side, if it has outgrown its memory.</summary>
+    private Partitions? _dealt;
+
+    /// <summary>Reads the right side, and gives only pauses.</summary>
+    /// <param name="keys">They get the values of the parts of the key.</param>
+    public IEnumerable<Task?> Fill(IEnumerable<Task?> right, KeyFilter?[] keys)
     {
-        try
+        var turn = 0L;
+        foreach (var wait in right)
         {
-            Partitions? rights = null;
-            var turn = 0L;
-            foreach (var wait in right)
-            {
-                if (wait is not null) yield return wait;
-                else if (!TryHash(_rightKey, out var hash) && !join.KeepsRight) continue;
-                else if (rights is not null) rights.Add(hash, row, turn++);
-                else if (!Hold(hash, turn++)) rights = Deal();
-            }
-            _held.Link();
-            foreach (var wait in rights is null ? Probe(left, isLast: true, marks: null) : InFiles(left, rights)) yield return wait;
+            for (var part = 0; wait is null && part < keys.Length; part++) keys[part]?.Add(_rightKey[part].Of(row));
+            if (wait is not null) yield return wait;
+            else if (!TryHash(_rightKey, out var hash) && !join.KeepsRight) continue;
+            else if (_dealt is not null) _dealt.Add(hash, row, turn++);
+            else if (!Hold(hash, turn++)) _dealt = Deal();
         }
-        finally
-        {
-            _held.Clear();
-        }
+
+        _held.Link();
     }
+
+    public IEnumerable<Task?> To(IEnumerable<Task?> left) => _dealt is null ? Probe(left, isLast: true, marks: null) : InFiles(left, _dealt);
+
+    /// <summary>Null: the join needs single rows.</summary>
+    public BlockJoin? OfBlocks() => _dealt is null && !join.KeepsRight ? new BlockJoin(join.Plan, _held, join.RightSlots) : null;
+
+    /// <summary>Gives back the memory.</summary>
+    public void Clear() => _held.Clear();
 
     /// <summary>False: a part of the key is null, which equals nothing.</summary>
     private bool TryHash(CellFormula[] key, out int hash)
@@ -95,6 +101,7 @@ internal sealed class HashJoin(JoinedRows join, Cell[] row, SqlRun run)
             var isMatched = marks is not null && JoinedRows.IsMarked(marks, place);
             for (var number = TryHash(_leftKey, out var hash) ? _held.First(hash) : 0; number != 0; number = _held.Next(number))
             {
+                if (isMatched && join.Plan.TakesFirst) break;
                 if (run.NextRow() is { } pause) yield return pause;
                 Load(number);
                 if (!join.IsPair()) continue;

@@ -13,19 +13,40 @@ namespace Harper.Core.Sql.Running;
 /// <param name="leftSlots">Those of the tables before it.</param>
 internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, SqlRun run)
 {
+    private const int Growth = 16;
+
     private readonly TableRows _right = new(plan, row, run);
+
+    /// <summary>Has the right side, if that was read before the first left row.</summary>
+    private HashJoin? _filled;
 
     public TablePlan Plan => plan;
 
+    public TableRows Right => _right;
+
     public int[] LeftSlots => leftSlots;
 
-    public int[] RightSlots { get; } = [.. plan.Table.Slots.Values];
+    public int[] RightSlots { get; } = plan.Carried ?? [.. plan.Table.Slots.Values];
 
     public bool KeepsLeft => plan.Kind.HasFlag(JoinKind.Left);
 
     public bool KeepsRight => plan.Kind.HasFlag(JoinKind.Right);
 
-    public IEnumerable<Task?> To(IEnumerable<Task?> left)
+    /// <inheritdoc cref="HashJoin.Fill"/>
+    public IEnumerable<Task?> Fill(KeyFilter?[] keys) => (_filled = new HashJoin(this, row, run)).Fill(RightRows(), keys);
+
+    /// <inheritdoc cref="HashJoin.OfBlocks"/>
+    public BlockJoin? OfBlocks() => _filled?.OfBlocks();
+
+    public IEnumerable<Task?> To(IEnumerable<Task?> left) => _filled?.To(left) ?? (plan.Method == JoinMethod.LeftFirst ? Gathered(left) : Searched(left));
+
+    public void Close()
+    {
+        _filled?.Clear();
+        _right.Close();
+    }
+
+    private IEnumerable<Task?> Searched(IEnumerable<Task?> left)
     {
         using var rows = left.GetEnumerator();
         // Partners are searched for each row, until that has cost as much as reading the table once.
@@ -34,7 +55,8 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
             if (rows.Current is { } pending) yield return pending;
             else if (credit < _right.Read * JoinCosts.Fetch)
             {
-                foreach (var wait in Matched(RowFlow.FromCurrent(rows))) yield return wait;
+                var rest = RowFlow.FromCurrent(rows);
+                foreach (var wait in plan.FirstGathered is null ? Matched(rest) : Gathered(rest)) yield return wait;
                 yield break;
             }
             else
@@ -77,12 +99,62 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
             : _right.Search(new SearchQuery(SearchConditions.Compare(plan.Table.Definition, field, Comparator.Equals, sought)));
     }
 
-    private IEnumerable<Task?> Matched(IEnumerable<Task?> left)
+    private IEnumerable<Task?> RightRows()
     {
         run.Notes?.Of(plan).IsHashed = true;
-        var right = _right.Rows();
-        if (plan.SortsBy is { } key) right = new CellSorter([key, .. RightSlots.Where(slot => slot != key)], [default], null, run).Of(right, row);
-        return plan.LeftKey.Length > 0 ? new HashJoin(this, row, run).Of(left, right) : EachWithEach(left, right);
+        return plan.SortsBy is not { } key ? _right.Rows()
+            : new CellSorter([key, .. RightSlots.Where(slot => slot != key)], [default], null, run).Of(_right.Rows(), row);
+    }
+
+    private IEnumerable<Task?> Matched(IEnumerable<Task?> left) => plan.LeftKey.Length > 0 ? Hashed(left) : EachWithEach(left, RightRows());
+
+    private IEnumerable<Task?> Hashed(IEnumerable<Task?> left)
+    {
+        var hashed = new HashJoin(this, row, run);
+        try
+        {
+            foreach (var pause in hashed.Fill(RightRows(), [])) yield return pause;
+            foreach (var wait in hashed.To(left)) yield return wait;
+        }
+        finally
+        {
+            hashed.Clear();
+        }
+    }
+
+    /// <summary>Lets left rows wait, and reads only the right rows that have their keys. Where few rows may be enough, it goes in rounds.</summary>
+    private IEnumerable<Task?> Gathered(IEnumerable<Task?> left)
+    {
+        using var rows = left.GetEnumerator();
+        for (var (most, hasMore) = (plan.FirstGathered!.Value, true); hasMore; most *= Growth)
+        {
+            var waiting = new RowFile(leftSlots, run, run.Host.StepBytes);
+            var keys = Array.ConvertAll(plan.RightKey, part => part.Source is Field ? new KeyFilter(run.Host.StepBytes) : null);
+            try
+            {
+                while (!Threshold.GatheredRows.IsReached(waiting.Count, most) && (hasMore = rows.MoveNext()))
+                {
+                    if (rows.Current is { } pending) yield return pending;
+                    else Gather(waiting, keys);
+                }
+
+                // The steps before this one go on with the row as they have left it.
+                Cell[] last = [.. row];
+                _right.KeysOfLeft = [.. plan.RightKey.Zip(keys, (part, all) => KeySieve.Of(part.Source, all?.Close())).OfType<KeySieve>()];
+                foreach (var wait in waiting.Count == 0 ? [] : Hashed(RowFlow.Paced(waiting.Read(row), run))) yield return wait;
+                last.CopyTo(row, 0);
+            }
+            finally
+            {
+                waiting.Clear();
+            }
+        }
+    }
+
+    private void Gather(RowFile waiting, KeyFilter?[] keys)
+    {
+        waiting.Add(row);
+        for (var part = 0; part < keys.Length; part++) keys[part]?.Add(plan.LeftKey[part].Cells.Of(row));
     }
 
     private IEnumerable<Task?> EachWithEach(IEnumerable<Task?> left, IEnumerable<Task?> right)

@@ -20,6 +20,16 @@ internal static class RowFlow
         while (rows.MoveNext());
     }
 
+    /// <summary>Lets the statement pause among rows that are there already.</summary>
+    public static IEnumerable<Task?> Paced<T>(IEnumerable<T> rows, SqlRun run)
+    {
+        foreach (var _ in rows)
+        {
+            if (run.NextRow() is { } pause) yield return pause;
+            yield return null;
+        }
+    }
+
     /// <summary>Gives each row as an array of its own.</summary>
     public static async IAsyncEnumerable<object?[]> BoxedAsync(IEnumerable<Task?> rows, Cell[] row, int width)
     {
@@ -37,7 +47,7 @@ internal static class RowFlow
         return boxed;
     }
 
-    /// <param name="slots">Those that the boxed rows fill.</param>
+    /// <param name="slots">For each value of a boxed row its slot, or -1.</param>
     public static IEnumerable<Task?> Unboxed(IAsyncEnumerable<object?[]> boxed, Cell[] row, int[] slots)
     {
         var rows = boxed.GetAsyncEnumerator();
@@ -51,7 +61,8 @@ internal static class RowFlow
                     hasRow = moving.Result;
                 }
                 if (!hasRow) yield break;
-                foreach (var slot in slots) row[slot] = Cell.Unbox(rows.Current[slot]);
+                for (var column = 0; column < slots.Length; column++)
+                    if (slots[column] >= 0) row[slots[column]] = Cell.Unbox(rows.Current[column]);
                 yield return null;
             }
         }

@@ -25,6 +25,26 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
         await foreach (var row in RowFlow.BoxedAsync(select.Rows(), select.Answer, plan.Values.Length).ConfigureAwait(false)) yield return row;
     }
 
+    /// <summary>The same into the row of another SELECT, without boxes.</summary>
+    /// <param name="slots">For each column its slot, or -1.</param>
+    public static IEnumerable<Task?> Into(SelectPlan plan, Cell[] row, int[] slots, SqlRun run)
+    {
+        while (plan.Final is { } final)
+        {
+            var planning = final().AsTask();
+            yield return planning;
+            plan = planning.Result;
+        }
+
+        var select = new SelectRows(plan, run);
+        foreach (var wait in select.Rows())
+        {
+            for (var column = 0; wait is null && column < slots.Length; column++)
+                if (slots[column] >= 0) row[slots[column]] = select.Answer[column];
+            yield return wait;
+        }
+    }
+
     public static object?[] Project(Formula[] values, object?[] row, SqlRun run)
     {
         var projected = Formulas.Evaluate(values, row);
@@ -66,7 +86,8 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
     /// <summary>The groups of a routed table as its holders add them up, or else as this node does from their records.</summary>
     private IEnumerable<Task?> OnHolders(StatementPart part)
     {
-        var (table, groups, row) = (plan.Tables[0], new PartialGroups(part), _row);
+        var (table, row) = (SievedReads.OnHolders(plan.Tables[0], plan.Tables[0].Sieves), _row);
+        var groups = new PartialGroups(table.Sieves is [] ? part : StatementPart.OfGroups(plan with { Tables = [table] }) ?? part);
         return Rows();
 
         IEnumerable<Task?> Rows()
@@ -77,23 +98,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
             foreach (var wait in tallying.Result is null ? Grouped(row) : Noted(Merged().Where(plan.Groups!.Having, row), "group")) yield return wait;
         }
 
-        IEnumerable<Task?> Merged()
-        {
-            var bytes = groups.Bytes;
-            try
-            {
-                run.Hold(bytes);
-                foreach (var _ in groups.Rows(row, [.. plan.Groups!.Aggregates.Select(aggregate => aggregate.Slot)]))
-                {
-                    if (run.NextRow() is { } pause) yield return pause;
-                    yield return null;
-                }
-            }
-            finally
-            {
-                run.Hold(-bytes);
-            }
-        }
+        IEnumerable<Task?> Merged() => groups.Rows(row, [.. plan.Groups!.Aggregates.Select(aggregate => aggregate.Slot)], state => state.Result(), run);
     }
 
     /// <summary>The same steps, when those that follow them have been put together already and have moved on to a row of their own.</summary>
@@ -101,30 +106,19 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
 
     private IEnumerable<Task?> Grouped()
     {
-        var rows = Joined();
+        GroupedRows? grouped = null;
+        var takesBlocks = plan is { Groups: not null, Filter: null, KeySlots: [], AfterJoins: null };
+        var rows = plan.Tables is [] ? [null] : new JoinChain(plan, _row, run).Rows(takesBlocks ? blocks => grouped!.Taking(blocks, plan.Groups!) : null);
         if (plan.Filter is not null) rows = Noted(rows.Where(plan.Filter, _row), "filter");
         if (plan.KeySlots.Length > 0)
         {
-            var slots = plan.KeySlots.Union(plan.Tables.SelectMany(table => table.Table.Slots.Values)).ToArray();
+            var slots = plan.KeySlots.Union(plan.Tables.SelectMany(table => table.Carried ?? [.. table.Table.Slots.Values])).ToArray();
             rows = Noted(new CellSorter(slots, new Direction[plan.KeySlots.Length], keep: null, run).Of(rows, _row), "keys");
         }
         if (plan.AfterJoins is { } afterJoins) rows = Through(afterJoins, rows);
         if (plan.Groups is not { } groups) return rows;
-        rows = new GroupedRows(RowFormula.CellsOf(groups.Key), groups.Aggregates, _row, run) { AnyOrder = groups.AnyOrder }.Of(rows);
-        return Noted(rows.Where(groups.Having, _row), "group");
-    }
-
-    private IEnumerable<Task?> Joined()
-    {
-        if (plan.Tables is not [var first, ..]) return [null];
-        var rows = Noted(new TableRows(first, _row, run) { Page = StatementPart.OfPage(plan) }.Rows(), "", first);
-        for (var number = 1; number < plan.Tables.Length; number++)
-        {
-            var table = plan.Tables[number];
-            int[] before = [.. plan.Tables.Take(number).SelectMany(earlier => earlier.Table.Slots.Values)];
-            rows = Noted(new JoinedRows(table, before, _row, run).To(rows).Where(table.After, _row), "", table);
-        }
-        return rows;
+        grouped = new GroupedRows(RowFormula.CellsOf(groups.Key), groups.Aggregates, _row, run) { AnyOrder = groups.AnyOrder, Shown = groups.Shown };
+        return Noted(grouped.Of(rows).Where(groups.Having, _row), "group");
     }
 
     private IEnumerable<Task?> Counted(TablePlan table, GroupPlan counts, Cell[] row)

@@ -15,10 +15,13 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
 {
     private const int MaxShapes = 256;
 
+    /// <summary>A block of more attributes would take megabytes.</summary>
+    private const int MaxLanes = 256;
+
     private static readonly Shape OneValue = new(["value"]);
 
-    private readonly string[] _names = [.. plan.Table.Slots.Keys];
-    private readonly int[] _slots = [.. plan.Table.Slots.Values];
+    private readonly string[] _names = [.. plan.Attributes.Select(attribute => attribute.Key)];
+    private readonly int[] _slots = [.. plan.Attributes.Select(attribute => attribute.Value)];
     private readonly (DerivedAttribute Attribute, int Slot)[] _computed = plan.Table.Definition.Derived.Items.IsEmpty ? [] :
         [.. plan.Table.Definition.Derived.Items.Where(derived => plan.Table.Slots.ContainsKey(derived.Name)).Select(derived => (derived, plan.Table.Slots[derived.Name]))];
 
@@ -28,7 +31,7 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
     private Dictionary<Shape, int[]>? _slotsByShape;
     private (Shape? Shape, int[] Slots) _last;
 
-    /// <summary>The record of the last row of a <see cref="Search"/>; valid until the next one is asked for.</summary>
+    /// <summary>The record of the last row of a <see cref="Search(SearchQuery)"/>; valid until the next one is asked for.</summary>
     public VisibleRecord Record { get; private set; }
 
     /// <summary>How many records its searches gave, whether they passed the filter or not.</summary>
@@ -37,54 +40,52 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
     /// <summary>Null: all rows that pass the filter are needed.</summary>
     public StatementPart? Page { get; init; }
 
+    /// <inheritdoc cref="TablePlan.Carried"/>
+    public int[] Carried => plan.Carried ?? _slots;
+
+    public List<KeySieve> Sieves { get; } = [];
+
+    /// <summary>Those of the left rows that wait for this reading. Only the rows with the same key need to keep their order then.</summary>
+    public KeySieve[] KeysOfLeft { get; set; } = [];
+
     /// <summary>The rows that pass the filter.</summary>
-    public IEnumerable<Task?> Rows()
+    public IEnumerable<Task?> Rows() => Rows(blocks => blocks.Rows(row, Carried), rows => rows);
+
+    /// <summary>Hands the same to one of two readers: in blocks of columns if much of the table is passed, or else one by one.</summary>
+    public IEnumerable<Task?> Rows(Func<BlockFlow, IEnumerable<Task?>> ofBlocks, Func<IEnumerable<Task?>, IEnumerable<Task?>> ofRows)
     {
-        if (plan.Table.Rows is { } source) return RowFlow.Unboxed(source.ReadAsync(plan, row.Length - 1, run), row, _slots);
+        KeySieve[] sieves = [.. KeysOfLeft, .. Sieves];
+        if (Array.Exists(sieves, sieve => sieve.Keys.Count == 0)) return ofRows([]);
+        if (plan.Table.Rows is { } source) return ofRows(Computed(source, sieves));
+        if (SievedReads.Searches(plan, plan.TakesAnyOrder || plan.Query.AnyOrder ? sieves : KeysOfLeft) is { } searches)
+            return ofRows(searches.SelectMany(search => Search(search, sieves, ofBlocks: null, rows => rows)));
+
         // A filter that the search does not know may pass over any number of records.
         var expected = plan is { Filter: not null, Query.Condition: null, Query.Sort.IsEmpty: true } ? null : plan.Query.Expected;
-        var statement = Page ?? StatementPart.OfFilter(plan);
+        var narrowed = SievedReads.OnHolders(plan, sieves);
+        var statement = Page ?? StatementPart.OfFilter(narrowed);
+
         // A search that only counts gives no record, and a count comes here where it hopes for blocks that it may not get.
-        var query = plan.Query with { IsCounted = false };
-        return Search(_computed.Length == 0 ? query with { Needs = _names, Expected = expected, Statement = statement } : query);
+        var query = narrowed.Query with { IsCounted = false };
+        if (_computed.Length > 0) return Search(query, sieves, ofBlocks: null, ofRows);
+        query = query with { Needs = _names, Expected = expected, Statement = statement };
+        return plan.OnHolders is { } work ? ofRows(work.Rows(narrowed, row, Search(query, sieves, ofBlocks: null, rows => rows)))
+            : Search(query, sieves, _names.Length <= MaxLanes ? ofBlocks : null, ofRows);
     }
 
-    /// <summary>A query that names the attributes it needs is read in blocks of columns, if it would pass much of the table.</summary>
-    public IEnumerable<Task?> Search(SearchQuery query)
+    /// <summary>The rows of a search that pass the filter.</summary>
+    public IEnumerable<Task?> Search(SearchQuery query) => Search(query, [], ofBlocks: null, rows => rows);
+
+    public void Close() => TableSizes.NoteFetched(plan, Read);
+
+    private IEnumerable<Task?> Search(
+        SearchQuery query, KeySieve[] sieves, Func<BlockFlow, IEnumerable<Task?>>? ofBlocks, Func<IEnumerable<Task?>, IEnumerable<Task?>> ofRows)
     {
         var records = run.Host.SearchAsync(plan.Table.Source.Database, plan.Table.Source.Table, query).GetAsyncEnumerator();
         try
         {
-            using var blocks = query.Needs is null ? null : (records as ISqlSearch)?.InBlocks(_names);
-            var isTested = blocks is null && ReferenceEquals(query.Condition, plan.Query.Condition) && query.Condition is { IsExact: true };
-            var filter = isTested ? null : plan.Filter?.Cells;
-            var (places, left, block) = (blocks is null ? [] : new int[_slots.Length], 0, default(ColumnBlock));
-            var lacking = query.Preferred?.Expected ?? long.MaxValue;
-            while (true)
-            {
-                if (run.NextRow() is { } pause) yield return pause;
-                if (blocks is null)
-                {
-                    if (RowFlow.Pending(records.MoveNextAsync(), out var hasRecord) is { } moving)
-                    {
-                        yield return moving;
-                        hasRecord = moving.Result;
-                    }
-                    if (!hasRecord) yield break;
-                    Read++;
-                    Decode(Record = records.Current);
-                }
-                else if (left-- > 0) Decode(block!.Columns, places);
-                else
-                {
-                    if ((block = Next(blocks, places)) is null) yield break;
-                    left = block.Rows;
-                    continue;
-                }
-                if (filter is not null && filter.Test(row) != true) continue;
-                yield return null;
-                if (--lacking == 0 && records is ISqlSearch { IsInPreferredOrder: true }) yield break;
-            }
+            using var blocks = ofBlocks is null ? null : (records as ISqlSearch)?.InBlocks(_names);
+            foreach (var wait in blocks is null ? ofRows(Decoded(records, query, sieves)) : ofBlocks!(FlowOf(blocks, sieves))) yield return wait;
         }
         finally
         {
@@ -93,18 +94,62 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
         }
     }
 
-    private ColumnBlock? Next(IBlockCursor blocks, int[] places)
+    private IEnumerable<Task?> Decoded(IAsyncEnumerator<VisibleRecord> records, SearchQuery query, KeySieve[] sieves)
     {
-        run.Host.CheckDeadline();
-        Array.Clear(places);
-        var block = blocks.Next();
-        _note?.Read += block?.Rows ?? 0;
-        return block;
+        var filter = ReferenceEquals(query.Condition, plan.Query.Condition) && query.Condition is { IsExact: true } ? null : plan.Filter?.Cells;
+        for (var lacking = query.Preferred?.Expected ?? long.MaxValue; ;)
+        {
+            if (run.NextRow() is { } pause) yield return pause;
+            if (RowFlow.Pending(records.MoveNextAsync(), out var hasRecord) is { } moving)
+            {
+                yield return moving;
+                hasRecord = moving.Result;
+            }
+
+            if (!hasRecord) yield break;
+            Read++;
+            Decode(Record = records.Current);
+            if (!Passes(filter, sieves)) continue;
+            yield return null;
+            if (--lacking == 0 && records is ISqlSearch { IsInPreferredOrder: true }) yield break;
+        }
     }
 
-    private void Decode(byte[][] columns, int[] places)
+    /// <summary>The number of a row stands in for the key that it does not have.</summary>
+    private IEnumerable<Task?> Computed(RowSource source, KeySieve[] sieves)
     {
-        for (var column = 0; column < columns.Length; column++) Decode(columns[column], ref places[column], _slots[column], default);
+        var wanted = plan.Attributes.ToDictionary(StringComparer.Ordinal);
+        var slots = Array.ConvertAll(source.Columns, column => wanted.Remove(column.Name, out var slot) ? slot : -1);
+        var (key, number) = (wanted.GetValueOrDefault(plan.Table.Definition.PrimaryKey, -1), 0d);
+        foreach (var wait in source.Read(row, slots, new RowWish(plan.Filter?.Source, sieves, plan.TakesAnyOrder)))
+        {
+            if (wait is null && run.NextRow() is { } pause) yield return pause;
+            if (wait is null && key >= 0) row[key] = Cell.Of(number++);
+            if (wait is not null || Passes(plan.Filter?.Cells, sieves)) yield return wait;
+        }
+    }
+
+    private bool Passes(CellFormula? filter, KeySieve[] sieves)
+    {
+        foreach (var sieve in sieves)
+            if (!sieve.Keys.Passes(row[sieve.Field.Slot])) return false;
+        return filter is null || filter.Test(row) == true;
+    }
+
+    private BlockFlow FlowOf(IBlockCursor blocks, KeySieve[] sieves)
+    {
+        ColumnBlock? last = null;
+        var flow = new BlockFlow(Next, row.Length, run) { ReadsStore = () => last is not { WasKept: true } };
+        flow.Where(plan.Filter, sieves);
+        return flow;
+
+        (ILaneSource, int)? Next()
+        {
+            run.Host.CheckDeadline();
+            if ((last = blocks.Next()) is null) return null;
+            _note?.Read += last.Rows;
+            return (new ScannedLanes(last.Columns, _slots, value => WithTexts(default, value)), last.Rows);
+        }
     }
 
     private void Decode(in VisibleRecord record)

@@ -38,7 +38,9 @@ internal sealed class BlockWriter(TableStore store, string[] attributes)
     /// <param name="time">When a reader sees just these rows.</param>
     public ColumnBlock Take(out (double From, double Until) time)
     {
-        var block = new ColumnBlock(_rows, Array.ConvertAll(_columns, column => column.Written.ToArray()), _bytes);
+        var block = new ColumnBlock(
+            _rows, [.. _columns.Select((column, place) => place == _keys ? StoredColumn.OfKeys(column.Written, _rows) : BlockColumn.Of(column.Written, _rows))],
+            _bytes);
         foreach (var column in _columns) column.Clear();
         (time, _time, _rows, _bytes) = (_time, Always, 0, 0);
         return block;

@@ -16,7 +16,10 @@ internal sealed class KeptColumns
     /// <summary>After so many writes for each run, and no scan, hardly a block is left. The writer then stops looking for runs.</summary>
     private const int WritesPerRun = 8, LeastWrites = 1000;
 
-    private const int ColumnBytes = 96;
+    /// <summary>What a row of a scan costs a plan, where fetching a record costs 25. One from the store costs more, but later scans gain from it.</summary>
+    public const double KeptCost = 0.05, StoredCost = 2;
+
+    private const int ProbedRuns = 32;
 
     private readonly Lock _gate = new();
     private readonly List<Run> _runs = [];
@@ -24,6 +27,9 @@ internal sealed class KeptColumns
     private volatile ColumnRoom? _room;
     private long _changedIn;
     private long _writes;
+
+    /// <summary>What searches have spent on fetching records since a scan last read the store, and how often that has led to such a scan in vain.</summary>
+    private (double Spent, int Scans) _rent;
 
     /// <summary>Called by the writer before the commit of this number is stored.</summary>
     public void Note(RecordKey key, long commit)
@@ -59,10 +65,11 @@ internal sealed class KeptColumns
     /// <returns>False: there is no room for them.</returns>
     public bool Keep(byte[] first, byte[]? end, int weight, ColumnBlock block, (double From, double Until) time, ColumnScan scan)
     {
-        var bytes = block.Columns.Sum(column => (long)column.Length + ColumnBytes);
+        var bytes = block.Columns.Sum(column => column.Bytes);
         var hasRoom = scan.Room.MakeRoom(bytes, scan.Turn);
         lock (_gate)
         {
+            if (_rent.Spent > 0) _rent = (0, Math.Min(_rent.Scans + 1, 10));
             if (_room != scan.Room) return false;
             if (_runs.Count > 1000 + (scan.Store.Rows / 8))
             {
@@ -80,10 +87,33 @@ internal sealed class KeptColumns
             foreach (var (attribute, column) in scan.Attributes.Zip(block.Columns))
             {
                 _usedAt.TryAdd(attribute, scan.Turn);
-                if (run.Columns.TryAdd(attribute, column)) _room.Count(column.Length + ColumnBytes);
+                if (run.Columns.TryAdd(attribute, column)) _room.Count(column.Bytes);
             }
             return true;
         }
+    }
+
+    /// <summary>
+    /// What a row costs in a scan of these attributes. Columns that are not kept get cheaper with what searches spend for lack of them, until one reads them.
+    /// </summary>
+    public double CostOfRow(IEnumerable<string> attributes, long rows)
+    {
+        if (!ColumnScan.Pays(rows)) return StoredCost;
+        lock (_gate)
+        {
+            var (probed, kept) = (Math.Min(ProbedRuns, _runs.Count), 0d);
+            for (var probe = 0; probe < probed; probe++)
+                if (_runs[(int)((long)probe * _runs.Count / probed)] is { Columns: { } columns } run && attributes.All(columns.ContainsKey)) kept += run.Rows;
+            if (kept * _runs.Count <= 0.9 * rows * probed) return Math.Max(KeptCost, StoredCost - (_rent.Spent / Math.Max(1, rows << _rent.Scans)));
+            _rent.Scans = 0;
+            return KeptCost;
+        }
+    }
+
+    /// <summary>Notes what fetching records has cost, where a scan of kept columns would have cost less.</summary>
+    public void Spend(double cost, long rows)
+    {
+        lock (_gate) _rent.Spent += Math.Max(0, cost - (rows * KeptCost));
     }
 
     /// <summary>The turn of the scan that last used the attribute which has waited longest.</summary>
@@ -101,7 +131,7 @@ internal sealed class KeptColumns
             {
                 _usedAt.Remove(attribute);
                 foreach (var run in _runs)
-                    if (run.Columns?.Remove(attribute, out var column) == true) _room!.Count(-column!.Length - ColumnBytes);
+                    if (run.Columns?.Remove(attribute, out var column) == true) _room!.Count(-column!.Bytes);
             }
             if (_usedAt.Count == 0 && _room is not null) Close();
         }
@@ -111,10 +141,10 @@ internal sealed class KeptColumns
     {
         var now = scan.Store.Now;
         if (run.Columns is not { } kept || run.ChangedIn > scan.Store.Commits || now < run.Time.From || now >= run.Time.Until) return null;
-        var columns = new byte[scan.Attributes.Length][];
+        var columns = new BlockColumn[scan.Attributes.Length];
         for (var place = 0; place < columns.Length; place++)
             if (!kept.TryGetValue(scan.Attributes[place], out columns[place]!)) return null;
-        return new ColumnBlock(run.Rows, columns, run.RecordBytes);
+        return new ColumnBlock(run.Rows, columns, run.RecordBytes) { WasKept = true };
     }
 
     private void Open(ColumnRoom room)
@@ -136,7 +166,7 @@ internal sealed class KeptColumns
 
     private void Empty(Run run)
     {
-        if (run.Columns is { } columns) _room!.Count(-columns.Values.Sum(column => (long)column.Length + ColumnBytes));
+        if (run.Columns is { } columns) _room!.Count(-columns.Values.Sum(column => column.Bytes));
         run.Columns = null;
     }
 
@@ -178,6 +208,6 @@ internal sealed class KeptColumns
         /// <summary>Between these times none of its records expires.</summary>
         public (double From, double Until) Time { get; set; }
 
-        public Dictionary<string, byte[]>? Columns { get; set; }
+        public Dictionary<string, BlockColumn>? Columns { get; set; }
     }
 }

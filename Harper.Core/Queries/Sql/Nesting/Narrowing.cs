@@ -1,0 +1,48 @@
+using Harper.Core.Sql.Kinds;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Nesting;
+
+/// <summary>Moves the conditions and the keys of a reader into the SELECT that it reads, and leaves out the columns and the order that it ignores.</summary>
+internal static class Narrowing
+{
+    /// <summary>Null: nothing would change.</summary>
+    /// <param name="slots">For each column the reader's slot, or -1.</param>
+    public static BoundSelect? Of(BoundSelect select, int[] slots, RowWish wish)
+    {
+        var formulas = new Formulas(select.Binder.Scope.Run);
+        if (select is not { Limit: null, Offset: 0 } || formulas.Run.AsksSubtracted) return null;
+        var (conditions, ranked) = (new List<Expression>(), default(Windows.RankedRows));
+        foreach (var (field, call) in Conditions.Split(wish.Filter).Select(JoinConditions.OfField).OfType<(Field, Call)>())
+        {
+            if (Within(field) is { } inner) conditions.Add(JoinConditions.For(inner, field, call, formulas));
+            else if (ValueOf(field) is { } value) ranked ??= Windows.RankedRows.Of(select, value, call);
+        }
+
+        KeySieve[] sieves = [.. from sieve in wish.Sieves let inner = Within(sieve.Field) where inner is not null select sieve with { Field = inner }];
+        List<SelectItem> items = [.. select.Items.Select((item, column) =>
+            slots[column] < 0 && item.Value is Field && !select.Distinct ? item with { Value = new Literal(item.Value.At, null) } : item)];
+
+        // Sums of fractions keep their order, so that the same groups give the same digits wherever a statement names them.
+        var ignoresOrder = select.IgnoresOrder || (wish.AnyOrder && select is { Order: [], IsGrouped: false });
+        if (conditions.Count + sieves.Length == 0 && ranked is null && ignoresOrder == select.IgnoresOrder && items.SequenceEqual(select.Items)) return null;
+        return select with
+        {
+            Items = items,
+            Where = Conditions.All([.. conditions, .. Conditions.Split(select.Where)]),
+            Sieves = sieves,
+            Ranked = ranked,
+            IgnoresOrder = ignoresOrder,
+            SkipsAttributes = true,
+        };
+
+        Expression? ValueOf(Field outer) => Array.IndexOf(slots, outer.Slot) is >= 0 and var column ? select.Items[column].Value : null;
+        Field? Within(Field outer) => ValueOf(outer) is Field inner && Divides(select, inner) ? inner : null;
+    }
+
+    /// <summary>Whether rows that differ in a column have no effect on each other.</summary>
+    private static bool Divides(BoundSelect select, Field column) => Forms.ReaderOf(column.Time) is null
+        && (!select.IsGrouped || select.Keys.Exists(column.IsSameAs))
+        && select.Windows.All(each => each.Call.Arguments.Skip(each.Window.Function.Arguments.Length).Take(each.Window.Partitions).Any(column.IsSameAs));
+}
