@@ -41,7 +41,7 @@ needs() { [ ${#folders[@]} = 0 ] || grep -rqE --include '*.cs' "$1" "${folders[@
 
 # The long run checks the files for Kubernetes and Compose with their real tools, of which Debian has only some.
 tools=${XDG_CACHE_HOME:-$HOME/.cache}/harper-deploy-tools
-[ -z "${HARPER_LONG:-}" ] || export PATH=$PATH:$tools/bin
+[ -z "${HARPER_LONG:-}" ] || export PATH=$PATH:$tools/bin:$tools-s3/bin
 
 # Installs the programs that specs need beside the SDK. If all are there, the package manager is not called.
 install() {
@@ -63,6 +63,9 @@ install() {
   if [ -n "${HARPER_LONG:-}" ] && needs 'pods\.sh' && ! hash kubectl kube-apiserver kube-controller-manager etcd docker-compose 2>/dev/null; then
     micromamba create -y -q -p "$tools" -c conda-forge kubernetes-client kubernetes-server etcd docker-compose \
       || echo "please install: kubectl kube-apiserver kube-controller-manager etcd docker-compose" >&2
+  fi
+  if [ -n "${HARPER_LONG:-}" ] && needs RealObjectServer && ! hash weed garage 2>/dev/null; then
+    micromamba create -y -q -p "$tools-s3" -c conda-forge seaweedfs garage || echo "please install: weed garage" >&2
   fi
   # A spec that needs one of the following installs it by itself. The whole run does that beforehand, while it builds.
   [ ${#folders[@]} = 0 ] || return 0

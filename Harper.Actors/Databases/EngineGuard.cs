@@ -72,6 +72,12 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     Core.Routing.KeeperNotes? IDatabaseEngine.NotesOf(TableDefinition table) => engine.NotesOf(table);
 
+    IEnumerable<Core.Storage.Layout.StoredTable> IDatabaseEngine.StoredTables => engine.StoredTables;
+
+    Core.Journal.JournalMark? IDatabaseEngine.Journal => engine.Journal;
+
+    Core.Journal.JournalEntry? IDatabaseEngine.ReadJournal(long number) => Reading(() => engine.ReadJournal(number));
+
     int? IDatabaseEngine.Shard => engine.Shard;
 
     bool IDatabaseEngine.IsOutside(TableDefinition table) => engine.IsOutside(table);

@@ -223,7 +223,11 @@ public sealed class ClusterFeature
         ReportOf(databases).AddTo(reading, View.Current);
         foreach (var table in Spread.All) ResidencyReport.AddTo(reading, table);
         Consensus.AddMetrics(reading);
+        Bucket()?.AddTo(reading);
     }
+
+    /// <summary>Gives null while the node has no bucket. Set while the node starts.</summary>
+    internal Func<Buckets.BucketReport?> Bucket { get; set; } = () => null;
 
     /// <summary>Lets another part of the node raise alarms in <c>cluster_status</c>. Called while the node starts.</summary>
     public void AddAlarms(Func<IEnumerable<string>> source) => _alarms = [.. _alarms, source];
@@ -232,6 +236,7 @@ public sealed class ClusterFeature
         new(View, Board, databases, new SocketStatusWriter(_parts.Membership.Self, new OutgoingBacklog(), _parts.Clock), ComparisonOf(databases))
         {
             Life = Life,
+            Bucket = () => Bucket(),
             WriteConsensus = Consensus.WriteStatus,
             Clocks = _clocks, OtherAlarms = () => _alarms.SelectMany(source => source()),
         };

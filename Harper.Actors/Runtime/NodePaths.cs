@@ -14,6 +14,7 @@ public static class NodePaths
     public const string Control = "control";
     public const string Analytics = "analytics";
     public const string Backups = "backups";
+    internal const string Bucket = "bucket";
     public const string Jobs = "jobs";
     internal const string Subscribers = "subscribers";
     internal const string Comparison = "~comparison";

@@ -48,6 +48,7 @@ internal static class BenchCommands
         root.Subcommands.Add(Shards());
         root.Subcommands.Add(Rest());
         root.Subcommands.Add(Tls());
+        root.Subcommands.Add(Bucket());
         root.SetAction(parse => Guard(() => RunCommand.Execute(new RunOptions(Settings(parse), [], false, 3, false))));
         return root;
     }
@@ -121,6 +122,13 @@ internal static class BenchCommands
     {
         var command = MqttCommand.Create();
         command.SetAction(parse => Guard(() => MqttCommand.Execute(Settings(parse), parse)));
+        return command;
+    }
+
+    private static Command Bucket()
+    {
+        var command = BucketCommand.Create();
+        command.SetAction(parse => Guard(() => BucketCommand.Execute(Settings(parse), parse)));
         return command;
     }
 

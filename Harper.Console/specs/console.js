@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { desktop, phone } from './browser.js';
+import { undoMistake } from './bucket.js';
 import './building.js';
 import { largeAnswers } from './large.js';
 import { admin, eventually, folder } from './nodes.js';
@@ -190,6 +191,8 @@ step('a value that lost a conflict should be listed and brought back', async () 
   await press('Bring it back');
   await eventually(async () => assert.equal((await read(three, 'fly')).name, lost));
 });
+
+step('a bucket should be named, and a wrong change should be undone after its preview', undoMistake);
 
 step('the actors of another node should be walked with the keyboard', async () => {
   await visit('Cluster');

@@ -101,4 +101,8 @@ internal enum Threshold
     RowsOfHolder,
     KeysOfHolder,
     FollowedChanges,
+
+    // Buckets.
+    SegmentBytes,
+    BytesAfterBase,
 }

@@ -28,27 +28,32 @@ internal sealed class S3Connection : HttpClientFactory, IDisposable
         AWSCredentials credentials = place.SessionToken is { } token
             ? new SessionAWSCredentials(place.AccessKeyId, place.SecretAccessKey, token)
             : new BasicAWSCredentials(place.AccessKeyId, place.SecretAccessKey);
-        // AWS's own tools read these variables too, for the server of calls that name none.
-        var endpoint = place.Endpoint ?? Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL_S3") ?? Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL");
-        var config = new AmazonS3Config
-        {
-            DefaultConfigurationMode = DefaultConfigurationMode.Standard,
-            RetryMode = RequestRetryMode.Standard,
-            MaxErrorRetry = MaxTries,
-            HttpClientFactory = this,
-            // Most servers other than Amazon's know neither the new checksums nor host names that contain the bucket.
-            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
-            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-            ForcePathStyle = place.ForcePathStyle ?? !string.IsNullOrEmpty(endpoint),
-        };
-        if (!string.IsNullOrEmpty(endpoint)) (config.ServiceURL, config.AuthenticationRegion) = (endpoint, place.Region);
-        else config.RegionEndpoint = RegionEndpoint.GetBySystemName(place.Region);
-        Client = new AmazonS3Client(credentials, config);
+        Client = new AmazonS3Client(credentials, ConfigOf(place.Endpoint, place.Region, place.ForcePathStyle, this));
     }
 
     public AmazonS3Client Client { get; }
 
     public SilenceWatch Watch { get; }
+
+    public static AmazonS3Config ConfigOf(string? endpoint, string region, bool? pathStyle, HttpClientFactory http)
+    {
+        // AWS's own tools read these variables too, for the server of calls that name none.
+        endpoint ??= Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL_S3") ?? Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL");
+        var config = new AmazonS3Config
+        {
+            DefaultConfigurationMode = DefaultConfigurationMode.Standard,
+            RetryMode = RequestRetryMode.Standard,
+            MaxErrorRetry = MaxTries,
+            HttpClientFactory = http,
+            // Most servers other than Amazon's know neither the new checksums nor host names that contain the bucket.
+            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
+            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
+            ForcePathStyle = pathStyle ?? !string.IsNullOrEmpty(endpoint),
+        };
+        if (!string.IsNullOrEmpty(endpoint)) (config.ServiceURL, config.AuthenticationRegion) = (endpoint, region);
+        else config.RegionEndpoint = RegionEndpoint.GetBySystemName(region);
+        return config;
+    }
 
     /// <summary>Runs requests, and turns their failure into an <see cref="OperationError"/> with cause and remedy.</summary>
     public async Task<T> ExplainAsync<T>(Func<CancellationToken, Task<T>> work)

@@ -92,7 +92,8 @@ internal static class HarperCommands
         {
             Run(), StartCommand.Create(), Stop(), TokenCommand.Create(), ImportCommand.Create(), ExportCommand.Create(), SqlCommand.Create(),
             LogsCommand.Create(),
-            Config(), Operation(), Actors(), Status(), Top(), Verify(), Resync(), Repair(), Backup(), Restore(), Certificates(), RenewCerts(), Version(),
+            Config(), Operation(), Actors(), Status(), Top(), Verify(), Resync(), Repair(), Backup(),
+            new RestoreOptions().Create(), UndoCommand.Create(), Certificates(), RenewCerts(), Version(),
             Demo(),
             HelpCommand.Create(),
         };
@@ -214,23 +215,6 @@ internal static class HarperCommands
         var command = new Command("backup", "Save the databases of a running node. Reads and writes go on.") { to, database };
         command.SetAction((parsed, cancellation) => BackupCommand.RunAsync(
             parsed.GetValue(to), parsed.GetValue(database), null, Console.Out, Console.Error, cancellation));
-        return command;
-    }
-
-    private static Command Restore()
-    {
-        var from = new Argument<string>("FROM") { Description = "The file of a backup, a folder of backups, or - for standard input" };
-        var database = new Option<string?>("--database") { Description = "One database of it; without it, all" };
-        var until = new Option<string?>("--until") { Description = "Bring the databases to this time, such as 2026-03-01T12:00:00Z" };
-        var check = new Option<bool>("--check") { Description = "Only read all of the backup and say whether it is whole. The node may run" };
-        var command = new Command("restore", "Put the databases of a backup into the root folder of a node that does not run.") { from, database, until, check };
-        command.Validators.Add(parsed =>
-        {
-            if (parsed.GetValue(check) && (parsed.GetResult(until) ?? parsed.GetResult(database)) is not null) parsed.AddError("--check takes neither --until nor --database.");
-        });
-        command.SetAction((parsed, cancellation) => parsed.GetValue(check)
-            ? RestoreCommand.CheckAsync(parsed.GetValue(from)!, Console.Out, Console.Error, cancellation)
-            : RestoreCommand.RunAsync(parsed.GetValue(from)!, parsed.GetValue(database), parsed.GetValue(until), Console.Out, Console.Error, cancellation));
         return command;
     }
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Harper.Actors.Backups;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations.Backup;
@@ -19,15 +18,6 @@ namespace Harper.Host.CommandLine;
 internal sealed class PointInTime(List<BackupFile> backups, DateTime until, DatabaseFolders folders, IStoreFactory stores, TextWriter output)
 {
     private readonly double _untilMs = (until - DateTime.UnixEpoch).TotalMilliseconds;
-
-    /// <summary>A time without a zone is refused, because a guess that is wrong by hours would look like success.</summary>
-    public static DateTime Parse(string text, DateTime now)
-    {
-        var time = double.TryParse(text, CultureInfo.InvariantCulture, out var milliseconds) && milliseconds is > 1e12 and < 1e13 ? DateTime.UnixEpoch.AddMilliseconds(milliseconds)
-            : DateTime.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal, out var written) && written.Kind == DateTimeKind.Utc ? written
-            : throw new CommandFailure($"'{text}' is no time with a zone; write 2026-03-01T12:00:00Z, 2026-03-01T13:00:00+01:00, or milliseconds since 1970");
-        return time <= now ? time : throw new CommandFailure($"{time:u} has not come yet");
-    }
 
     /// <param name="prepared">Gets the databases whose files lie ready in <see cref="StoreMending.PendingOf"/>, or were begun there.</param>
     public async Task PrepareAsync(string? only, List<DatabaseName> prepared, CancellationToken cancellation)

@@ -2,9 +2,11 @@ using Harper.Actors.Backups;
 using Harper.Actors.Consensus;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations.Backup;
+using Harper.Core.Backups;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Mending;
+using Harper.Core.Operations;
 using Harper.Core.Storage;
 using Harper.Host.Composition;
 using Harper.Host.Configuration;
@@ -21,7 +23,7 @@ internal static class RestoreCommand
         GuardAsync(errors, async (config, stores) =>
         {
             var folders = RepairCommand.FoldersOf(config);
-            var replay = until is null ? null : new PointInTime(BackupsOf(from, config), PointInTime.Parse(until, DateTime.UtcNow), folders, stores, output);
+            var replay = until is null ? null : new PointInTime(BackupsOf(from, config), PastTime.Parse(until, DateTime.UtcNow), folders, stores, output);
             using var root = RootFolder.Take(config);
             var found = new List<DatabaseName>();
             try
@@ -50,7 +52,7 @@ internal static class RestoreCommand
         foreach (var (name, tables, rows) in found) await output.WriteLineAsync($"Database '{name}' is whole: {tables} tables, {rows} rows").ConfigureAwait(false);
     });
 
-    private static Task<int> GuardAsync(TextWriter errors, Func<HarperConfig, RocksStoreFactory, Task> work) => CommandFailure.GuardAsync(
+    public static Task<int> GuardAsync(TextWriter errors, Func<HarperConfig, RocksStoreFactory, Task> work) => CommandFailure.GuardAsync(
         async () =>
         {
             var config = HarperConfigLoader.OfThisProcess([]).Load().Config ?? throw new CommandFailure("the configuration cannot be read; see harper config check");
@@ -60,7 +62,8 @@ internal static class RestoreCommand
                 await work(config, stores).ConfigureAwait(false);
                 return 0;
             }
-            catch (Exception refused) when (refused is HostStartException or StoreException or IOException or UnauthorizedAccessException or InvalidDataException)
+            catch (Exception refused) when (refused is HostStartException or StoreException or IOException or UnauthorizedAccessException
+                or InvalidDataException or OperationError)
             {
                 throw new CommandFailure(refused is InvalidDataException ? $"{refused.Message.TrimEnd('.')}. Nothing was changed" : refused.Message);
             }

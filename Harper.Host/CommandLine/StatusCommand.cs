@@ -46,6 +46,7 @@ internal static class StatusCommand
             .Select(line => (IRenderable)new Markup(Markup.Escape(string.Create(CultureInfo.InvariantCulture, $"{line.Peer} {line.Database} {line.Bar} {line.CopyInWords}"))));
         IRenderable[] peers = picture.Lines.Count == 0 ? [new Text(picture.Title), new Text(StatusPicture.Alone)] : [table, .. copies];
         if (picture.Far is { } far) peers = [.. peers, new Text(far)];
+        if (picture.Bucket is { } bucket) peers = [.. peers, new Text(bucket)];
         if (picture.Voters is { } voters) peers = [.. peers, new Text(voters)];
         return new Rows([.. picture.Alarms.Select(alarm => new Text(alarm, Color.Red)), .. peers]);
     }

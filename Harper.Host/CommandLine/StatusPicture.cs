@@ -24,6 +24,9 @@ internal sealed record StatusPicture(string Node, string Url, bool Enabled, IRea
     /// <summary>How many members are no neighbours, in a line; null: none.</summary>
     public string? Far { get; init; }
 
+    /// <summary>The bucket and its lag in a line; null: there is none.</summary>
+    public string? Bucket { get; init; }
+
     public static StatusPicture Of(JsonElement status)
     {
         var lines = new List<StatusLine>();
@@ -43,6 +46,9 @@ internal sealed record StatusPicture(string Node, string Url, bool Enabled, IRea
         {
             State = status.TryGetProperty("node_state", out var life) ? StateOf(life) : "",
             Far = status.TryGetProperty("through_hubs", out var far) ? $"Further members, heard through hubs: {far.GetArrayLength()}" : null,
+            Bucket = status.TryGetProperty("bucket", out var bucket)
+                ? $"Bucket {Text(bucket, "url")}: {Text(bucket, "state")}, lag {Text(bucket, "lag_ms")} ms"
+                : null,
             Voters = status.TryGetProperty("consensus", out var consensus) ? VotersOf(consensus) : null,
             Alarms = status.TryGetProperty("alarms", out var alarms) && alarms.ValueKind == JsonValueKind.Array ? [.. alarms.EnumerateArray().Select(alarm => alarm.ToString())] : [],
         };

@@ -100,6 +100,8 @@ internal sealed class ComponentsComposition : IAsyncDisposable
 
     public Deployments Deployments => _deployments;
 
+    public ComponentStore Store => _store;
+
     public OwnRestart Restart { get; }
 
     public IReadOnlyList<IOperationFamily> Families { get; }

@@ -54,6 +54,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
     private readonly MqttComposition _mqtt;
     private ComponentsComposition? _components;
     private SessionComposition? _sessions;
+    private Actors.Buckets.BucketFeature? _bucket;
     private ClientPorts? _ports;
     private Func<SeedState>? _asSeed;
 
@@ -75,6 +76,9 @@ internal sealed partial class HarperHost : IAsyncDisposable
 
     /// <summary>The resources that answer on the data port; null until the node serves. Applications add their own.</summary>
     public ResourceDirectory? Resources => _components?.Resources;
+
+    /// <summary>The bucket, once the node serves.</summary>
+    public Actors.Buckets.BucketFeature Bucket => _bucket!;
 
     /// <summary>Loads and changes the components, once the node serves.</summary>
     public Components.Deployments Deployments => _components!.Deployments;
@@ -101,6 +105,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         }
         // Refused before the root folder is made, so that a start that was only tried leaves nothing behind.
         if (LacksAdministrator(loader, config)) throw UserStore.NoAdministrator();
+        BucketComposition.DemandReady(config);
         var host = new HarperHost(config);
         try
         {
@@ -171,6 +176,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var starting = NodeComposition.StartAsync(
             Config, root.NodeId, stores, security, credentials, loggers, loader.Clock, reason => _lost.TrySetResult(reason), cancellation);
         _undo.Push(() => StopNodeAsync(starting, log));
+        _undo.Push(() => _bucket?.StopAsync() ?? ValueTask.CompletedTask);
         _undo.Push(() => _components?.DisposeAsync() ?? ValueTask.CompletedTask);
         _undo.Push(() => StopListeningAsync(listening));
         _undo.Push(_mqtt.StopAsync);
@@ -195,7 +201,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         node.Cluster.Life.Ports = _ports = new ClientPorts(node.Cluster.Life, _mqtt, _listeners);
         _sessions = new SessionComposition(Config, node, isFirstStart: hashing is not null);
         var (operations, data) = OperationsComposition.Create(
-            Config, loader, node, security, users, tokens, sessions, _sessions, loggers, out var resumable, out var components, out var accounts);
+            Config, loader, node, security, users, tokens, sessions, _sessions, loggers, out var resumable, out var components, out var accounts, out _bucket);
         Data = data;
         _components = components;
         node.Cluster.AttachConsensus(node.Running, ConsensusFolder.In(Config.RootPath));
@@ -215,6 +221,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         LogPhase(log, "serving");
         if (leader is not null) await JoinAsync(leader, loader, operations, security.Membership, hashing is null ? null : users, username!, log, output, cancellation).ConfigureAwait(false);
         await accounts.FetchAsync(cancellation).ConfigureAwait(false);
+        await _bucket.StartAsync().ConfigureAwait(false);
         var watching = availability.WatchAsync(_stopping.Token);
         _undo.Push(() => new ValueTask(WhetherOrNotAsync(watching)));
         if (loader.Embedding is null) root.WritePid();

@@ -1,3 +1,4 @@
+using Harper.Actors.Buckets;
 using Harper.Actors.Cluster;
 using Harper.Actors.Commit;
 using Harper.Actors.Data;
@@ -38,7 +39,8 @@ internal static class OperationsComposition
     public static (OperationDispatcher Operations, DataAccess Data) Create(
         HarperConfig config, HarperConfigLoader loader, NodeComposition node, SecurityComposition security, UserStore users, ITokenIssuer tokens,
         ISessions sessions, SessionComposition moving, ILoggerFactory loggers, out ResumableJobs resumable, out ComponentsComposition components,
-        out AccountSharing sharing)
+        out AccountSharing sharing,
+        out BucketFeature bucket)
     {
         var databases = node.Running.Databases;
         var self = new NodeName(config.NodeName);
@@ -71,6 +73,7 @@ internal static class OperationsComposition
         {
             IsDefault = config.Get<bool>(ConfigCatalogue.ReplicateUsers),
         };
+        bucket = BucketComposition.Create(config, node, components.Store, nodeParts);
         var catalog = composed = new OperationCatalog(
         [
             .. DataFamilies.Create(databases, data),
@@ -93,6 +96,7 @@ internal static class OperationsComposition
             new ConsensusOperations(node.Cluster.Consensus, agreement.Positions),
             node.Monitoring.CreateOperations(settings, node.Cluster.Forwarding, loggers),
             new BackupOperations(databases, node.Running.Jobs, node.Running.Services.Clock, self, config.Storage.BackupPath),
+            new BucketOperations(bucket, node.Running.Jobs, exporting),
             security.Certificates.CreateOperations(),
             .. moving.Families,
             .. components.Families,

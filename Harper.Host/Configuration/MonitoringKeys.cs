@@ -23,6 +23,8 @@ internal static class MonitoringKeys
 
     public static void Check(ConfigValues values, List<string> errors, List<string> warnings)
     {
+        BucketKeys.Check(values, errors);
+
         // A warning and no error, because nodes that started with any value here must go on starting.
         if (PeriodOf(values.Get<ConfigNode>(ConfigCatalogue.AnalyticsPeriod)) is null)
             warnings.Add($"{ConfigCatalogue.AnalyticsPeriod.Path} is no time between a second and a day, so no analytics are kept; write 60, or -1 for none");

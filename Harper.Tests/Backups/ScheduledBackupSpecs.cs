@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using Harper.Actors.Backups;
 using Harper.Core.Backups;
+using Harper.Core.Operations;
 using Harper.Host.CommandLine;
 using Harper.Host.Configuration;
 using Harper.Tests.Support;
@@ -39,8 +40,9 @@ public sealed class ScheduledBackupSpecs
     [Fact]
     public void A_time_should_have_a_zone_and_be_past()
     {
-        foreach (var text in (string[])["2026-03-01T12:00:00Z", "2026-03-01 13:00 +01:00", "1772366400000"]) Assert.Equal(Noon, PointInTime.Parse(text, Noon));
-        foreach (var text in (string[])["2026-03-01T11:00:00", "1772366400", "yesterday", "2026-03-01T12:00:01Z"]) Assert.Throws<CommandFailure>(() => PointInTime.Parse(text, Noon));
+        foreach (var text in (string[])["2026-03-01T12:00:00Z", "2026-03-01 13:00 +01:00", "1772366400000"]) Assert.Equal(Noon, PastTime.Parse(text, Noon));
+        foreach (var text in (string[])["2026-03-01T11:00:00", "1772366400", "yesterday", "2026-03-01T12:00:01Z"])
+            Assert.Throws<OperationError>(() => PastTime.Parse(text, Noon));
     }
 
     [Fact]

@@ -108,6 +108,7 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
         StoredBlobPiece => ["stored blobs"],
         EventPiece => ["subscribers"],
         BusyTable or RecentKeys => ["generated keys"],
+        SegmentBytes or BytesAfterBase => ["a bucket"],
         CopiedRows => ["trimmed logs"],
         SortedTies or RowsOfHolder or KeysOfHolder or FollowedChanges => ["spread tables", "subscribers"],
         _ => ["counts and groups"],

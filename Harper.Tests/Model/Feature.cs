@@ -71,6 +71,12 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         {
             Opening = [_ => new Join('d'), Write, dice => Drain(dice, dice.Pick('b', 'd')) with { Restarts = dice.OneIn(2) }],
         },
+        new("a bucket", 300, Nothing, _ => new NoteMoment())
+        {
+            GoesBySeed = true,
+            Without = ["a new node", "a node that is replaced", "members that come and go"],
+            Around = (_, steps) => [steps[0], new BucketBegins(), .. steps.Skip(1)],
+        },
         new("a leaf", 25, dice => dice.Nodes += $"{RealCluster.Leaf}{RealCluster.Leaf}")
         {
             Without = [.. Members, "an edge"],
@@ -89,6 +95,9 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
     /// <summary>Features that a history with this one does not have, because the product does not serve them together.</summary>
     public string[] Without { get; init; } = [];
 
+    /// <summary>No dice choose it, so that the other seeds keep their histories.</summary>
+    public bool GoesBySeed { get; init; }
+
     /// <summary>Adds steps before and between all others.</summary>
     public Func<Dice, List<Step>, List<Step>> Around { get; init; } = (_, steps) => steps;
 
@@ -96,7 +105,8 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
     public static List<Step> History(int seed, params string[] sure)
     {
         var dice = new Dice(seed);
-        var chosen = All.Where(feature => dice.OneIn(feature.Odds) || sure.Contains(feature.Name)).ToList();
+        var chosen = All.Where(feature => (feature.GoesBySeed ? seed % feature.Odds == feature.Odds / 2 : dice.OneIn(feature.Odds))
+            || sure.Contains(feature.Name)).ToList();
         chosen.RemoveAll(feature => !sure.Contains(feature.Name) && feature.Without.Intersect(sure).Any());
         var excluded = chosen.SelectMany(feature => feature.Without).ToList();
         chosen.RemoveAll(feature => excluded.Contains(feature.Name));

@@ -32,6 +32,8 @@ internal enum Law
 
     /// <summary>A lock is granted exactly when it is free, and with a greater fence each time.</summary>
     LocksHaveOneHolder,
+    /// <summary>A restore from the bucket has the writes of all nodes up to its moment, and no others.</summary>
+    MomentsComeBack,
     NoInputGives500,
 }
 

@@ -42,6 +42,9 @@ internal sealed class World(RealCluster real, int patience)
 
     public bool WasTrimmed { get; set; }
 
+    /// <summary>Null: the history has no bucket.</summary>
+    public KeptMoments? Moments { get; set; }
+
     public NamedLock Lock { get; } = new();
 
     /// <summary>Runs the steps, makes the cluster whole, compares everything, and leaves the cluster as it was before.</summary>
@@ -80,6 +83,7 @@ internal sealed class World(RealCluster real, int patience)
                 ActorDelays.Restore();
             }
         }
+        if (world.Moments is not null) await world.Moments.DisposeAsync();
         await world.TidyAsync(difference is not null);
         costs.Charge("tidying");
         return difference;
@@ -221,6 +225,7 @@ internal sealed class World(RealCluster real, int patience)
         foreach (var subscriber in Subscribers) await subscriber.CompareAsync(this);
         await Published.AuditAsync(this);
         AuditConflicts();
+        if (Moments is not null) await Moments.AuditAsync();
     }
 
     /// <summary>A record that has moved leaves its former place a moment later, and may be read there until then.</summary>

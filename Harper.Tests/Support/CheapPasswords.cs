@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Harper.Core.Buckets;
 using Harper.Host.Security;
 
 namespace Harper.Tests.Support;
@@ -12,5 +13,5 @@ internal static class CheapPasswords
     public static int RealRounds { get; private set; }
 
     [ModuleInitializer]
-    public static void Use() => (RealRounds, PasswordHasher.Rounds) = (PasswordHasher.Rounds, 1_000);
+    public static void Use() => (RealRounds, PasswordHasher.Rounds, ObjectSeal.Cost) = (PasswordHasher.Rounds, 1_000, 10);
 }

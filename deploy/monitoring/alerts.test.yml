@@ -157,6 +157,14 @@ tests:
         exp_samples: [{labels: '{alertname="HarperFilesShort",instance="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'harper_bucket_lag_seconds{job="harper",instance="good"}', values: '4+0x60'}
+      - {series: 'harper_bucket_lag_seconds{job="harper",instance="bad"}', values: '0+60x60'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="HarperBucketBehind",instance="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'harper_backup_failed{job="harper",instance="good"}', values: '0+0x60'}
       - {series: 'harper_backup_failed{job="harper",instance="bad"}', values: '1+0x60'}
     promql_expr_test:

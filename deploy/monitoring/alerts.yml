@@ -174,6 +174,16 @@ groups:
             At the limit no database opens and no client connects. Raise LimitNOFILE of the service, or ulimit -n, and restart. Each
             database needs files, and two sockets for each peer.
 
+      - alert: HarperBucketBehind
+        expr: harper_bucket_lag_seconds > 60 or harper_bucket_restorable == 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The bucket lacks writes of {{ $labels.instance }}'
+          description: >-
+            No later moment of the cluster can be restored. "harper bucket_status" gives the reason, mostly the credentials, the quota or the
+            network. The node catches up by itself.
+
       - alert: HarperBackupFailed
         expr: harper_backup_failed == 1
         for: 20m

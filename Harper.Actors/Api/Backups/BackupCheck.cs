@@ -29,7 +29,7 @@ public static class BackupCheck
     }
 
     /// <summary>Only the owner may look in, because the files hold password hashes.</summary>
-    private static string Emptied(string folder, IStoreFactory stores)
+    internal static string Emptied(string folder, IStoreFactory stores)
     {
         stores.Remove(folder);
         if (!OperatingSystem.IsWindows()) Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);

@@ -22,6 +22,9 @@ internal static class SupervisionPolicies
             (NodePaths.Components or NodePaths.Restarts, not ActorInitializationException) => Directive.Resume,
             // A restart would end the connections of all clients.
             (NodePaths.Mqtt, not ActorInitializationException) => Directive.Resume,
+            // The node must not end for its bucket, and the next round begins from what is stored.
+            (NodePaths.Bucket, not ActorInitializationException) => Directive.Resume,
+
             // A restart would close the log for good.
             (NodePaths.Consensus, not ActorInitializationException) => Directive.Resume,
             // All other children read their state from the databases again when they start.

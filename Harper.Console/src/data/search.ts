@@ -38,7 +38,7 @@ function guess(text: string): Value {
   }
 }
 
-function conditionOf(table: Description, [attribute, comparator, text]: Filter): object {
+export function conditionOf(table: Description, [attribute, comparator, text]: Filter): object {
   const declared = attributeOf(table, attribute);
   if (Object.hasOwn(ofTexts, comparator)) return { attribute, comparator, value: text };
   if (holdsText(declared)) return { attribute, comparator, value: text };

@@ -1,8 +1,9 @@
 import {
-  Bell, Blocks, Database, GitMerge, ListChecks, ListTree, type LucideIcon, Radio, Rocket, ScrollText, ShieldCheck, SquareCode, Users, Waypoints,
+  Archive, Bell, Blocks, Database, GitMerge, ListChecks, ListTree, type LucideIcon, Radio, Rocket, ScrollText, ShieldCheck, SquareCode, Users, Waypoints,
 } from 'lucide-preact';
 import type { FunctionComponent } from 'preact';
 import { Applications } from '../applications/Applications';
+import { BucketPage } from '../bucket/BucketPage';
 import { AddNode } from '../cluster/AddNode';
 import { ClusterPage } from '../cluster/ClusterPage';
 import { DataPage } from '../data/DataPage';
@@ -34,6 +35,7 @@ const pages: PageEntry[] = [
   { path: 'actors', title: 'Actors', needs: 'cluster_overview', View: Actors, Icon: ListTree },
   { path: 'certificates', title: 'Certificates', needs: 'list_certificates', View: Certificates, Icon: ShieldCheck },
   { path: 'conflicts', title: 'Conflicts', needs: 'get_conflicts', View: Conflicts, Icon: GitMerge },
+  { path: 'bucket', title: 'Bucket', needs: 'bucket_status', View: BucketPage, Icon: Archive },
   { path: 'alarms', title: 'Alarms', needs: 'get_quarantine', View: Alarms, Icon: Bell },
   { path: 'logs', title: 'Logs', needs: 'read_log', View: Logs, Icon: ScrollText },
   { path: 'add-node', title: 'Add a node', needs: 'cluster_overview', View: AddNode, under: 'cluster' },

@@ -69,9 +69,11 @@ public static class LogReplay
         return new Replayed(transactions, setAside);
     }
 
-    internal static void Commit(IDatabaseEngine database, CommitRequest request, double now)
+    internal static void Commit(IDatabaseEngine database, CommitRequest request, double now) => Commit(database, [request], now);
+
+    internal static void Commit(IDatabaseEngine database, IReadOnlyList<CommitRequest> requests, double now)
     {
-        if (database.Commit([request], now).Results[0] is CommitResult.Rejected rejected)
+        if (database.Commit(requests, now).Results.OfType<CommitResult.Rejected>().FirstOrDefault() is { } rejected)
             throw new InvalidDataException($"the log of database '{database.Name}' cannot be replayed: {rejected.Message}");
     }
 
@@ -81,7 +83,7 @@ public static class LogReplay
         || later.Positions.Floor.GetValueOrDefault(last.Stamp.Origin) >= last.Stamp.Version
         || (later.ReadLog(Math.BitDecrement(last.Position), 1).Transactions is [var same, ..] && same.Stamp == last.Stamp);
 
-    private static IEnumerable<LoggedTransaction> Entries(IDatabaseEngine database, double after)
+    internal static IEnumerable<LoggedTransaction> Entries(IDatabaseEngine database, double after)
     {
         for (; database.ReadLog(after, StretchBytes) is { Transactions.IsEmpty: false } stretch; after = stretch.ReadThrough)
             foreach (var entry in stretch.Transactions) yield return entry;

@@ -28,9 +28,17 @@ internal sealed class TableReplay
     /// <summary>Makes the tables of a transaction what they were when it was committed.</summary>
     public void Prepare(Transaction transaction, double position)
     {
-        foreach (var name in transaction.Changes.Select(change => change.Table).Distinct())
-            if (LifeAt(name, position) is { } table && _database.Catalog.Find(name) is null && transaction.Stamp.Version >= table.Definition.Began) Ensure(table);
+        foreach (var name in transaction.Changes.Select(change => change.Table).Distinct()) Prepare(name, position, transaction.Stamp.Version);
     }
+
+    public void Prepare(TableName name, double position, double version)
+    {
+        if (LifeAt(name, position) is { } table && _database.Catalog.Find(name) is null && version >= table.Definition.Began) Ensure(table);
+    }
+
+    /// <summary>Whether the table may have to be made or dropped before a change at this position.</summary>
+    public bool IsDue(TableName name, double position) =>
+        _lives.TryGetValue(name, out var lives) && lives.TryPeek(out var table) && (table.DroppedAt <= position || _database.Catalog.Find(name) is null);
 
     /// <summary>Does what no transaction needed: empty tables, attributes without values, drops.</summary>
     public void Finish()
@@ -39,6 +47,8 @@ internal sealed class TableReplay
         {
             if (LifeAt(name, _untilMs) is not { } table || (table.Definition.Born > _untilMs && _database.Catalog.Find(name) is null)) continue;
             Ensure(table);
+            foreach (var index in table.Definition.Indexes.Where(index => index.IsOwn && _database.Catalog.Find(name) is not null))
+                Edit(new SchemaEdit.WantIndex(name, index.Attributes, IsWanted: true), _untilMs);
             foreach (var dropped in table.DroppedAttributes)
                 if (dropped.Life.At <= _untilMs && _database.Catalog.Find(name)?.Find(dropped.Name) is not null)
                     Edit(new SchemaEdit.DropAttribute(name, dropped.Name), dropped.Life.At);
@@ -69,6 +79,7 @@ internal sealed class TableReplay
             Attributes = [.. definition.Attributes.Where(Existed).Select(attribute => attribute with { IsUnique = WasUnique(attribute) })],
             Born = definition.Born,
             Began = definition.Began,
+            Ruled = definition.Ruled <= _untilMs ? definition.Ruled : 0,
             AgreedSince = definition.AgreedSince <= _untilMs ? definition.AgreedSince : 0,
         };
         var isNew = _database.Catalog.Find(spec.Name) is null;

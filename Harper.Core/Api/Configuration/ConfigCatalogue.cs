@@ -171,6 +171,59 @@ public static class ConfigCatalogue
 
     public static readonly ConfigKey BackupSchedule = Add(new("storage.backupSchedule", Text) { Says = "When the node takes and checks a backup: a cron expression in UTC, such as `30 2 * * *` or `@daily`: [backups.md](../operate/backups.md). Not in the original" });
     public static readonly ConfigKey BackupKeep = Add(new("storage.backupKeep", Whole) { Default = "7", Min = 1, Max = 10_000, Says = "How many scheduled backups are kept. Not in the original" });
+    internal static readonly ConfigKey BucketUrl = Add(new("storage.bucket.url", Text)
+    {
+        Says = "The [bucket](../operate/bucket.md) of the cluster: `s3://NAME/PREFIX` or `file:///FOLDER`. Not in the original",
+    });
+
+    internal static readonly ConfigKey BucketPassphrase = Add(new("storage.bucket.passphrase", Text)
+    {
+        Says = "Encrypts the bucket; at least 12 characters. Nothing can be restored without it. Not in the original",
+    });
+
+    internal static readonly ConfigKey BucketPassphraseFile = Add(new("storage.bucket.keyFile", ConfigKind.Path)
+    {
+        Says = "A file that holds the passphrase instead. Not in the original",
+    });
+
+    internal static readonly ConfigKey BucketKeyId = Add(new("storage.bucket.secretKeyId", Text)
+    {
+        Says = "The id of an access key for the bucket. Without it, the credentials come the usual ways of AWS. Not in the original",
+    });
+
+    internal static readonly ConfigKey BucketSecretKey = Add(new("storage.bucket.secretKey", Text)
+    {
+        Says = "The secret of that access key. Not in the original",
+    });
+
+    internal static readonly ConfigKey BucketInterval = Add(new("storage.bucket.interval", Milliseconds)
+    {
+        Default = "4s",
+        Min = 50,
+        Max = 3_600_000,
+        Says = "How often new changes go to the bucket. Not in the original",
+    });
+
+    internal static readonly ConfigKey BucketRetention = Add(new("storage.bucket.retention", Duration)
+    {
+        Default = "7d",
+        Says = "How far back the bucket can restore. Give all nodes the same. Not in the original",
+    });
+
+    internal static readonly ConfigKey BucketInPlace = Add(new("storage.bucket.inPlace", Flag)
+    {
+        Default = "false",
+        Says = "This node's own bucket lies inside its strict places, and so may have their records. Not in the original",
+    });
+
+    internal static readonly ConfigKey BucketFromPeers = Add(new("storage.bucket.fromPeers", Choice)
+    {
+        Default = "data",
+        Choices = ["none", "data", "all"],
+        Says = "What goes to a bucket that another node has named. `data` is the replicated databases, `all` adds users, "
+            + "applications and the other databases. Not in the original",
+    });
+
     public static readonly ConfigKey DatabasePath = Add(new("databases.*.path", ConfigKind.Path) { Says = "The folder of one database. In the environment: `DATABASES={\"data\": {\"path\": \"/fast/data\"}}`" });
 
     public static readonly ConfigKey LoadNetworks = Add(new("bulkLoad.allowedNetworks", Networks) { Default = "[]", Says = "Where `csv_url_load` may fetch from besides public addresses: [security.md](../operate/security.md). Not in the original" });

@@ -84,6 +84,10 @@ public static class MetricCatalogue
     public static readonly Metric BackupTaken = Gauge("harper.backup.last_success.timestamp", Seconds, "When the newest checked backup was begun", []);
     public static readonly Metric BackupDue = Gauge("harper.backup.due.timestamp", Seconds, "When the backup after the newest checked one is or was due", []);
     public static readonly Metric BackupSize = Gauge("harper.backup.size", Bytes, "Size of the newest checked backup", []);
+    internal static readonly Metric BucketLag = Gauge("harper.bucket.lag", Seconds, "Age of the oldest write that the bucket may lack", []);
+    internal static readonly Metric BucketRestorable = Gauge("harper.bucket.restorable", None, "1 if the bucket has a base of every database", []);
+    internal static readonly Metric BucketObjects = Counter("harper.bucket.objects", None, "Objects written to the bucket", []);
+    internal static readonly Metric BucketBytes = Counter("harper.bucket.written", Bytes, "Bytes written to the bucket", []);
 
     public static readonly Metric WriteBuffers = Gauge("harper.rocksdb.memtables", Bytes, "Writes that RocksDB holds in memory", ByDatabase);
     public static readonly Metric PendingCompaction = Gauge("harper.rocksdb.pending_compaction", Bytes, "What compactions still have to rewrite", ByDatabase);

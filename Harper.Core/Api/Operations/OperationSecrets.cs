@@ -10,7 +10,7 @@ public static class OperationSecrets
 {
     public const string Hidden = "*****";
 
-    private static readonly string[] Secrets = ["password", "token", "authorization", "secret", "key", "payload", "csr", "cert"];
+    private static readonly string[] Secrets = ["password", "passphrase", "token", "authorization", "secret", "key", "payload", "csr", "cert"];
 
     /// <summary>Fields that are hidden as a whole, since their parts can have any names: headers, accounts and commands.</summary>
     private static readonly string[] Whole = ["passthrough_headers", "s3", "install_command"];

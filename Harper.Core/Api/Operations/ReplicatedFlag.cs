@@ -18,7 +18,8 @@ internal static class ReplicatedFlag
         "search_by_id", "search_by_value", "search_by_conditions", "describe_all", "describe_database", "describe_table",
         "publish", "read_messages", "create_database", "create_table", "create_attribute", "set_residency",
         "add_node", "update_node", "remove_node", "cluster_network", "cluster_overview", "component_status", "verify_database",
-        "get_conflicts", "restore_conflict", "clear_conflicts",
+        "get_conflicts", "restore_conflict",
+        "undo_table", "check_bucket", "clear_conflicts",
         "configure_cluster", "replace_node", "move_node", "cluster_status", "registration_info",
         "user_info", "get_job", "login", "logout", "create_authentication_tokens", "refresh_operation_token");
 

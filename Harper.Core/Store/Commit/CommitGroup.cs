@@ -165,6 +165,13 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     /// <summary>Removes everything under a prefix. The removal enters the batch only when the request is kept, because a batch cannot take it back.</summary>
     public void RemoveRange(Family family, byte[] prefix) => _ranges.Add((family, prefix));
 
+    /// <summary>The rows that the running request has changed, or else those whose change it has taken back.</summary>
+    public IEnumerable<PendingRow> ChangedRows(bool takenBack = false) =>
+        _undoRows.DistinctBy(undo => undo.Row).Where(undo => ReferenceEquals(undo.Current, undo.Row.Current) == takenBack).Select(undo => undo.Row);
+
+    /// <summary>The rows whose changes the running request logs without applying them; null: none, or no journal is kept.</summary>
+    public List<PendingRow>? Unapplied { get; set; }
+
     public void OnUndo(Action undo) => _undo.Add(undo);
 
     public Savepoint Save() => new(Positions, Head, _logged.Count, SchemaChanged, Removes);

@@ -269,6 +269,33 @@ public abstract record CommitRequest
 
     /// <summary>Puts everything that was committed before on the disk, also where commits are not synced.</summary>
     public sealed record Sync : CommitRequest;
+
+    /// <summary>Begins a new run of the <see cref="Journal.RowJournal"/>; null: none is kept any more.</summary>
+    internal sealed record KeepJournal(Guid? Run) : CommitRequest;
+
+    /// <summary>The bucket has the log up to a position, and the journal up to a number.</summary>
+    internal sealed record ConfirmJournal(Guid Run, double Position, long Number) : CommitRequest;
+
+    /// <summary>In a restore: applies and logs an entry again.</summary>
+    /// <param name="Shared">The tables whose rows will be united with those of other nodes.</param>
+    internal sealed record Replay(TransactionLog.LoggedTransaction Entry, IReadOnlySet<TableName> Shared) : CommitRequest;
+
+    /// <summary>In a restore: replaces rows.</summary>
+    internal sealed record PutRows(List<Journal.RowImage> Rows) : CommitRequest
+    {
+        /// <summary>The tables whose rows are united with those here instead.</summary>
+        public IReadOnlySet<TableName>? United { get; init; }
+
+        /// <summary>The vector that the database has reached without its log.</summary>
+        public ImmutableDictionary<NodeName, double> Copied { get; init; } = [];
+    }
+
+    /// <summary>In a restore: makes an empty table as another node has it, in the place of any of that name.</summary>
+    internal sealed record PutTable(Storage.Layout.StoredTable Table) : CommitRequest;
+
+    /// <summary>Ends a restore: the database gets a new incarnation, and forgets all peers.</summary>
+    /// <param name="Joins">It is the first copy of a node that joins the cluster which wrote it.</param>
+    internal sealed record BeginLife(bool Joins) : CommitRequest;
 }
 
 /// <summary>A position that moves without data.</summary>

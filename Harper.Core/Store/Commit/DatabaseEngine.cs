@@ -26,6 +26,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
     /// </summary>
     private readonly Lock _changing = new();
     private volatile DatabaseCatalog _catalog;
+    private volatile Storage.Layout.StoredTable[] _tables = [];
     private volatile ReplicationPositions _positions;
     private volatile ReplicationPositions? _writing;
     private volatile EngineStatistics _statistics;
@@ -96,6 +97,12 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     /// <summary>Every table that the database ever had, with the dropped ones.</summary>
     internal IEnumerable<Storage.Layout.StoredTable> StoredTables => _state.ById.Values.Select(table => table.Stored);
+
+    IEnumerable<Storage.Layout.StoredTable> IDatabaseEngine.StoredTables => _tables;
+
+    Journal.JournalMark? IDatabaseEngine.Journal => _state.Journal;
+
+    Journal.JournalEntry? IDatabaseEngine.ReadJournal(long number) => Journal.RowJournal.Read(_state.Store, number);
 
     public bool Recovers => _state.Store.Recovers;
 
@@ -306,6 +313,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
     private EngineStatistics Measure(bool allTables)
     {
         _state.Published = _catalog;
+        if (allTables)
+            _tables = [.. StoredTables.Where(table => table.DroppedAt is not null || _catalog.Find(table.Definition.Name)?.Id == table.Definition.Id)];
         var rows = allTables ? _state.Tables.ToImmutableDictionary(pair => pair.Key, pair => pair.Value.Rows) : _statistics.Rows;
         for (var i = 0; i < _sealing.Moved.Count; i++)
             if (_sealing.Moved[i] is { IsDropped: false } table) rows = rows.SetItem(table.Name, table.Rows);

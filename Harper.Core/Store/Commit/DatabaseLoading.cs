@@ -26,6 +26,7 @@ internal static class DatabaseLoading
         LoadQuarantine(state);
         state.Surveys.Load(state);
         state.Blobs.Load();
+        state.Journal = Journal.RowJournal.ReadMark(state.Store);
         state.UnreadablePositions = unreadable.Count;
         PositionMending.Mend(state, unreadable);
         RowRecount.Mend(state, unreadable);

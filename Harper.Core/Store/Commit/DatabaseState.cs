@@ -66,6 +66,9 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>The last row that the running copy brought to this process. The stored cursor may stand before it.</summary>
     public (TableName Table, Keys.RecordKey Key)? LastCopied { get; set; }
 
+    /// <summary>Null: no bucket follows the database.</summary>
+    public Journal.JournalMark? Journal { get; set; }
+
     public long LogBytes { get; set; }
 
     /// <summary>The stored mark of <see cref="DeclaredIndexing"/>; null: there is none.</summary>

@@ -91,6 +91,15 @@ public interface IDatabaseEngine : IDisposable
     /// <inheritdoc cref="EngineSettings.Shard"/>
     internal int? Shard => null;
 
+    /// <summary>Every table that the database ever had, with the dropped ones.</summary>
+    internal IEnumerable<Storage.Layout.StoredTable> StoredTables => [];
+
+    /// <summary>How far a bucket has the database; null: none follows it. It may be a moment ahead of the store.</summary>
+    internal Journal.JournalMark? Journal => null;
+
+    /// <summary>Null: the store has no such entry.</summary>
+    internal Journal.JournalEntry? ReadJournal(long number) => null;
+
     /// <summary>Whether this node is outside of some place of a strict table.</summary>
     internal bool IsOutside(TableDefinition table) => false;
 

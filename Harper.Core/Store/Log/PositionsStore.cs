@@ -21,6 +21,7 @@ internal static class PositionsStore
         if (before?.Incarnation != after.Incarnation) Put(batch, MetaKind.Incarnation, key, value, to => to.Guid(after.Incarnation));
         if (before?.HasHistory != after.HasHistory) Put(batch, MetaKind.HasHistory, key, value, to => to.Byte(after.HasHistory ? (byte)1 : (byte)0));
         if (before?.SetBackAt != after.SetBackAt) Put(batch, MetaKind.SetBack, key, value, to => to.Double(after.SetBackAt ?? 0));
+        if (before?.SeededAt != after.SeededAt) Put(batch, MetaKind.Seeded, key, value, to => to.Double(after.SeededAt ?? 0));
         if (before?.Since != after.Since) Put(batch, MetaKind.Since, key, value, to => to.Double(after.Since ?? 0));
         if ((before?.SettledTo ?? 0) != after.SettledTo) Put(batch, MetaKind.SettledTo, key, value, to => to.Double(after.SettledTo));
         if ((before?.TrimmedTo ?? 0) != after.TrimmedTo) Put(batch, MetaKind.TrimmedTo, key, value, to => to.Double(after.TrimmedTo));
@@ -54,6 +55,7 @@ internal static class PositionsStore
             MetaKind.Incarnation => positions with { Incarnation = parser.Guid() },
             MetaKind.HasHistory => positions with { HasHistory = parser.Byte() != 0 },
             MetaKind.SetBack => positions with { SetBackAt = parser.Double() is > 0 and var setBack ? setBack : null },
+            MetaKind.Seeded => positions with { SeededAt = parser.Double() is > 0 and var seeded ? seeded : null },
             MetaKind.Since => positions with { Since = parser.Double() is > 0 and var since ? since : null },
             MetaKind.SettledTo => positions with { SettledTo = parser.Double() },
             MetaKind.TrimmedTo => positions with { TrimmedTo = parser.Double() },

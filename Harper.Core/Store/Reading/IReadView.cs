@@ -103,16 +103,18 @@ public static class ReadViewContents
     /// Returns the contents of all blobs in a transaction, piece by piece. Callers collect them in memory, so this is only for transactions that were set
     /// aside, which are rare. The contents of applied transactions may be larger than memory.
     /// </summary>
-    public static IEnumerable<BlobPiece> ReadContents(this IReadView view, Transactions.Transaction transaction)
+    public static IEnumerable<BlobPiece> ReadContents(this IReadView view, Transactions.Transaction transaction) =>
+        transaction.Changes.SelectMany(change => BlobValue.Files(change.Value) ?? []).Distinct().SelectMany(view.ReadPieces)
+            .Select(piece => piece with { Of = transaction.Stamp });
+
+    /// <summary>The content of a blob, piece by piece; empty: it is not on this node.</summary>
+    internal static IEnumerable<BlobPiece> ReadPieces(this IReadView view, string file)
     {
-        foreach (var file in transaction.Changes.SelectMany(change => BlobValue.Files(change.Value) ?? []).Distinct())
+        for (var offset = 0L; view.ReadBlob(file, offset) is { } part; offset += part.Content.Length)
         {
-            for (var offset = 0L; view.ReadBlob(file, offset) is { } part; offset += part.Content.Length)
-            {
-                var isLast = offset + part.Content.Length >= part.Length;
-                yield return new BlobPiece(file, offset, isLast, null, part.Content) { Of = transaction.Stamp };
-                if (isLast) break;
-            }
+            var isLast = offset + part.Content.Length >= part.Length;
+            yield return new BlobPiece(file, offset, isLast, null, part.Content);
+            if (isLast) break;
         }
     }
 }

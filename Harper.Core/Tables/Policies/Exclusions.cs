@@ -49,6 +49,9 @@ internal static class Exclusions
         Refused(ExportToFile, "an export to a file or S3, on a node outside", Strict,
             "This node is outside of a strict place of '{table}', so it writes no file that may hold its records: "
             + "use 'harper export' or export_records, which send them to you"),
+        Refused(ForeignBucket, "a bucket that is not declared to be in the place", Strict,
+            "The rule of '{table}' is strict, so this node writes nothing of '{name}': "
+            + "give it a bucket inside its place, with storage.bucket.url and storage.bucket.inPlace"),
         Refused(RowFilter, "an edge's filter on rows. Without one, the edge asks its hub", Strict,
             "strict tables take no filter on rows, so nothing of {table} flows"),
         Refused(LocalDrop, "a drop on one node", Agreed,
@@ -82,7 +85,7 @@ internal static class Exclusions
         Differs(LocalExpiry, "removing expired records by the node's clock", Agreed, "They are removed by the time of the cluster"),
         Differs(ConflictList, "the list of conflicts", Routed, "Only replicas notice a conflict, so most are missed. The answer names such tables"),
         Differs(SchemaCheck, "checking stored records against a new schema", Routed, "Each node checks its share, and says so"),
-        Differs(WholeBackup, "a backup", Spread, "It holds the share of its node: back up every node, and restore all to the same time"),
+        Differs(WholeBackup, "an archive", Spread, "It holds the share of its node: use a [bucket](../operate/bucket.md), or back up every node"),
         Differs(LeavingPlaces, "originals, earlier versions and nodes in one direction", Strict, "They get nothing of the table"),
         Differs(ForeignWrite, "writes on originals and earlier versions", Agreed, "They are merged with an alarm, and can break a condition or a unique value"),
         Differs(RoutingAlways, "records that an application, an original or only single writes place", Spread,

@@ -38,6 +38,7 @@ internal enum TableFeature
     ConflictList,
     SchemaCheck,
     WholeBackup,
+    ForeignBucket,
     LeavingPlaces,
     ForeignWrite,
     RoutingAlways,

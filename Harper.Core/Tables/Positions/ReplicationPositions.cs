@@ -191,6 +191,12 @@ public sealed record ReplicationPositions
     /// <summary>The database's clock when it was set back (<see cref="SetBack"/>). Null when it was not, or when a copy from a peer has ended since.</summary>
     public double? SetBackAt { get; init; }
 
+    /// <summary>
+    /// The database's clock when it came from a bucket, until it is in step with its peers. If their logs do not reach back that far, their copy removes what
+    /// was deleted since, as in a database that was set back.
+    /// </summary>
+    internal double? SeededAt { get; init; }
+
     public TableFilter CoveredOf(NodeName origin) => Covers.GetValueOrDefault(origin, TableFilter.All);
 
     /// <summary>This node takes more tables from the peer now than the peer's position covers. The added tables are copied first (rule 20).</summary>

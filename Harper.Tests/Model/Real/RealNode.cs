@@ -46,6 +46,8 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
     /// <summary>Null: the table is not routed here.</summary>
     public RoutedTable? Routed(Table table) => Data is { } data ? _host!.Data!.RoutedOf(data, new TableName(table.Name)) : null;
 
+    public Harper.Actors.Buckets.BucketFeature Bucket => _host!.Bucket;
+
     /// <summary>Null: it dials all nodes.</summary>
     public string? Hubs { get; init; }
 
@@ -68,6 +70,8 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
             ["NODE_HOSTNAME"] = address,
             ["OPERATIONSAPI_NETWORK_DOMAINSOCKET"] = "null",
             ["MQTT_NETWORK_PORT"] = "1883",
+            ["STORAGE_BUCKET_INPLACE"] = "true",
+            ["STORAGE_BUCKET_INTERVAL"] = "100",
             ["REPLICATION_PORT"] = "9933",
             ["REPLICATION_SHARD"] = $"{Shop.ShardOf(name)}",
             ["REPLICATION_ROUTETOHOLDERS"] = routes ? "true" : "false",

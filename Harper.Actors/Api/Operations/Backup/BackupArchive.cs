@@ -17,7 +17,11 @@ public static class BackupArchive
     public const string RestoredMark = "RESTORED";
 
     /// <param name="databases">Each database is saved when its turn comes, so that its old files are kept no longer than necessary.</param>
-    public static async Task WriteAsync(IEnumerable<IDatabaseHandle> databases, Stream to, CancellationToken cancellation)
+    public static Task WriteAsync(IEnumerable<IDatabaseHandle> databases, Stream to, CancellationToken cancellation) =>
+        WriteSavedAsync(databases.Select(database => database.Save()), to, cancellation);
+
+    /// <summary>Removes the saved files when they are written.</summary>
+    internal static async Task WriteSavedAsync(IEnumerable<SavedDatabase> databases, Stream to, CancellationToken cancellation)
     {
         var written = new List<DatabaseName>();
         var archive = new TarWriter(to, leaveOpen: true);
@@ -25,7 +29,7 @@ public static class BackupArchive
         {
             foreach (var database in databases)
             {
-                using var saved = database.Save();
+                using var saved = database;
                 var folder = DatabaseFolders.Encode(database.Name);
                 foreach (var file in Directory.EnumerateFiles(saved.Folder).Order(StringComparer.Ordinal))
                     await archive.WriteEntryAsync(file, $"{folder}/{Path.GetFileName(file)}", cancellation).ConfigureAwait(false);

@@ -33,6 +33,8 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
 
     public Func<IEnumerable<string>> OtherAlarms { get; init; } = () => [];
 
+    internal Func<Buckets.BucketReport?> Bucket { get; init; } = () => null;
+
     /// <summary>Answers with the connections to all peers, or only to the one that is named.</summary>
     public async ValueTask<OperationAnswer> AnswerAsync(string? only, CancellationToken cancellation)
     {
@@ -60,6 +62,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         WriteStatus(writer);
         WriteAlarms(writer, snapshot);
         WriteConsensus?.Invoke(writer);
+        Bucket()?.WriteTo(writer);
         WriteCopying(writer);
         WriteWaiting(writer);
         WriteRefusals(writer);

@@ -258,6 +258,7 @@ internal static class ClusterPages
         drain_node: Is what remove_node asks of the node that leaves.
         take_writes: Is what hand_in_writes asks of the member.
         kept_conflicts: Shows a peer the conflicts that this node has noted.
+        exchange_bucket: Tells a peer of the bucket, and asks it to say there how far it has written.
         offer_accounts: Gives a peer the changes of users and roles.
         agreed_versions: Tells a peer which decided changes this node has.
         request_outcome: Tells a peer whether this node has run a write that a client repeats.

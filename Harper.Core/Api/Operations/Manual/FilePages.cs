@@ -96,5 +96,24 @@ internal static class FilePages
           database text one database; without it, all
         get_backup: Answers with a backup. "harper backup" saves it.
           database text the database, or * for all; without it, data
+        set_bucket: Names the bucket to which all nodes write their bases and transactions.
+          url! text s3://NAME/PREFIX, with ?endpoint=URL and region=NAME if needed, or file:///FOLDER; none ends the writing
+          passphrase text encrypts the bucket; needed with a URL
+          aws_access_key_id text without it, each node finds its own credentials
+          aws_secret_access_key text the secret of that key
+          > {"url": "s3://backups/shop?region=eu-north-1", "passphrase": "a long and secret sentence"}
+        bucket_status: Shows how far the bucket has the writes of the node.
+          + replicated
+        check_bucket: Reads all of the bucket, rebuilds each database and says up to when it restores, as a job.
+        undo_table: Brings records back from the bucket as they were at a moment, as a job. "harper undo" shows its preview.
+          + table
+          until! text the moment, with its zone
+          conditions list only the records that met these then, or meet them now
+          operator text and, or or
+          into text a new table for the records
+          delete_newer boolean also delete the records that did not exist then
+          preview boolean only count and show what would change
+          cluster text a former cluster of the bucket, as "harper restore" lists them
+          > {"table": "dog", "until": "2026-03-01T12:00:00Z", "preview": true}
         """;
 }

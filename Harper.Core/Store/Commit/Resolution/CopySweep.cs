@@ -17,7 +17,7 @@ internal static class CopySweep
     /// <summary>Deletes such rows up to the end of this chunk, before its rows are merged.</summary>
     public static void Run(CommitGroup group, CommitRequest.CopyChunk request)
     {
-        if (group.Positions.SetBackAt is not { } setBackAt || !Covers(request.Cursor)) return;
+        if ((group.Positions.SetBackAt ?? group.Positions.SeededAt) is not { } setBackAt || !Covers(request.Cursor)) return;
         var state = group.State;
         var (before, last) = (state.LastCopied, state.LastCopied ?? Place(group.Positions.Copy));
         group.OnUndo(() => state.LastCopied = before);
@@ -49,7 +49,7 @@ internal static class CopySweep
     /// <summary>Deletes such rows behind the last copied one, at the end of the copy.</summary>
     public static void End(CommitGroup group, CopyCursor cursor)
     {
-        if (group.Positions.SetBackAt is not { } setBackAt || !Covers(cursor)) return;
+        if ((group.Positions.SetBackAt ?? group.Positions.SeededAt) is not { } setBackAt || !Covers(cursor)) return;
         if ((group.State.LastCopied ?? Place(group.Positions.Copy)) is { } last) RemoveAfter(group, cursor, last, setBackAt);
     }
 

@@ -1,3 +1,4 @@
+using Harper.Core.Journal;
 using Harper.Core.Memory;
 
 namespace Harper.Core.Commit;
@@ -35,6 +36,7 @@ internal static class GroupResolution
             result = Refuse(group, request, malformed);
         }
 
+        if (result is not CommitResult.Rejected) RowJournal.Note(group, request);
         if (result is CommitResult.Rejected) group.Restore(savepoint);
         else group.Keep();
         return result;
@@ -45,6 +47,7 @@ internal static class GroupResolution
     {
         if (group.State.Quarantine.NextRelease > group.Now) return;
         group.Released = QuarantineResolution.Release(group);
+        RowJournal.Note(group, new CommitRequest.ReleaseQuarantine());
         group.Keep();
     }
 
@@ -84,6 +87,12 @@ internal static class GroupResolution
         CommitRequest.Sync => ResidencyResolution.Sync(group),
         CommitRequest.FillValues fill => ResidencyResolution.Fill(group, fill),
         CommitRequest.ReleaseQuarantine => new CommitResult.Maintained(group.Released),
+        CommitRequest.KeepJournal keep => RowJournal.Resolve(group, keep),
+        CommitRequest.ConfirmJournal confirm => RowJournal.Resolve(group, confirm),
+        CommitRequest.Replay replay => RebuildResolution.Resolve(group, replay),
+        CommitRequest.PutRows rows => RebuildResolution.Resolve(group, rows),
+        CommitRequest.PutTable table => RebuildResolution.Resolve(group, table),
+        CommitRequest.BeginLife life => RebuildResolution.Resolve(group, life),
         _ => throw new NotSupportedException($"no such commit request: {request.GetType().Name}"),
     };
 

@@ -65,6 +65,7 @@ internal static class MaintenanceResolution
     public static CommitResult Settle(CommitGroup group, CommitRequest.Settle request)
     {
         RepeatedChanges.OnSettled(group, request.UpTo);
+        if (group.Positions is { SeededAt: not null, Confirmed.IsEmpty: false, Copy: null }) group.Positions = group.Positions with { SeededAt = null };
         var settled = 0L;
         var quietTo = Math.Max(request.UpTo, request.QuietTo);
         foreach (var table in group.State.Tables.Values)
@@ -103,6 +104,7 @@ internal static class MaintenanceResolution
         if (end is null) return new CommitResult.Maintained(0);
         group.Batch.DeleteRange(Family.Log, start, StoreKeys.After(end));
         group.State.LogBytes -= bytes;
+        Journal.RowJournal.OnTrimmed(group, StoreKeys.PositionOf(end));
         group.Positions = group.Positions with { Floor = floor, TrimmedTo = group.Positions.RowFilters.IsEmpty ? 0 : StoreKeys.PositionOf(end) };
         return new CommitResult.Maintained(trimmed);
     }

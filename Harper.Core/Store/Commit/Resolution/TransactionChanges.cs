@@ -64,6 +64,7 @@ internal sealed class TransactionChanges
     /// </summary>
     public void AddUnapplied(in Change change)
     {
+        if (change.Kind != ChangeKind.Message) Journal.RowJournal.OnUnapplied(_group, change);
         _changes.Add(change);
         _rows.Add(null);
     }

@@ -122,7 +122,7 @@ internal static class HandOverResolution
     }
 
     /// <summary>The values of a dropped attribute stay in their rows, so a row that only moves must not bring the attribute back.</summary>
-    private static void Learn(CommitGroup group, TableState table, RecordKey key, Row row)
+    public static void Learn(CommitGroup group, TableState table, RecordKey key, Row row)
     {
         ImmutableArray<string>.Builder? added = null;
         DynamicAttributes.Add(group, table, new Change(table.Name, key, ChangeKind.Put, row.Value), ref added, IsDropped);

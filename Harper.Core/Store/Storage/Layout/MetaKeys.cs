@@ -37,6 +37,7 @@ internal enum MetaKind : byte
     GivenWhole,
     TrimmedTo,
     Survey = 60,
+    Seeded = 50,
 }
 
 /// <summary>Keys of the meta family, and the checksum around its values.</summary>

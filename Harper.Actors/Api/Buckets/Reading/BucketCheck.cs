@@ -1,0 +1,74 @@
+using Harper.Actors.Backups;
+using Harper.Core.Buckets;
+using Harper.Core.Commit;
+
+namespace Harper.Actors.Buckets;
+
+/// <summary>Proves that a bucket restores: opens every object that a kept moment needs, and rebuilds every database.</summary>
+internal static class BucketCheck
+{
+    private const int MostNamed = 20;
+
+    /// <param name="scratch">A folder that is made and removed here.</param>
+    /// <returns>What was found, in sentences.</returns>
+    /// <exception cref="InvalidDataException">It does not restore, or objects are damaged.</exception>
+    public static async Task<List<string>> RunAsync(StoredCluster cluster, RestoreWish wish, RebuildTools tools, string scratch, CancellationToken cancellation)
+    {
+        var (faults, count) = (cluster.Chains.Select(chain => chain.Damage).OfType<string>().ToList(), 0L);
+        foreach (var chain in cluster.Chains) count += await ReadAllAsync(chain, faults, tools.Progress, cancellation).ConfigureAwait(false);
+        if (faults.Count > 0)
+            throw new InvalidDataException(
+                string.Join("; ", faults.Take(MostNamed)) + (faults.Count > MostNamed ? $"; and {faults.Count - MostNamed} more" : ""));
+
+        var plan = await cluster.PlanAsync(wish, cancellation).ConfigureAwait(false);
+        List<string> said = [$"The bucket restores up to {MomentPlan.Text(plan.Moment)}, and all {count} objects are whole"];
+        try
+        {
+            foreach (var database in plan.Databases)
+            {
+                using (var replica = await new DatabaseRebuild(cluster, database, tools, cancellation).WholeAsync(scratch, wish.AcceptsLoss,
+                    plan.Notes).ConfigureAwait(false))
+                    said.Add(Summary(replica.Engine));
+                using var store = tools.Stores.Open(scratch);
+                await Task.Factory.StartNew(
+                    () => BackupCheck.ReadAll(store, cancellation), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                    .ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            tools.Stores.Remove(scratch);
+        }
+
+        return [.. said, .. plan.Problems, .. plan.Notes];
+    }
+
+    public static string Summary(IDatabaseEngine database) =>
+        $"Database '{database.Name}': {database.Counts.Rows.Count} tables, {database.Counts.Rows.Values.Sum()} records";
+
+    private static async Task<long> ReadAllAsync(StoredChain chain, List<string> faults, RebuildProgress progress, CancellationToken cancellation)
+    {
+        var (head, count) = (chain.Newest, 0L);
+        var bundles = head.Bases.Select(each => each.Bundle).ToHashSet();
+        await foreach (var bytes in OpenAsync([.. StoredChain.Names(head.Chain, head.First, head.Number)]).ConfigureAwait(false))
+            bundles.UnionWith(Segment.Read(bytes).Parts.Select(part => part.Blobs).OfType<Bundle>());
+        await OpenAsync([ObjectNames.Chains + head.Chain, .. bundles.SelectMany(ObjectNames.Parts)]).CountAsync(cancellation).ConfigureAwait(false);
+        return count;
+
+        async IAsyncEnumerable<byte[]> OpenAsync(List<string> names)
+        {
+            var all = count + names.Count;
+            foreach (var some in names.Chunk(8))
+            {
+                var reads = Array.ConvertAll(some, name => chain.Bucket.ReadAsync(name, cancellation));
+                await ((Task)Task.WhenAll(reads)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                progress($"reading the objects of {head.Node}", count += some.Length, all);
+                foreach (var read in reads)
+                {
+                    if (read.Exception?.InnerException is InvalidDataException fault) faults.Add(fault.Message);
+                    else yield return await read.ConfigureAwait(false);
+                }
+            }
+        }
+    }
+}

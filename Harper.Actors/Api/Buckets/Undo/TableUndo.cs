@@ -1,0 +1,181 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using System.Text.Json;
+using Harper.Actors.Data;
+using Harper.Actors.Databases;
+using Harper.Actors.Jobs;
+using Harper.Actors.Operations;
+using Harper.Core.Buckets;
+using Harper.Core.Commit;
+using Harper.Core.Conflicts;
+using Harper.Core.Json;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Reading;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Search;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Buckets;
+
+/// <summary>
+/// Writes the records of a rebuilt table into the running cluster, as a client would. A record counts if it met the condition then, or meets it now. Records
+/// that are equal are not written, so an undo that was cut off can be run again.
+/// </summary>
+/// <param name="past">The rebuilt database.</param>
+internal sealed class TableUndo(UndoArguments undo, IReadView past, DataAccess data, Caller caller, IJobProgress progress, CancellationToken cancellation)
+{
+    private const int MostRecords = 500, MostBytes = 4 << 20;
+
+    private readonly TableDefinition _table = past.Catalog.Find(undo.Table)
+        ?? throw OperationError.NotFound($"There was no table '{undo.Database}.{undo.Table}' at {MomentPlan.Text(undo.Until)}");
+
+    private TableDefinition? _target;
+
+    public UndoTally Tally { get; } = new(undo);
+
+    public async Task RunAsync(IDatabaseDirectory databases, RestoreWish here)
+    {
+        _target = databases.Find(undo.Database)?.Engine.Catalog.Find(undo.Target);
+        var (existed, condition) = (_target is not null, ConditionOf());
+        if (_target is not null && (undo.Into is not null || _target.PrimaryKey != _table.PrimaryKey))
+            throw new OperationError(409, $"Another table '{undo.Target}' exists: name a new one with 'into'");
+        if (_target is null && !undo.IsPreview) _target = await CreateAsync(databases).ConfigureAwait(false);
+        Tally.ShowsRecords = _table.Allows(TableFeature.ForeignBucket) && _target?.Allows(TableFeature.ForeignBucket) != false;
+        if (existed) await data.CatchUpAsync(undo.Database, undo.Target, cancellation).ConfigureAwait(false);
+
+        // Newer records go first, because one may have taken the unique value of a record that comes back.
+        if (existed) await SetBackAsync(OnlyNowAsync(condition, here), exists: true).ConfigureAwait(false);
+        await SetBackAsync(Then(condition).ToAsyncEnumerable(), existed).ConfigureAwait(false);
+    }
+
+    private static (RecordKey Key, int Bytes) Named(VisibleRecord record) => (new RecordKey(record.Key.Span.ToArray()), record.Record.Values.Length);
+
+    private static EncodedRecord Owned(VisibleRecord record) => record.Record with { Values = record.Record.Values.ToArray() };
+
+    private SearchCondition? ConditionOf()
+    {
+        if (undo.Search is not { } search) return null;
+        var both = _table with { Attributes = [.. _table.Attributes.UnionBy(_target?.Attributes ?? [], attribute => attribute.Name)] };
+        if (ConditionParser.Attributes(search).FirstOrDefault(name => _table.Derived.Items.Any(derived => derived.Name == name)) is { } computed)
+            throw OperationError.Bad($"The conditions of an undo can name only stored attributes, and '{computed}' is none");
+        return SearchBinding.Query(search, both).Condition;
+    }
+
+    private async Task<TableDefinition?> CreateAsync(IDatabaseDirectory databases)
+    {
+        var (database, _) = await databases.CreateAsync(undo.Database).ConfigureAwait(false);
+        var indexes = _table.Indexes.Where(index => index.IsOwn).Select(index => new SchemaEdit.WantIndex(undo.Target, index.Attributes, IsWanted: true));
+        await CommitAsync(database, new CommitRequest.Schema([new SchemaEdit.CreateTable(BucketRules.Like(_table, undo.Target)), .. indexes]))
+            .ConfigureAwait(false);
+        return database.Engine.Catalog.Find(undo.Target);
+    }
+
+    private static async Task CommitAsync(IDatabaseHandle database, CommitRequest request)
+    {
+        if (await database.CommitAsync(request).ConfigureAwait(false) is CommitResult.Rejected refused) throw new OperationError(409, refused.Message);
+    }
+
+    private IEnumerable<(RecordKey Key, int Bytes)> Then(SearchCondition? condition)
+    {
+        using var records = past.Scan(_table);
+        while (records.MoveNext())
+            if (condition?.Matches(records.Current.Record) != false) yield return Named(records.Current);
+    }
+
+    private async IAsyncEnumerable<(RecordKey Key, int Bytes)> OnlyNowAsync(SearchCondition? condition, RestoreWish here)
+    {
+        using var session = data.Open(caller);
+        using var records = session.Search(session.Table(undo.Database, undo.Target, Grants.Read), new SearchQuery(null), cancellation);
+        while (await records.MoveNextAsync().ConfigureAwait(false))
+        {
+            var now = records.Current;
+            if (condition?.Matches(now.Record) == false || !BucketRules.IsInReach(_table, now, here)) continue;
+            if (!past.TryRead(_table, now.Key, out var then) || condition?.Matches(then.Record) == false) yield return Named(now);
+        }
+    }
+
+    private async Task SetBackAsync(IAsyncEnumerable<(RecordKey Key, int Bytes)> records, bool exists)
+    {
+        var (keys, bytes) = (new List<KeyName>(), 0L);
+        await foreach (var (key, length) in records.ConfigureAwait(false))
+        {
+            keys.Add(new KeyName(key));
+            if ((bytes += length) < MostBytes && keys.Count < MostRecords) continue;
+            await SetBackAsync(keys, exists).ConfigureAwait(false);
+            (keys, bytes) = ([], 0);
+        }
+
+        await SetBackAsync(keys, exists).ConfigureAwait(false);
+    }
+
+    private async Task SetBackAsync(List<KeyName> keys, bool exists)
+    {
+        await Task.Yield();
+        cancellation.ThrowIfCancellationRequested();
+        using var session = data.Open(caller);
+        var access = _target is null ? null : session.Table(undo.Database, undo.Target, Grants.All);
+        var present = exists ? await FindAsync(session, access!, keys).ConfigureAwait(false) : [];
+        try
+        {
+            foreach (var (key, _) in keys)
+            {
+                var (then, now) = (past.TryRead(_table, key, out var record) ? record : (VisibleRecord?)null, present.GetValueOrDefault(key));
+                var change = then is null ? undo.DeletesNewer ? UndoTally.Deleted : UndoTally.Kept
+                    : now is null ? UndoTally.Restored
+                    : TagOf(record) == TagOf(now.Value) ? UndoTally.Unchanged : UndoTally.Reverted;
+                Tally.Count(change, key, then, now);
+                if (undo.IsPreview || change is UndoTally.Kept or UndoTally.Unchanged) continue;
+                session.WritesTo(access!).MaySplit = true;
+                if (then is null) session.Delete(access!, new KeyName(key));
+                else await PutAsync(session, access!, record).ConfigureAwait(false);
+            }
+
+            await session.CommitAsync(cancellation: cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            session.Discard();
+        }
+
+        progress.Report(Tally.Message);
+    }
+
+    private async Task<Dictionary<RecordKey, VisibleRecord?>> FindAsync(DataSession session, TableAccess access, List<KeyName> keys)
+    {
+        var found = new Dictionary<RecordKey, VisibleRecord?>();
+        using var fetched = session.FindSpread(access, keys);
+        while (fetched is not null && await fetched.NextAsync(cancellation).ConfigureAwait(false) is { } record)
+            found[Named(record).Key] = record with { Record = Owned(record) };
+        foreach (var key in fetched is null ? keys : []) found[key.Key] = await session.FindAsync(access, key, cancellation).ConfigureAwait(false);
+        return found;
+    }
+
+    private ImmutableArray<string> WrittenOf(VisibleRecord record) => record.Record.Shape.Names.RemoveAll(name => !ConflictRule.IsWritten(_table, name));
+
+    private string TagOf(VisibleRecord record) => RecordTag.Of(record.Record, WrittenOf(record));
+
+    private async Task PutAsync(DataSession session, TableAccess access, VisibleRecord record)
+    {
+        // No client can name a stored content, so such a record goes to the writer as it was.
+        if (BlobValue.Files(record.Record) is { } files)
+        {
+            foreach (var piece in files.SelectMany(past.ReadPieces)) await CommitAsync(access.Database, Replica.Keeping(piece)).ConfigureAwait(false);
+            session.WritesTo(access).Add(new LocalWrite(undo.Target, Named(record).Key, WriteMode.Put, Owned(record), ExpiresAt: record.ExpiresAt));
+            return;
+        }
+
+        var bytes = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(bytes, new JsonWriterOptions { Encoder = ExactValue.EncoderWithBlobs }))
+            JsonRecordWriter.Write(record.Record, new JsonSelection([.. WrittenOf(record)], absentAsNull: false), json);
+        session.Write(access, WriteMode.Put, new KeyName(Named(record).Key), bytes.WrittenMemory);
+        if (record.ExpiresAt is { } expires) session.ExpireLastWrite(access, expires);
+
+        var created = _table.Attributes.FirstOrDefault(attribute => attribute.Assigned == AssignedTime.Created)?.Name ?? "__createdtime__";
+        if (RecordReader.TryFind(record.Record, created, out var value) && ExpiryRule.TimeIn(value) is { } time)
+            session.WritesTo(access).KeepCreation(session.WritesTo(access).Count - 1, time);
+    }
+}

@@ -1,0 +1,81 @@
+using System.Text.Json;
+using Harper.Actors.Buckets;
+using Harper.Actors.Node;
+using Harper.Actors.Operations.Status;
+using Harper.Core.Buckets;
+using Harper.Core.Commit;
+using Harper.Core.Configuration;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Storage;
+using Harper.Host.Buckets;
+using Harper.Host.Components;
+using Harper.Host.Configuration;
+using Harper.Host.Schema;
+
+namespace Harper.Host.Composition;
+
+/// <summary>Builds the bucket of a node, and shows it in the node's status.</summary>
+internal static class BucketComposition
+{
+    /// <summary>Exists while a restore from a bucket is not finished. No database has a folder of this name.</summary>
+    public static string RestoreFolderOf(HarperConfig config) => Path.Combine(config.Storage.Path, "+restore");
+
+    public static string FolderOf(HarperConfig config) => Path.Combine(RootFolder.KeysOf(config), "bucket");
+
+    public static SealedBucket Open(BucketNaming naming, IBucket? cache = null)
+    {
+        var address = BucketAddress.Parse(naming.Url!);
+        return new SealedBucket(address.Bucket is null ? new FolderBucket(address.Path) : new S3Bucket(address, naming), naming.Passphrase!) { Cache = cache };
+    }
+
+    /// <summary>Nothing is synced until the end, because a database whose restore is cut off begins anew.</summary>
+    public static DatabaseEngine OpenReplica(IOrderedStore store, DatabaseName name, NodeName node, double now) => DatabaseEngine.Open(
+        store, name, node, EngineSettings.Default with { Sync = false, GuardsBorders = false, Computed = new ComputedExpressions() }, now, Guid.NewGuid);
+
+    /// <exception cref="HostStartException">The node would serve half a restore, or its bucket lacks a secret.</exception>
+    public static void DemandReady(HarperConfig config)
+    {
+        if (Directory.Exists(RestoreFolderOf(config)))
+            throw new HostStartException($"a restore into {config.RootPath} is not finished: run harper restore again", HostStartException.StoreFailed);
+        try
+        {
+            _ = BucketKeys.NamingOf(config.Values!, 0);
+        }
+        catch (OperationError wrong)
+        {
+            throw new HostStartException(wrong.Message, HostStartException.BadConfiguration);
+        }
+    }
+
+    public static BucketFeature Create(HarperConfig config, NodeComposition node, ComponentStore components, NodeParts status)
+    {
+        var services = node.Running.Services;
+        var parts = new BucketParts(services, node.Cluster.View, node.Cluster.Others, new ApplicationFiles(components))
+        {
+            Configured = BucketKeys.NamingOf(config.Values!, services.Clock.NowMs),
+            Interval = config.Get<TimeSpan>(ConfigCatalogue.BucketInterval),
+            Retention = new ChainRetention(config.Get<TimeSpan>(ConfigCatalogue.BucketRetention).TotalMilliseconds),
+            IsInPlace = config.Get<bool>(ConfigCatalogue.BucketInPlace),
+            FromPeers = config.Get<bool>(ConfigCatalogue.BucketInPlace) ? "none" : config.Get<string>(ConfigCatalogue.BucketFromPeers)!,
+            Folder = FolderOf(config),
+            Scratch = RootFolder.SpoolOf(config),
+            Open = naming => Open(naming),
+            OpenReplica = OpenReplica,
+        };
+        var bucket = new BucketFeature(parts, props => node.Running.AdoptAsync(props, NodePaths.Bucket));
+        try
+        {
+            bucket.Load();
+        }
+        catch (JsonException)
+        {
+            throw new HostStartException($"{parts.Folder} is damaged: remove it, and name the bucket again", HostStartException.BadConfiguration);
+        }
+
+        status.Add(() => BucketReport.Of(bucket) is { } report ? [report.AsPart()] : []);
+        node.Cluster.AddAlarms(() => BucketReport.Of(bucket)?.Alarms ?? []);
+        node.Cluster.Bucket = () => BucketReport.Of(bucket);
+        return bucket;
+    }
+}

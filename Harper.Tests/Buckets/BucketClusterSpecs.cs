@@ -1,0 +1,191 @@
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Records;
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Buckets.TestBucket;
+
+namespace Harper.Tests.Buckets;
+
+/// <summary>One moment of several nodes (ADR 25).</summary>
+public sealed class BucketClusterSpecs : BucketNodes
+{
+    private const string Dogs = "SELECT id, walks FROM data.dog ORDER BY id";
+
+    [LongRunFact]
+    public async Task Transfers_should_be_whole_while_a_node_joins_from_the_bucket_and_another_leaves()
+    {
+        var (nodes, bank, moments) = (await StartAsync(3), new Bank(), new List<double>());
+        await Bank.OpenAsync(nodes);
+        await nodes[1].CallAsync(Bucket.Naming);
+        await UntilFollowingAsync(nodes);
+        await MoveAsync();
+
+        var joiner = Node();
+        await Bucket.RestoreAsync(joiner, joins: true);
+        await MoveAsync();
+        await JoinAsync(await joiner.StartAndWaitAsync(), nodes[0]);
+        nodes.Add(joiner);
+        await UntilFollowingAsync(joiner);
+        await UntilPlacedAsync(nodes);
+        await Wait.UntilAsync(async () => await bank.AuditAsync(joiner, Now, Now) is [], "the new node has all");
+        Assert.Equal(0, joiner.Databases.Find(DatabaseName.Data)!.Engine.Counts.MergedChanges);
+        await MoveAsync();
+        await nodes[1].CallAsync(new { operation = "remove_node", hostname = nodes[0].Address });
+        await nodes[0].StopAsync();
+        nodes.RemoveAt(0);
+        await MoveAsync();
+
+        var until = await MomentAsync();
+        foreach (var table in new[] { "spread", "agreed" })
+        {
+            await WriteAsync(nodes[0], $"DELETE FROM data.{table} WHERE id > 3");
+            await JobAsync(nodes[0], new { operation = "undo_table", table, until });
+        }
+
+        var faults = await bank.AuditAsync(nodes[0], until, until);
+        await Task.WhenAll(nodes.Select(node => node.StopAsync()));
+        foreach (var moment in moments.Skip(1))
+        {
+            var restored = Node();
+            await Bucket.RestoreAsync(restored, moment);
+            faults.AddRange(await bank.AuditAsync(await restored.StartAndWaitAsync(), moment - 50, moment + 50));
+            await restored.StopAsync();
+        }
+
+        Assert.True(faults.Count == 0 && bank.Acknowledged > 50, $"Of {bank.Acknowledged}: {string.Join('\n', faults)}");
+
+        Task MoveAsync() => Task.WhenAll(nodes.Select(async (node, place) =>
+        {
+            for (var i = 0; i < 12; i++)
+            {
+                await bank.MoveAsync(node, new Random(moments.Count * 1000 + place * 100 + i), isAgreed: i % 4 == 0);
+                if (place == 0 && i == 6) moments.Add(Now);
+            }
+        }));
+    }
+
+    [Fact]
+    public async Task Both_sides_of_a_pause_should_count_and_no_survivor_should_reach_the_restored_node()
+    {
+        var nodes = await StartAsync(2);
+        var (a, b) = (nodes[0], nodes[1]);
+        await CreateAsync(a, "dog");
+        await WriteAsync(a, "INSERT INTO data.dog (id, walks) VALUES (1, 0), (2, 0)");
+        await UntilAsync(b, Dogs, "1:0 2:0");
+        await a.CallAsync(Bucket.Naming);
+        await UntilFollowingAsync(nodes);
+        await a.CallAsync(new { operation = "pause_link", hostname = b.Address });
+
+        // With so many additions a row no longer lists them all.
+        var walk = new { operation = "update", table = "dog", records = new[] { new { id = 1, walks = new { __op__ = "add", value = 1 } } } };
+        await b.CallAsync(walk);
+        await Parallel.ForAsync(0, Counter.MaxAdds + 9, async (_, _) => await a.CallAsync(walk));
+        await WriteAsync(b, "DELETE FROM data.dog WHERE id = 2");
+        var counted = await MomentAsync();
+        await CreateAsync(b, "cat");
+        await WriteAsync(b, "INSERT INTO data.cat (id) VALUES (5)");
+        var until = await MomentAsync();
+        await a.CallAsync(new { operation = "resume_link", hostname = b.Address });
+        await WriteAsync(b, "INSERT INTO data.dog (id, walks) VALUES (3, 0)");
+        await a.StopAsync();
+        await UntilFollowingAsync(b);
+        Assert.Equal("1:1034", await RestoredAsync(counted, Dogs));
+
+        var restored = NodeAt(a.Address, ("REPLICATION_ROUTES", $"[\"ws://{b.Address}:9933\"]"));
+        await Bucket.RestoreAsync(restored, until);
+        await restored.StartAgainAsync();
+        await Wait.UntilAsync(async () => $"{await b.CallAsync(new { operation = "cluster_status" })}".Contains("was removed"), "the survivor is refused");
+        await JoinAsync(b, restored);
+        await UntilAsync(b, Dogs, "1:1034");
+        Assert.Equal(("1:1034", "5"), (await SqlAsync(restored, Dogs), await SqlAsync(restored, "SELECT id FROM data.cat")));
+
+        await restored.CallAsync(Bucket.Naming);
+        await UntilFollowingAsync(restored, b);
+        await RefusesAsync("--cluster", Bucket.RestoreAsync(Node()));
+    }
+
+    [Theory]
+    [InlineData("true")]
+    [InlineData("false")]
+    public async Task A_record_that_moved_between_two_bases_should_be_restored_and_a_lacking_share_refused(string routes)
+    {
+        var nodes = await StartAsync(2, ("REPLICATION_ROUTETOHOLDERS", routes));
+        var (a, b) = (nodes[0], nodes[1]);
+        await CreateAsync(a, "dog", new { nodes = new[] { a.Address } });
+        await WriteAsync(a, "INSERT INTO data.dog (id, walks) VALUES (1, 4), (2, 5)");
+        await UntilAsync(b, Dogs, "1:4 2:5");
+        if (routes == "true") await UntilPlacedAsync(nodes);
+        await UntilReleasedAsync(b);
+        await a.CallAsync(Bucket.Naming);
+        await UntilFollowingAsync(nodes);
+        await a.CallAsync(new { operation = "set_residency", table = "dog", residency = new { nodes = new[] { b.Address } } });
+        await UntilReleasedAsync(a);
+        var moved = Now;
+        await a.Databases.Find(DatabaseName.Data)!.CommitAsync(new CommitRequest.KeepJournal(null));
+        await Wait.UntilAsync(async () => (await StatusAsync(a)).TryGetProperty("since", out var since) && since.GetDouble() > moved, "a new base");
+        var (until, chain) = (await MomentAsync(), $"{(await StatusAsync(b)).Member("chain")}");
+        await Task.WhenAll(nodes.Select(node => node.StopAsync()));
+
+        Assert.Equal("1:4 2:5", await RestoredAsync(until, Dogs));
+        Directory.Delete(Path.Combine(Objects, chain), recursive: true);
+        await RefusesAsync(chain, Bucket.RestoreAsync(Node(), until));
+        Assert.Contains("lay only on", await Bucket.RestoreAsync(Node(), until, wish => wish with { AcceptsLoss = true }), StringComparison.Ordinal);
+
+        static Task UntilReleasedAsync(TestNode node) => Wait.UntilAsync(
+            async () => $"{(await node.CallAsync(new { operation = "residency_status", exact_count = true })).Member("tables")[0].Member("held")}" == "0",
+            "the records have left");
+    }
+
+    [Fact]
+    public async Task A_strict_table_should_go_only_to_a_bucket_of_its_place_and_only_to_a_node_there()
+    {
+        var inside = await Node(("REPLICATION_SHARD", "1")).StartAndWaitAsync();
+        await CreateAsync(inside, "dog", new { strict = true, shard = 1 });
+        await WriteAsync(inside, "INSERT INTO data.dog (id, walks) VALUES (1, 4)");
+        await inside.CallAsync(Bucket.Naming);
+        await Wait.UntilAsync(async () => $"{(await StatusAsync(inside)).Member("alarms")}".Contains("storage.bucket.inPlace"), "an alarm");
+        await inside.StopAsync();
+        await RefusesAsync("storage.bucket.inPlace", Bucket.RestoreAsync(Node(), wish: wish => wish with { Shard = 1 }));
+
+        inside.Start("--STORAGE_BUCKET_INPLACE", "true");
+        await inside.WaitUntilAnsweringAsync();
+        await UntilFollowingAsync(inside);
+        await inside.StopAsync();
+        await RefusesAsync("strict table", Bucket.RestoreAsync(Node()));
+        var restored = Node(("REPLICATION_SHARD", "1"));
+        await Bucket.RestoreAsync(restored, wish: wish => wish with { Shard = 1 });
+        await UntilAsync(await restored.StartAndWaitAsync(), Dogs, "1:4");
+    }
+
+    [LongRunFact]
+    [StartsProcesses]
+    public async Task What_an_original_wrote_should_be_restored_and_count_once()
+    {
+        var prefix = Loopback.TakePrefixForOriginals();
+        await using var original = new OriginalNode($"{prefix}.2");
+        await original.StartAgainAsync();
+        var (a, b) = (await NodeAt($"{prefix}.3").StartAndWaitAsync(), await NodeAt($"{prefix}.4").StartAndWaitAsync());
+        await CreateAsync(original, "dog");
+        await WriteAsync(original, "INSERT INTO data.dog (id, walks) VALUES (1, 0), (2, 0)");
+        await JoinAsync(b, a);
+        await a.CallAsync(Bucket.Naming);
+        await JoinAsync(a, original);
+        foreach (var node in new[] { a, b }) await UntilAsync(node, Dogs, "1:0 2:0");
+        await UntilFollowingAsync(a, b);
+        var walk = new { operation = "update", table = "dog", records = new[] { new { id = 1, walks = new { __op__ = "add", value = 1 } } } };
+        for (var i = 0; i < 5; i++) await original.CallAsync(walk);
+        await original.CallAsync(new { operation = "delete", table = "dog", ids = (int[])[2] });
+        foreach (var node in new[] { a, b }) await UntilAsync(node, Dogs, "1:5");
+        await Task.WhenAll(a.StopAsync(), b.StopAsync());
+        Assert.Equal("1:5", await RestoredAsync(null, Dogs));
+    }
+
+    private async Task<List<LocalNode>> StartAsync(int count, params (string, string)[] keys)
+    {
+        List<LocalNode> nodes = [.. await Task.WhenAll(Enumerable.Range(0, count).Select(_ => Node(keys).StartAndWaitAsync()))];
+        foreach (var node in nodes.Skip(1)) await JoinAsync(node, nodes[0]);
+        return nodes;
+    }
+}

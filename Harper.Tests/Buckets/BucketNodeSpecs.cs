@@ -1,0 +1,199 @@
+using Harper.Actors.Buckets;
+using Harper.Core.Buckets;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Tests.Components;
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Buckets.TestBucket;
+
+namespace Harper.Tests.Buckets;
+
+/// <summary>One node and its bucket (ADR 25).</summary>
+public sealed class BucketNodeSpecs : BucketNodes
+{
+    private const string Dogs = "SELECT id, name FROM data.dog ORDER BY id";
+
+    [Fact]
+    public async Task A_restore_should_have_the_tables_users_and_applications_of_its_moment()
+    {
+        var node = await StartAsync();
+        await node.CallAsync(new { operation = "add_user", username = "ann", password = "Abc1234!", role = "super_user", active = true });
+        await node.CallAsync(new Application { ["schema.graphql"] = "type Cat @table { id: ID @primaryKey }" }.Deployment("cats", replicated: false));
+        await WriteAsync(node, "UPDATE data.dog SET name = 'Max' WHERE id = 1");
+        await JobAsync(node, new { operation = "check_bucket" });
+        var updated = await MomentAsync();
+        await node.CallAsync(new { operation = "drop_table", table = "dog" });
+        var dropped = await MomentAsync();
+        await CreateAsync(node, "dog");
+        await WriteAsync(node, "INSERT INTO data.dog (id, name) VALUES (7, 'Thinned')");
+        await JobAsync(node, new { operation = "delete_records_before", table = "dog", date = MomentPlan.Text(await MomentAsync()) });
+        await WriteAsync(node, "INSERT INTO data.dog (id, name) VALUES (8, 'Last')");
+        await node.StopAsync();
+
+        Assert.Contains("does not exist", await RestoredAsync(dropped, Dogs), StringComparison.Ordinal);
+        Assert.Equal("8:Last", await RestoredAsync(null, Dogs));
+        await RefusesAsync("The last whole moment is", Bucket.RestoreAsync(Node(), Now));
+        await RefusesAsync("empty ROOTPATH", Bucket.RestoreAsync(node));
+
+        var restored = Node();
+        await RefusesAsync("cut off", Bucket.RestoreAsync(restored, updated, progress: (what, _, _) => Assert.False(what.Contains("system"), "cut off")));
+        await RefusesAsync("is not finished", restored.StartAgainAsync());
+        var said = await Bucket.RestoreAsync(restored, updated, progress: (what, _, _) => Assert.DoesNotContain("data", what, StringComparison.Ordinal));
+        Assert.StartsWith("Going on", said, StringComparison.Ordinal);
+        await restored.StartAgainAsync();
+        Assert.Equal("1:Max 2:Bello", await SqlAsync(restored, Dogs));
+        Assert.Contains("cats", (await restored.RunAsync(new { operation = "component_status" }, "ann")).Body.GetRawText(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_missing_cut_or_changed_object_should_be_named_and_none_should_be_readable()
+    {
+        var node = await StartAsync();
+        for (var id = 3; id < 6; id++)
+        {
+            await WriteAsync(node, $"INSERT INTO data.dog (id, name) VALUES ({id}, 'Confidential')");
+            await UntilFollowingAsync(node);
+        }
+
+        Assert.DoesNotContain(
+            Passphrase, $"{await node.CallAsync(new { operation = "get_configuration" })}{await StatusAsync(node)}", StringComparison.Ordinal);
+        await node.StopAsync();
+        var files = Directory.GetFiles(Objects, "*", SearchOption.AllDirectories).Order().ToList();
+        Assert.All(files, file => Assert.Equal(-1, File.ReadAllBytes(file).AsSpan().IndexOf("Confidential"u8)));
+        Assert.Contains("Database 'data': 1 tables, 5 records", await Bucket.RestoreAsync(node, checks: true), StringComparison.Ordinal);
+
+        var segments = files.FindAll(file => file.Contains("/log/", StringComparison.Ordinal));
+        foreach (var file in new[] { segments[^3], files.FindLast(file => file.Contains("/data/", StringComparison.Ordinal))! })
+        {
+            var whole = await File.ReadAllBytesAsync(file);
+            foreach (var damaged in new[] { null, whole[..^1], [.. whole[..^1], (byte)~whole[^1]], await File.ReadAllBytesAsync(segments[0]) })
+            {
+                File.Delete(file);
+                if (damaged is not null) await File.WriteAllBytesAsync(file, damaged);
+                await RefusesAsync(Path.GetRelativePath(Objects, file), Bucket.RestoreAsync(node, checks: true));
+                await RefusesAsync(Path.GetRelativePath(Objects, file), Bucket.RestoreAsync(Node()));
+            }
+
+            await File.WriteAllBytesAsync(file, whole);
+        }
+
+        using var other = new SealedBucket(new FolderBucket(Objects), "another passphrase");
+        await RefusesAsync("the passphrase does not open", StoredCluster.FindAsync([other], new RestoreWish(default, null), default));
+    }
+
+    [Fact]
+    public async Task A_bucket_that_is_gone_should_stop_no_write_and_get_a_base_after_a_gap()
+    {
+        var node = await StartAsync();
+        var chain = $"{(await StatusAsync(node)).Member("chain")}";
+        Directory.Move(Objects, Objects + "-gone");
+        await WriteAsync(node, "INSERT INTO data.dog (id, name) VALUES (3, 'Waits')");
+        await Wait.UntilAsync(async () => $"{(await node.CallAsync(new { operation = "cluster_status" })).Member("alarms")}".Contains("s behind"), "an alarm");
+        Assert.True((await StatusAsync(node)).Member("lag_ms").GetDouble() > 0);
+        await WriteAsync(node, "DELETE FROM data.dog WHERE id = 1");
+        var inGap = await MomentAsync();
+        await node.Databases.Find(DatabaseName.Data)!.CommitAsync(new CommitRequest.TrimLog(Now));
+        await node.StopAsync();
+        Directory.Move(Objects + "-gone", Objects);
+        await node.StartAgainAsync();
+        await Wait.UntilAsync(async () => (await StatusAsync(node)).TryGetProperty("since", out var since) && since.GetDouble() > inGap, "a new base");
+
+        Assert.Equal(chain, $"{(await StatusAsync(node)).Member("chain")}");
+        Assert.Equal("2:Bello 3:Waits", await RestoredAsync(null, Dogs));
+        await RefusesAsync("its next base is of", Bucket.RestoreAsync(Node(), inGap));
+        await UntilFollowingAsync(node);
+        var written = (await StatusAsync(node)).Member("objects_written").GetInt32();
+        await Wait.PassAsync(TimeSpan.FromSeconds(1));
+        Assert.InRange((await StatusAsync(node)).Member("objects_written").GetInt32(), written, written + 1);
+    }
+
+    [Fact]
+    public async Task Old_objects_should_go_and_an_emptied_bucket_should_be_filled_again()
+    {
+        var node = await StartAsync(("STORAGE_BUCKET_RETENTION", "1s"));
+        var (old, chain) = (await MomentAsync(), $"{(await StatusAsync(node)).Member("chain")}");
+        await WriteAsync(node, "DELETE FROM data.dog WHERE id = 1");
+        await UntilFollowingAsync(node);
+        var segments = Directory.GetFiles(Path.Combine(Objects, chain, "log"));
+        await Wait.UntilAsync(() => !segments.Any(File.Exists), "the old segments are removed");
+        await node.StopAsync();
+        await Bucket.RestoreAsync(node, checks: true);
+        await RefusesAsync("cannot be restored", Bucket.RestoreAsync(Node(), old));
+
+        await node.StartAgainAsync();
+        await UntilFollowingAsync(node);
+        Directory.Move(Path.Combine(Objects, chain), Folder.Below("taken"));
+        await Wait.UntilAsync(async () => $"{(await StatusAsync(node)).Member("chain")}" != chain, "a new chain");
+        await UntilFollowingAsync(node);
+        await node.StopAsync();
+        Assert.Equal("2:Bello", await RestoredAsync(null, Dogs));
+    }
+
+    [Fact]
+    public async Task An_undo_should_show_and_then_write_only_what_it_was_asked_for()
+    {
+        var node = await StartAsync();
+        var (created, until) = (await SqlAsync(node, "SELECT __createdtime__ FROM data.dog WHERE id = 1"), await MomentAsync());
+        await WriteAsync(node, "DELETE FROM data.dog WHERE id = 1");
+        await WriteAsync(node, "UPDATE data.dog SET name = 'Wrong' WHERE id = 2");
+        await WriteAsync(node, "INSERT INTO data.dog (id, name) VALUES (3, 'New')");
+        const string operation = "undo_table", table = "dog";
+
+        var preview = (await JobAsync(node, new { operation, table, until, preview = true })).Member("result");
+        Assert.Equal("""{"restored":1,"reverted":1,"deleted":0,"kept":1,"unchanged":0}""", $"{preview.Member("counts")}");
+        Assert.Equal(3, preview.Member("examples").GetArrayLength());
+        Assert.Equal(400, (await node.RunAsync(new { operation, table, until, previev = true })).Status);
+        await JobAsync(node, new { operation, table, until, into = "past" });
+        Assert.Equal(409, (await node.RunAsync(new { operation, table, until, into = "past" })).Status);
+        Assert.Equal(("1:Rex 2:Bello", "2:Wrong 3:New"), (await SqlAsync(node, Dogs.Replace("dog", "past")), await SqlAsync(node, Dogs)));
+
+        await JobAsync(node, new { operation, table, until, conditions = new[] { new { attribute = "name", comparator = "equals", value = "Wrong" } } });
+        Assert.Equal("2:Bello 3:New", await SqlAsync(node, Dogs));
+        await JobAsync(node, new { operation, table, until, delete_newer = true });
+        Assert.Equal(("1:Rex 2:Bello", created), (await SqlAsync(node, Dogs), await SqlAsync(node, "SELECT __createdtime__ FROM data.dog WHERE id = 1")));
+
+        await node.CallAsync(new { operation = "drop_database", database = "data" });
+        await JobAsync(node, new { operation, table, until });
+        Assert.Equal("1:Rex 2:Bello", await SqlAsync(node, Dogs));
+    }
+
+    [Fact]
+    [StartsProcesses]
+    public async Task The_commands_should_undo_and_restore_from_a_server_of_S3()
+    {
+        await using var server = new ObjectServer($"{Prefix}.99");
+        await server.StartAsync();
+        var url = $"s3://{ObjectServer.Bucket}/shop?endpoint=http://{Prefix}.99:4568";
+        var (bucket, node, restored) = (new TestBucket(url, "S3RVER", "S3RVER"), await Node(("LOGGING_LEVEL", "debug")).StartAndWaitAsync(), Node());
+        foreach (var wrong in new TestBucket[] { new(url, "NOBODY", "S3RVER"), new("file://" + Folder.Below("absent")), new("ftp://name") })
+            Assert.Equal(400, (await node.RunAsync(wrong.Naming)).Status);
+        Assert.Equal("none", $"{(await StatusAsync(node)).Member("state")}");
+        await node.CallAsync(bucket.Naming);
+        await FillAsync(node);
+        var until = MomentPlan.Text(await MomentAsync());
+        await WriteAsync(node, "DELETE FROM data.dog");
+
+        Assert.Contains("2 records restored", (await bucket.CommandAsync(node, "undo", "dog", "--until", until)).Said, StringComparison.Ordinal);
+        Assert.Equal("", await SqlAsync(node, Dogs));
+        var (code, said) = await bucket.CommandAsync(restored, "restore", "--from", url, "--until", until);
+        Assert.True(code == 0, said);
+        Assert.Equal("1:Rex 2:Bello", await SqlAsync(await restored.StartAndWaitAsync(), Dogs));
+        Assert.DoesNotMatch($"{Passphrase}|S3RVER", node.Output);
+    }
+
+    private static async Task FillAsync(LocalNode node)
+    {
+        await CreateAsync(node, "dog");
+        await WriteAsync(node, "INSERT INTO data.dog (id, name) VALUES (1, 'Rex'), (2, 'Bello')");
+        await UntilFollowingAsync(node);
+    }
+
+    private async Task<LocalNode> StartAsync(params (string, string)[] keys)
+    {
+        var node = await Node([("STORAGE_BUCKET_URL", Bucket.Url), .. Bucket.Secrets, .. keys]).StartAndWaitAsync();
+        await FillAsync(node);
+        return node;
+    }
+}
