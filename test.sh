@@ -53,6 +53,8 @@ install() {
   needs openssl && ! command -v openssl >/dev/null && missing+=(openssl)
   needs '[Mm]osquitto' && ! PATH=$PATH:/usr/sbin command -v mosquitto >/dev/null && missing+=(mosquitto)
   [ -n "${HARPER_LONG:-}" ] && needs haproxy && ! PATH=$PATH:/usr/sbin command -v haproxy >/dev/null && missing+=(haproxy)
+  [ -n "${HARPER_LONG:-}" ] && needs 'Jdbc\.java' && ! { command -v javac >/dev/null && [ -e /usr/share/java/postgresql.jar ]; } \
+    && missing+=(default-jdk-headless libpostgresql-jdbc-java)
   needs openpyxl && ! /usr/bin/python3 -c 'import openpyxl' 2>/dev/null && missing+=(python3-openpyxl)
   needs PostgresServer && ! compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null && missing+=(postgresql)
   if [ ${#missing[@]} -gt 0 ]; then

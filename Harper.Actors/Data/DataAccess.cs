@@ -32,6 +32,10 @@ public sealed class DataAccess(
 
     internal ColumnScans Scans { get; init; } = new(settings.Memory.Limit / 4, TimeProvider.System);
 
+    internal IDatabaseDirectory Databases => databases;
+
+    internal OperationSettings Settings => settings;
+
     internal QueryWatch Queries => settings.Queries;
 
     internal Core.Memory.MemoryBudget Memory => settings.Memory;

@@ -22,6 +22,7 @@ public static class NodePaths
     internal const string Consensus = "consensus";
     internal const string Agreement = "agreement";
     internal const string Mqtt = "mqtt";
+    internal const string Postgres = "postgres";
     public const string Admin = "admin";
     internal const string Components = "components";
     internal const string CatchUp = "catch-up";

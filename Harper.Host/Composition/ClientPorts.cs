@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Http;
 
 namespace Harper.Host.Composition;
 
-/// <summary>Makes the clients of HTTP and MQTT follow the state of the node.</summary>
-internal sealed class ClientPorts(NodeLife life, MqttComposition mqtt, IReadOnlyList<HttpListener> listeners) : IClientPorts
+/// <summary>Makes the clients of HTTP, MQTT and PostgreSQL's protocol follow the state of the node.</summary>
+internal sealed class ClientPorts(NodeLife life, MqttComposition mqtt, PostgresComposition postgres, IReadOnlyList<HttpListener> listeners) : IClientPorts
 {
     /// <summary>How long the last requests that a load balancer has sent may take.</summary>
     private const long LastRequestsMs = 3000;
@@ -33,7 +33,7 @@ internal sealed class ClientPorts(NodeLife life, MqttComposition mqtt, IReadOnly
 
     public async Task MoveClientsAsync(bool isBalanced, bool isLeaving)
     {
-        var (until, sessions) = (Environment.TickCount64 + LastRequestsMs, mqtt.MoveClientsAsync(isLeaving));
+        var (until, sessions) = (Environment.TickCount64 + LastRequestsMs, Task.WhenAll(mqtt.MoveClientsAsync(isLeaving), postgres.MoveClientsAsync()));
         if (isBalanced)
         {
             foreach (var listener in listeners) listener.EndClientConnections();

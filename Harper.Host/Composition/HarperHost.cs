@@ -52,13 +52,14 @@ internal sealed partial class HarperHost : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource<string> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly MqttComposition _mqtt;
+    private readonly PostgresComposition _postgres;
     private ComponentsComposition? _components;
     private SessionComposition? _sessions;
     private Actors.Buckets.BucketFeature? _bucket;
     private ClientPorts? _ports;
     private Func<SeedState>? _asSeed;
 
-    private HarperHost(HarperConfig config) => (Config, _mqtt) = (config, new MqttComposition(config));
+    private HarperHost(HarperConfig config) => (Config, _mqtt, _postgres) = (config, new MqttComposition(config), new PostgresComposition(config));
 
     public HarperConfig Config { get; }
 
@@ -180,6 +181,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         _undo.Push(() => _components?.DisposeAsync() ?? ValueTask.CompletedTask);
         _undo.Push(() => StopListeningAsync(listening));
         _undo.Push(_mqtt.StopAsync);
+        _undo.Push(_postgres.StopAsync);
         await listening.ConfigureAwait(false);
         var node = await starting.ConfigureAwait(false);
         LogPhase(log, "databases open");
@@ -198,7 +200,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
 
         // A removed node must know that it is one before an application or a client can write.
         await security.Membership.WaitUntilReadyAsync(DrainDeadline, cancellation).ConfigureAwait(false);
-        node.Cluster.Life.Ports = _ports = new ClientPorts(node.Cluster.Life, _mqtt, _listeners);
+        node.Cluster.Life.Ports = _ports = new ClientPorts(node.Cluster.Life, _mqtt, _postgres, _listeners);
         _sessions = new SessionComposition(Config, node, isFirstStart: hashing is not null);
         var (operations, data) = OperationsComposition.Create(
             Config, loader, node, security, users, tokens, sessions, _sessions, loggers, out var resumable, out var components, out var accounts, out _bucket);
@@ -280,7 +282,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
             await ListenAsync(
                 Operations("operationsApi.network.securePort", secureOperations) with { Tls = Secure("operations", security.OperationsClients, ConfigCatalogue.OperationsHttp2) }, _operations)
                 .ConfigureAwait(false);
-        foreach (var options in _mqtt.Listeners(new TlsListenerOptions(tls, "mqtt", DemandOf(security.MqttClients))))
+        foreach (var options in _mqtt.Listeners(new TlsListenerOptions(tls, "mqtt", DemandOf(security.MqttClients))).Concat(_postgres.Listeners(tls, loggers)))
             await ListenAsync(options, _rest).ConfigureAwait(false);
 
         static ClientCertificateDemand DemandOf(ClientCertificates? clients) => clients?.Demand ?? ClientCertificateDemand.None;
@@ -332,6 +334,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
             AdmitSubscriber = node.Cluster.Life.AdmitSubscriber,
             GraphQl = new GraphQl.GraphQlEndpoint(front, _components!.Running, Resources!, Data!, RootFolder.SpoolOf(Config)),
         };
+        _postgres.Start(node, Data!, authentication, loggers);
         _mqtt.Start(node, Data!, Resources!, authentication, users, security.MqttClients, front, loggers);
         var meters = node.Monitoring.Meters;
         var data = _ports!.Around(_mqtt.WithWebSockets(

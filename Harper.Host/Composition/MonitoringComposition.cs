@@ -52,6 +52,9 @@ internal sealed class MonitoringComposition : IDisposable
     /// <summary>Null until the first client of MQTT.</summary>
     public MqttMeter? Mqtt { get; set; }
 
+    /// <summary>Null: the node has no port for it.</summary>
+    public Actors.Postgres.PgServer? Postgres { get; set; }
+
     public IAnalyticsRecorder Recorder => (IAnalyticsRecorder?)_analytics ?? NoAnalytics.Instance;
 
     public NodeChildren AddActors(NodeChildren children, ClusterFeature cluster) => children with
@@ -101,6 +104,7 @@ internal sealed class MonitoringComposition : IDisposable
         if (_certificates.Current is { } snapshot) AddCertificates(reading, snapshot);
         _backups?.AddTo(reading);
         Mqtt?.AddTo(reading);
+        Postgres?.AddTo(reading);
         return reading;
     }
 

@@ -40,8 +40,11 @@ public sealed record HarperConfig
 
     internal MqttConfig Mqtt { get; init; } = new(null, null, null);
 
+    internal (ListenAddress? Port, ListenAddress? SecurePort) Postgres { get; init; }
+
     /// <summary>Whether any listener uses TLS.</summary>
-    public bool IsSecure => Replication.SecurePort is not null || OperationsApi.SecurePort is not null || Http.SecurePort is not null || Mqtt.SecurePort is not null;
+    public bool IsSecure => Replication.SecurePort is not null || OperationsApi.SecurePort is not null || Http.SecurePort is not null || Mqtt.SecurePort is not null
+        || Postgres.SecurePort is not null;
 
     internal ConfigValues? Values { get; init; }
 
@@ -56,7 +59,8 @@ public sealed record HarperConfig
                ("operations", ConfigCatalogue.OperationsPort, OperationsApi.Port), ("REST", ConfigCatalogue.HttpPort, Http.Port), ("replication", ConfigCatalogue.ReplicationPort, Replication.Port),
                ("secure replication", ConfigCatalogue.ReplicationSecurePort, Replication.SecurePort), ("secure operations", ConfigCatalogue.OperationsSecurePort, OperationsApi.SecurePort),
                ("secure REST", ConfigCatalogue.HttpSecurePort, Http.SecurePort), ("MQTT", ConfigCatalogue.MqttPort, Mqtt.Port),
-               ("secure MQTT", ConfigCatalogue.MqttSecurePort, Mqtt.SecurePort),
+               ("secure MQTT", ConfigCatalogue.MqttSecurePort, Mqtt.SecurePort), ("PostgreSQL", ConfigCatalogue.PostgresPort, Postgres.Port),
+               ("secure PostgreSQL", ConfigCatalogue.PostgresSecurePort, Postgres.SecurePort),
            ]
            where listener.Address is not null
            where Replication.Hubs.IsEmpty || (listener.Key != ConfigCatalogue.ReplicationPort && listener.Key != ConfigCatalogue.ReplicationSecurePort)

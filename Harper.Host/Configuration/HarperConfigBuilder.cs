@@ -38,6 +38,7 @@ internal static class HarperConfigBuilder
             Certificates = certificates,
             OperationsApi = OperationsApi(values, paths.Root, Listen(OperationsPort), Listen(OperationsSecurePort), errors, warnings),
             Http = Http(values, Listen(HttpPort), Listen(HttpSecurePort), errors, warnings),
+            Postgres = (Listen(PostgresPort), Listen(PostgresSecurePort)),
             Mqtt = MqttConfig.Read(values, Listen(MqttPort), Listen(MqttSecurePort), errors, warnings),
             Authentication = Authentication(values),
             Logging = Logging(values),

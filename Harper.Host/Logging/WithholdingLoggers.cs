@@ -12,6 +12,7 @@ internal sealed class WithholdingLoggers(ILoggerFactory loggers, Func<bool, bool
     private static readonly string[] Serving =
     [
         "Harper.Actors.Operations.OperationDispatcher", "Harper.Host.Http.OperationsEndpoint", "Harper.Host.Http.Rest", "Harper.Actors.Mqtt",
+        "Harper.Actors.Postgres",
     ];
 
     public ILogger CreateLogger(string categoryName) => Array.Exists(Serving, name => categoryName.StartsWith(name, StringComparison.Ordinal))

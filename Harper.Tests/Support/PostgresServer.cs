@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Harper.Tests.Support;
 
-/// <summary>A real PostgreSQL in a temporary folder. It listens only on a socket in that folder, and its times are in UTC.</summary>
+/// <summary>A real PostgreSQL in a temporary folder. It listens on a socket in that folder, and its times are in UTC.</summary>
 internal sealed class PostgresServer : IAsyncDisposable
 {
     private const string Versions = "/usr/lib/postgresql";
@@ -22,7 +22,8 @@ internal sealed class PostgresServer : IAsyncDisposable
 
     private string Data => _folder.Below("data");
 
-    public static async Task<PostgresServer> StartAsync()
+    /// <param name="address">A loopback address on which it also listens, and asks for passwords.</param>
+    public static async Task<PostgresServer> StartAsync(string address = "")
     {
         var found = Directory.Exists(Versions) ? Directory.GetFiles(Versions, "initdb", SearchOption.AllDirectories).Max(StringComparer.Ordinal) : null;
         Assert.True(found is not null, $"This spec needs PostgreSQL in {Versions}: install the package postgresql.");
@@ -30,10 +31,10 @@ internal sealed class PostgresServer : IAsyncDisposable
         try
         {
             if (Environment.IsPrivilegedProcess) await server.RunAsync(["chown", "postgres", server.Host]);
-            await server.AsOwnerAsync("initdb", "-A", "trust", "-U", "postgres", "--locale=C", "-E", "UTF8", "-N");
+            await server.AsOwnerAsync("initdb", "--auth-local=trust", "--auth-host=password", "-U", "postgres", "--locale=C", "-E", "UTF8", "-N");
             await server.AsOwnerAsync(
                 "pg_ctl", "start", "-t", $"{Wait.Seconds}", "-l", server._folder.Below("log"),
-                "-o", $"--listen_addresses= --unix_socket_directories='{server.Host}' --port=5432 --fsync=off --jit=off --timezone=UTC");
+                "-o", $"--listen_addresses={address} --unix_socket_directories='{server.Host}' --port=5432 --fsync=off --jit=off --timezone=UTC");
             return server;
         }
         catch

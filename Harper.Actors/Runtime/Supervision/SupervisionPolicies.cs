@@ -21,7 +21,7 @@ internal static class SupervisionPolicies
             // A new actor would not know of the change or the rolling restart under way, and would let a second one begin.
             (NodePaths.Components or NodePaths.Restarts, not ActorInitializationException) => Directive.Resume,
             // A restart would end the connections of all clients.
-            (NodePaths.Mqtt, not ActorInitializationException) => Directive.Resume,
+            (NodePaths.Mqtt or NodePaths.Postgres, not ActorInitializationException) => Directive.Resume,
             // The node must not end for its bucket, and the next round begins from what is stored.
             (NodePaths.Bucket, not ActorInitializationException) => Directive.Resume,
 

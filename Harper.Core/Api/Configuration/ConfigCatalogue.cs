@@ -111,6 +111,10 @@ public static class ConfigCatalogue
     public static readonly ConfigKey MaxHeaderSize = Add(new("http.maxHeaderSize", Whole) { Default = "16394", Min = 1024, Max = 1_048_576, SetByNodes = true, Says = "Bytes that the headers of a request may have" });
     public static readonly ConfigKey HttpMtls = Add(new("http.mtls", Anything) { Below = ClientCertificates, Says = "As `operationsApi.network.mtls`, for REST" });
 
+    internal static readonly ConfigKey PostgresPort = Add(new("postgres.port", Port) { Says = "Where [PostgreSQL's clients](../guides/postgres.md) on this machine connect, usually 5432" });
+    internal static readonly ConfigKey PostgresSecurePort = Add(new("postgres.securePort", Port) { Says = "The same with TLS, for clients anywhere" });
+    internal static readonly ConfigKey PostgresConnections = Add(new("postgres.maxConnections", Whole) { Default = "500", Min = 2, Max = 100_000, Says = "Connections of each of these ports; one address may have half" });
+    internal static readonly ConfigKey PostgresIdle = Add(new("postgres.idleTimeout", Duration) { Default = "1h", Says = "A connection that is silent for so long is closed" });
     internal static readonly ConfigKey MqttPort = Add(new("mqtt.network.port", Port) { Says = "Where [MQTT](../guides/mqtt.md) listens, usually 1883. Unlike in the original, none is open by default" });
     internal static readonly ConfigKey MqttSecurePort = Add(new("mqtt.network.securePort", Port) { Says = "The same with TLS, usually 8883" });
     internal static readonly ConfigKey MqttMtls = Add(new("mqtt.network.mtls", Anything) { Below = ClientCertificates, Says = "As `operationsApi.network.mtls`, for MQTT" });

@@ -21,6 +21,9 @@ public static class MetricCatalogue
         "harper.request.duration", "Time from the headers of an HTTP request to the end of its answer", ["api", "route", "method", "status"]);
     public static readonly Metric ActiveRequests = Gauge("harper.requests.active", None, "HTTP requests under way, with open subscriptions", []);
 
+    internal static readonly Metric PostgresClients = Gauge("harper.postgres.clients", None, "Connected clients of PostgreSQL's protocol", []);
+    internal static readonly Metric PostgresStatements = Counter("harper.postgres.statements", None, "Statements that they have run", []);
+    internal static readonly Metric PostgresErrors = Counter("harper.postgres.errors", None, "Errors that they were told, by SQLSTATE", ["code"]);
     internal static readonly Metric MqttClients = Gauge("harper.mqtt.clients", None, "Connected clients of MQTT", []);
     internal static readonly Metric MqttSubscriptions = Gauge("harper.mqtt.subscriptions", None, "Topic filters of the connected clients", []);
     internal static readonly Metric MqttPublished = Counter("harper.mqtt.published", None, "Publishes of clients that were stored, by the table of their topics", ByTable);

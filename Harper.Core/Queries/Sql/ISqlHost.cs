@@ -21,6 +21,8 @@ public interface ISqlHost
 
     MemoryLease Memory { get; }
 
+    internal ISqlNode Node => throw new NotSupportedException("This host knows only records.");
+
     double NextRandom();
 
     /// <summary>Each record is valid until the next one is asked for.</summary>

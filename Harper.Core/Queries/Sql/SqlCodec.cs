@@ -43,6 +43,8 @@ internal static class SqlCodec
                 var names = reader.ReadRecord();
                 for (var left = names.Count; left > 0; left--) Add(members, Encoding.UTF8.GetString(names.Next()), ref reader);
                 return members;
+            case ValueKind.Map when Postgres.PgValue.Read(ref reader) is { } own:
+                return own;
             case ValueKind.Map:
                 var pairs = new SqlObject();
                 for (var left = reader.ReadMap(); left > 0; left--) Add(pairs, SqlValue.Text(Decode(ref reader)) ?? "null", ref reader);
@@ -72,6 +74,9 @@ internal static class SqlCodec
             case bool truth: writer.Boolean(truth); break;
             case BigInteger whole: writer.BigInteger(whole); break;
             case SqlDate date: writer.Date(date.Milliseconds); break;
+            case Postgres.PgValue own:
+                own.Write(writer);
+                break;
             case object?[] list:
                 writer.BeginArray(list.Length);
                 foreach (var item in list) Encode(item, writer, depth + 1);

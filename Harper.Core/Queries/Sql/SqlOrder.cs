@@ -18,6 +18,7 @@ internal sealed class SqlOrder : IEqualityComparer<object?>
         (object?[] one, object?[] other) => CompareLists(one, other),
         (SqlObject one, SqlObject other) => CompareLists(Sorted(one), Sorted(other)),
         (SqlOpaque one, SqlOpaque other) => one.Encoded.AsSpan().SequenceCompareTo(other.Encoded),
+        (Postgres.PgValue one, Postgres.PgValue other) => one.CompareTo(other),
         _ when IsNumber(left) && IsNumber(right) => CompareNumbers(left, right),
         _ => Rank(left) - Rank(right),
     };

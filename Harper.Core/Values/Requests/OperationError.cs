@@ -40,6 +40,9 @@ public sealed class OperationError(int status, string message) : Exception(messa
     /// <summary>Writes further properties of the answer beside <c>error</c>, such as the two lists of a permission failure.</summary>
     public Action<Utf8JsonWriter>? Details { get; init; }
 
+    /// <summary>The SQLSTATE, and the offset in the statement; null: the state follows from the status.</summary>
+    internal (string State, int? At)? Sql { get; init; }
+
     public static OperationError Bad(string message) => new(400, message);
 
     public static OperationError NotFound(string message) => new(404, message);

@@ -9,19 +9,29 @@ using Harper.Core.Sql;
 namespace Harper.Actors.Operations.Sql;
 
 /// <summary>Owns what one run of a statement uses: its session, its deadline, its memory and its scratch file.</summary>
-internal sealed class SqlHost(DataSession session, SqlSettings settings, WatchedStatement? watched = null) : ISqlHost, IDisposable
+internal sealed class SqlHost(DataSession session, SqlSettings settings, WatchedStatement? watched = null) : ISqlHost, ISqlNode, IDisposable
 {
     private readonly Dictionary<(DatabaseName, TableName), TableAccess> _tables = [];
     private readonly ScratchFile _scratch = new(settings.ScratchFolder);
     private ReadSlices _slices = session.Slices(CancellationToken.None);
     private CancellationToken _cancellation;
 
-    public static SqlHost Of(SqlStatement statement, DataSession session, SqlSettings settings)
+    public static SqlHost Of(string text, SqlTarget? target, DataAccess data, Caller caller, SqlSettings settings)
     {
-        var watched = new WatchedStatement(settings.Operations, session.Caller, statement);
+        var (session, watched) = (data.Open(caller), new WatchedStatement(settings.Operations, caller, text, target));
         session.Statement = watched;
-        return new SqlHost(session, settings, watched);
+        return new SqlHost(session, settings, watched) { Directory = data.Databases };
     }
+
+    public DataSession Session => session;
+
+    ISqlNode ISqlHost.Node => this;
+
+    public Core.Permissions.RolePermission Sight => session.Caller.Sight;
+
+    public IEnumerable<Core.Schema.DatabaseCatalog> Databases => Directory?.All.Select(database => database.Engine.Catalog) ?? [];
+
+    private Databases.IDatabaseDirectory? Directory { get; init; }
 
     public IQueryScope Scope => session;
 
@@ -63,6 +73,14 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     public long WriteScratch(ReadOnlySpan<byte> bytes) => _scratch.Append(bytes);
 
     public void ReadScratch(long offset, Span<byte> into) => _scratch.Read(offset, into);
+
+    public Guid NewId() => Guid.NewGuid();
+
+    public async Task SleepAsync(double seconds)
+    {
+        for (var began = settings.Time.GetTimestamp(); settings.Time.GetElapsedTime(began).TotalSeconds < seconds; CheckDeadline())
+            await Task.Delay(10, _cancellation).ConfigureAwait(false);
+    }
 
     public void Dispose()
     {

@@ -23,6 +23,12 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
 
     public IEnumerable<OperationEntry> Entries => [new("sql", OperationAccess.User, RunAsync) { Demand = _ => AccessDemand.Nothing, Prepare = Prepare }];
 
+    internal static void CheckListed(Caller caller, string operation)
+    {
+        if (caller is { SuperUser: false, Role.Operations: { } listed } && !listed.Contains(operation))
+            throw OperationError.Forbidden($"Operation '{operation}' is not in the 'operations' list of this role");
+    }
+
     private Prepared.PreparedQuery? Prepare(OperationCall first) => SqlStatement.Parse(first.Fields, settings.Operations.Memory).Target is not null ? null
         : new(first, first.Fields.Has("parameters") ? "parameters" : "sql", call =>
             SqlStatement.Parse(call.Fields, settings.Operations.Memory) is { Target: null } statement ? Read(statement, call.Caller) : null);
@@ -47,9 +53,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
         if (call.Origin == CallOrigin.Job) throw OperationError.Bad("Only a SELECT can be exported");
         DatabaseLookup.RefuseSystem(target.Database);
         // Otherwise a role with the operations of read_only could write.
-        var operation = target.Mode.ToString().ToLowerInvariant();
-        if (call.Caller is { SuperUser: false, Role.Operations: { } listed } && !listed.Contains(operation))
-            throw OperationError.Forbidden($"Operation '{operation}' is not in the 'operations' list of this role");
+        CheckListed(call.Caller, target.Mode.ToString().ToLowerInvariant());
         var check = new FieldCheck(call.Fields);
         var confirmation = ConfirmationWish.Parse(check, call.Fields);
         var maySkip = check.Flag(WriteSteps.Allowance) ?? false;
@@ -76,7 +80,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
     /// <summary>Finds the mistakes in the statement before the first byte is written.</summary>
     private OperationAnswer Read(SqlStatement statement, Caller caller)
     {
-        var host = SqlHost.Of(statement, data.Open(caller), settings);
+        var host = SqlHost.Of(statement.Text, statement.Target, data, caller, settings);
         try
         {
             var write = statement.Read(host);
@@ -97,8 +101,8 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
     private async Task<WriteOutcome> WriteAsync(
         SqlStatement statement, SqlTarget target, Caller caller, ConfirmationWish confirmation, bool maySkip, CancellationToken cancellation)
     {
-        var session = data.Open(caller);
-        using var host = SqlHost.Of(statement, session, settings);
+        using var host = SqlHost.Of(statement.Text, target, data, caller, settings);
+        var session = host.Session;
         host.Begin(cancellation);
         var table = session.Table(target.Database, target.Table, DataOperations.Needed(target.Mode), target.Attributes);
         session.ReadsKeysAfterCommit = true;

@@ -6,14 +6,16 @@ using Harper.Core.Sql.Planning;
 namespace Harper.Actors.Operations.Sql;
 
 /// <summary>A statement with all its searches.</summary>
-internal sealed class WatchedStatement(OperationSettings settings, Caller caller, SqlStatement statement) : WatchedQuery(settings, caller)
+internal sealed class WatchedStatement(OperationSettings settings, Caller caller, string text, SqlTarget? target) : WatchedQuery(settings, caller)
 {
     /// <summary>Null: it reads nothing, or has failed before it was planned.</summary>
     public SelectPlan? Planned { get; set; }
 
+    public static string LineOf(object?[] step) => $"{step[0]}{(step[1] is null ? "" : " ")}{step[1]}: {step[2]}";
+
     protected override string Kind => "sql";
 
-    protected override string Text => statement.Text;
+    protected override string Text => text;
 
     protected override IEnumerable<string> Plan
     {
@@ -21,7 +23,7 @@ internal sealed class WatchedStatement(OperationSettings settings, Caller caller
         {
             try
             {
-                return [.. PlanSteps.Of(Planned, statement.Target).Select(step => $"{step[0]}{(step[1] is null ? "" : " ")}{step[1]}: {step[2]}")];
+                return [.. PlanSteps.Of(Planned, target).Select(LineOf)];
             }
             catch (Exception ended) when (ended is OperationError or OperationCanceledException or Core.Storage.StoreException)
             {

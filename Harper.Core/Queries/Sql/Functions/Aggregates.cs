@@ -58,6 +58,8 @@ internal static class Aggregates
         "SUM" => (_, _) => new Total(isMean: false),
         "DECIMAL_SUM" => (_, _) => new DecimalFunctions.Sum(),
         "AVG" or "MEAN" => (_, _) => new Total(isMean: true),
+        Postgres.PgAggregates.ExactSum => (_, _) => new Postgres.PgAggregates.ExactTotal(),
+        Postgres.PgAggregates.Squares => (_, _) => new Postgres.PgAggregates.SumOfSquares(),
         "PROD" => (_, _) => new Numbers(1d, NumberFunctions.Multiply, (product, count) => count == 0 ? null : product),
         "MIN" => (_, _) => new Extreme(-1),
         "MAX" => (_, _) => new Extreme(1),

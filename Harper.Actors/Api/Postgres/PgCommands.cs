@@ -1,0 +1,73 @@
+using Harper.Core.Postgres;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>Runs the statements about a session and its transaction.</summary>
+internal sealed class PgCommands(PgSession session, PgReplies replies)
+{
+    private readonly PgTransaction _transaction = session.Transaction;
+
+    public static void NeedBlock(PgTransaction transaction, string command)
+    {
+        if (!transaction.IsInBlock) throw PgError.Of("25P01", $"{command} can only be used in transaction blocks");
+    }
+
+    /// <returns>The tag; empty: there was no statement.</returns>
+    public ValueTask<string> RunAsync(PgStatement statement) => statement switch
+    {
+        PgStatement.Set set => new(Set(set)),
+        PgStatement.Command { Tag: "COMMIT" or "ROLLBACK", Name: null } end => EndAsync(end.Tag == "COMMIT" && !_transaction.HasFailed),
+        PgStatement.Command command => RunAsync(command.Tag, command.Name!),
+        _ => new(""),
+    };
+
+    private string Set(PgStatement.Set set)
+    {
+        if (set.Tag is not ("SET" or "RESET"))
+        {
+            // The block opens first. If a mode is refused, the statements that follow must not commit one by one.
+            if (_transaction.IsInBlock) replies.Warning("25001", "there is already a transaction in progress");
+            (_transaction.IsInBlock, _) = (true, _transaction.Began);
+        }
+
+        foreach (var (name, value) in set.Values) _transaction.Set(settings => settings.With(name, value ?? _transaction.First.Find(name) ?? ""), set.IsLocal);
+        return set.Tag;
+    }
+
+    private async ValueTask<string> EndAsync(bool commits)
+    {
+        if (!_transaction.IsInBlock) replies.Warning("25P01", "there is no transaction in progress");
+        await session.ClosePortalsAsync().ConfigureAwait(false);
+        if (commits) await session.CommitAsync().ConfigureAwait(false);
+        else _transaction.RollBack();
+        return commits ? "COMMIT" : "ROLLBACK";
+    }
+
+    private async ValueTask<string> RunAsync(string tag, string name)
+    {
+        switch (tag)
+        {
+            case "SAVEPOINT" or "RELEASE" or "ROLLBACK":
+                NeedBlock(_transaction, "A savepoint");
+                if (tag == "SAVEPOINT") _transaction.Save(name);
+                else _transaction.Release(name, isUndone: tag == "ROLLBACK");
+                break;
+            case "DEALLOCATE":
+                _ = session.Prepared(name);
+                session.Forget(name);
+                break;
+            case "CLOSE CURSOR":
+                _ = session.Portal(name);
+                await session.ClosePortalAsync(name).ConfigureAwait(false);
+                break;
+            case "DISCARD ALL" when _transaction.IsInBlock:
+                throw PgError.Of("25001", "DISCARD ALL cannot run inside a transaction block");
+        }
+
+        if (tag is "DISCARD ALL" or "RESET") _transaction.Set(_ => _transaction.First, isLocal: false);
+        if (tag is "DISCARD ALL" or "DEALLOCATE ALL") session.ForgetAll();
+        if (tag is "DISCARD ALL" or "CLOSE CURSOR ALL") await session.ClosePortalsAsync().ConfigureAwait(false);
+        return tag;
+    }
+}

@@ -1,0 +1,192 @@
+using System.Security.Cryptography;
+using Harper.Actors.Describe;
+using Harper.Core.Postgres;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>Answers the messages of one client that has logged in: simple queries, and the steps of extended ones.</summary>
+internal sealed class PgConversation(PgServer server, PgChannel channel, PgSession session)
+{
+    private readonly PgReplies _replies = channel.Replies;
+    private readonly PgTransaction _transaction = session.Transaction;
+    private readonly PgExecution _execution = new(session, channel);
+    private readonly CancellationTokenSource _leaving = new(), _ending = new();
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private PgSettings? _reported;
+    private PgMessage? _ahead;
+    private string _text = "";
+    private bool _skipsToSync, _isReady;
+
+    /// <summary>Whoever knows it may cancel the running statement.</summary>
+    public int Secret { get; } = RandomNumberGenerator.GetInt32(int.MinValue, int.MaxValue);
+
+    public PgSession Session => session;
+
+    public Task Ended => _ended.Task;
+
+    public static PgFarewell SentAway() => new("57P01", "terminating connection because the node stops or leaves its cluster: connect to another one");
+
+    public async Task RunAsync()
+    {
+        try
+        {
+            channel.Ending = _ending.Token;
+            _replies.Welcome(_transaction.Settings.ProcessId, Secret);
+            await ReadyAsync().ConfigureAwait(false);
+            while ((_ahead ?? await NextAsync().ConfigureAwait(false)) is { Kind: not 'X' } message)
+            {
+                (_ahead, _isReady, _skipsToSync) = (null, false, _skipsToSync && message.Kind != 'S');
+                if (!_skipsToSync) await AnswerAsync(message).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await session.DisposeAsync().ConfigureAwait(false);
+            _ended.SetResult();
+        }
+    }
+
+    /// <summary>Safe for any thread.</summary>
+    /// <param name="isAtOnce">False: after its transaction.</param>
+    public void End(bool isAtOnce)
+    {
+        _ = (isAtOnce ? _ending : _leaving).CancelAsync();
+        if (isAtOnce) session.Cancel();
+    }
+
+    private async ValueTask<PgMessage> NextAsync()
+    {
+        var (limits, holds) = (server.Parts.Limits, _transaction.Pending.Count > 0 || session.HasOpenRows);
+        var (patience, mayLeave) = (holds ? limits.Holding : limits.Idle, _isReady && !holds);
+        if (_transaction.IsInBlock && _transaction.Settings.Timeout("idle_in_transaction_session_timeout") is { } own && own < patience) patience = own;
+        var message = await channel.ReadAsync(patience, hasKind: true, mayLeave ? _leaving.Token : default).ConfigureAwait(false);
+        return _ending.IsCancellationRequested || (mayLeave && server.WhyNoClients is not null) ? throw SentAway() : message;
+    }
+
+    private async ValueTask AnswerAsync(PgMessage message)
+    {
+        var isWhole = message.Kind is 'Q' or 'S' or 'F';
+        try
+        {
+            await StepAsync(message).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not (IOException or PgFarewell))
+        {
+            if (failure is OperationCanceledException && _ending.IsCancellationRequested) throw SentAway();
+            _replies.Error(server.ErrorOf(failure), _text, isFatal: false);
+            _transaction.Fail();
+            _skipsToSync = !isWhole;
+        }
+
+        if (isWhole) await ReadyAsync().ConfigureAwait(false);
+        else if (_skipsToSync || _replies.IsFull || message.Kind == 'H') await channel.FlushAsync().ConfigureAwait(false);
+    }
+
+    private ValueTask StepAsync(PgMessage message) => message.Kind switch
+    {
+        'Q' => QueryAsync(message.Text()),
+        'P' => ParseAsync(message.Name(), message.Text(), message.List(message.Int32)),
+        'B' => BindAsync(message),
+        'D' => Describe(IsPortal(message), message.Name()),
+        'E' => ExecuteAsync(session.Portal(message.Name()), message.Int32()),
+        'C' => CloseAsync(IsPortal(message), message.Name()),
+        'S' => _transaction.IsInBlock ? default : session.CommitAsync(),
+        'F' => throw PgError.NotServed("a fast-path function call"),
+
+        // What is left of a COPY that has failed is passed over.
+        'H' or 'd' or 'c' or 'f' => default,
+        _ => throw new PgFarewell("08P01", $"invalid frontend message type {(int)message.Kind}"),
+    };
+
+    private static bool IsPortal(PgMessage message) =>
+        message.Letter() switch { 'P' => true, 'S' => false, _ => throw PgError.Protocol("invalid message subtype") };
+
+    private async ValueTask ReadyAsync()
+    {
+        if (!_transaction.IsInBlock) await session.ClosePortalsAsync().ConfigureAwait(false);
+        foreach (var name in ReferenceEquals(_reported, _transaction.Settings) ? [] : PgSettings.Reported)
+            if (_transaction.Settings[name] != _reported?[name]) _replies.Parameter(name, _transaction.Settings[name]);
+        (_reported, _isReady, _text) = (_transaction.Settings, true, "");
+        session.Release();
+        _replies.Ready(_transaction.HasFailed ? 'E' : _transaction.IsInBlock ? 'T' : 'I');
+        await channel.FlushAsync().ConfigureAwait(false);
+    }
+
+    private List<PgStatement> Parse(string text)
+    {
+        session.Hold((long)text.Length * PgParser.CostOfChar);
+        return PgParser.Parse(_text = text);
+    }
+
+    /// <summary>All statements of one query are one transaction, unless they say otherwise.</summary>
+    private async ValueTask QueryAsync(string text)
+    {
+        var statements = Parse(text);
+        foreach (var (place, statement) in statements.Index())
+        {
+            var portal = new PgPortal(new PgPrepared(statement, [], null), _ => [], []) { DescribesItself = true };
+            await session.AddAsync("", portal).ConfigureAwait(false);
+            await RunAsync(portal, long.MaxValue, isLast: place == statements.Count - 1).ConfigureAwait(false);
+            if (_replies.IsFull) await channel.FlushAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask ParseAsync(string name, string text, int[] oids)
+    {
+        if (name.Length == 0) session.Forget(name);
+        var statement = Parse(text) is [var only] ? only : throw PgError.Syntax("cannot insert multiple commands into a prepared statement");
+        var types = oids.Select(oid => oid == 0 ? PgType.Unknown : PgType.Find(oid) ?? throw PgError.NotServed($"a parameter of the type with OID {oid}"));
+        await _execution.PrepareAsync(name, statement, [.. types]).ConfigureAwait(false);
+        _replies.Bare(PgReplies.Parsed);
+    }
+
+    private async ValueTask BindAsync(PgMessage message)
+    {
+        var (bytes, name, prepared, formats, values) = (message.Rest.Length, message.Name(), session.Prepared(message.Name()), message.Formats(),
+            message.List(message.Value));
+        if (values.Length != prepared.Types.Length)
+            throw PgError.Protocol($"bind message supplies {values.Length} parameters, but {prepared.Types.Length} are required");
+        formats = PgMessage.Each(formats, values.Length);
+        await session.AddAsync(name, new PgPortal(prepared, Read, message.Formats()) { Bytes = (long)bytes * PgParser.CostOfChar / 4 }).ConfigureAwait(false);
+        _replies.Bare(PgReplies.Bound);
+
+        object?[] Read(PgContext context) => [.. prepared.Types.Select((type, place) => values[place] is not { } value ? null
+            : formats[place] ? PgBinary.Read(value.Span, type, context) : PgText.Parse(PgBinary.Utf8(value.Span), type, context))];
+    }
+
+    private ValueTask Describe(bool isPortal, string name)
+    {
+        var portal = isPortal ? session.Portal(name) : null;
+        var prepared = portal?.Prepared ?? session.Prepared(name);
+        if (portal is null) _replies.Types(prepared.Types);
+        _replies.Describe(portal?.Columns ?? prepared.Columns, portal?.Formats ?? []);
+        return default;
+    }
+
+    /// <summary>
+    /// A write that is followed by Sync commits before it answers, so it can run again unseen. No client waits for an answer before its next message.
+    /// </summary>
+    private async ValueTask ExecuteAsync(PgPortal portal, int most)
+    {
+        if (portal.Prepared.Statement is PgStatement.Insert or PgStatement.Change && !_transaction.IsInBlock) _ahead = await NextAsync().ConfigureAwait(false);
+        await RunAsync(portal, most > 0 ? most : long.MaxValue, isLast: _ahead?.Kind == 'S').ConfigureAwait(false);
+    }
+
+    private async ValueTask RunAsync(PgPortal portal, long most, bool isLast)
+    {
+        _text = portal.Prepared.Statement.Text;
+        server.CountStatement();
+        var tag = await _execution.RunAsync(portal, most, isLast).ConfigureAwait(false);
+        if (isLast && !_transaction.IsInBlock) await session.CommitAsync().ConfigureAwait(false);
+        if (tag is [_, ..]) _replies.Complete(tag);
+        else _replies.Bare(tag is null ? PgReplies.Suspended : PgReplies.NoStatement);
+    }
+
+    private async ValueTask CloseAsync(bool isPortal, string name)
+    {
+        if (isPortal) await session.ClosePortalAsync(name).ConfigureAwait(false);
+        else session.Forget(name);
+        _replies.Bare(PgReplies.Closed);
+    }
+}

@@ -1,0 +1,135 @@
+using Harper.Actors.Describe;
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Postgres;
+using Harper.Core.Sql;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Postgres;
+using static Harper.Core.Sql.Postgres.PgStatement;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>Describes and runs the statements of a session, and sends their rows while they are read.</summary>
+internal sealed class PgExecution(PgSession session, PgChannel channel)
+{
+    private static readonly PgField[] OfPlan = [new("QUERY PLAN", PgType.Text)];
+
+    private readonly PgReplies _replies = channel.Replies;
+    private readonly PgTransaction _transaction = session.Transaction;
+
+    /// <param name="given">The types of the first parameters, as far as the client names them.</param>
+    public async ValueTask PrepareAsync(string name, PgStatement statement, PgType[] given)
+    {
+        await AdmitAsync(statement).ConfigureAwait(false);
+        PgType[] types = [.. given, .. Enumerable.Repeat(PgType.Unknown, Math.Max(0, statement.Parameters - given.Length))];
+        using var host = session.HostOf(statement, default);
+        var columns = Describe(statement, await PgLowering.OfAsync(statement, _transaction.ContextOf(host), types, null).ConfigureAwait(false));
+        session.Add(name, new PgPrepared(statement, Array.ConvertAll(types, type => type == PgType.Unknown ? PgType.Text : type), columns));
+    }
+
+    /// <returns>The tag of the command; null: it has given the most rows, and may have more.</returns>
+    public async ValueTask<string?> RunAsync(PgPortal portal, long most, bool isLast)
+    {
+        await AdmitAsync(portal.Prepared.Statement).ConfigureAwait(false);
+        switch (portal.Prepared.Statement)
+        {
+            case Prepare prepare:
+                await PrepareAsync(prepare.Name, prepare.Inner, [.. prepare.Types]).ConfigureAwait(false);
+                return "PREPARE";
+            case Declare declare:
+                PgCommands.NeedBlock(_transaction, "DECLARE CURSOR");
+                var declared = new PgPortal(portal.Prepared, portal.Values, []) { Bytes = portal.Bytes };
+                await session.AddAsync(declare.Name, declared).ConfigureAwait(false);
+                await session.WatchAsync(declared, () => SendAsync(declared, null, 0, isLast)).ConfigureAwait(false);
+                return "DECLARE CURSOR";
+            case Fetch fetch:
+                var cursor = session.Portal(fetch.Name);
+                if (most < fetch.Count) throw PgError.NotServed("FETCH under a limit of rows");
+                var moved = await session.WatchAsync(cursor, () => SendAsync(cursor, fetch.IsMove ? null : portal, fetch.Count, false)).ConfigureAwait(false);
+                return $"{(fetch.IsMove ? "MOVE" : "FETCH")} {moved}";
+            case Set or Command or Empty:
+                return await new PgCommands(session, _replies).RunAsync(portal.Prepared.Statement).ConfigureAwait(false);
+            default:
+                var sent = await session.WatchAsync(portal, () => SendAsync(portal, portal, most, isLast)).ConfigureAwait(false);
+                return sent == most ? null : portal.Tag ?? $"SELECT {sent}";
+        }
+    }
+
+    private static PgQuery? QueryOf(PgStatement statement) =>
+        statement switch { Read read => read.Query, Show show => show.Query, Declare cursor => cursor.Query, CopyOut copy => copy.Query, _ => null };
+
+    private static IEnumerable<object?[]> Steps(PgStatement statement, PgLowering lowering)
+    {
+        var write = statement is Write written ? new WriteLowering(written, lowering) : null;
+        var plan = lowering.Plan(write?.NewRows ?? write?.Change!.Query ?? lowering.Query(QueryOf(statement)!).Query);
+        var target = write is null ? null : new SqlTarget(write.Table.Database, write.Table.Definition.Name, write.Mode, []);
+        return PlanSteps.Of(plan, target).Select(object?[] (step) => [WatchedStatement.LineOf(step)]);
+    }
+
+    private ValueTask AdmitAsync(PgStatement statement) => _transaction.HasFailed && statement is not (Empty or Command { Tag: "COMMIT" or "ROLLBACK" })
+        ? throw PgError.Of("25P02", "current transaction is aborted, commands ignored until end of transaction block") : session.CheckRightsAsync();
+
+    private PgField[]? Describe(PgStatement statement, PgLowering lowering)
+    {
+        var columns = statement switch
+        {
+            Explain explain => Describe(explain.Inner, lowering),
+            Write write => PgField.Of(new WriteLowering(write, lowering).Returning),
+            Fetch { IsMove: false } fetch => session.Portal(fetch.Name).Columns,
+            Execute execute => session.Prepared(execute.Name).Columns,
+            _ => QueryOf(statement) is { } query ? PgField.Of(lowering.Query(query)) : null,
+        };
+        return statement is Explain ? OfPlan : statement is Declare or CopyOut ? null : columns;
+    }
+
+    /// <param name="asker">Says how the rows are wanted; null: they are passed over.</param>
+    private async ValueTask<long> SendAsync(PgPortal portal, PgPortal? asker, long most, bool isLast)
+    {
+        if (portal.Context is null) await BeginAsync(portal, portal.Prepared, portal.Values(portal.Open(session)), isLast).ConfigureAwait(false);
+        var (count, formats) = (0L, portal.Columns is { } columns ? PgMessage.Each(asker?.Formats ?? [], asker?.Prepared.Checked(columns)!.Length ?? 0) : []);
+        if (asker is { DescribesItself: true } && portal.Columns is not null) _replies.Describe(portal.Columns, []);
+        for (; count < most && portal.Rows is { } rows && await rows.MoveNextAsync().ConfigureAwait(false); count++)
+        {
+            if (asker is not null) _replies.Row(rows.Current, portal.Columns!, formats, portal.Context!);
+            if (_replies.IsFull) await channel.FlushAsync().ConfigureAwait(false);
+        }
+
+        if (count < most) await portal.DisposeAsync().ConfigureAwait(false);
+        return count;
+    }
+
+    private async ValueTask BeginAsync(PgPortal portal, PgPrepared prepared, object?[] values, bool isLast)
+    {
+        if (prepared.Statement is Write)
+        {
+            await WriteAsync(portal, prepared, values, isLast).ConfigureAwait(false);
+            return;
+        }
+
+        if (prepared.Statement.Tables.Count > 0) _transaction.NoteRead();
+        var lowering = await PgLowering.OfAsync(prepared.Statement, portal.Context!, prepared.Types, values).ConfigureAwait(false);
+        if (prepared.Statement is Execute execute && session.Prepared(execute.Name) is var named)
+            await BeginAsync(portal, named, lowering.Arguments(execute.Arguments, named.Types), isLast).ConfigureAwait(false);
+        else if (prepared.Statement is Explain explain)
+            (portal.Tag, portal.Columns, portal.Rows) = ("EXPLAIN", OfPlan, Steps(explain.Inner, lowering).ToAsyncEnumerable().GetAsyncEnumerator());
+        else if (lowering.Query(QueryOf(prepared.Statement) ?? throw PgError.NotServed("a cursor or EXECUTE for this command")) is var query
+            && prepared.Statement is CopyOut copy)
+            portal.Tag = $"COPY {await new PgCopy(session, channel, copy.Format).SendAsync(query, lowering).ConfigureAwait(false)}";
+        else
+            (portal.Tag, portal.Columns, portal.Rows) = (prepared.Statement is Show ? "SHOW"
+                : null, PgField.Of(query), lowering.Rows(query.Query).GetAsyncEnumerator());
+    }
+
+    private async ValueTask WriteAsync(PgPortal portal, PgPrepared prepared, object?[] values, bool isLast)
+    {
+        if (_transaction.Settings["transaction_read_only"] == "on") throw PgError.Of("25006", "cannot write in a read-only transaction");
+        _ = PgMessage.Each(prepared.Columns is null ? [] : portal.Formats, prepared.Columns?.Length ?? 0);
+        var copied = prepared.Statement is CopyIn copy ? await new PgCopy(session, channel, copy.Format).ReceiveAsync(copy).ConfigureAwait(false) : default;
+
+        // Each run of the write is listed as a query of its own.
+        ((SqlHost)portal.Context!.Host).EndReading();
+        (portal.Tag, portal.Columns, var rows) = await _transaction.WriteAsync(new(session, prepared, values, copied), isLast, portal.Cancelling.Token)
+            .ConfigureAwait(false);
+        portal.Rows = rows.ToAsyncEnumerable().GetAsyncEnumerator();
+        if (_transaction.Pending.Count > 0) session.Hold(0);
+    }
+}

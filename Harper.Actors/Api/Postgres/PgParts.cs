@@ -1,0 +1,27 @@
+using System.IO.Pipelines;
+using Akka.Actor;
+using Harper.Actors.Data;
+using Harper.Actors.Operations;
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Operations;
+using Harper.Core.Postgres;
+using Microsoft.Extensions.Logging;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>Gives the caller of a connection with the rights that it has now. It is the same object while these stay the same.</summary>
+/// <exception cref="OperationError">401: the log-in no longer holds.</exception>
+internal delegate ValueTask<Caller> PgLogIn();
+
+/// <summary>What the host gives to the port of PostgreSQL's protocol.</summary>
+/// <param name="LogInOf">Takes a user's name and a password or a token.</param>
+/// <param name="WhyNoClients">Null: the node serves.</param>
+/// <param name="Adopt">Starts a child of the node's root.</param>
+internal sealed record PgParts(
+    DataAccess Data, SqlSettings Sql, PgLimits Limits, Func<string, string, PgLogIn> LogInOf, Func<string?> WhyNoClients,
+    Func<Props, string, Task<IActorRef>> Adopt, ILogger Log);
+
+/// <summary>What the host knows of one connection.</summary>
+/// <param name="IsPrivate">A password may cross it.</param>
+/// <param name="SecureAsync">Begins TLS, and serves the connection anew within it; null: that is not offered.</param>
+internal sealed record PgSocket(IDuplexPipe Pipe, bool IsPrivate, Func<Task>? SecureAsync, CancellationToken Closed);

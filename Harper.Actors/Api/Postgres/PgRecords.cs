@@ -1,0 +1,190 @@
+using System.Collections.Immutable;
+using Harper.Actors.Data;
+using Harper.Actors.Operations;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.Search;
+using Harper.Core.Sql;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Sql.Syntax;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>Turns the rows of one run of a write into pending writes. The session encodes and checks each as it does for every API.</summary>
+internal sealed class PgRecords(
+    WriteLowering plan, PgLowering lowering, DataSession data, TableAccess access, OperationSettings limits, CancellationToken cancellation)
+{
+    /// <summary>So many records are asked of their holders at once.</summary>
+    private const int Batch = 500;
+
+    private readonly PgTable _table = plan.Table;
+    private readonly string _key = plan.Table.Definition.PrimaryKey;
+    private readonly ShapeCache _shapes = new();
+
+    /// <summary>The keys that this statement has inserted or found in its way, each with its turn.</summary>
+    private readonly Dictionary<object, int> _met = new(SqlOrder.Equality);
+
+    private readonly HashSet<object?> _changed = new(SqlOrder.Equality);
+
+    public PendingRows Pending { get; private set; } = lowering.Context.Pending;
+
+    /// <summary>Stands for the times that the node assigns, until the commit.</summary>
+    public double Now { get; } = lowering.Context.Host.Now.ToUnixTimeMilliseconds();
+
+    /// <param name="isBlind">Stored keys are left to the commit.</param>
+    public async Task InsertAsync(IAsyncEnumerable<object?[]> rows, bool isBlind)
+    {
+        await foreach (var batch in rows.Select(Encoded).Chunk(Batch).ConfigureAwait(false))
+        {
+            var given = batch.Where(one => !isBlind && one.Write is { KeyOrigin: KeyOrigin.Given, HasRandomKey: false });
+            var stored = await FindAsync(given.Select(one => KeyOf(one.Write.Value))).ConfigureAwait(false);
+            foreach (var (write, sent, row) in batch)
+            {
+                await lowering.Run.NextRowAsync().ConfigureAwait(false);
+                var key = KeyOf(write.Value);
+                var same = Current(key, stored);
+                if (await ObstacleAsync(write.Value, same).ConfigureAwait(false) is { } obstacle) Meet(obstacle, row);
+                else if (same is not null) throw Taken(key);
+                else Add(key, null, write, sent, row);
+            }
+        }
+    }
+
+    /// <param name="needsWhole">The commit depends on all attributes of a record, and not only on those that were read.</param>
+    public async Task ChangeAsync(ChangePlan change, bool needsWhole)
+    {
+        ImmutableArray<string>? seen = needsWhole || change.Read.Exists(name => _table.Definition.Find(name) is null) ? null : [.. change.Read];
+        await foreach (var batch in lowering.Rows(change.Query).Where(row => _changed.Add(row[0])).Select(Held).Chunk(Batch).ConfigureAwait(false))
+        {
+            var stored = await FindAsync(batch.Select(row => row[0]!)).ConfigureAwait(false);
+            foreach (var row in batch)
+            {
+                await lowering.Run.NextRowAsync().ConfigureAwait(false);
+
+                // The holders of a spread table give no snapshot, so the record may be newer than the row.
+                if (Current(row[0]!, stored) is not { } before || !IsAsRead(before, change.Read, row[(1 + change.Columns.Count)..]))
+                    throw new OperationError(412, "A record has changed while the statement read it");
+                var condition = new WriteCondition { Match = seen is [] ? [] : [RecordTag.Of(before, seen)], Seen = seen };
+                if (change.Columns is []) data.Delete(access, NameOf(row[0]!), condition);
+                else data.Write(access, WriteMode.Update, NameOf(row[0]!), Changes(change.Columns, row), condition);
+                Add(row[0]!, before, data.LastWrite(access), NameOf(row[0]!).Sent, row);
+            }
+        }
+
+        // Programs match the rows of RETURNING with those that they sent.
+        if (plan is { Inserted: not null, Returning: not null }) plan.Written.Sort((one, other) => _met[KeyOf(one.Record)] - _met[KeyOf(other.Record)]);
+    }
+
+    private static EncodedRecord Kept(EncodedRecord record) => new(record.Shape, record.Values.ToArray());
+
+    private static ReadOnlyMemory<byte> JsonOf(IEnumerable<(PgColumn Column, object? Value)> values)
+    {
+        var record = new SqlObject();
+        foreach (var (column, value) in values) record[column.Name] = value;
+        return SqlCodec.ToJson(record, exact: true);
+    }
+
+    private object KeyOf(EncodedRecord record) => _table.ValueOf(record, _key)!;
+
+    private KeyName NameOf(object key) => KeyName.Of(SqlCodec.Encode(key), _table.Definition.KeyType);
+
+    private object?[] Held(object?[] row)
+    {
+        lowering.Run.Hold(SqlValue.Size(row));
+        return row;
+    }
+
+    private OperationError Taken(object key) => PgError.Of(
+        "23505", $"duplicate key value violates unique constraint \"{_table.Name}_pkey\": key ({_key})=({SqlText.Short(PgValue.Text(key))}) already exists");
+
+    private (LocalWrite Write, RecordKey Sent, object?[] Row) Encoded(object?[] row)
+    {
+        data.Write(access, WriteMode.Insert, null, JsonOf(plan.Inserted!.Zip(row).Where(pair => pair.Second is not null || pair.First.Name != _key)),
+            WriteCondition.New);
+        var writes = data.WritesTo(access);
+        return (writes[^1], writes.NameOf(writes.Count - 1).Sent, plan.Change is null ? [] : Held(row));
+    }
+
+    private ReadOnlyMemory<byte> Changes(List<PgColumn> columns, object?[] row) =>
+        columns.FindIndex(column => column.Name == _key) is >= 0 and var place && SqlOrder.Compare(row[0], row[1 + place]) != 0
+            ? throw PgError.NotServed("changing a primary key", "insert a new record and delete the old one") : JsonOf(columns.Zip(row.Skip(1)));
+
+    private bool IsAsRead(EncodedRecord record, List<string> names, object?[] values) => _table.Definition.Allows(TableFeature.Snapshot)
+        || names.Zip(values).All(read => _table.Definition.Find(read.First) is null || SqlOrder.Compare(_table.ValueOf(record, read.First), read.Second) == 0);
+
+    private EncodedRecord? Current(object key, Dictionary<object, EncodedRecord?> stored) =>
+        Pending.Of(_table).Rows.TryGetValue(key, out var own) ? own : stored.GetValueOrDefault(key);
+
+    private async ValueTask<Dictionary<object, EncodedRecord?>> FindAsync(IEnumerable<object> keys)
+    {
+        var (found, names) = (new Dictionary<object, EncodedRecord?>(SqlOrder.Equality),
+            keys.Where(key => !Pending.Of(_table).Rows.ContainsKey(key)).Select(NameOf).ToList());
+        using var spread = names is [] ? null : data.FindSpread(access, names);
+        foreach (var name in names)
+        {
+            var finding = spread is null ? data.FindAsync(access, name, cancellation) : spread.NextAsync(cancellation);
+            if (await finding.ConfigureAwait(false) is { Record: var record }) found[KeyOf(record)] = Kept(record);
+        }
+
+        return found;
+    }
+
+    /// <summary>The record that has a value of the new one in a column of ON CONFLICT.</summary>
+    private async ValueTask<EncodedRecord?> ObstacleAsync(EncodedRecord record, EncodedRecord? sameKey)
+    {
+        if (sameKey is not null && plan.Arbiters.Exists(column => column.Name == _key)) return sameKey;
+        foreach (var name in plan.Arbiters.Select(column => column.Name).Where(name => name != _key))
+        {
+            if (_table.ValueOf(record, name) is not { } value) continue;
+            var own = Pending.Of(_table).Rows;
+            if (own.Values.FirstOrDefault(other => other is { } kept && Has(kept)) is { } pending) return pending;
+            var query = new SearchQuery(SearchConditions.Compare(_table.Definition, new Field(0, 0, 0, name, null), Comparator.Equals, value));
+            await foreach (var found in lowering.Run.Host.SearchAsync(_table.Database, _table.Definition.Name, query).ConfigureAwait(false))
+                if (Has(found.Record) && !own.ContainsKey(KeyOf(found.Record))) return Kept(found.Record);
+
+            bool Has(EncodedRecord other) => SqlOrder.Compare(_table.ValueOf(other, name), value) == 0;
+        }
+
+        return null;
+    }
+
+    private void Meet(EncodedRecord obstacle, object?[] row)
+    {
+        if (plan.Change is null) return;
+        if (!_met.TryAdd(KeyOf(obstacle), _met.Count)) throw PgError.Of("21000", "ON CONFLICT DO UPDATE command cannot affect row a second time");
+        lowering.Run.Hold(obstacle.Values.Length);
+        plan.Conflicts.Add(new RowAtHand(obstacle, row));
+    }
+
+    private void Add(object key, EncodedRecord? before, LocalWrite write, RecordKey sent, object?[] row)
+    {
+        if (write.HasAdds) throw PgError.NotServed("a JSON object with __op__");
+        if (Pending.Count >= limits.MaxTransactionRecords)
+            throw PgError.Of("54000", $"a transaction has at most {limits.MaxTransactionRecords} writes: commit in parts, or load a file with harper import");
+        Pending.Admit(_table);
+        var (after, bytes) = (write.Mode == WriteMode.Delete ? default(EncodedRecord?) : After(before, write.Value), Pending.Bytes);
+        Pending = Pending.With(_table, key, after, write, sent);
+        var shown = plan.Returning is null ? EncodedRecord.Empty : after ?? before!.Value;
+        lowering.Run.Hold(Pending.Bytes - bytes + shown.Values.Length);
+        if (before is null && plan.Change is not null) _met[key] = _met.Count;
+        plan.Written.Add(new RowAtHand(shown, row));
+    }
+
+    private EncodedRecord After(EncodedRecord? before, EncodedRecord written)
+    {
+        var record = new RecordBuilder(_shapes);
+        if (before is { } old) record.AddAll(old);
+        for (var reader = new RecordReader(written); reader.MoveNext();)
+        {
+            var assigned = _table.Definition.Find(reader.Name)?.Assigned;
+            if (assigned is not (AssignedTime.Created or AssignedTime.Updated)) record.Set(reader.Name, reader.Value);
+            else if (before is null || assigned == AssignedTime.Updated) record.SetNumber(reader.Name, Now);
+        }
+
+        return record.Build();
+    }
+}

@@ -1,0 +1,120 @@
+using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
+using Akka.Actor;
+using Harper.Actors.Node;
+using Harper.Core.Keys;
+using Harper.Core.Memory;
+using Harper.Core.Messages;
+using Harper.Core.Metrics;
+using Harper.Core.Operations;
+using Harper.Core.Sql.Postgres;
+using Microsoft.Extensions.Logging;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>What the clients of PostgreSQL's protocol on one node share (ADR 24). Safe for any thread.</summary>
+internal sealed partial class PgServer
+{
+    /// <summary>How long transactions may go on when the node sends its clients away.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(3);
+
+    private readonly ConcurrentDictionary<int, PgConversation> _clients = new();
+    private readonly ConcurrentDictionary<string, long> _errors = new();
+    private readonly Lazy<Task<IActorRef>> _actor;
+    private volatile bool _isStopping;
+    private long _begun, _statements;
+
+    public PgServer(PgParts parts) => (Parts, _actor) = (parts, new(() => parts.Adopt(PostgresActor.Props(this), NodePaths.Postgres)));
+
+    public PgParts Parts { get; }
+
+    public int Clients => _clients.Count;
+
+    public string? WhyNoClients => _isStopping ? "The node stops" : Parts.WhyNoClients();
+
+    /// <summary>Serves one connection until it ends.</summary>
+    public async Task ServeAsync(PgSocket socket)
+    {
+        using var channel = new PgChannel(socket.Pipe, Parts.Limits, Parts.Data.Memory);
+        try
+        {
+            var process = (int)(Interlocked.Increment(ref _begun) % int.MaxValue);
+            if (await new PgGreeting(this, socket, channel).RunAsync(process).ConfigureAwait(false) is { } session)
+                await ServeAsync(channel, session).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            if (failure is not IOException) await channel.EndAsync(ErrorOf(failure)).ConfigureAwait(false);
+        }
+    }
+
+    public void Cancel(int process, int secret)
+    {
+        if (_clients.TryGetValue(process, out var client) && client.Secret == secret) client.Session.Cancel();
+    }
+
+    /// <summary>Ends each connection after its transaction, and those that are left after a while.</summary>
+    public async Task MoveClientsAsync(bool isStopping)
+    {
+        _isStopping |= isStopping;
+        foreach (var isAtOnce in (bool[])[false, true])
+        {
+            var clients = _clients.Values;
+            foreach (var client in clients) client.End(isAtOnce);
+            await Task.WhenAll(clients.Select(client => client.Ended)).WaitAsync(Grace).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    public void CountStatement() => Interlocked.Increment(ref _statements);
+
+    /// <summary>What a client is told of a failure. One that is not foreseen goes to the log.</summary>
+    public OperationError ErrorOf(Exception failure)
+    {
+        var error = failure switch
+        {
+            OperationError known => known,
+            PgFarewell farewell => farewell.Reason,
+            OperationCanceledException => PgError.Of("57014", "canceling statement due to user request or statement timeout"),
+            OverflowException => PgError.Of("22003", "value out of range"),
+            FormatException or KeyFormatException => PgError.BadArgument(failure.Message),
+            RegexMatchTimeoutException => PgError.Of("2201B", "the pattern took too long for one value: make it simpler"),
+            OutOfMemoryException => MemoryBudget.Short(),
+            _ => null,
+        };
+        if (error is null) LogFailed(Parts.Log, failure);
+        error ??= new OperationError(500, "The node could not do this: see its log");
+        _errors.AddOrUpdate(PgError.StateOf(error), 1, static (_, count) => count + 1);
+        return error;
+    }
+
+    public void AddTo(MetricReading reading)
+    {
+        reading.Add(MetricCatalogue.PostgresClients, Clients);
+        reading.Add(MetricCatalogue.PostgresStatements, Volatile.Read(ref _statements));
+        foreach (var (state, count) in _errors) reading.Add(MetricCatalogue.PostgresErrors, count, state);
+    }
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Serving a client of PostgreSQL's protocol failed")]
+    private static partial void LogFailed(ILogger log, Exception failure);
+
+    private async Task ServeAsync(PgChannel channel, PgSession session)
+    {
+        var (actor, process) = (await _actor.Value.ConfigureAwait(false), session.Transaction.Settings.ProcessId);
+        var conversation = _clients[process] = new PgConversation(this, channel, session);
+        try
+        {
+            actor.Tell(conversation, ActorRefs.NoSender);
+            await conversation.RunAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            _clients.TryRemove(process, out _);
+        }
+    }
+}
+
+/// <summary>An error that ends its connection.</summary>
+internal sealed class PgFarewell(string state, string reason) : Exception(reason)
+{
+    public OperationError Reason => PgError.Of(state, Message);
+}

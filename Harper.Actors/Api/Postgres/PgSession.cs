@@ -1,0 +1,141 @@
+using Harper.Actors.Operations;
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Memory;
+using Harper.Core.Operations;
+using Harper.Core.Postgres;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>What one connection keeps between its messages: its caller, its transaction, its prepared statements and its portals.</summary>
+internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgSettings settings, CancellationToken closed) : IAsyncDisposable
+{
+    private readonly Dictionary<string, PgPrepared> _prepared = [];
+    private readonly Dictionary<string, PgPortal> _portals = [];
+    private readonly MemoryLease _lease = new(parts.Data.Memory);
+    private volatile PgPortal? _running;
+    private long _bytes, _leased;
+
+    public PgParts Parts => parts;
+
+    public Caller Caller { get; private set; } = caller;
+
+    public PgTransaction Transaction { get; } = new(parts, settings);
+
+    public bool IsActive => _running is not null;
+
+    public bool HasOpenRows => _portals.Values.Any(portal => portal.Rows is not null);
+
+    /// <summary>Safe for any thread.</summary>
+    public void Cancel() => _ = _running?.Cancelling.CancelAsync();
+
+    /// <summary>Works on a portal until the client cancels that, goes away, or has waited as long as it wants to.</summary>
+    public async ValueTask<T> WatchAsync<T>(PgPortal portal, Func<ValueTask<T>> work)
+    {
+        using var leaving = closed.Register(portal.Cancelling.Cancel);
+        _running = portal.HasFailed ? throw PgError.Of("55000", "the portal has failed, and cannot be run") : portal;
+        portal.Cancelling.CancelAfter(Transaction.Settings.Timeout("statement_timeout") ?? Timeout.InfiniteTimeSpan);
+        try
+        {
+            return await work().ConfigureAwait(false);
+        }
+        catch
+        {
+            portal.HasFailed = true;
+            await portal.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+        finally
+        {
+            portal.Cancelling.CancelAfter(Timeout.InfiniteTimeSpan);
+            _running = null;
+        }
+    }
+
+    /// <summary>Each statement and each commit has the rights that the user has then. What was begun under others is given up.</summary>
+    public async ValueTask CheckRightsAsync()
+    {
+        var before = Caller;
+        try
+        {
+            SqlOperation.CheckListed(Caller = await logIn().ConfigureAwait(false), "sql");
+        }
+        catch (OperationError refusal) when (refusal.Status is 401 or 403)
+        {
+            throw new PgFarewell("28000", $"terminating connection because its log-in no longer holds: {refusal.Message}");
+        }
+
+        if (!ReferenceEquals(before, Caller) && (Transaction.Pending.Count > 0 || HasOpenRows))
+            throw new PgFarewell("28000", "terminating connection because the user's rights have changed within a transaction, which has written nothing");
+    }
+
+    public async ValueTask CommitAsync()
+    {
+        if (Transaction.Pending.Count > 0) await CheckRightsAsync().ConfigureAwait(false);
+        await Transaction.CommitAsync(Caller).ConfigureAwait(false);
+    }
+
+    public SqlHost HostOf(PgStatement statement, CancellationToken cancellation)
+    {
+        var host = SqlHost.Of(statement.Text, null, parts.Data, Caller, parts.Sql);
+        host.Begin(cancellation);
+        return host;
+    }
+
+    public PgPrepared Prepared(string name) => _prepared.GetValueOrDefault(name) ?? throw PgError.Of("26000", $"prepared statement \"{name}\" does not exist");
+
+    public PgPortal Portal(string name) => _portals.GetValueOrDefault(name) ?? throw PgError.Of("34000", $"cursor \"{name}\" does not exist");
+
+    public void Add(string name, PgPrepared prepared)
+    {
+        if (name.Length > 0 && _prepared.Count >= PgLimits.Prepared)
+            throw PgError.Of("54000", $"a connection has at most {PgLimits.Prepared} prepared statements");
+        Hold(prepared.Bytes);
+        _bytes += _prepared.TryAdd(name, prepared) ? prepared.Bytes : throw PgError.Of("42P05", $"prepared statement \"{name}\" already exists");
+    }
+
+    public async ValueTask AddAsync(string name, PgPortal portal)
+    {
+        if (name.Length == 0) await ClosePortalAsync(name).ConfigureAwait(false);
+        else if (_portals.Count >= PgLimits.Portals) throw PgError.Of("54000", $"a connection has at most {PgLimits.Portals} cursors: close some");
+        Hold(portal.Bytes + portal.Prepared.Bytes);
+        _bytes += _portals.TryAdd(name, portal) ? portal.Bytes + portal.Prepared.Bytes : throw PgError.Of("42P03", $"cursor \"{name}\" already exists");
+    }
+
+    public void Forget(string name) => _bytes -= _prepared.Remove(name, out var gone) ? gone.Bytes : 0;
+
+    public void ForgetAll() => _prepared.Keys.ToList().ForEach(Forget);
+
+    public ValueTask ClosePortalAsync(string name)
+    {
+        if (!_portals.Remove(name, out var gone)) return default;
+        _bytes -= gone.Bytes + gone.Prepared.Bytes;
+        return gone.DisposeAsync();
+    }
+
+    public async ValueTask ClosePortalsAsync()
+    {
+        foreach (var name in _portals.Keys.ToList()) await ClosePortalAsync(name).ConfigureAwait(false);
+    }
+
+    /// <summary>Takes from the node's memory what the session keeps, and so many bytes more until the next <see cref="Release"/>.</summary>
+    public void Hold(long more)
+    {
+        _lease.Need(_bytes + Transaction.Bytes + more);
+        _leased = Math.Max(_leased, _bytes + Transaction.Bytes + more);
+    }
+
+    public void Release()
+    {
+        if (_bytes + Transaction.Bytes >= _leased / 2) return;
+        _lease.Dispose();
+        _leased = 0;
+        Hold(0);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        using (_lease) await ClosePortalsAsync().ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,156 @@
+using Harper.Actors.Operations;
+using Harper.Core.Operations;
+using Harper.Core.Postgres;
+using Harper.Core.Records;
+using Harper.Core.Sql;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>
+/// The transaction of a session. It locks nothing: its writes wait here, and are committed at once on the condition that their records are unchanged.
+/// </summary>
+/// <param name="first">The settings that the session began with.</param>
+internal sealed class PgTransaction(PgParts parts, PgSettings first)
+{
+    private const int LongestPauseMilliseconds = 100, MostRepeated = 1000, TriesOfTakenKey = 5;
+
+    private readonly List<(string Name, State State)> _savepoints = [];
+    private State _before = new(PendingRows.None, first, first), _now = new(PendingRows.None, first, first);
+    private DateTimeOffset? _began;
+    private long _repeatedBytes;
+
+    /// <summary>Its writes with what the client was told of each; null: the client has seen more, so they cannot run again.</summary>
+    private List<(PgWrite Write, PgWritten Told)>? _repeated = [];
+
+    public PgSettings First { get; } = first;
+
+    public PgSettings Settings => _now.Settings;
+
+    public PendingRows Pending => _now.Pending;
+
+    public long Bytes => Pending.Bytes + _repeatedBytes;
+
+    /// <summary>False: it ends with its query, or at the next Sync.</summary>
+    public bool IsInBlock { get; set; }
+
+    public bool HasFailed { get; private set; }
+
+    public DateTimeOffset Began => _began ??= parts.Sql.Time.GetUtcNow();
+
+    public PgContext ContextOf(ISqlHost host) => new(host, Settings, Began) { Pending = Pending };
+
+    public void Set(Func<PgSettings, PgSettings> change, bool isLocal) =>
+        _now = new State(Pending, change(Settings), isLocal ? _now.Lasting : change(_now.Lasting));
+
+    /// <summary>In PostgreSQL the earlier writes would have locked their rows during this read.</summary>
+    public void NoteRead() => _repeated = Pending.Count > 0 ? null : _repeated;
+
+    public void Fail()
+    {
+        if (IsInBlock) HasFailed = true;
+        else RollBack();
+    }
+
+    public void RollBack()
+    {
+        (_now, _began, _repeated, _repeatedBytes, IsInBlock, HasFailed) = (_before, null, [], 0, false, false);
+        _savepoints.Clear();
+    }
+
+    public void Save(string name) => _savepoints.Add(
+        _savepoints.Count < PgLimits.Savepoints ? (name, _now)
+            : throw PgError.Of("54000", $"a transaction has at most {PgLimits.Savepoints} savepoints: release some"));
+
+    public void Release(string name, bool isUndone)
+    {
+        var place = _savepoints.FindLastIndex(point => point.Name == name);
+        if (place < 0) throw PgError.Of("3B001", $"savepoint \"{name}\" does not exist");
+        if (isUndone) (_now, _repeated, HasFailed) = (_savepoints[place++].State, null, false);
+        _savepoints.RemoveRange(place, _savepoints.Count - place);
+    }
+
+    /// <param name="isLast">No statement follows before the transaction ends by itself.</param>
+    public async Task<PgWritten> WriteAsync(PgWrite write, bool isLast, CancellationToken cancellation)
+    {
+        var isAlone = isLast && !IsInBlock && Pending.Count == 0;
+        var (pending, told) = await RepeatAsync(isFirst => write.RunAsync(Pending, isAlone, isFirst, cancellation), cancellation).ConfigureAwait(false);
+        _now = _now with { Pending = pending };
+        if (_repeated?.Count == MostRepeated) _repeated = null;
+        _repeated?.Add((write, told));
+        _repeatedBytes = _repeated is null ? 0 : _repeatedBytes + write.Bytes + SqlValue.Size(told.Rows, depth: -2);
+        return told;
+    }
+
+    /// <summary>The transaction ends, whatever comes of it.</summary>
+    public async ValueTask CommitAsync(Caller caller)
+    {
+        try
+        {
+            if (Pending.Count > 0)
+                await RepeatAsync(async isFirst =>
+                    await StoreAsync(isFirst ? Pending : await AgainAsync().ConfigureAwait(false), caller).ConfigureAwait(false), default)
+                    .ConfigureAwait(false);
+            _before = new State(PendingRows.None, _now.Lasting, _now.Lasting);
+        }
+        finally
+        {
+            RollBack();
+        }
+    }
+
+    /// <summary>No client can cancel a commit, since it would not learn what became of it.</summary>
+    public async Task<Stamp> StoreAsync(PendingRows pending, Caller caller)
+    {
+        if (pending.First is not var (name, _)) return default;
+        var (writes, database) = parts.Data.Writes.Begin(name, 404);
+        foreach (var (write, sent) in pending.Writes.Reverse()) writes.Add(write, sent);
+        using var deadline = new CancellationTokenSource(parts.Sql.Operations.Deadline);
+        try
+        {
+            return (await parts.Data.CommitAsync(caller, database, writes, default, deadline.Token).ConfigureAwait(false)).Stamp;
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or OperationError { Case: not (WriteCase.Refused or WriteCase.Unavailable) })
+        {
+            throw PgError.Of("40003", $"the transaction may have been committed, so read before you repeat it: {failure.Message}");
+        }
+    }
+
+    private static OperationError Overtaken() =>
+        PgError.Of("40001", "could not serialize access due to concurrent update: nothing was written, so repeat the transaction");
+
+    /// <summary>Tries again while another write has come between the reading and the commit.</summary>
+    private async Task<T> RepeatAsync<T>(Func<bool, Task<T>> attempt, CancellationToken cancellation)
+    {
+        var (began, taken) = (parts.Sql.Time.GetTimestamp(), 0);
+        for (var pause = 2; ; pause = Math.Min(2 * pause, LongestPauseMilliseconds))
+        {
+            try
+            {
+                return await attempt(pause == 2).ConfigureAwait(false);
+            }
+            catch (OperationError error)
+                when (error.Status == 412 || (error.Status == 409 && PgError.StateOf(error) == "23505" && _repeated is not null && ++taken < TriesOfTakenKey))
+            {
+                if (parts.Sql.Time.GetElapsedTime(began) > parts.Sql.Operations.ReadDeadline) throw Overtaken();
+                await Task.Delay(Random.Shared.Next(pause), cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>If each write gives the answer that the client has, it is as if they had waited for a lock until now.</summary>
+    private async Task<PendingRows> AgainAsync()
+    {
+        var pending = PendingRows.None;
+        foreach (var (write, told) in _repeated ?? throw Overtaken())
+        {
+            (pending, var now) = await write.RunAsync(pending, isAlone: false, isFirst: false, default).ConfigureAwait(false);
+            if (now.Tag != told.Tag || SqlOrder.Compare(now.Rows, told.Rows) != 0) throw Overtaken();
+        }
+
+        return pending;
+    }
+
+    /// <param name="Lasting">The settings without those of SET LOCAL.</param>
+    private sealed record State(PendingRows Pending, PgSettings Settings, PgSettings Lasting);
+}

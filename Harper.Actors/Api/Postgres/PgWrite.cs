@@ -1,0 +1,98 @@
+using Harper.Actors.Data;
+using Harper.Actors.Operations.Data;
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Operations;
+using Harper.Core.Postgres;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Sql;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Sql.Syntax;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>The answer to a write.</summary>
+internal sealed record PgWritten(string Tag, PgField[]? Columns, object?[][] Rows);
+
+/// <summary>A statement that writes, with all that it needs to run more than once.</summary>
+/// <param name="copied">The data of COPY FROM.</param>
+internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] values, ReadOnlyMemory<byte> copied)
+{
+    private readonly PgStatement.Write _statement = (PgStatement.Write)prepared.Statement;
+    private readonly PgSettings _settings = session.Transaction.Settings;
+    private readonly DateTimeOffset _began = session.Transaction.Began;
+
+    public long Bytes => _statement.Bytes + SqlValue.Size(values) + copied.Length;
+
+    /// <param name="isAlone">It is the whole transaction, and commits.</param>
+    public async Task<(PendingRows Pending, PgWritten Answer)> RunAsync(PendingRows pending, bool isAlone, bool isFirst, CancellationToken cancellation)
+    {
+        using var host = session.HostOf(_statement, cancellation);
+        var context = new PgContext(host, _settings, _began) { Pending = pending };
+
+        // The commit refuses a key that is taken, so the usual INSERT reads nothing.
+        var isBlind = isAlone && isFirst && _statement is PgStatement.CopyIn or PgStatement.Insert { Conflict: null };
+        if (!isBlind && context.Catalog.Find(_statement.Table.Path) is PgTable table)
+            await session.Parts.Data.CatchUpAsync(table.Database, table.Definition.Name, cancellation).ConfigureAwait(false);
+        var lowering = await PgLowering.OfAsync(_statement, context, prepared.Types, values).ConfigureAwait(false);
+        var plan = new WriteLowering(_statement, lowering);
+        var columns = prepared.Checked(PgField.Of(plan.Returning));
+        var records = new PgRecords(plan, lowering, host.Session, Open(plan, host.Session), session.Parts.Sql.Operations, cancellation);
+        try
+        {
+            if (plan.Inserted is { } inserted)
+                await records.InsertAsync(NewRows(plan, inserted, lowering), isBlind).ConfigureAwait(false);
+            if (plan.Change is { } change)
+                await records.ChangeAsync(change, needsWhole: !isAlone || columns is not null || _statement.Tables.Count > 1).ConfigureAwait(false);
+        }
+        finally
+        {
+            host.Session.Discard();
+        }
+
+        var verb = _statement is PgStatement.CopyIn ? "COPY" : plan.Mode == WriteMode.Insert ? "INSERT 0" : plan.Mode.ToString().ToUpperInvariant();
+        var answer = new PgWritten($"{verb} {plan.Written.Count}", columns, await ReturnedAsync(plan, lowering).ConfigureAwait(false));
+        if (!isAlone) return (records.Pending, answer);
+        host.EndReading();
+        Stamp(plan, answer.Rows, records.Now, await session.Transaction.StoreAsync(records.Pending, session.Caller).ConfigureAwait(false));
+        return (pending, answer);
+    }
+
+    private static TableAccess Open(WriteLowering plan, DataSession data)
+    {
+        DatabaseLookup.RefuseSystem(plan.Table.Database);
+        if (plan is { Inserted: not null, Change: { } update }) Allowed(WriteMode.Update, update.Columns);
+        if (plan.Arbiters.Exists(column => !plan.Table.MayRead(column))) throw Denied();
+        return Allowed(plan.Mode, plan.Inserted ?? plan.Change!.Columns);
+
+        OperationError Denied() => PgError.Of("42501", $"permission denied for table {plan.Table.Name}");
+
+        TableAccess Allowed(WriteMode mode, List<PgColumn> columns)
+        {
+            SqlOperation.CheckListed(data.Caller, mode.ToString().ToLowerInvariant());
+            return !plan.Table.Permission.Granted.HasFlag(DataOperations.Needed(mode)) ? throw Denied()
+                : data.Table(plan.Table.Database, plan.Table.Definition.Name, DataOperations.Needed(mode), columns.Select(column => column.Name));
+        }
+    }
+
+    /// <summary>They are computed and printed before the commit, so that no error follows a write that is stored.</summary>
+    private static async Task<object?[][]> ReturnedAsync(WriteLowering plan, PgLowering lowering) => plan.Returning is not var (query, columns) ? []
+        : await lowering.Rows(query).Select(row =>
+        {
+            lowering.Run.Hold(columns.Zip(row, (column, value) => SqlValue.Size(value is null ? null : PgText.Of(value, column.Type, lowering.Context))).Sum());
+            return row;
+        }).ToArrayAsync().ConfigureAwait(false);
+
+    /// <summary>Only the commit gives the times that the node assigns.</summary>
+    private static void Stamp(WriteLowering plan, object?[][] rows, double provisional, Stamp commit)
+    {
+        foreach (var (place, output) in (plan.Returning?.Columns ?? []).Index())
+            foreach (var row in output.Value.Origin is { Column.Attribute.Assigned: AssignedTime.Created or AssignedTime.Updated } ? rows : [])
+                if (provisional.Equals(row[place])) row[place] = output.Type.Form == PgForm.Float ? commit.Version : Math.Floor(commit.Version);
+    }
+
+    private IAsyncEnumerable<object?[]> NewRows(WriteLowering plan, List<PgColumn> columns, PgLowering lowering) =>
+        _statement is PgStatement.CopyIn copy ? new CopiedRows(copied, copy.Format, columns, lowering.Context).Read().ToAsyncEnumerable()
+            : lowering.Rows(plan.NewRows!);
+}

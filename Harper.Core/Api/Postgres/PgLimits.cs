@@ -1,0 +1,20 @@
+namespace Harper.Core.Postgres;
+
+/// <summary>The bounds of one connection. docs/reference/limits.md lists them.</summary>
+internal sealed record PgLimits
+{
+    /// <summary>Of a message before the log-in, which may hold a token.</summary>
+    public const int GreetingBytes = 16 << 10;
+
+    /// <summary>As for a statement over HTTP.</summary>
+    public const int MessageBytes = 4 << 20;
+
+    public const int Prepared = 1000, Portals = 64, Savepoints = 1000;
+
+    public TimeSpan LogIn { get; init; } = TimeSpan.FromSeconds(10);
+
+    public TimeSpan Idle { get; init; } = TimeSpan.FromHours(1);
+
+    /// <summary>How long a client may be silent, or not read, while the node holds writes, a cursor or a part of a message for it.</summary>
+    public TimeSpan Holding { get; init; } = TimeSpan.FromMinutes(5);
+}

@@ -1,0 +1,135 @@
+using System.Text;
+using Harper.Core.Operations;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Storage.Layout;
+
+namespace Harper.Core.Postgres;
+
+/// <summary>Collects the messages to a client. One that fails while it is written leaves nothing behind.</summary>
+internal sealed class PgReplies
+{
+    public const char Parsed = '1', Bound = '2', Closed = '3', Suspended = 's', NoStatement = 'I';
+
+    private const int FullBytes = 32 << 10;
+
+    private ByteBuilder _bytes = new();
+    private int _whole;
+
+    public ReadOnlyMemory<byte> Written => _bytes.WrittenMemory[.._whole];
+
+    public bool IsFull => _whole >= FullBytes;
+
+    public void Clear() => (_bytes, _whole) = (_bytes.Length > 2 * FullBytes ? new ByteBuilder() : _bytes.Clear(), 0);
+
+    /// <summary>The answer to a request for encryption, which is no whole message.</summary>
+    public void Encryption(bool isOffered) => _whole = _bytes.Byte((byte)(isOffered ? 'S' : 'N')).Length;
+
+    public void Bare(char kind) => End(Begin(kind));
+
+    public void AskPassword() => End(Begin('R').UInt32(3));
+
+    public void Welcome(int process, int secret)
+    {
+        End(Begin('R').UInt32(0));
+        End(Begin('K').UInt32((uint)process).UInt32((uint)secret));
+    }
+
+    /// <summary>Tells a newer client that the node speaks version 3.0, without these extensions.</summary>
+    public void Negotiate(List<string> unknown) => End(unknown.Aggregate(Begin('v').UInt32(3 << 16).UInt32((uint)unknown.Count), Text));
+
+    public void Parameter(string name, string value) => End(Text(Text(Begin('S'), name), value));
+
+    public void Ready(char state) => End(Begin('Z').Byte((byte)state));
+
+    public void Complete(string tag) => End(Text(Begin('C'), tag));
+
+    public void Warning(string state, string message) => End(Notice('N', "WARNING", state, message).Byte(0));
+
+    /// <param name="text">The statement that the place of the error counts in.</param>
+    public void Error(OperationError error, string text, bool isFatal)
+    {
+        var to = Notice('E', isFatal ? "FATAL" : "ERROR", PgError.StateOf(error), error.Message);
+        if (error.Sql?.At is { } at && at <= text.Length) Text(to, $"P{text[..at].EnumerateRunes().Count() + 1}");
+
+        // By this routine JDBC and others know that they must prepare the statement again.
+        if (error.Kind is { } routine) Text(to, "R" + routine);
+        End(to.Byte(0));
+    }
+
+    public void Types(PgType[] types) => End(types.Aggregate(Begin('t').UInt16((ushort)types.Length), (to, type) => to.UInt32((uint)type.Oid)));
+
+    /// <param name="columns">Null: the statement gives no rows.</param>
+    public void Describe(PgField[]? columns, bool[] formats)
+    {
+        var to = columns is null ? Begin('n') : Begin('T').UInt16((ushort)columns.Length);
+        foreach (var (column, isBinary) in columns?.Zip(PgMessage.Each(formats, columns.Length)) ?? [])
+        {
+            Text(to, column.Name).UInt32((uint)column.Table).UInt16((ushort)column.Place);
+            to.UInt32((uint)column.Type.Oid).UInt16((ushort)column.Type.Length).UInt32(uint.MaxValue).UInt16(isBinary ? (ushort)1 : (ushort)0);
+        }
+
+        End(to);
+    }
+
+    public void Row(object?[] row, PgField[] columns, bool[] formats, PgContext context) => End(Values(Begin('D'), row, columns, formats, context));
+
+    public void BeginCopy(bool isIn, CopyFormat format, PgField[] columns)
+    {
+        var code = format.IsBinary ? (byte)1 : (byte)0;
+        End(columns.Aggregate(Begin(isIn ? 'G' : 'H').Byte(code).UInt16((ushort)columns.Length), (to, _) => to.UInt16(code)));
+        if (!isIn && format.HasHeader)
+            End(Begin('d').Bytes(Encoding.UTF8.GetBytes((format with { QuotesAll = false }).Line(columns.Select(column => column.Name)))));
+    }
+
+    /// <param name="row">Null: the data ends.</param>
+    /// <param name="isFirst">Drivers expect the binary signature in one message with what follows it.</param>
+    public void Copy(object?[]? row, PgField[] columns, CopyFormat format, PgContext context, bool isFirst)
+    {
+        if (format.IsBinary && Begin('d').Bytes(isFirst ? CopyFormat.Signature : []) is var to)
+            End(row is null ? to.UInt16(ushort.MaxValue) : Values(to, row, columns, PgMessage.Each([true], columns.Length), context));
+        else if (row is not null)
+            End(Begin('d').Bytes(
+                Encoding.UTF8.GetBytes(format.Line(columns.Zip(row, (column, value) => value is null ? null : PgText.Of(value, column.Type, context))))));
+        if (row is null) Bare('c');
+    }
+
+    private static ByteBuilder Values(ByteBuilder to, object?[] row, PgField[] columns, bool[] formats, PgContext context)
+    {
+        var place = 0;
+        try
+        {
+            for (to.UInt16((ushort)columns.Length); place < columns.Length; place++)
+                PgBinary.Write(row[place], columns[place].Type, formats[place], context, to);
+            return to;
+        }
+        catch (OperationError error)
+        {
+            throw PgError.Of(PgError.StateOf(error), $"column \"{columns[place].Name}\": {error.Message}");
+        }
+    }
+
+    private static ByteBuilder Text(ByteBuilder to, string text) => to.Bytes(Encoding.UTF8.GetBytes(text.Replace('\0', '\uFFFD'))).Byte(0);
+
+    private ByteBuilder Notice(char kind, string severity, string state, string message) =>
+        ((string[])["S" + severity, "V" + severity, "C" + state, "M" + message]).Aggregate(Begin(kind), Text);
+
+    private ByteBuilder Begin(char kind)
+    {
+        _bytes.Truncate(_whole);
+        return _bytes.Byte((byte)kind).UInt32(0);
+    }
+
+    private void End(ByteBuilder to)
+    {
+        to.SetUInt32(_whole + 1, (uint)(to.Length - _whole - 1));
+        _whole = to.Length;
+    }
+}
+
+/// <summary>A column of an answer as a client is told of it.</summary>
+/// <param name="Table">With <paramref name="Place"/>, its row of <c>pg_attribute</c>; 0: it is computed.</param>
+internal sealed record PgField(string Name, PgType Type, long Table = 0, int Place = 0)
+{
+    public static PgField[]? Of(Lowered? rows) => rows?.Columns.Select(output => output.Value.Origin is var (table, column)
+        ? new PgField(output.Name, output.Type, table.Oid, table.Columns.IndexOf(column) + 1) : new PgField(output.Name, output.Type)).ToArray();
+}

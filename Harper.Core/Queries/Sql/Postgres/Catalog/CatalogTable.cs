@@ -1,0 +1,63 @@
+using System.Globalization;
+using Harper.Core.Identity;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>A table of <c>pg_catalog</c> or <c>information_schema</c>. Its rows are made from the schemas when a statement reads it.</summary>
+/// <param name="columns">
+/// Each is <c>name:type</c>, or only a name for an oid. <paramref name="rows"/> gives those that begin with an asterisk. The others have the value after
+/// <c>=</c>, null after <c>?</c>, and else false, zero or the empty letter where their type has one.
+/// </param>
+/// <param name="rows">Null: a node has no such things.</param>
+internal sealed class CatalogTable(string name, string columns, Func<PgCatalog, IEnumerable<object?[]>>? rows = null)
+    : PgRelation(name.StartsWith("pg_", StringComparison.Ordinal) ? PgCatalog.Own : PgCatalog.Standard, name)
+{
+    public static readonly CatalogTable[] All = [.. SystemTables.All, .. StandardTables.All];
+
+    /// <summary>Its rows tell the types of columns.</summary>
+    public bool NeedsSamples { get; init; }
+
+    public override IEnumerable<(string Name, PgType Type, bool IsRequired)> Shape => Columns.Select(column => (column.Name, column.Type, false));
+
+    private (string Name, PgType Type, bool IsGiven, object? Value)[] Columns => field ??= [.. columns.Split(' ').Select(Parse)];
+
+    public static CatalogTable? Find(string schema, string name) => Array.Find(All, table => table.Name == name && table.Schema == schema);
+
+    /// <summary>A table of <c>information_schema</c> for the dialect of the other APIs; null: the source is none.</summary>
+    public static RowSource? Standard(TableSource source, ISqlHost host) =>
+        host.Scope.Find(source.Database, source.Table) is not null ? null
+        : Find(PgCatalog.Standard, PgNames.Folded(source.Table.Value))?.RowsFor(new PgCatalog(host, new PgSettings("", DatabaseName.Data.Value)));
+
+    public RowSource RowsFor(PgCatalog catalog) => new MadeRows(Columns.Select(column => column.Name), rows is null ? 1 : 100, () => ReadAsync(catalog));
+
+    private static (string, PgType, bool, object?) Parse(string column)
+    {
+        var parts = column.Trim('*', '?').Split(':', '=');
+        var (type, value) = (PgType.Find(parts.ElementAtOrDefault(1) ?? "oid")!, parts.ElementAtOrDefault(2));
+        return (parts[0], type, column[0] == '*', column[^1] == '?' ? null : type.Category switch
+        {
+            'B' => value == "t",
+            'N' => SqlValue.Numeric(value ?? "0"),
+            _ => value ?? (type == PgType.Letter ? "" : null),
+        });
+    }
+
+    private static object? Held(object? value) => value switch
+    {
+        short or int or long => Convert.ToDouble(value, CultureInfo.InvariantCulture),
+        IEnumerable<int> numbers => numbers.Select(number => Held(number)).ToArray(),
+        _ => value,
+    };
+
+    private async IAsyncEnumerable<object?[]> ReadAsync(PgCatalog catalog)
+    {
+        foreach (var table in NeedsSamples ? catalog.Tables : []) await table.SampleAsync(PendingRows.None).ConfigureAwait(false);
+        foreach (var given in rows?.Invoke(catalog) ?? [])
+        {
+            var next = 0;
+            yield return Array.ConvertAll(Columns, column => column.IsGiven ? Held(given[next++]) : column.Value);
+        }
+    }
+}

@@ -1,0 +1,91 @@
+using Harper.Core.Permissions;
+using static Harper.Core.Sql.Postgres.PgFunction;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>The functions that tell of the session and of the catalog.</summary>
+internal static class PgCatalogFunctions
+{
+    public static IEnumerable<PgFunction> All => [.. OfSession, .. OfObjects, .. Privileges("text"), .. Privileges("oid")];
+
+    private static IEnumerable<PgFunction> OfSession =>
+    [
+        Strict("version", "> text", _ => $"PostgreSQL {PgSettings.Version} (Harper for .NET)"),
+        Strict("current_user session_user current_role user", "> name", a => a.Context.Settings.User),
+        Strict("current_database current_catalog", "> name", a => a.Context.Settings.Database),
+        Strict("current_schema", "> name", a => a.Context.Catalog.Path.FirstOrDefault()),
+        Strict("current_schemas", "bool > _name", a => a[0] is true ? a.Context.Catalog.Path.Prepend(PgCatalog.Own).Distinct() : a.Context.Catalog.Path),
+        Strict("current_setting", "text bool? > text", a => a[1] is true ? a.Context.Settings.Find(a.Text(0)) : a.Context.Settings[a.Text(0)]),
+        Strict("pg_backend_pid", "> int4", a => a.Context.Settings.ProcessId),
+        Strict("pg_is_in_recovery", "> bool", _ => false),
+        Strict("pg_my_temp_schema", "> oid", _ => 0),
+        Strict("pg_is_other_temp_schema pg_relation_is_publishable", "oid > bool", _ => false),
+        Strict("pg_advisory_unlock_all", "> void", _ => ""),
+        Strict("pg_client_encoding getdatabaseencoding", "> name", _ => "UTF8"),
+        Strict("pg_encoding_to_char", "int4 > name", a => a.Whole(0) == 6 ? "UTF8" : throw PgError.NotServed("an encoding other than UTF8")),
+        Rows("pg_get_keywords", "> word:text catcode:char", _ => PgNames.Reserved.Order(StringComparer.Ordinal).Select(word => new object?[] { word, "R" })),
+    ];
+
+    private static IEnumerable<PgFunction> OfObjects =>
+    [
+        Lax("pg_typeof", "any > regtype", a => a.Types[0].Oid),
+        Lax("format_type", "oid int4 > text", a => a[0] is null ? null : a.Context.Catalog.NameOf(a.Whole(0), PgType.Regtype)),
+        .. new[] { PgType.Regclass, PgType.Regtype, PgType.Regnamespace }
+            .Select(type => Strict($"to_{type}", $"text > {type}", a => a.Context.Catalog.FindOid(a.Text(0), type))),
+        Strict("pg_get_userbyid", "oid > name", a => a.Whole(0) == PgCatalog.UserOid ? a.Context.Settings.User : $"unknown (OID={a.Whole(0)})"),
+        Strict("pg_table_is_visible", "oid > bool", a => RelationOf(a, 0) is { } relation ? a.Context.Catalog.IsVisible(relation) : null),
+        Strict("pg_type_is_visible pg_function_is_visible pg_collation_is_visible", "oid > bool", _ => true),
+        Strict("pg_get_indexdef", "oid int4? bool? > text", a => RelationOf(a, 0) is not PgIndex index ? null
+            : a.Whole(1) == 0 ? index.Definition(a.Context.Catalog.NameOf(index.Table, isShort: a[2] is true))
+            : index.Columns.ElementAtOrDefault((int)a.Whole(1) - 1) is { } column ? PgNames.Quoted(column.Name) : ""),
+        Strict("pg_get_constraintdef", "oid bool? > text", a => RelationOf(a, 0) is PgIndex { IsUnique: true } key ? $"{key.Constraint} {key.Keys}" : null),
+        Strict("pg_table_size pg_relation_size pg_total_relation_size", "regclass > int8", a => (RelationOf(a, 0) as PgTable)?.Bytes),
+        Strict("pg_database_size", "any > int8", a =>
+            a.Context.Catalog.Tables.Where(table => Names(a, 0, table.Schema)).Sum(table => table.Bytes)),
+        Strict("pg_size_pretty", "numeric > text", a => Pretty(a.Exact(0).ToDouble())),
+
+        // A node has no comments, defaults, sequences, views, partitions, triggers or functions of users, so there is nothing to describe.
+        Strict("obj_description shobj_description col_description pg_get_expr pg_get_serial_sequence pg_get_viewdef pg_get_partkeydef pg_get_triggerdef "
+            + "pg_get_ruledef pg_get_statisticsobjdef_columns pg_get_function_result pg_get_function_arguments pg_tablespace_location", "any ... > text", _ =>
+                null),
+    ];
+
+    private static IEnumerable<PgFunction> Privileges(string key) => ((string[])["", "name"]).SelectMany(IEnumerable<PgFunction> (user) =>
+    [
+        Strict("has_table_privilege has_any_column_privilege", $"{user} {key} text > bool", a => Allows(a, Own(a, a.Count - 2), column: null)),
+        Strict("has_column_privilege", $"{user} {key} any text > bool", a => Allows(a, Own(a, a.Count - 3), a[a.Count - 2])),
+        Strict("has_schema_privilege has_database_privilege", $"{user} {key} text > bool", a =>
+            Wanted(a).Any(word => word is "usage" or "connect") && a.Context.Catalog.Schemas.Any(schema => Names(a, Own(a, a.Count - 2), schema))),
+    ]);
+
+    private static int Own(PgArguments a, int place) =>
+        place == 0 || a.Text(0) == a.Context.Settings.User ? place : throw PgError.NotServed("asking for the privileges of another user");
+
+    private static bool Names(PgArguments a, int place, string schema) => a[place] is string name ? name == schema : a.Whole(place) == PgCatalog.OidOf(schema);
+
+    private static string[] Wanted(PgArguments a) => PgNames.Split(a.Text(a.Count - 1), ',');
+
+    private static PgRelation? RelationOf(PgArguments a, int place) =>
+        a.Context.Catalog.Find(a[place] is string name ? a.Context.Catalog.OidOf(name, PgType.Regclass) : a.Whole(place));
+
+    private static bool? Allows(PgArguments a, int place, object? column)
+    {
+        if (RelationOf(a, place) is not { } relation) return null;
+        var granted = (relation as PgTable)?.Permission.Granted ?? Grants.Read;
+        if (column is not null && relation is PgTable table)
+        {
+            if ((column is string name ? table.Find(name) : table.Columns.ElementAtOrDefault((int)PgValue.Long(column) - 1)) is not { } found) return null;
+            granted &= ~table.Permission.Missing(found.Name, found.Attribute.IsPrimaryKey, granted);
+        }
+
+        return Wanted(a).Any(word =>
+            (granted & word switch { "select" => Grants.Read, "insert" => Grants.Insert, "update" => Grants.Update, "delete" => Grants.Delete, _ => 0 }) != 0);
+    }
+
+    private static string Pretty(double size)
+    {
+        var (units, unit) = ((string[])["bytes", "kB", "MB", "GB", "TB", "PB"], 0);
+        for (; Math.Abs(size) >= 10_239.5 && unit < units.Length - 1; unit++) size /= 1024;
+        return $"{Math.Round(size, MidpointRounding.AwayFromZero)} {units[unit]}";
+    }
+}

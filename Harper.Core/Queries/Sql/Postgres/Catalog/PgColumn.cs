@@ -1,0 +1,105 @@
+using System.Numerics;
+using System.Text;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Functions;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Values;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>An attribute as a column, with the ways between its stored values and those of its type.</summary>
+/// <param name="sample">Is asked only when the type is.</param>
+internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, Func<Sorts> sample)
+{
+    private Sorts? _sorts;
+
+    public string Name => attribute.Name;
+
+    public AttributeDefinition Attribute => attribute;
+
+    public bool IsRequired => !attribute.Nullable || attribute.IsPrimaryKey;
+
+    /// <summary>The node gives it its values.</summary>
+    public bool IsGenerated => isComputed || attribute.Assigned is AssignedTime.Created or AssignedTime.Updated;
+
+    /// <summary>Nothing tells its type.</summary>
+    public bool IsBlank => IsUndeclared && Sorts == Sorts.None;
+
+    /// <summary>A write stores each value with the type that it brings.</summary>
+    public bool TakesAny => IsUndeclared && Type == PgType.Text && Sorts != Sorts.Text;
+
+    public PgType Type => attribute.Type switch
+    {
+        "ID" or "String" => PgType.Text,
+        "Int" => PgType.Int4,
+        "Long" => PgType.Int8,
+        "Float" => PgType.Float8,
+        "BigInt" => PgType.Numeric,
+        "Boolean" => PgType.Bool,
+        "Date" => PgType.Timestamptz,
+        "Bytes" => PgType.Bytea,
+        _ when !IsUndeclared || isComputed || Sorts.HasFlag(Sorts.Nested) => PgType.Jsonb,
+        _ => Sorts switch
+        {
+            Sorts.Truth => PgType.Bool,
+            Sorts.Date => PgType.Timestamptz,
+            Sorts.Bytes => PgType.Bytea,
+            Sorts.Whole or Sorts.Big or (Sorts.Whole | Sorts.Big) when attribute.IsPrimaryKey => PgType.Int8,
+            Sorts.Whole or Sorts.Fraction or Sorts.Number => PgType.Float8,
+            _ => (Sorts & ~Sorts.Number) == Sorts.Big ? PgType.Numeric : PgType.Text,
+        },
+    };
+
+    /// <summary>The stored values are those of the type, so that keys and indexes serve.</summary>
+    public bool IsDirect => !IsBlank && !(isComputed && Type.Form == PgForm.Time) && Type.Form switch
+    {
+        PgForm.Truth => HasOnly(Sorts.Truth),
+        PgForm.Whole => HasOnly(Sorts.Whole | Sorts.Big),
+        PgForm.Float => HasOnly(Sorts.Number),
+        PgForm.Time => HasOnly(Sorts.Date | Sorts.Number),
+        _ => Type == PgType.Text && HasOnly(Sorts.Text),
+    };
+
+    private bool IsUndeclared => attribute.Type is null or "Any";
+
+    private Sorts Sorts => _sorts ??= attribute.Assigned != AssignedTime.None && IsUndeclared ? Sorts.Whole : sample();
+
+    /// <summary>The statement is about to write such values.</summary>
+    public void Expect(Sorts sorts) => _sorts = Sorts | sorts;
+
+    public object Read(object stored) => (Type.Form, stored) switch
+    {
+        (PgForm.Text, _) => PgValue.Text(stored),
+        (PgForm.Json, _) => PgJson.Normal(PgJson.Parse(Encoding.UTF8.GetString(SqlCodec.ToJson(stored).Span))),
+        (PgForm.Numeric, BigInteger whole) => PgNumeric.Of(whole),
+        (PgForm.Numeric, double) => PgNumeric.Parse(PgValue.Text(stored)),
+        (PgForm.Bytes, SqlOpaque bytes) when ValueSample.SortOf(bytes.Encoded) == Sorts.Bytes =>
+            Convert.ToHexStringLower(new ValueReader(bytes.Encoded).ReadBinary()),
+        (PgForm.Whole, double number) when double.IsInteger(number) => stored,
+        (PgForm.Float, double or BigInteger) => PgValue.Float(stored),
+        (PgForm.Truth, bool) or (PgForm.Whole, BigInteger) or (PgForm.Time, SqlDate or double) => stored,
+        (PgForm.Time, string) when DateFunctions.AsTime(stored) is double time => time,
+        _ => throw PgValue.Misfit(stored, $"of type {Type}, as the column \"{Name}\" is"),
+    };
+
+    public object? Stored(object? value, PgType type, PgContext context) => value is null ? IsRequired ? throw Missing() : null : type.Form switch
+    {
+        PgForm.Whole when value is BigInteger && attribute.Type == "Long" => throw PgError.NotServed("a Long beyond 2^53", $"declare {Name} as BigInt"),
+        PgForm.Truth or PgForm.Whole or PgForm.Float or PgForm.Text => value,
+        PgForm.Time when type != PgType.Time => new SqlDate(PgTime.Floor(PgTime.Of(value) + 500, 1000) / 1000),
+        PgForm.Bytes => Binary(Convert.FromHexString((string)value)),
+        _ => SqlCodec.Parsed(PgJson.Of(value, type, context)) ?? (value is "null" ? null : throw PgError.Of("22000", $"\"{Name}\" cannot store this value")),
+    };
+
+    public OperationError Missing() => PgError.Of("23502", $"null value in column \"{Name}\" violates not-null constraint");
+
+    private static SqlOpaque Binary(byte[] content)
+    {
+        var encoded = new ByteBuilder();
+        new ValueWriter(encoded).Binary(content);
+        return new SqlOpaque(encoded.Written.ToArray());
+    }
+
+    private bool HasOnly(Sorts sorts) => (Sorts & ~sorts) == 0;
+}

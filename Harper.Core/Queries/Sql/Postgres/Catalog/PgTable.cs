@@ -1,0 +1,84 @@
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Schema;
+using Harper.Core.Search;
+using Harper.Core.Values;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>A stored table as one caller sees it during one statement.</summary>
+internal sealed class PgTable(DatabaseName database, TableDefinition definition, ISqlHost host) : PgRelation(database.Value, definition.Name.Value)
+{
+    private ValueSample? _sample;
+    private bool _isSampled;
+
+    public DatabaseName Database => database;
+
+    public TableDefinition Definition => definition;
+
+    public TablePermission Permission { get; } = host.Node.Sight.On(database, definition.Name);
+
+    public bool IsReadable => Permission.Granted.HasFlag(Grants.Read);
+
+    /// <summary>Those that the node fills come last, so that the values of an INSERT without columns go to the first.</summary>
+    public List<PgColumn> Columns => field ??=
+    [
+        .. definition.Attributes.Select(attribute => new PgColumn(attribute, isComputed: false, () => SortsOf(attribute)))
+            .Concat(from derived in definition.Derived.Items
+                    where derived.Relationship is null
+                    select new PgColumn(new(-1, derived.Name, derived.IsList ? AttributeTypes.Array : derived.Type), isComputed: true, () => Sorts.None))
+            .Where(column => Permission.Knows(column.Name, column.Attribute.IsPrimaryKey) && !SecretAttributes.IsSecret(database, definition.Name, column.Name))
+            .OrderBy(column => column.IsGenerated),
+    ];
+
+    public List<PgIndex> Indexes => field ??=
+    [
+        .. from column in Columns
+           where column.Attribute is { IsPrimaryKey: true } or { Indexed: true }
+           select new PgIndex(this, [column], column.Attribute.IsPrimaryKey ? "pkey" : column.Name + (column.Attribute.IsUnique ? "_key" : "_idx")),
+        .. from index in definition.Indexes
+           where index.Attributes.All(name => Find(name) is not null)
+           select new PgIndex(this, [.. index.Attributes.Select(name => Find(name)!)], string.Join('_', index.Attributes) + "_idx"),
+    ];
+
+    public override IEnumerable<(string Name, PgType Type, bool IsRequired)> Shape => Columns.Select(column => (column.Name, column.Type, column.IsRequired));
+
+    /// <summary>An estimate; null: the caller may not know.</summary>
+    public long? Records => IsReadable ? host.Scope.View(database).Count(definition, exact: false) : null;
+
+    /// <summary>About what the records take in the files of this node.</summary>
+    public long? Bytes =>
+        IsReadable && host.Scope.View(database).StoreOf(definition) is { AllRows: var rows } stored
+            ? stored.Store.ApproximateBytes(rows.Family, rows.From, rows.To) : null;
+
+    public PgColumn? Find(string name) => Columns.Find(column => column.Name == name);
+
+    public bool MayRead(PgColumn column) => Permission.MayRead(column.Name, column.Attribute.IsPrimaryKey);
+
+    /// <summary>A column that the table gets with the next commit.</summary>
+    public PgColumn Add(string name)
+    {
+        Columns.Add(new PgColumn(new AttributeDefinition(-1, name), isComputed: false, () => Sorts.None));
+        return Columns[^1];
+    }
+
+    /// <summary>Comes before the type of any column is asked for.</summary>
+    public async ValueTask SampleAsync(PendingRows pending)
+    {
+        if (_isSampled) return;
+        (_sample, _isSampled) = (await ValueSample.OfAsync(database, definition, host).ConfigureAwait(false), true);
+        foreach (var (name, sorts) in pending.Of(this).Undeclared) (Find(name) ?? (definition.Find(name) is null ? Add(name) : null))?.Expect(sorts);
+    }
+
+    public object? ValueOf(EncodedRecord record, string name)
+    {
+        if (definition.Derived.Find(name) is { } derived) return SqlCodec.Decode(host.Scope.Compute(definition, derived, record).Span);
+        return Stored(record) is var value && SqlCodec.HasBlob(value) ? Stored(host.WithTexts(database, definition.Name, new(default, record, 0, null)).Record)
+            : value;
+
+        object? Stored(EncodedRecord whole) => RecordReader.TryFind(whole, name, out var found) ? SqlCodec.Decode(found) : null;
+    }
+
+    private Sorts SortsOf(AttributeDefinition attribute) => _sample?.Of(attribute, definition, host.Scope.View(database)) ?? Sorts.None;
+}

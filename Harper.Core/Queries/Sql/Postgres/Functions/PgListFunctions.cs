@@ -1,0 +1,65 @@
+using Harper.Core.Operations;
+using Harper.Core.Sql.Functions;
+using static Harper.Core.Sql.Postgres.PgFunction;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Functions of arrays, which have one dimension, and those that give rows.</summary>
+internal static class PgListFunctions
+{
+    public static IEnumerable<PgFunction> All =>
+    [
+        Lax("|| array_cat", "_T _T > _T", a => a[0] is null ? a[1] : a.List(0).Concat(a.List(1))),
+        Lax("|| array_append", "_T T > _T", a => a.List(0).Append(a[1])),
+        Lax("|| array_prepend", "T _T > _T", a => a.List(1).Prepend(a[0])),
+        Strict("[]", "_T int4 > T", a => a.List(0).ElementAtOrDefault((int)a.Whole(1) - a.Types[0].First)),
+        Strict("[:]", "_T int4 int4 > _T", a =>
+            a.List(0).Where((_, place) => place + a.Types[0].First >= a.Whole(1) && place + a.Types[0].First <= a.Whole(2))),
+        Strict("@>", "_T _T > bool", a => a.List(1).All(SetOf(a.List(0)).Contains)),
+        Strict("<@", "_T _T > bool", a => a.List(0).All(SetOf(a.List(1)).Contains)),
+        Strict("&&", "_T _T > bool", a => a.List(0).Any(SetOf(a.List(1)).Contains)),
+        Strict("cardinality", "_T > int4", a => a.List(0).Length),
+        Strict("array_length", "_T int4 > int4", a => LengthOf(a)),
+        Strict("array_lower", "_T int4 > int4", a => LengthOf(a) is null ? null : a.Types[0].First),
+        Strict("array_upper", "_T int4 > int4", a => LengthOf(a) + a.Types[0].First - 1),
+        Lax("array_position", "_T T > int4", a =>
+            Array.FindIndex(a.List(0), item => SqlOrder.Compare(item, a[1]) == 0) is >= 0 and var at ? at + a.Types[0].First : null),
+        Lax("array_remove", "_T T > _T", a => a[0] is null ? null : a.List(0).Where(item => SqlOrder.Compare(item, a[1]) != 0)),
+        Lax("array_to_string", "_T text text? > text", a => a[0] is null || a[1] is null ? null
+            : TextFunctions.Join(a.Text(1), a.List(0).Select(item => item is null ? a[2] : PgText.Of(item, a.Types[0].Element!, a.Context)), a.Run)),
+        Lax("string_to_array", "text text text? > _text", a => a[0] is null ? null : Split(a).Select(part => part.Equals(a[2]) ? null : part)),
+        Rows("unnest", "_T > T", a => a[0]),
+        Rows("generate_subscripts", "_T int4 > int4", a => Enumerable.Range(a.Types[0].First, LengthOf(a) ?? 0)),
+        Rows("_pg_expandarray", "_T > x:T n:int4", a => a.List(0).Select((item, place) => new[] { item, place + 1d })),
+        Rows("generate_series", "int4 int4 int4? > int4", Wholes),
+        Rows("generate_series", "int8 int8 int8? > int8", Wholes),
+        Rows("generate_series", "numeric numeric numeric? > numeric", Numerics),
+        Lax("num_nulls", "any ... > int4", a => a.Values.Count(value => value is null)),
+        Lax("num_nonnulls", "any ... > int4", a => a.Values.Count(value => value is not null)),
+    ];
+
+    public static OperationError NoStep() => PgError.BadArgument("step size cannot equal zero");
+
+    private static HashSet<object?> SetOf(object?[] items) => new(items.Where(item => item is not null), SqlOrder.Equality);
+
+    private static int? LengthOf(PgArguments a) => a.Whole(1) == 1 && a.List(0).Length > 0 ? a.List(0).Length : null;
+
+    private static IEnumerable<string> Split(PgArguments a)
+    {
+        a.Run.Make(16L * a.Text(0).Length);
+        if (a[1] is null || a.Text(0).Length == 0) return a.Text(0).EnumerateRunes().Select(letter => letter.ToString());
+        return TextFunctions.IndexOf(a.Text(0), a.Text(1)) < 0 ? [a.Text(0)] : a.Text(0).Split(a.Text(1));
+    }
+
+    private static IEnumerable<Int128> Wholes(PgArguments a)
+    {
+        var step = a.Whole(2, 1) is not 0 and var given ? given : throw NoStep();
+        for (Int128 next = a.Whole(0); step > 0 ? next <= a.Whole(1) : next >= a.Whole(1); next += step) yield return next;
+    }
+
+    private static IEnumerable<PgNumeric> Numerics(PgArguments a)
+    {
+        var step = a.Count < 3 ? PgNumeric.Of(1) : a.Exact(2).Digits.IsZero ? throw NoStep() : a.Exact(2);
+        for (var next = a.Exact(0); Math.Sign(next.CompareTo(a.Exact(1))) != step.Digits.Sign; next = next.Plus(step)) yield return next;
+    }
+}

@@ -1,0 +1,117 @@
+using Harper.Core.Sql.Syntax;
+using static Harper.Core.Sql.Postgres.Typed;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Lowers comparisons to those of the engine. Where it can it converts the constant and not the column, so that indexes serve.</summary>
+internal sealed class Comparisons(PgScope scope)
+{
+    private readonly PgLowering _statement = scope.Statement;
+
+    public static bool Has(string sign) => sign is "=" or "<>" or "<" or "<=" or ">" or ">=" or "same";
+
+    public static Typed All(int at, string junction, IEnumerable<Typed> parts) =>
+        parts.ToList() is var all && all is [var only] ? only : Test(at, junction, all);
+
+    /// <summary>Refuses a value whose order in the engine is not that of PostgreSQL.</summary>
+    public static Typed Ordered(Typed value) => (value.Type.Element ?? value.Type).Form is not (PgForm.Json or PgForm.Record) ? value
+        : throw PgError.NotServed($"ordering values of type {value.Type}", "order by a part, such as value->>'name'", value.At);
+
+    public Typed Compare(int at, string sign, Typed left, Typed right)
+    {
+        if (left.Fields is { } ones && right.Fields is { } others) return OfRows(at, sign, ones, others);
+        var sides = Alike(at, sign, [left, right]);
+        return sign != "same" ? Test(at, sign, sides) : Test(at, "=", sides.Select(side => Native(at, "[]", PgType.Record, side)));
+    }
+
+    public Typed In(int at, Typed value, Typed[] items) =>
+        value.Fields is null ? Test(at, "IN", Alike(at, "=", [value, .. items]))
+            : All(at, "OR", items.Select(item => Compare(at, "=", _statement.Again(value), item)));
+
+    /// <summary>A comparison holds for ALL if its opposite holds for none.</summary>
+    public Typed Quantified(PgTerm.Quantified term)
+    {
+        var (at, value) = (term.At, scope.Lower(term.Value));
+        var sign = !term.IsAll ? term.Sign : term.Sign switch
+        {
+            "=" => "<>",
+            "<>" => "=",
+            "<" => ">=",
+            "<=" => ">",
+            ">" => "<=",
+            ">=" => "<",
+            var other => other[0] == '!' ? other[1..] : "!" + other,
+        };
+        var any = term.Among is PgTerm.Nested { Kind: SubQueryKind.Value } rows ? AnyRow(at, sign, value, rows.Query)
+            : AnyItem(at, sign, value, scope.Lower(term.Among));
+        return term.IsAll ? any.Not() : any;
+    }
+
+    /// <summary>A numeric as the engine compares it with stored numbers; null: that could give another answer.</summary>
+    private static Typed? AsStored(Typed side) => side.Value switch
+    {
+        _ when side.Type.IsInteger => side,
+        Literal { Value: null } => side,
+        Literal { Value: PgNumeric { Scale: 0 } whole } when whole.Digits.GetBitLength() < 900 => Of(side.At, SqlValue.Whole(whole.Digits), PgType.Int8),
+        Literal { Value: PgNumeric { Scale: < 20 } number } when number.Digits.GetBitLength() < 49 => Of(side.At, number.ToDouble(), PgType.Float8),
+        Call { Arguments: [Column column] } when side is { Type.Form: PgForm.Numeric, Origin: not null } => new Typed(column, PgType.Int8),
+        _ => null,
+    };
+
+    private Typed[] Alike(int at, string sign, Typed[] sides)
+    {
+        // A column without a type and without values fits whatever it is compared with.
+        var given = sides.Select(side => side.Origin is { Column.IsBlank: true } ? PgType.Unknown : side.Type).Distinct().ToArray();
+        if (Array.Exists(given, one => one.Form == PgForm.Record)) throw PgError.NotServed("this comparison of rows", at: at);
+        var type = PgCasts.Common(given) is { } common && common != PgType.Json ? common
+            : throw PgLowering.Undefined(at, sign == "same" ? "=" : sign, given[0], given[^1]);
+        if (type == PgType.Float4 && Array.Exists(given, one => one.Form is PgForm.Whole or PgForm.Numeric)) type = PgType.Float8;
+        sides = Array.ConvertAll(sides, side => side.Type.IsInteger ? side : _statement.Convert(side, type, CastPlace.Explicit));
+        if (sign is not ("=" or "<>" or "same")) Ordered(sides[0]);
+        if (type == PgType.Jsonb)
+            return Array.ConvertAll(sides, side => _statement.Map("compared", side, type, text => PgJson.Normal(PgJson.Parse((string)text), true)));
+        if (type != PgType.Numeric) return sides;
+        return sides.Select(AsStored).OfType<Typed>().ToArray() is var stored && stored.Length == sides.Length ? stored : _statement.Alike(sides, sign);
+    }
+
+    private Typed OfRows(int at, string sign, Typed[] ones, Typed[] others)
+    {
+        if (ones.Length != others.Length || ones.Length == 0) throw PgError.Syntax("unequal number of entries in row expressions", at);
+        if (sign is "=" or "<>" or "same" || ones.Length == 1)
+            return All(at, sign == "<>" ? "OR" : "AND", ones.Zip(others, (one, other) => Compare(at, sign, one, other)));
+        var later = _statement.Nested(() => OfRows(at, sign, ones[1..], others[1..]));
+        return Test(
+            at, "AND", Compare(at, sign[0] + "=", ones[0], others[0]), Test(at, "OR", _statement.Again(Compare(at, sign[..1], ones[0], others[0])), later));
+    }
+
+    private Typed AnyRow(int at, string sign, Typed value, PgQuery query)
+    {
+        var (queries, values) = (new QueryLowering(scope), (value.Fields ?? [value]).ToArray());
+        if (!Has(sign) || (sign != "=" && values.Length > 1)) throw PgError.NotServed($"this {sign} with the rows of a SELECT", at: at);
+        var rows = queries.Lower(query);
+        if (rows.Columns.Count != values.Length) throw PgError.Syntax($"subquery has too {(rows.Columns.Count > values.Length ? "many" : "few")} columns", at);
+        rows = queries.Changed(rows, (column, place) =>
+        {
+            var sides = Alike(at, sign, [values[place], column]);
+            values[place] = sides[0];
+            return sides[1];
+        });
+        return new Typed(new SubQuery(rows.Query, SubQueryKind.Any, sign).Of(at, Array.ConvertAll(values, one => one.Value)), PgType.Bool);
+    }
+
+    private Typed AnyItem(int at, string sign, Typed value, Typed list)
+    {
+        if (list.Type == PgType.Unknown) list = _statement.Convert(list, PgCasts.Common([value.Type])!.Array);
+        var element = list.Type.Element ?? throw PgError.Of("42809", "op ANY/ALL (array) requires array on right side", at);
+        if (list.Value is Literal { Value: object?[] { Length: > 0 } known } && Array.ConvertAll(known, item => Of(at, item, element)) is var items)
+        {
+            if (sign == "=") return In(at, value, items);
+            if (!Has(sign)) return All(at, "OR", items.Select(item => _statement.Truth(_statement.Apply(at, sign, _statement.Again(value), item), "ANY")));
+        }
+
+        if (!Has(sign)) return _statement.Constant(list, $"{sign} with an array") is null ? Of(at, null, PgType.Bool) : Of(at, false, PgType.Bool);
+        var type = value.Origin is { Column.IsBlank: true } ? element
+            : PgCasts.Common([value.Type, element]) ?? throw PgLowering.Undefined(at, sign, value.Type, element);
+        return Test(at, "(any)", Ordered(_statement.Convert(value, type, CastPlace.Explicit)), _statement.Convert(list, type.Array), Of(at, sign, PgType.Text));
+    }
+}

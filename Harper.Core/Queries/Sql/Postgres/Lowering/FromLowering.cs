@@ -1,0 +1,147 @@
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Sql.Nesting;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Sources of the engine, which joins them from left to right, and the names that they bring.</summary>
+internal sealed record Joined(List<TableSource> Sources, PgNamespace Names);
+
+/// <summary>Lowers a FROM.</summary>
+/// <param name="outer">That in which its SELECT stands.</param>
+internal sealed class FromLowering(PgScope outer)
+{
+    private const int MaxTables = 64;
+
+    private readonly PgLowering _statement = outer.Statement;
+
+    /// <param name="where">Holds for every row of these tables that reaches the answer.</param>
+    public Joined Lower(PgFrom? from, PgTerm? where) => _statement.Nested(() => from switch
+    {
+        null => new Joined([], PgNamespace.None),
+        PgFrom.Table table => Table(table, where),
+        PgFrom.Join join when join.Alias is not null && Join(join, null) is var whole => whole with { Names = PgNamespace.Of(join, null, whole.Names.Columns) },
+        PgFrom.Join join => Join(join, where),
+        _ => Beside(new Joined([], PgNamespace.None), new PgFrom.Join(from.At, from, from), null),
+    });
+
+    public Joined Stored(PgFrom.Table written, TableUse use, PgTerm? where)
+    {
+        var (names, pending) = (use.NamesOf(written), _statement.Context.Pending.Of(use.Table));
+        if (!use.Table.IsReadable) throw use.Denied();
+        return new Joined([pending.Rows.IsEmpty ? use.Source : use.Under(pending, Narrowing(names, where))], names);
+    }
+
+    public Joined Beside(Joined left, PgFrom.Join join, PgTerm? where)
+    {
+        if (join.Right is PgFrom.Table or PgFrom.Join) return Paired(left, Lower(join.Right, join.Kind == JoinKind.Inner ? where : null), join);
+        var (alias, isLateral) = (_statement.NewName(), false);
+        var scope = join.Right is PgFrom.Nested { IsLateral: false } ? outer : outer.Inner(left.Names) with { OnUse = () => isLateral = true };
+        if (join.Right is PgFrom.Function function)
+        {
+            var called = new CalledRows(function, scope.In("functions in FROM"), alias);
+            return isLateral ? Lateral(left, join, called.Lists, called.Names, alias, where) : Paired(left, new Joined([called.Alone()], called.Names), join);
+        }
+
+        var rows = new QueryLowering(scope).Lower(((PgFrom.Nested)join.Right).Query);
+        var source = Lowered.SourceOf(new Derived(rows.Query), alias);
+        if (!isLateral) return Paired(left, new Joined([source], PgNamespace.Of(join.Right, null, PgNamespace.ColumnsOf(rows.From(alias)))), join);
+        var row = Typed.Native(
+            join.At, "[]", PgType.RecordOf([.. rows.Columns.Select(column => (column.Name, column.Type))]), rows.From(alias).Select(column => column.Value));
+        var list = new SubQuery(new SelectStatement(Lowered.ItemsOf([row.Value]), [source], null), SubQueryKind.List).Of(join.At);
+        var fields = CalledRows.FieldsOf(row.From(alias, Lowered.NameOf(0), join.At));
+        return Lateral(left, join, [list], PgNamespace.Of(join.Right, null, PgNamespace.ColumnsOf(fields)), alias, where);
+    }
+
+    private static IEnumerable<PgTerm> PartsOf(PgTerm? condition) =>
+        condition switch { null => [], PgTerm.Operator { Sign: "and" } all => all.Sides.SelectMany(PartsOf), _ => [condition] };
+
+    private Joined Join(PgFrom.Join join, PgTerm? where) => Beside(Lower(join.Left, join.Kind.HasFlag(JoinKind.Right) ? null : where), join, where);
+
+    private Joined Table(PgFrom.Table written, PgTerm? where)
+    {
+        var (catalog, alias) = (_statement.Context.Catalog, _statement.NewName());
+        if (written.Path is [var name] && outer.Common.TryGetValue(name.Value, out var common))
+        {
+            var names = PgNamespace.Of(written, name.Value, PgNamespace.ColumnsOf(common.Read().From(alias)));
+            return new Joined([new TableSource(written.At, DatabaseName.Data, new TableName(common.Name), alias)], names);
+        }
+
+        var found = catalog.Find(written.Path) ?? throw catalog.Missing(written.Path, written.At);
+        if (found is not CatalogTable own) return Stored(written, new TableUse((PgTable)found, _statement), where);
+        var columns = own.Shape.Select(column => new ScopeColumn(column.Name, at => new Typed(new Column(at, [alias], column.Name), column.Type)));
+        return new Joined([Lowered.SourceOf(new Provided(_ => own.RowsFor(catalog)), alias)], PgNamespace.Of(written, own.Name, columns, own.Schema));
+    }
+
+    /// <summary>Those parts of a condition that need only these names. The planner cannot move them into rows that the dialect makes.</summary>
+    private Expression? Narrowing(PgNamespace names, PgTerm? where)
+    {
+        var (alone, parts) = (outer.Inner(names).In("WHERE") with { Outer = null }, new List<Expression>());
+        foreach (var part in PartsOf(where))
+        {
+            try
+            {
+                if (alone.Condition(part, "WHERE") is { IsVolatile: false } condition) parts.Add(condition.Value);
+            }
+            catch (OperationError error) when (error.Sql is { State: ['4', '2', ..] })
+            {
+                // It names another table, and WHERE itself tests it.
+            }
+        }
+
+        return Conditions.All(parts);
+    }
+
+    /// <summary>Each row on the left computes its partners as lists, which are then taken apart.</summary>
+    private Joined Lateral(Joined left, PgFrom.Join join, List<Expression> lists, PgNamespace right, string alias, PgTerm? where)
+    {
+        var isPlain = join.On is null or PgTerm.Constant { Value: true };
+        if (join.Kind.HasFlag(JoinKind.Right) || join.Using is not null || (join.Kind == JoinKind.Left && !isPlain))
+            throw PgError.NotServed("this LATERAL join", "write ON true, and the condition within", join.At);
+        var inner = new SelectStatement(Lowered.ItemsOf(lists), left.Sources, Narrowing(left.Names, where));
+        var rows = MadeRows.Expanded(inner, lists.Count, least: join.Kind == JoinKind.Left ? 1 : 0);
+        var both = new Joined([Lowered.SourceOf(rows, alias)], left.Names.Through(alias, value => Lowered.Add(inner.Items, value)).Beside(right));
+        return isPlain ? both : AsOne(both, On(join, both.Names));
+    }
+
+    private Joined AsOne(Joined tables, Expression? where)
+    {
+        var (alias, inner) = (_statement.NewName(), new SelectStatement(Lowered.ItemsOf([]), tables.Sources, where));
+        return new Joined([Lowered.SourceOf(new Derived(inner), alias)], tables.Names.Through(alias, value => Lowered.Add(inner.Items, value)));
+    }
+
+    private Expression? On(PgFrom.Join join, PgNamespace names) =>
+        join.On is null ? null : outer.Inner(names).In("JOIN conditions").Condition(join.On, "JOIN/ON").Value;
+
+    private Joined Paired(Joined left, Joined right, PgFrom.Join join)
+    {
+        if (right.Sources.Count > 1 && (join is not { On: null, Using: null } || right.Sources.Exists(source => source.Join.HasFlag(JoinKind.Right))))
+            right = AsOne(right, null);
+        if (left.Sources.Count + right.Sources.Count > MaxTables) throw PgError.TooComplex($"it joins more than {MaxTables} tables");
+        var names = left.Names.Beside(right.Names);
+        var on = join.Using is null ? On(join, names) : Using(join, left.Names.Columns, right.Names.Columns, names.Columns);
+        return new Joined([.. left.Sources, right.Sources[0] with { Join = join.Kind, On = on }, .. right.Sources.Skip(1)], names);
+    }
+
+    /// <param name="all">Gets one column at its beginning for each pair.</param>
+    private Expression? Using(PgFrom.Join join, List<ScopeColumn> left, List<ScopeColumn> right, List<ScopeColumn> all)
+    {
+        List<Expression> equal = [];
+        foreach (var name in join.Using is [_, ..] given ? given
+            : left.IntersectBy(right.Select(one => one.Name), one => one.Name).Select(one => new PgName(one.Name)))
+        {
+            Typed[] sides = [Take(name, left), Take(name, right)];
+            var alike = _statement.Alike(sides, "JOIN/USING");
+            var shared = join.Kind == JoinKind.Full ? Typed.Native(join.At, "COALESCE", alike[0].Type, alike) : alike[join.Kind == JoinKind.Right ? 1 : 0];
+            all.Insert(Math.Min(all.Count, equal.Count), new ScopeColumn(name.Value, _ => shared));
+            equal.Add(new Comparisons(outer).Compare(join.At, "=", sides[0], sides[1]).Value);
+        }
+
+        return Conditions.All(equal);
+
+        Typed Take(PgName name, List<ScopeColumn> side) =>
+            name.Among(side, column => column.Name) is var found && found is [var only] && all.Remove(only) ? only.Use(join.At)
+            : throw PgError.Of(found is [] ? "42703" : "42702", $"column \"{name}\" of USING must exist once on each side", join.At);
+    }
+}

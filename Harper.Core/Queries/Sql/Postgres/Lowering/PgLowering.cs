@@ -1,0 +1,175 @@
+using Harper.Core.Operations;
+using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Nesting;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Running;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>
+/// Gives the parts of one statement their types, and turns them into the tree that the engine binds and plans (ADR 24). What has only constants is computed
+/// at once, so that indexes serve it.
+/// </summary>
+/// <param name="types">Of the parameters. Each that is unknown gets the type that its first use asks for.</param>
+/// <param name="values">Of the parameters; null: the statement is only described.</param>
+internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, object?[]? values)
+{
+    private const int MaxDepth = 200, MaxParts = 1_000_000;
+
+    private int _depth, _parts, _names;
+
+    public PgContext Context => context;
+
+    public SqlRun Run => run;
+
+    public bool IsDescribed => values is null;
+
+    public static async ValueTask<PgLowering> OfAsync(PgStatement statement, PgContext context, PgType[] types, object?[]? values)
+    {
+        foreach (var path in statement.Tables)
+            if (context.Catalog.Find(path) is PgTable table) await table.SampleAsync(context.Pending).ConfigureAwait(false);
+        var run = new SqlRun(context.Host, new SqlText(statement.Text), 0) { IsTyped = true };
+        run.Hold(statement.Bytes);
+        return new PgLowering(context, run, types, values);
+    }
+
+    public Lowered Query(PgQuery query) => new QueryLowering(new PgScope(this)).Lower(query);
+
+    public SelectPlan Plan(SelectStatement query)
+    {
+        var plan = new SelectBinder(query, [], run).Plan();
+        run.Host.Planned(plan);
+        return plan;
+    }
+
+    public IAsyncEnumerable<object?[]> Rows(SelectStatement query) =>
+        Plan(query) is { Limit: not 0 } plan ? SelectRows.Of(plan, run) : AsyncEnumerable.Empty<object?[]>();
+
+    /// <summary>The values that EXECUTE gives to the parameters of a prepared statement.</summary>
+    public object?[] Arguments(List<PgTerm> terms, PgType[] wanted) => terms.Count != wanted.Length ? throw PgError.Syntax("wrong number of parameters")
+        : [.. terms.Zip(wanted, (term, type) => Constant(Convert(new PgScope(this).In("EXECUTE").Lower(term), type, CastPlace.Assignment), "a parameter"))];
+
+    public string NewName() => $"t{++_names}";
+
+    public T Nested<T>(Func<T> lower)
+    {
+        Count(1);
+        StatementState.CheckStack();
+        try
+        {
+            return ++_depth <= MaxDepth ? lower() : throw PgError.TooComplex($"a chain has at most {MaxDepth} operators or joins");
+        }
+        finally
+        {
+            _depth--;
+        }
+    }
+
+    /// <summary>Counts a value that is used once more, since nesting such uses multiplies the work.</summary>
+    public Typed Again(Typed value)
+    {
+        Count(value.Value.Parts().Count());
+        return value;
+    }
+
+    public Typed Parameter(int at, int number) => number > types.Length ? throw PgError.Of("42P02", $"there is no parameter ${number}", at)
+        : new(values is null ? new Call(at, $"${number}", []) : new Literal(at, values[number - 1]), types[number - 1]) { Parameter = number };
+
+    /// <summary>The value of a constant. Null if it is null, or a parameter that has no value yet.</summary>
+    public object? Constant(Typed value, string what) =>
+        IsDescribed ? null : value.Value.Parts().All(part => part is Literal or Call { Detail: null })
+            ? new Formulas(run).Of(value.Value)([]) : throw PgError.NotServed($"{what} that is no constant", at: value.At);
+
+    public Typed Truth(Typed value, string clause) =>
+        TryConvert(value, PgType.Bool) ?? throw PgError.Mismatch($"argument of {clause} must be type boolean, not type {value.Type}", value.At);
+
+    public Typed Convert(Typed value, PgType to, CastPlace place = CastPlace.Implicit) => TryConvert(value, to, place)
+        ?? throw PgError.Of(place == CastPlace.Explicit ? "42846" : "42804", $"cannot cast type {value.Type} to {to}", value.At);
+
+    public Typed? TryConvert(Typed value, PgType to, CastPlace place = CastPlace.Implicit)
+    {
+        if (value.Type == to) return value;
+        if (value.Type == PgType.Unknown)
+        {
+            if (value.Parameter > 0 && types[value.Parameter - 1] == PgType.Unknown) types[value.Parameter - 1] = to;
+            return value.Value is Literal { Value: string text } ? Typed.Of(value.At, PgText.Parse(text, to, context), to) : new Typed(value.Value, to);
+        }
+
+        if (PgCasts.PlaceOf(value.Type, to) > place) return null;
+        return PgCasts.Conversion(value.Type, to, context) is { } convert ? Map("cast", value, to, convert) : new Typed(value.Value, to);
+    }
+
+    public static PgType CommonType(IEnumerable<Typed> values, string clause) => PgCasts.Common(values.Select(value => value.Type))
+        ?? throw (values.Any(value => value.Type.Form == PgForm.Record) ? PgError.NotServed($"{clause} of rows")
+            : PgError.Mismatch($"{clause} types {string.Join(" and ", values.Select(value => value.Type).Distinct())} cannot be matched", values.Last().At));
+
+    public Typed[] Alike(Typed[] values, string clause) =>
+        CommonType(values, clause) is var type ? Array.ConvertAll(values, value => Convert(value, type)) : [];
+
+    public static PgChoice Choose(int at, string name, Typed[] arguments)
+    {
+        var given = Array.ConvertAll(arguments, argument => argument.Type);
+        return PgFunction.Choose(name, given) ?? throw (PgFunction.Named(name).Any() ? Undefined(at, name, given)
+            : PgError.NotServed($"the {(PgLexer.IsSign(name[0]) ? "operator" : "function")} {name}", at: at));
+    }
+
+    public static OperationError Undefined(int at, string name, params PgType[] given) => PgError.Of(
+        "42883", PgLexer.IsSign(name[0]) ? $"operator does not exist: {(given.Length == 1 ? name + " " : "")}{string.Join<PgType>($" {name} ", given)}"
+            : $"function {name}({string.Join<PgType>(", ", given)}) does not exist", at);
+
+    public Typed Apply(int at, string name, params Typed[] arguments)
+    {
+        var choice = Choose(at, name, arguments);
+        var function = new SqlFunction(name, 0, SqlFunction.Many, (given, its) => choice.Apply(given, context, its), choice.Function.TakesNull)
+        { OfNumbers = choice.Function.OfNumbers };
+
+        // The planner leaves a call where it stands if it has chance among its arguments.
+        Typed[] chance = choice.Function.IsVolatile ? [Typed.Native(at, "RANDOM", PgType.Float8)] : [];
+        return Call(at, function, choice.Result, [.. arguments.Zip(choice.Types, (argument, type) => Convert(argument, type)), .. chance]);
+    }
+
+    public Typed Map(string name, Typed value, PgType result, Func<object, object?> map) =>
+        Call(value.At, new SqlFunction(name, 1, 1, (given, _) => map(given[0]!)), result, [value]);
+
+    /// <summary>A function that also gets nulls.</summary>
+    public Typed Compute(int at, string name, PgType result, Func<object?[], object?> compute, params Typed[] arguments) =>
+        Call(at, new SqlFunction(name, 0, int.MaxValue, (given, _) => compute(given), TakesNull: true), result, arguments);
+
+    public Typed List(int at, PgType type, params Typed[] items) => Array.TrueForAll(items, item => item.Value is Literal)
+        ? Typed.Of(at, Array.ConvertAll(items, item => ((Literal)item.Value).Value), type) : Typed.Native(at, "[]", type, items);
+
+    private Typed Call(int at, SqlFunction function, PgType result, Typed[] arguments)
+    {
+        if (Array.TrueForAll(arguments, argument => argument.Value is Literal) && Folded(function, arguments) is [var known])
+            return Typed.Of(at, known, result);
+
+        // The engine takes calls of one name for the same function.
+        var name = $"({function.Names} {string.Join(' ', arguments.Select(argument => argument.Type.Name))} {result.Name})";
+        return new Typed(new Call(at, name, Array.ConvertAll(arguments, argument => argument.Value)) { Function = function }, result);
+    }
+
+    /// <summary>Empty: it fails, which counts only if a row needs the value.</summary>
+    private object?[] Folded(SqlFunction function, Typed[] arguments)
+    {
+        var given = Array.ConvertAll(arguments, argument => ((Literal)argument.Value).Value);
+        run.Host.CheckDeadline();
+        run.BeginRow();
+        try
+        {
+            var value = function.TakesNull || Array.IndexOf(given, null) < 0 ? function.Apply(given, run) : null;
+            run.Hold(SqlValue.Size(value));
+            return [value];
+        }
+        catch (OperationError error) when (error.Sql is { State: not PgError.NotServedState })
+        {
+            return [];
+        }
+    }
+
+    private void Count(int parts)
+    {
+        if ((_parts += parts) > MaxParts) throw PgError.TooComplex($"it has more than {MaxParts} columns, values and operators");
+        if (_parts % 64 == 0) run.Host.CheckDeadline();
+    }
+}

@@ -1,0 +1,118 @@
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Lowers a query: WITH, VALUES, set operations and the page.</summary>
+/// <param name="scope">That in which the query stands.</param>
+internal sealed class QueryLowering(PgScope scope)
+{
+    private const int MaxParts = 1000;
+
+    private readonly PgLowering _statement = scope.Statement;
+
+    /// <param name="onFirst">Is told the first part of a UNION, which gives a recursion its types.</param>
+    public Lowered Lower(PgQuery query, Action<Lowered>? onFirst = null) => _statement.Nested(() =>
+    {
+        var (inner, with) = With(query.With);
+        var lowered = query switch
+        {
+            PgQuery.Select select => new SelectLowering(inner, select).Lower(),
+            PgQuery.Values values => Ordered(inner, query, Values(inner, values)),
+            _ => Ordered(inner, query, new QueryLowering(inner).Combined((PgQuery.Combined)query, onFirst)),
+        };
+        var (limit, offset) = (Count(inner, query.Limit, "LIMIT", "2201W"), Count(inner, query.Offset, "OFFSET", "2201X"));
+        return lowered with { Query = lowered.Query with { With = with, Limit = limit, Offset = offset ?? 0 } };
+    });
+
+    public (PgScope Scope, List<CommonTable> Tables) With(List<PgCommon> written)
+    {
+        var (inner, tables) = (scope, new List<CommonTable>());
+        if (written.DistinctBy(common => common.Name).Count() < written.Count)
+            throw PgError.Of("42712", "a WITH query name is specified more than once", written[0].At);
+        foreach (var common in written)
+        {
+            var (name, known, isRead) = (_statement.NewName(), default(Lowered), false);
+            var later = inner with { Common = inner.Common.SetItem(common.Name, (name, Read)) };
+            var whole = new QueryLowering(common.MayRecur ? later : inner).Lower(common.Query, first => known = first);
+            if (isRead && known!.Columns.Zip(whole.Columns).Any(pair => pair.First.Type != pair.Second.Type))
+                throw PgError.Mismatch($"recursive query \"{common.Name}\" has other types in its non-recursive term than overall", common.At);
+            tables.Add(new CommonTable(common.At, name, [], whole.Query, MayRecur: isRead));
+            (known, inner) = (whole, later);
+
+            Lowered Read()
+            {
+                isRead = true;
+                var rows = known ?? throw PgError.Of("42P19", $"recursive query \"{common.Name}\" can read itself only after UNION", common.At);
+                var named = rows.Columns.Select((column, place) => column with { Name = common.Columns.ElementAtOrDefault(place).Value ?? column.Name });
+                return rows with { Columns = [.. named] };
+            }
+        }
+
+        return (inner, tables);
+    }
+
+    /// <summary>The query with other values in place of its columns. It keeps the rows and the order that it had.</summary>
+    public Lowered Changed(Lowered rows, Func<Typed, int, Typed> change)
+    {
+        if (rows.Query is not { Distinct: false, DistinctOn: [], GroupBy: [], OrderBy: [] })
+        {
+            var alias = _statement.NewName();
+            var outer = rows.From(alias).Zip(rows.Columns, (read, own) => own.Value.Type == PgType.Unknown ? own : read).ToList();
+            var wrapped = Lowered.Of(Each(outer), [Lowered.SourceOf(new Derived(rows.Query), alias)]);
+            return wrapped.Columns.SequenceEqual(outer) ? rows : wrapped;
+        }
+
+        var changed = Lowered.Of(Each(rows.Columns), []);
+        return changed with { Query = rows.Query with { Items = changed.Query.Items } };
+
+        List<PgOutput> Each(List<PgOutput> columns) => [.. columns.Select((column, place) => column with { Value = change(column.Value, place) })];
+    }
+
+    public Lowered Listed(List<List<Typed>> rows) =>
+        AllOf(new ValuesList(rows.ConvertAll(row => row.ConvertAll(value => value.Value))),
+            rows[0].Select((value, place) => ($"column{place + 1}", value.Type)));
+
+    public static int WidthOf(PgQuery.Values values) =>
+        values.Rows.Find(row => row.Count != values.Rows[0].Count) is [var odd, ..] ? throw PgError.Syntax("VALUES lists must all be the same length", odd.At)
+            : values.Rows[0].Count;
+
+    private static Lowered Ordered(PgScope inner, PgQuery query, Lowered rows)
+    {
+        var terms = new OutputTerms(inner.Inner(new PgNamespace([], [.. PgNamespace.ColumnsOf(rows.Columns)])), rows.Columns);
+        return rows with { Query = rows.Query with { OrderBy = terms.Engine(terms.Order(query.Order)) } };
+    }
+
+    private Lowered AllOf(Relation rows, IEnumerable<(string Name, PgType Type)> shape)
+    {
+        var alias = _statement.NewName();
+        List<PgOutput> columns =
+            [.. shape.Select((column, place) => new PgOutput(column.Name, new Typed(new Column(0, [alias], Lowered.NameOf(place)), column.Type)))];
+        return Lowered.Of(columns, [Lowered.SourceOf(rows, alias) with { Columns = [.. columns.Select((_, place) => Lowered.NameOf(place))] }]);
+    }
+
+    private Lowered Values(PgScope inner, PgQuery.Values values)
+    {
+        var rows = values.Rows.ConvertAll(row => row.ConvertAll(inner.In("VALUES").Lower));
+        var types = Enumerable.Range(0, WidthOf(values)).Select(place => PgLowering.CommonType(rows.Select(row => row[place]), "VALUES")).ToList();
+        return Listed(rows.ConvertAll(row => row.Zip(types, (value, type) => _statement.Convert(value, type)).ToList()));
+    }
+
+    private Lowered Combined(PgQuery.Combined query, Action<Lowered>? onFirst)
+    {
+        var (first, word) = (Lower(query.Parts[0].Query), query.Parts.Count <= MaxParts ? query.Parts[1].Operator
+            : throw PgError.TooComplex($"it combines over {MaxParts} SELECTs"));
+        onFirst?.Invoke(first);
+        List<Lowered> parts = [first, .. query.Parts.Skip(1).Select(part => Lower(part.Query))];
+        if (parts.Exists(part => part.Columns.Count != first.Columns.Count))
+            throw PgError.Syntax($"each {word} query must have the same number of columns", query.At);
+        var shape = first.Columns.Select((column, place) =>
+            (column.Name, Type: PgLowering.CommonType(parts.Select(part => part.Columns[place].Value), word))).ToList();
+        var alike = parts.Select(part => Changed(part, (value, place) => _statement.Convert(value, shape[place].Type)).Query);
+        return AllOf(
+            new Compound([.. query.Parts.Zip(alike, (written, part) => new CompoundPart(written.Query.At, written.Operator, written.All, part))]), shape);
+    }
+
+    private long? Count(PgScope inner, PgTerm? term, string clause, string state) =>
+        term is null || _statement.Constant(_statement.Convert(inner.In(clause).Lower(term), PgType.Int8, CastPlace.Assignment), clause) is not { } count ? null
+        : PgValue.Long(count) is >= 0 and var rows ? Math.Min(rows, 1L << 50) : throw PgError.Of(state, $"{clause} must not be negative");
+}

@@ -1,0 +1,91 @@
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Lowers one SELECT.</summary>
+internal sealed class SelectLowering(PgScope outer, PgQuery.Select select)
+{
+    private const int MaxColumns = 1664, MaxTerms = 200;
+
+    /// <summary>Of the rows that set-returning functions among the columns give.</summary>
+    private readonly string _alias = outer.Statement.NewName();
+
+    private readonly List<Typed> _lists = [];
+
+    public static List<PgOutput> Outputs(List<PgItem> items, PgScope scope)
+    {
+        var outputs = items.SelectMany(item =>
+            item.Value is PgTerm.Star star ? AllOf(star, scope) : [Named(item, scope.Lower(item.Value))]).Take(MaxColumns + 1).ToList();
+        return outputs.Count <= MaxColumns ? outputs : throw PgError.Of("54011", $"target lists can have at most {MaxColumns} entries");
+
+        static PgOutput Named(PgItem item, Typed value) => new(item.Alias ?? TermLowering.NameOf(item.Value).Name, value);
+    }
+
+    public Lowered Lower()
+    {
+        if (select.Groups.Count + select.Order.Count + (select.Distinct?.Count ?? 0) > MaxTerms)
+            throw PgError.TooComplex($"it sorts and groups by over {MaxTerms} values");
+        var (from, names) = new FromLowering(outer).Lower(select.From, select.Where);
+        var scope = outer.Inner(names) with { Windows = select.Windows, Expand = Expand };
+        var outputs = Outputs(select.Items, scope);
+        var where = select.Where is null ? null : scope.In("WHERE").Condition(select.Where, "WHERE").Value;
+        var having = select.Having is null ? null : scope.In(null).Condition(select.Having, "HAVING").Value;
+        var (terms, ofGroups) = (new OutputTerms(scope, outputs), new OutputTerms(scope.In("GROUP BY"), outputs));
+        var (order, on) = (terms.Order(select.Order), select.Distinct?.ConvertAll(term => terms.Lower(term, "DISTINCT ON")) ?? []);
+        var keys = select.Groups.Select(term => ofGroups.Lower(term, "GROUP BY")).SelectMany(key => key.Fields ?? [key]).ToList();
+        Check(order.ConvertAll(term => term.Value), on, keys, terms);
+        var query = Lowered.Of(outputs, from, where)
+            .Query with { Having = having, GroupBy = [.. keys.Select(terms.Engine), .. keys.SelectMany(key => key.Dependents)] };
+
+        // The engine computes a term of the order apart from its column, which chance would show.
+        if (_lists.Count > 0 || order.Exists(term => term.Value.IsVolatile && terms.PlaceOf(term.Value) > 0))
+        {
+            var inner = query with { Items = Lowered.ItemsOf(_lists.Select(list => list.Value)), GroupBy = keys.ConvertAll(new OutputTerms(scope, []).Engine) };
+            var lifted = outputs.ConvertAll(output => output with { Value = Lifted(output.Value, inner.Items) });
+            (order, on) = (order.ConvertAll(term => term with { Value = Outside(term.Value) }), on.ConvertAll(Outside));
+            (query, outputs) = Lowered.Of(lifted, [Lowered.SourceOf(MadeRows.Expanded(inner, _lists.Count, least: 0), _alias)]);
+            terms = new OutputTerms(scope, outputs);
+
+            Typed Outside(Typed value) => terms.PlaceOf(value) is > 0 and var place ? lifted[place - 1].Value : Lifted(value, inner.Items);
+        }
+
+        return new Lowered(query with { Distinct = select.Distinct is [], DistinctOn = on.ConvertAll(terms.Engine), OrderBy = terms.Engine(order) }, outputs);
+    }
+
+    private static IEnumerable<PgOutput> AllOf(PgTerm.Star star, PgScope scope) =>
+        from column in star.Table is not [] ? scope.ColumnsOf(star.Table, star.At)
+            : scope.Names.Tables is not [] ? scope.Names.Columns : throw PgError.Syntax("SELECT * with no tables specified is not valid", star.At)
+        where !column.IsHidden && !(star.IsCopied && column.IsGenerated)
+        select new PgOutput(column.Name, scope.Statement.Again(column.Use(star.At)));
+
+    private void Check(List<Typed> order, List<Typed> on, List<Typed> keys, OutputTerms terms)
+    {
+        if (keys.Find(key => IsExpanded(key.Value)) is { } expanded)
+            throw PgError.NotServed("GROUP BY a set-returning function", "put it into FROM", expanded.At);
+        var stranger = select.Distinct is [] ? order.Find(term => terms.PlaceOf(term) == 0)
+            : order.Take(on.Count).FirstOrDefault(term => !on.Exists(term.IsSameAs));
+        if (stranger is null) return;
+        throw stranger.Value.Parts().Any(part => part is Call { Detail: not null })
+            ? PgError.NotServed("DISTINCT with this ORDER BY", "order by the name of a column")
+            : PgError.Of("42P10", $"for SELECT DISTINCT, ORDER BY expressions must {(on is [] ? "appear in select list" : "begin with those of DISTINCT ON")}",
+                stranger.At);
+    }
+
+    private bool IsExpanded(Expression value) => value.Parts().Any(part => part is Column column && column.Table[0] == _alias);
+
+    private Typed Expand(Typed list)
+    {
+        if (IsExpanded(list.Value)) throw PgError.NotServed("a set-returning function within another", "put them into FROM", list.At);
+        if (!_lists.Exists(list.IsSameAs)) _lists.Add(list);
+        return list.From(_alias, Lowered.NameOf(_lists.FindIndex(list.IsSameAs)), list.At);
+    }
+
+    /// <summary>Leaves to the inner SELECT each part that is the same for all items of the lists.</summary>
+    private Typed Lifted(Typed value, List<SelectItem> inner) => value with
+    {
+        Fields = null,
+        Value = value.Value.Replace(part => part is Literal || IsExpanded(part) || (_lists.Count > 0 && part.Parts().Any(Formulas.IsRandom)) ? null
+            : new Column(part.At, [_alias], Lowered.Add(inner, part))),
+    };
+}

@@ -1,0 +1,86 @@
+using Harper.Core.Operations;
+using Harper.Core.Sql.Nesting;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+using Harper.Core.Values;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>A record that a write has at hand, and other values that belong to it.</summary>
+internal readonly record struct RowAtHand(EncodedRecord Record, object?[] Others);
+
+/// <summary>One place at which a statement reads a stored table, or records of it that are at hand.</summary>
+internal sealed class TableUse(PgTable table, PgLowering statement)
+{
+    private readonly List<int> _others = [];
+
+    public PgTable Table => table;
+
+    public string Alias { get; } = statement.NewName();
+
+    /// <summary>The attributes that are read, beginning with the key.</summary>
+    public List<string> Used { get; } = [table.Definition.PrimaryKey];
+
+    public TableSource Source => new(0, table.Database, table.Definition.Name, Alias) { HasDatabase = true };
+
+    public Expression Stored(string name) => new Column(0, [Alias], name);
+
+    public OperationError Denied() => PgError.Of("42501", $"permission denied for table {table.Name}");
+
+    public PgNamespace NamesOf(PgFrom.Table written) => PgNamespace.Of(
+        written, table.Name,
+        table.Columns.Select(column =>
+            new ScopeColumn(column.Name, at => Use(column, at)) { IsHidden = !table.MayRead(column), IsGenerated = column.IsGenerated }),
+        table.Schema);
+
+    /// <summary>The value of a column, from the stored one that has this name.</summary>
+    public Typed Read(PgColumn column, string name, int at)
+    {
+        var stored = new Typed(new Column(at, [Alias], name), column.Type);
+        return (column.IsDirect ? stored : statement.Map("read", stored, column.Type, column.Read)) with { Origin = (table, column) };
+    }
+
+    /// <summary>The name under which one of <see cref="RowAtHand.Others"/> is read. No attribute has such a name.</summary>
+    public string Other(int place)
+    {
+        if (!_others.Contains(place)) _others.Add(place);
+        return $"/{place}";
+    }
+
+    public TableSource AtHand(List<RowAtHand> rows) => Lowered.SourceOf(
+        new Provided(_ => new MadeRows(
+            [.. Used, .. _others.ToList().Select(Other)], rows.Count,
+            () => rows.Select(object?[] (row) => [.. ValuesOf(row.Record), .. _others.Select(place => row.Others[place])]).ToAsyncEnumerable())),
+        Alias);
+
+    /// <summary>The table as the transaction has left it: the stored records that it has not written, and then its own.</summary>
+    /// <param name="narrowing">Holds for all rows that the statement needs.</param>
+    public TableSource Under(PendingTable pending, Expression? narrowing) => Lowered.SourceOf(
+        new Provided(scope =>
+        {
+            var parts = Conditions.Split(narrowing).Where(part => !part.Parts().Any(inner => IsNew(inner) || inner is Call { Detail: not null }));
+            var items = Lowered.ItemsOf(Used.Select(Stored).Select(column => IsNew(column) ? new Literal(0, null) : column));
+            var stored = SelectBinder.RowsOf(new SelectStatement(items, [Source], Conditions.All(parts)), scope);
+            var own = parts.Select(KeyIn).OfType<object>().FirstOrDefault() is { } key ? [pending.Rows.GetValueOrDefault(key)] : pending.Rows.Values;
+            return new MadeRows(
+                Used, stored.Estimate + 1,
+                () => stored.ReadAsync().Where(row =>
+                    !pending.Rows.ContainsKey(row[0]!)).Concat(own.OfType<EncodedRecord>().Select(ValuesOf).ToAsyncEnumerable()), stored);
+        }),
+        Alias);
+
+    private bool IsNew(Expression part) =>
+        part is Column { Name: { } name } && table.Definition.Find(name) is null && table.Definition.Derived.Find(name) is null;
+
+    private object? KeyIn(Expression part) => part is Call { Name: "=", Arguments: [Column column, Literal key] } && column.Name == Used[0] ? key.Value : null;
+
+    private object?[] ValuesOf(EncodedRecord record) => [.. Used.Select(name => table.ValueOf(record, name))];
+
+    private Typed Use(PgColumn column, int at)
+    {
+        if (!table.MayRead(column)) throw Denied();
+        if (!Used.Contains(column.Name)) Used.Add(column.Name);
+        var isUnknownKey = column.Attribute.IsPrimaryKey && !(column.IsDirect && statement.Context.Pending.Of(table).Rows.IsEmpty);
+        return Read(column, column.Name, at) with { Dependents = isUnknownKey ? Used.Select(Stored) : [] };
+    }
+}

@@ -1,0 +1,148 @@
+using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Nesting;
+using Harper.Core.Sql.Syntax;
+using static Harper.Core.Sql.Postgres.Typed;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Lowers one expression.</summary>
+internal sealed class TermLowering(PgScope scope)
+{
+    private readonly PgLowering _statement = scope.Statement;
+
+    /// <summary>The name of a column that has no alias. A weak one gives way to the type of a cast.</summary>
+    public static (string Name, bool IsWeak) NameOf(PgTerm term) => term switch
+    {
+        PgTerm.Named named => (named.Path[^1].Value, false),
+        PgTerm.Member member => (member.Name.Value, false),
+        PgTerm.Function call => (call.Name, false),
+        PgTerm.Cast cast => NameOf(cast.Value) is (var name, false) ? (name, false) : (cast.Type.Name.TrimStart('_'), true),
+        PgTerm.Operator { Sign: "case" } choice => NameOf(choice.Sides[^1]) is (var name, false) ? (name, false) : ("case", true),
+        PgTerm.Operator { Sign: "array" or "row" } list => (list.Sign, false),
+        PgTerm.Operator { Sign: "[]" or "[:]" } item => NameOf(item.Sides[0]),
+        PgTerm.Nested { Kind: not SubQueryKind.Value } nested => (nested.Kind == SubQueryKind.List ? "array" : "exists", false),
+        PgTerm.Nested { Query: PgQuery.Select { Items: [var item] } } => (item.Alias ?? NameOf(item.Value).Name, false),
+        PgTerm.Nested { Query: PgQuery.Combined combined } nested => NameOf(nested with { Query = combined.Parts[0].Query }),
+        _ => ("?column?", true),
+    };
+
+    public Typed Lower(PgTerm term) => term switch
+    {
+        PgTerm.Constant constant => Of(term.At, constant.Value, constant.Type),
+        PgTerm.Parameter parameter => _statement.Parameter(term.At, parameter.Number),
+        PgTerm.Named named => scope.Find(named.Path, term.At) ?? WholeRow(term.At, scope.FindTable(named.Path, term.At)
+            ?? throw PgError.Of("42703", $"column \"{string.Join('.', named.Path)}\" does not exist", term.At)),
+        PgTerm.Star { Table: [_, ..] } star => WholeRow(term.At, scope.ColumnsOf(star.Table, term.At)),
+        PgTerm.Cast cast => Cast(cast),
+        PgTerm.Member member =>
+            scope.Lower(member.Value) is var whole && Array.FindIndex(whole.Type.Fields, field => field.Name == member.Name.Value) is >= 0 and var place
+            ? whole.Field(place) : throw PgError.Of("42703", $"column \"{member.Name}\" not found in data type {whole.Type}", term.At),
+        PgTerm.Nested nested => SubSelect(nested),
+        PgTerm.Quantified quantified => new Comparisons(scope).Quantified(quantified),
+        PgTerm.Operator { Sign: "and" or "or" or "not" } logic when logic.Sign.ToUpperInvariant() is var word =>
+            Test(term.At, word, logic.Sides.Select(side => scope.Condition(side, word))),
+        PgTerm.Operator applied => Operator(term.At, applied.Sign, Array.ConvertAll(applied.Sides, scope.Lower)),
+        PgTerm.Function call =>
+            AggregateLowering.Takes(call) ? new AggregateLowering(scope, call).Lower() : Function(call, Array.ConvertAll(call.Arguments, scope.Lower)),
+        _ => throw PgError.Syntax($"{(term is PgTerm.Default ? "DEFAULT" : "*")} is not allowed in this context", term.At),
+    };
+
+    private Typed WholeRow(int at, List<ScopeColumn> columns) =>
+        Row(at, [.. columns.Where(column => !column.IsHidden).Select(column => new PgOutput(column.Name, _statement.Again(column.Use(at))))]);
+
+    private static Typed Row(int at, PgOutput[] fields) =>
+        Native(at, "[]", PgType.RecordOf([.. fields.Select(field => (field.Name, field.Value.Type))]), fields.Select(field => field.Value)) with
+        { Fields = [.. fields.Select(field => field.Value)] };
+
+    private Typed Cast(PgTerm.Cast cast)
+    {
+        if (cast is { Value: PgTerm.Operator { Sign: "array" } list, Type.Element: { } element })
+            return _statement.List(cast.At, cast.Type, Array.ConvertAll(list.Sides, item => Cast(cast with { Value = item, Type = element })));
+        var value = _statement.Convert(scope.Lower(cast.Value), cast.Type == PgType.Unknown ? PgType.Text : cast.Type, CastPlace.Explicit);
+        return cast.Sizes is [] ? value : _statement.Map($"size {string.Join(' ', cast.Sizes)}", value, cast.Type, PgCasts.Sizing(cast.Type, cast.Sizes));
+    }
+
+    private Typed SubSelect(PgTerm.Nested nested)
+    {
+        var (query, columns) = new QueryLowering(scope).Lower(nested.Query);
+        var type = nested.Kind == SubQueryKind.Exists ? PgType.Bool
+            : columns is [var only] ? only.Type : throw PgError.Syntax("subquery must return only one column", nested.At);
+        return new Typed(new SubQuery(query, nested.Kind).Of(nested.At), nested.Kind == SubQueryKind.List ? type.Array : type);
+    }
+
+    private Typed Operator(int at, string sign, Typed[] sides) => sign switch
+    {
+        "null" or "notnull" => Comparisons.All(at, "AND", (sides[0].Fields ?? sides).Select(value => sign == "null" ? value.Is(null) : value.Is(null).Not())),
+        "true" or "false" => _statement.Truth(sides[0], "IS").Is(sign == "true"),
+        "case" => Case(at, sides),
+        "row" => Row(at, [.. sides.Select((side, place) => new PgOutput($"f{place + 1}", side))]),
+        "array" => _statement.Alike(sides, "ARRAY") is [var first, ..] items ? _statement.List(at, first.Type.Array, items)
+            : throw PgError.Of("42P18", "cannot determine type of empty array", at),
+        "[]" when sides[0].Type.Element is not null => _statement.Apply(at, sign, sides[0], _statement.Convert(sides[1], PgType.Int4, CastPlace.Assignment)),
+        "in" => new Comparisons(scope).In(at, sides[0], sides[1..]),
+        "~~" => Like(at, sides),
+        _ => Comparisons.Has(sign) ? new Comparisons(scope).Compare(at, sign, sides[0], sides[1]) : _statement.Apply(at, sign, sides),
+    };
+
+    private Typed Case(int at, Typed[] parts)
+    {
+        var type = PgLowering.CommonType(parts.Where((_, place) => place % 2 == 1).Prepend(parts[^1]), "CASE");
+        return Native(at, "CASE", type, parts.Select((part, place) =>
+            place % 2 == 1 || place == parts.Length - 1 ? _statement.Convert(part, type) : _statement.Truth(part, "CASE/WHEN")));
+    }
+
+    /// <summary>The beginning of a pattern is a range of texts, which keys and indexes serve.</summary>
+    private Typed Like(int at, Typed[] sides)
+    {
+        var like = _statement.Apply(at, "~~", sides);
+        if (like.Value is not Call { Arguments: [Column, Literal { Value: string pattern }, .. var rest] } || rest is not ([] or [Literal { Value: string }]))
+            return like;
+        var escape = rest is [Literal { Value: string given }] ? given : "\\";
+        var prefix = string.Concat(pattern.TakeWhile(letter => letter is not ('%' or '_') and < '\uD7FF' && !escape.Contains(letter)));
+        if (prefix.Length == 0) return like;
+        Typed[] range = [Test(at, ">=", sides[0], Of(at, prefix, PgType.Text)),
+            Test(at, "<", sides[0], Of(at, prefix[..^1] + (char)(prefix[^1] + 1), PgType.Text))];
+        return Test(at, "AND", pattern == prefix + "%" && escape == "\\" ? range : [.. range, like]);
+    }
+
+    private Typed Function(PgTerm.Function call, Typed[] arguments)
+    {
+        var (at, name) = (call.At, call.Name);
+        switch (name, arguments)
+        {
+            case ("coalesce", [_, ..]):
+                return FirstKnown(at, _statement.Alike(arguments, "COALESCE"));
+            case ("nullif", [var value, var other]):
+                return NullIf(at, value, other);
+            case ("greatest" or "least", [_, ..]):
+                var alike = _statement.Alike(arguments, name.ToUpperInvariant());
+                Func<object?, object?, object?> choose = name == "least" ? Operators.Less : Operators.Greater;
+                return _statement.Compute(at, name, Comparisons.Ordered(alike[0]).Type, values =>
+                    values.OfType<object>().DefaultIfEmpty().Aggregate(choose), alike);
+            case ("pg_sleep", [var seconds]):
+                var pause = QueryParser.AllOf(at, MadeRows.Delayed(_statement.Convert(seconds, PgType.Float8).Value));
+                return new Typed(new SubQuery(pause, SubQueryKind.Value).Of(at), PgType.Void);
+            case (_, [var value]) when PgType.Find(name) is { Category: not 'X' } type:
+                return _statement.Convert(value, type, CastPlace.Explicit);
+            default:
+                var result = _statement.Apply(at, name, arguments);
+                return !PgFunction.Named(name).First().GivesRows ? result
+                    : scope.Expand?.Invoke(result) ?? throw PgError.NotServed($"the set-returning function {name} in this place", "put it into FROM", at);
+        }
+    }
+
+    /// <summary>The result has the type in which its first value is compared, and PostgreSQL compares integers, floats and times as they are.</summary>
+    private Typed NullIf(int at, Typed value, Typed other)
+    {
+        var common = PgCasts.Common([value.Type, other.Type]) ?? throw PgLowering.Undefined(at, "=", value.Type, other.Type);
+        var kept = value.Type.Form == common.Form && common.Form != PgForm.Text ? value
+            : _statement.Convert(value, common == PgType.Varchar ? PgType.Text : common);
+        return kept.Type == common && common.Form != PgForm.Json ? Native(at, "NULLIF", common, kept, _statement.Convert(other, common))
+            : Native(at, "CASE", kept.Type, new Comparisons(scope).Compare(at, "=", kept, other), Of(at, null, common), _statement.Again(kept));
+    }
+
+    /// <summary>The engine computes all arguments of COALESCE, so those that can fail stand in a CASE.</summary>
+    private Typed FirstKnown(int at, Typed[] values) => values.Skip(1).All(value => value.Value is not Call) || Array.Exists(values, value => value.IsVolatile)
+        ? Native(at, "COALESCE", values[0].Type, values)
+        : Native(at, "CASE", values[0].Type, [.. values[..^1].SelectMany(value => new[] { value.Is(null).Not(), _statement.Again(value) }), values[^1]]);
+}

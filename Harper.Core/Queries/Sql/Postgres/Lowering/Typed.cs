@@ -1,0 +1,83 @@
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>An expression of the engine, with the type that it has in PostgreSQL.</summary>
+internal sealed record Typed(Expression Value, PgType Type)
+{
+    public int At => Value.At;
+
+    /// <summary>The number of the parameter that it is; 0: it is none.</summary>
+    public int Parameter { get; init; }
+
+    /// <summary>The stored column that it hands on.</summary>
+    public (PgTable Table, PgColumn Column)? Origin { get; init; }
+
+    /// <summary>The columns that have one value for each of this key, where the engine cannot know that.</summary>
+    public IEnumerable<Expression> Dependents { get; init; } = [];
+
+    /// <summary>The values of a row that is written out, which are compared one by one.</summary>
+    public Typed[]? Fields { get; init; }
+
+    public bool IsVolatile => Value.Parts().Any(Formulas.IsRandom);
+
+    public static Typed Of(int at, object? value, PgType type) => new(new Literal(at, value), type);
+
+    /// <summary>A call that means the same in the engine as in PostgreSQL.</summary>
+    public static Typed Native(int at, string name, PgType type, params IEnumerable<Typed> arguments) =>
+        new(new Call(at, name, [.. arguments.Select(argument => argument.Value)]), type);
+
+    public static Typed Test(int at, string name, params IEnumerable<Typed> arguments) => Native(at, name, PgType.Bool, arguments);
+
+    public Typed Not() => Test(At, "NOT", this);
+
+    public Typed Is(bool? truth) => Test(At, "IS", this, Of(At, truth, PgType.Bool));
+
+    /// <summary>The same value, where an outer SELECT reads it.</summary>
+    public Typed From(string alias, string name, int at) => new(new Column(at, [alias], name), Type == PgType.Unknown ? PgType.Text : Type) { Origin = Origin };
+
+    public Typed Field(int place) => Native(At, "->", Type.Fields[place].Type, this, Of(At, (double)place, PgType.Int4));
+
+    public bool IsSameAs(Typed other) => AreSame(Value, other.Value);
+
+    private static bool AreSame(Expression one, Expression other) => (one, other) switch
+    {
+        (Column left, Column right) => left.Name == right.Name && left.Table[0] == right.Table[0],
+        (Call left, Call right) => (left.Name, left.Distinct, left.Arguments.Length) == (right.Name, right.Distinct, right.Arguments.Length)
+            && ReferenceEquals(left.Detail, right.Detail) && left.Arguments.Zip(right.Arguments).All(pair => AreSame(pair.First, pair.Second)),
+        _ => one.IsSameAs(other),
+    };
+}
+
+/// <summary>A column of an answer.</summary>
+internal sealed record PgOutput(string Name, Typed Value)
+{
+    public PgType Type => Value.Type == PgType.Unknown ? PgType.Text : Value.Type;
+}
+
+/// <summary>A query of the engine. Its columns are named by their places, since PostgreSQL's names may repeat.</summary>
+internal sealed record Lowered(SelectStatement Query, List<PgOutput> Columns)
+{
+    public static string NameOf(int place) => $"c{place}";
+
+    public static Lowered Of(List<PgOutput> columns, List<TableSource> from, Expression? where = null) =>
+        new(new SelectStatement(ItemsOf(columns.Select(column => column.Value.Value)), from, where), columns);
+
+    /// <summary>The engine needs one column at least.</summary>
+    public static List<SelectItem> ItemsOf(IEnumerable<Expression> values) =>
+        [.. values.DefaultIfEmpty(new Literal(0, null)).Select((value, place) => new SelectItem(value, NameOf(place)))];
+
+    public static TableSource SourceOf(Relation rows, string alias) => QueryParser.SourceOf(0, rows) with { Alias = alias };
+
+    /// <summary>Adds a column to a SELECT that is not bound yet, and returns its name.</summary>
+    public static string Add(List<SelectItem> items, Expression value)
+    {
+        items.Add(new SelectItem(value, NameOf(items.Count)));
+        return items[^1].Name;
+    }
+
+    /// <summary>The columns, as a SELECT reads them that has this query in its FROM.</summary>
+    public List<PgOutput> From(string alias) =>
+        [.. Columns.Select((column, place) => column with { Value = column.Value.From(alias, NameOf(place), column.Value.At) })];
+}

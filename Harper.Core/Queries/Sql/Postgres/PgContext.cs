@@ -1,0 +1,19 @@
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>What the meaning of one statement depends on besides its text.</summary>
+/// <param name="began">When its transaction began.</param>
+internal sealed class PgContext(ISqlHost host, PgSettings settings, DateTimeOffset began)
+{
+    public ISqlHost Host => host;
+
+    public PgSettings Settings => settings;
+
+    public PgZone Zone { get; } = settings.Zone;
+
+    /// <summary>In whole milliseconds, so that a stored <c>now()</c> equals it.</summary>
+    public long Now => began.ToUnixTimeMilliseconds() * 1000;
+
+    public PgCatalog Catalog { get; } = new(host, settings);
+
+    public PendingRows Pending { get; init; } = PendingRows.None;
+}

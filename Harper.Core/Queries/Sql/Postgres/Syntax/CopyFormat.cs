@@ -1,0 +1,54 @@
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>The options of COPY, and the lines that they give.</summary>
+/// <param name="Kind">text, csv or binary.</param>
+internal sealed record CopyFormat(string Kind, char Delimiter, string Null, bool HasHeader, char Quote, char Escape, bool QuotesAll)
+{
+    public static ReadOnlySpan<byte> Signature =>
+        [(byte)'P', (byte)'G', (byte)'C', (byte)'O', (byte)'P', (byte)'Y', 10, 0xFF, 13, 10, 0, 0, 0, 0, 0, 0, 0, 0, 0];
+
+    public bool IsBinary => Kind == "binary";
+
+    public bool IsCsv => Kind == "csv";
+
+    public static CopyFormat Parse(PgTokens tokens)
+    {
+        tokens.Take("with");
+        var given = tokens.Is("(") ? tokens.Enclosed(() => Option(tokens, isEnclosed: true)) : [];
+        while (!tokens.IsAtEnd) given.Add(Option(tokens, isEnclosed: false));
+        var (kind, quote) = (Find("format") ?? "text", Letter("quote", '"'));
+        if (kind is not ("text" or "csv" or "binary")) throw PgError.BadArgument($"COPY format \"{SqlText.Short(kind)}\" not recognized");
+        return new CopyFormat(
+            kind, Letter("delimiter", kind == "csv" ? ',' : '\t'), Find("null") ?? (kind == "csv" ? "" : "\\N"),
+            PgText.Truth(Find("header") ?? "off") && kind != "binary", quote, Letter("escape", quote), Find("force_quote") is not null);
+
+        string? Find(string name) => given.Find(option => option.Name == name).Value;
+
+        char Letter(string name, char usual) =>
+            (Find(name) ?? $"{usual}") is [< '\x80' and not ('\n' or '\r') and var letter] ? letter : throw PgError.NotServed($"this {name} of COPY");
+    }
+
+    public string Line(IEnumerable<string?> fields) =>
+        string.Join(Delimiter, fields.Select(field => field is null ? Null : IsCsv ? Quoted(field) : Escaped(field))) + "\n";
+
+    private static (string Name, string Value) Option(PgTokens tokens, bool isEnclosed)
+    {
+        var name = tokens.Take("force", "quote") ? "force_quote" : tokens.Label().Value;
+        if (name is "csv" or "binary") return ("format", name);
+        if (name == "header" && (!isEnclosed || tokens.IsAny(",", ")"))) return (name, "on");
+        tokens.Take("as");
+        var value = tokens.Take().Value;
+        return (name, value.ToLowerInvariant()) is ("format" or "delimiter" or "null" or "quote" or "escape", _) or ("header", not "match") or ("force_quote",
+            "*")
+            or ("encoding", "utf8" or "utf-8") ? (name, value) : throw PgError.NotServed($"COPY with this {name.ToUpperInvariant()}");
+    }
+
+    private string Quoted(string field) => !QuotesAll && field != Null && field != "\\." && !field.AsSpan().ContainsAny([Delimiter, Quote, '\n', '\r']) ? field
+        : $"{Quote}{(Escape == Quote ? field : field.Replace($"{Escape}", $"{Escape}{Escape}")).Replace($"{Quote}", $"{Escape}{Quote}")}{Quote}";
+
+    private string Escaped(string field) => !field.AsSpan().ContainsAnyInRange('\b', '\r') && !field.AsSpan().ContainsAny('\\', Delimiter) ? field
+        : string.Concat(field.Select(letter =>
+            letter is >= '\b' and <= '\r' ? $"\\{"btnvfr"[letter - '\b']}" : letter == '\\' || letter == Delimiter ? $"\\{letter}" : $"{letter}"));
+}

@@ -1,0 +1,75 @@
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Parses the arguments of a function, and the clauses after them.</summary>
+internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
+{
+    public PgTerm.Function Parse(int at, PgName[] path)
+    {
+        var name = path is [_] or [{ Value: "pg_catalog" or "information_schema" }, _] ? path[^1].Value : string.Join('.', path);
+        tokens.Expect("(");
+        tokens.Refuse("variadic");
+        switch (path.Length == 1 ? name : null)
+        {
+            case "extract":
+                return new(at, name, [new PgTerm.Constant(at, tokens.Before("from", tokens.Take().Value), PgType.Text), .. terms.Until(")")]);
+            case "position":
+                var sought = tokens.Before("in", terms.Operand());
+                return new(at, name, [.. terms.Until(")"), sought]);
+            case "trim":
+                name = tokens.TakeAny("both", "leading", "trailing") switch { "leading" => "ltrim", "trailing" => "rtrim", _ => "btrim" };
+                var first = tokens.Is("from") ? [] : tokens.List(terms.Parse);
+                return tokens.Before(")", new PgTerm.Function(at, name, terms.After("from") is { } text ? [text, .. first] : [.. first]));
+            case "overlay" or "rollup" or "cube" or "grouping":
+                throw PgError.NotServed(name.ToUpperInvariant(), at: at);
+            default:
+                return Plain(at, name);
+        }
+    }
+
+    public List<PgOrder> Order() => !tokens.Take("order", "by") ? [] : tokens.List(() =>
+    {
+        var (value, isDescending) = (terms.Parse(), tokens.TakeAny("asc", "desc") == "desc");
+        tokens.Refuse("using");
+        return new PgOrder(value, new Direction(isDescending, tokens.Take("nulls", "last") || (!tokens.Take("nulls", "first") && !isDescending)));
+    });
+
+    public PgWindow Window()
+    {
+        if (!tokens.Take("(")) return new PgWindow(tokens.Name().Value, [], [], null);
+        var name = tokens.IsAtName && !tokens.IsAny("partition", "rows", "range", "groups") ? tokens.Name().Value : null;
+        var window = new PgWindow(name, tokens.Take("partition", "by") ? tokens.List(terms.Parse) : [], Order(), null);
+        if (tokens.TakeAny("rows", "range", "groups") is { } word && Enum.Parse<FrameUnit>(word, ignoreCase: true) is var unit)
+            window = window with { Frame = tokens.Take("between") ? (unit, tokens.Before("and", Edge()), Edge()) : (unit, Edge(), new PgEdge(0, null)) };
+        tokens.Refuse("exclude");
+        return tokens.Before(")", window);
+    }
+
+    private PgEdge Edge()
+    {
+        if (tokens.Take("current", "row")) return new PgEdge(0, null);
+        var distance = tokens.Take("unbounded") ? null : terms.Operand();
+        return new PgEdge(tokens.Take("preceding") ? -1 : tokens.Before("following", 1), distance);
+    }
+
+    private PgTerm.Function Plain(int at, string name)
+    {
+        var (isDistinct, arguments) = (tokens.TakeAny("distinct", "all") == "distinct", tokens.Is(")") ? [] : tokens.List(terms.Parse));
+        if (name == "substring" && tokens.IsAny("from", "for"))
+        {
+            arguments.Add(terms.After("from") ?? new PgTerm.Constant(at, 1d, PgType.Int4));
+            if (terms.After("for") is { } length) arguments.Add(length);
+        }
+
+        var (order, isWithin) = (tokens.Before(")", Order()), tokens.Take("within", "group", "("));
+        return new PgTerm.Function(at, name, [.. arguments])
+        {
+            IsDistinct = isDistinct,
+            IsWithinGroup = isWithin,
+            Order = isWithin ? tokens.Before(")", Order()) : order,
+            Filter = tokens.Take("filter", "(", "where") ? tokens.Before(")", terms.Parse()) : null,
+            Over = tokens.Take("over") ? Window() : null,
+        };
+    }
+}

@@ -1,0 +1,111 @@
+using Harper.Core.Sql.Syntax;
+using static Harper.Core.Sql.Postgres.PgStatement;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Parses the statements about a session and its transaction.</summary>
+internal sealed class PgCommandParser(PgTokens tokens)
+{
+    /// <summary>Null: the statement is none of these.</summary>
+    public PgStatement? Parse()
+    {
+        RefuseOthers();
+        var word = tokens.TakeAny(
+            "begin", "start", "commit", "end", "rollback", "abort", "savepoint", "release", "set", "reset", "show", "discard", "deallocate", "close", "fetch",
+            "move", "unlisten");
+        if (word is "begin" or "start" or "commit" or "end" or "rollback" or "abort") tokens.TakeAny("work", "transaction");
+        tokens.Refuse("and chain");
+        tokens.Refuse("prepared");
+        return word switch
+        {
+            "begin" or "start" => new Set(word == "begin" ? "BEGIN" : "START TRANSACTION", IsLocal: true, Modes("")),
+            "commit" or "end" => new Command("COMMIT"),
+            "rollback" or "abort" => new Command("ROLLBACK", tokens.Take("to") ? NameAfter("savepoint") : null),
+            "savepoint" or "release" => new Command(word.ToUpperInvariant(), NameAfter("savepoint")),
+            "set" => Setting(),
+            "reset" => tokens.Take("all") ? new Command("RESET") : new Set("RESET", IsLocal: false, [(Parameter(), null)]),
+            "show" => Shown(tokens.At),
+            "discard" => new Command("DISCARD " + (tokens.TakeAny("all", "plans", "sequences", "temp") ?? throw tokens.Unexpected()).ToUpperInvariant()),
+            "deallocate" =>
+                tokens.Take("all") || tokens.Take("prepare", "all") ? new Command("DEALLOCATE ALL") : new Command("DEALLOCATE", NameAfter("prepare")),
+            "close" => tokens.Take("all") ? new Command("CLOSE CURSOR ALL") : new Command("CLOSE CURSOR", tokens.Name().Value),
+            "fetch" or "move" => Fetching(word == "move"),
+            "unlisten" => new Command("UNLISTEN", tokens.Take().Value),
+            _ => null,
+        };
+    }
+
+    private void RefuseOthers()
+    {
+        if (tokens.IsAny("create", "alter", "drop"))
+            throw PgError.NotServed(
+                $"{tokens.Current.Value} {tokens[1].Value}".ToUpperInvariant(), "use a schema file, or operations such as create_table", tokens.At);
+        tokens.Refuse("truncate", "use DELETE");
+        tokens.Refuse("merge", "use INSERT with ON CONFLICT");
+        if (tokens.IsAny(
+            "grant", "revoke", "comment", "vacuum", "analyze", "analyse", "listen", "notify", "lock", "do", "call", "refresh", "reindex", "cluster")
+            || tokens.IsAny("checkpoint", "load", "import", "reassign", "security"))
+            tokens.Refuse(tokens.Current.Value);
+    }
+
+    private string NameAfter(string optional)
+    {
+        tokens.Take(optional);
+        return tokens.Name().Value;
+    }
+
+    private string Parameter() => tokens.Take("time", "zone") ? "timezone" : tokens.Take("transaction", "isolation", "level") ? "transaction_isolation"
+        : tokens.Take("session", "authorization") ? "session_authorization" : tokens.Take("names") ? "client_encoding" : tokens.Take("schema") ? "search_path"
+        : string.Join('.', tokens.Path());
+
+    private Show Shown(int at)
+    {
+        if (tokens.Take("all"))
+            return new Show(
+                new PgQuery.Select(at, [Item("name"), Item("setting"), Item("short_desc", "description")], new PgFrom.Table(at, [new("pg_settings")])));
+        var name = PgSettings.Spelled(Parameter());
+        return new Show(
+            new PgQuery.Select(at, [new PgItem(new PgTerm.Function(at, "current_setting", new PgTerm.Constant(at, name, PgType.Text)), name)], null));
+
+        PgItem Item(string column, string? alias = null) => new(new PgTerm.Named(at, [new(column)]), alias);
+    }
+
+    private Set Setting()
+    {
+        if (tokens.Take("session", "characteristics", "as", "transaction")) return new Set("SET", IsLocal: false, Modes("default_"));
+        if (tokens.Take("transaction")) return new Set("SET", IsLocal: true, Modes(""));
+        tokens.Refuse("constraints");
+        var (isLocal, name) = (!tokens.Is("session", "authorization") && tokens.TakeAny("session", "local") == "local", Parameter());
+        tokens.TakeAny("to", "=");
+        tokens.Refuse("interval");
+        var value = tokens.TakeAny("default", "local") is not null ? null : string.Join(", ", tokens.List(Value));
+        return new Set("SET", isLocal || name == "transaction_read_only", [(name, value)]);
+
+        string Value() => tokens.IsAtEnd ? throw tokens.Unexpected() : name == "search_path" ? PgNames.Quoted(tokens.Take().Value)
+            : tokens.TakeAny("-", "+") + tokens.Take().Value;
+    }
+
+    private List<(string, string?)> Modes(string prefix)
+    {
+        List<(string, string?)> modes = [];
+        while (!tokens.IsAtEnd)
+        {
+            if (tokens.Take("isolation", "level"))
+                modes.Add((prefix + "transaction_isolation", tokens.TakeAny("serializable") ?? $"{tokens.Label()} {tokens.Label()}"));
+            else if (tokens.Take("read")) modes.Add((prefix + "transaction_read_only", tokens.Take("only") ? "on" : tokens.Before("write", "off")));
+            else if (tokens.TakeAny(",", "not", "deferrable") is null) throw tokens.Unexpected();
+        }
+
+        return modes;
+    }
+
+    private Fetch Fetching(bool isMove)
+    {
+        tokens.TakeAny("forward", "next");
+        var count = tokens.Take("all") ? long.MaxValue : tokens.Current.Kind == TokenKind.Number ? tokens.Count() : 1;
+        if (count == 0 || tokens.IsAny("backward", "prior", "first", "last", "absolute", "relative", "-"))
+            throw PgError.NotServed("a cursor that does not move forward");
+        tokens.TakeAny("from", "in");
+        return new Fetch(tokens.Name().Value, count, isMove);
+    }
+}

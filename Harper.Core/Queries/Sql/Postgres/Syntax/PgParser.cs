@@ -1,0 +1,117 @@
+using Harper.Core.Sql.Syntax;
+using static Harper.Core.Sql.Postgres.PgStatement;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Parses the statements that read and write.</summary>
+internal sealed class PgParser(PgTokens tokens, string text)
+{
+    /// <summary>About what tokens and trees take for each character of a statement.</summary>
+    public const int CostOfChar = 40;
+
+    private const long CostOfToken = 100;
+
+    private readonly PgQueryParser _queries = new(tokens);
+
+    public static List<PgStatement> Parse(string text)
+    {
+        var (tokens, all) = (new PgTokens(text), new List<PgStatement>());
+        while (tokens.Current.Kind != TokenKind.End)
+        {
+            if (tokens.Take(";")) continue;
+            (tokens.Tables, tokens.Parameters) = ([], 0);
+            all.Add(new PgParser(tokens, text).Statement());
+            if (!tokens.IsAtEnd) throw tokens.Unexpected();
+        }
+
+        return all.Count > 0 ? all : [new Empty()];
+    }
+
+    private PgStatement Statement() => Whole(() => tokens.TakeAny("explain", "copy", "declare", "prepare", "execute") switch
+    {
+        "explain" => tokens.IsAny("analyze", "analyse", "verbose") || (tokens.Is("(") && !_queries.IsAtEnclosed())
+            ? throw PgError.NotServed("EXPLAIN with ANALYZE or other options", at: tokens.At) : new Explain(Whole(ReadOrWrite)),
+        "copy" => Copy(),
+        "declare" => Cursor(tokens.Name().Value),
+        "prepare" => tokens.Is("transaction") ? throw PgError.NotServed("PREPARE TRANSACTION")
+            : new Prepare(tokens.Name().Value, tokens.Before("as", tokens.Is("(") ? tokens.Enclosed(() => PgTypeParser.Type(tokens)) : []), Whole(ReadOrWrite)),
+        "execute" => new Execute(tokens.Name().Value, tokens.Is("(") ? tokens.Enclosed(_queries.Terms.Parse) : []),
+        _ => new PgCommandParser(tokens).Parse() ?? ReadOrWrite(),
+    });
+
+    private PgStatement Whole(Func<PgStatement> parse)
+    {
+        var (start, statement) = (tokens.Place, parse());
+        var bytes = CostOfToken * (tokens.Place - start);
+        return statement with { Text = text, Bytes = bytes, Tables = tokens.Tables, Parameters = statement is Prepare ? 0 : tokens.Parameters };
+    }
+
+    private PgStatement ReadOrWrite()
+    {
+        var with = _queries.With();
+        Write? write = tokens.Take("insert", "into") ? Insertion() : tokens.Take("update") ? new Change(Target(), Assignments(), From("from"), Where())
+            : tokens.Take("delete", "from") ? new Change(Target(), [], From("using"), Where()) : null;
+        return write is null ? new Read(_queries.Parse(with)) : write with { With = with, Returning = tokens.Take("returning") ? _queries.Items() : [] };
+    }
+
+    private PgFrom.Table Target() =>
+        _queries.Table() with { Alias = tokens.Take("as") || (tokens.IsAtName && !tokens.IsAny("set", "values", "overriding")) ? tokens.Name().Value : null };
+
+    private PgFrom? From(string word) => tokens.Take(word) ? _queries.From() : null;
+
+    private PgTerm? Where()
+    {
+        tokens.Refuse("where current of");
+        return _queries.Terms.After("where");
+    }
+
+    private Insert Insertion()
+    {
+        var (table, columns) = (Target(), _queries.IsAtEnclosed() ? [] : tokens.Names());
+        tokens.Refuse("overriding");
+        var rows = tokens.Take("default", "values") ? new PgQuery.Values(table.At, [[]]) : _queries.Parse();
+        if (!tokens.Take("on", "conflict")) return new Insert(table, columns, rows, null);
+        var conflict = new PgConflict(tokens.Names(), tokens.Take("on", "constraint") ? tokens.Name().Value : null, [], null);
+        if (tokens.Take("do", "nothing")) return new Insert(table, columns, rows, conflict);
+        tokens.Refuse("where", "no index is partial");
+        tokens.Expect("do", "update");
+        if (conflict is { Columns: [], Constraint: null })
+            throw PgError.Syntax("ON CONFLICT DO UPDATE requires inference specification or constraint name", tokens.At);
+        return new Insert(table, columns, rows, conflict with { Assignments = Assignments(), Where = Where() });
+    }
+
+    private List<(PgName, PgTerm)> Assignments() => [.. tokens.Expect("set").List(Assignment).SelectMany(pairs => pairs)];
+
+    private IEnumerable<(PgName, PgTerm)> Assignment()
+    {
+        if (tokens[1].Is("[")) throw PgError.NotServed("assigning to a subscript", "use jsonb_set", tokens.At);
+        if (!tokens.Is("(")) return [(tokens.Before("=", tokens.Name()), _queries.Terms.Parse())];
+        var names = tokens.Before("=", tokens.Names());
+        if (_queries.Terms.Parse() is not PgTerm.Operator { Sign: "row", Sides: var values })
+            throw PgError.NotServed("assigning several columns from a SELECT");
+        return names.Count == values.Length ? names.Zip(values) : throw PgError.Syntax("number of columns does not match number of values", tokens.At);
+    }
+
+    private Declare Cursor(string name)
+    {
+        tokens.Take("no", "scroll");
+        tokens.Refuse("scroll");
+        tokens.Refuse("binary");
+        tokens.Expect("cursor").Refuse("with hold");
+        tokens.Take("without", "hold");
+        tokens.Expect("for");
+        return new Declare(name, _queries.Parse());
+    }
+
+    private PgStatement Copy()
+    {
+        var table = tokens.Is("(") ? null : _queries.Table();
+        var (query, columns) = table is null ? (_queries.Enclosed(), [])
+            : ((PgQuery)new PgQuery.Select(table.At, [new(new PgTerm.Star(table.At, [], IsCopied: true))], table), tokens.Names());
+        if (table is not null && tokens.Take("from", "stdin")) return new CopyIn(table, columns, CopyFormat.Parse(tokens));
+        if (!tokens.Take("to", "stdout"))
+            throw PgError.NotServed("COPY with a file or a program of the node", "use STDIN or STDOUT, as \\copy does", tokens.At);
+        if (columns.Count > 0) query = new PgQuery.Select(query.At, columns.ConvertAll(name => new PgItem(new PgTerm.Named(query.At, [name]))), table);
+        return new CopyOut(query, CopyFormat.Parse(tokens));
+    }
+}

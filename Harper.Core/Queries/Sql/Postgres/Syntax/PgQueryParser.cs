@@ -1,0 +1,158 @@
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Parses queries with their tables.</summary>
+internal sealed class PgQueryParser
+{
+    private readonly PgTokens _tokens;
+    private readonly PgCallParser _calls;
+
+    public PgQueryParser(PgTokens tokens)
+    {
+        (_tokens, Terms) = (tokens, new PgTermParser(tokens, this));
+        _calls = new PgCallParser(tokens, Terms);
+    }
+
+    public PgTermParser Terms { get; }
+
+    /// <summary>Whether a parenthesis opens that holds a query, and not a value or a join that begins with one.</summary>
+    public bool IsAtEnclosed()
+    {
+        var open = 0;
+        while (_tokens[open].Is("(")) open++;
+        if (open == 0 || !(IsAt(open, "select", "with", "table") || (IsAt(open, "values") && IsAt(open + 1, "(")))) return false;
+        for (int ahead = open, depth = open; open > 1 && _tokens[ahead].Kind != TokenKind.End; ahead++)
+        {
+            if ((depth += IsAt(ahead, "(") ? 1 : IsAt(ahead, ")") ? -1 : 0) >= open) continue;
+            if (!IsAt(ahead + 1, ")", "union", "except", "intersect", "order", "limit", "offset", "fetch")) return false;
+            open = depth;
+        }
+
+        return true;
+
+        bool IsAt(int ahead, params ReadOnlySpan<string> words) =>
+            _tokens[ahead] is { Kind: TokenKind.Word or TokenKind.Symbol } token && words.Contains(token.Value);
+    }
+
+    public PgQuery Enclosed() => _tokens.Expect("(").Before(")", _tokens.Nested(Parse));
+
+    public PgQuery Parse() => Parse(With());
+
+    public PgQuery Parse(List<PgCommon> with)
+    {
+        var query = Combined(() => Combined(Part, "intersect"), "union", "except");
+        if (with.Count > 0 || _tokens.IsAny("order", "limit", "offset", "fetch"))
+            query = Paged((query.IsBare ? query : PgQuery.Select.AllOf(new PgFrom.Nested(query.At, query))) with { With = with, Order = _calls.Order() });
+        return _tokens.Is("for") ? throw PgError.NotServed("FOR UPDATE or FOR SHARE", "nothing is locked, so put the condition into the UPDATE", _tokens.At)
+            : query;
+    }
+
+    public List<PgCommon> With()
+    {
+        if (!_tokens.Take("with")) return [];
+        var mayRecur = _tokens.Take("recursive");
+        return _tokens.List(() =>
+        {
+            var (at, name, columns) = (_tokens.At, _tokens.Name().Value, _tokens.Before("as", _tokens.Names()));
+            if (!_tokens.Take("materialized")) _tokens.Take("not", "materialized");
+            if (_tokens[1].Value is "insert" or "update" or "delete") throw PgError.NotServed("a write within WITH", at: at);
+            var common = new PgCommon(at, name, columns, Enclosed(), mayRecur);
+            return _tokens.IsAny("search", "cycle") ? throw PgError.NotServed("SEARCH or CYCLE", at: _tokens.At) : common;
+        });
+    }
+
+    public List<PgItem> Items() =>
+        _tokens.List(() => new PgItem(Terms.Parse(), _tokens.Take("as") || _tokens.IsAtName || IsAtLastWord() ? _tokens.Label().Value : null));
+
+    public PgFrom From() => _tokens.List(Joined).Aggregate((left, right) => new PgFrom.Join(right.At, left, right));
+
+    public PgFrom.Table Table()
+    {
+        _tokens.Take("only");
+        var table = _tokens.IsAtName ? new PgFrom.Table(_tokens.At, _tokens.Path()) : throw _tokens.Unexpected();
+        _tokens.Tables.Add(table.Path);
+        return table;
+    }
+
+    /// <summary>Most reserved words can name a column without AS.</summary>
+    private bool IsAtLastWord() => _tokens.Current.Kind == TokenKind.Word && (_tokens[1].Is(",") || _tokens[1].Is("from")) && !_tokens.Is("from");
+
+    private PgQuery Paged(PgQuery query)
+    {
+        while (true)
+        {
+            if (query.Limit is null && _tokens.Take("limit")) query = query with { Limit = _tokens.Take("all") ? null : Terms.Parse() };
+            else if (query.Offset is null && _tokens.Take("offset")) query = query with { Offset = Terms.Parse() };
+            else if (query.Limit is null && (_tokens.Take("fetch", "first") || _tokens.Take("fetch", "next")))
+                query = query with { Limit = _tokens.IsAny("row", "rows") ? new PgTerm.Constant(_tokens.At, 1d, PgType.Int4) : Terms.Parse() };
+            else return query;
+            if (_tokens.TakeAny("row", "rows") is not null) _tokens.Take("only");
+            _tokens.Refuse("with ties", "compare rank() in an outer SELECT");
+        }
+    }
+
+    private PgQuery Combined(Func<PgQuery> part, params string[] operators)
+    {
+        List<(string Operator, bool All, PgQuery Query)> parts = [("UNION", true, part())];
+        while (_tokens.TakeAny(operators) is { } word) parts.Add((word.ToUpperInvariant(), _tokens.TakeAny("all", "distinct") == "all", part()));
+        return parts is [var only] ? only.Query : new PgQuery.Combined(parts[0].Query.At, parts);
+    }
+
+    private PgQuery Part()
+    {
+        var at = _tokens.At;
+        if (_tokens.Is("(")) return Enclosed();
+        if (_tokens.Take("values")) return new PgQuery.Values(at, _tokens.List(() => _tokens.Enclosed(Terms.Parse)));
+        if (_tokens.Take("table")) return PgQuery.Select.AllOf(Table());
+        var distinct = _tokens.Expect("select").TakeAny("distinct", "all") != "distinct" ? null : _tokens.Take("on") ? _tokens.Enclosed(Terms.Parse) : [];
+        var items = _tokens.Is("from") || _tokens.IsAtEnd ? [] : Items();
+        _tokens.Refuse("into", "use INSERT with a SELECT");
+        return new PgQuery.Select(at, items, _tokens.Take("from") ? From() : null, Terms.After("where"))
+        {
+            Distinct = distinct,
+            Groups = _tokens.Take("group", "by") ? _tokens.List(Group) : [],
+            Having = Terms.After("having"),
+            Windows = _tokens.Take("window") ? _tokens.List(() => (_tokens.Before("as", _tokens.Name().Value), _calls.Window())) : [],
+        };
+    }
+
+    private PgTerm Group() =>
+        _tokens.Is("grouping", "sets") || _tokens.Is("(", ")") ? throw PgError.NotServed("GROUPING SETS", "use UNION ALL", _tokens.At) : Terms.Parse();
+
+    private PgFrom Joined()
+    {
+        var left = Source();
+        while (IsAtJoin())
+        {
+            var (at, isNatural, word) = (_tokens.At, _tokens.Take("natural"), _tokens.TakeAny("cross", "inner", "left", "right", "full"));
+            var kind = word switch { "left" => JoinKind.Left, "right" => JoinKind.Right, "full" => JoinKind.Full, _ => JoinKind.Inner };
+            if (kind != JoinKind.Inner) _tokens.Take("outer");
+            _tokens.Expect("join");
+            var join = new PgFrom.Join(at, left, isNatural || word == "cross" ? Source() : _tokens.Nested(Joined), kind);
+            left = word == "cross" ? join : isNatural ? join with { Using = [] } : _tokens.Take("using") ? join with { Using = _tokens.Enclosed(_tokens.Name) }
+                : join with { On = Terms.After("on") ?? throw _tokens.Unexpected() };
+        }
+
+        return left;
+
+        bool IsAtJoin() => _tokens.IsAny("join", "natural", "cross", "inner", "left", "right", "full");
+    }
+
+    private PgFrom Source()
+    {
+        _tokens.Refuse("rows from");
+        var (at, isLateral) = (_tokens.At, _tokens.Take("lateral"));
+        var source = IsAtEnclosed() ? new PgFrom.Nested(at, Enclosed(), isLateral) : _tokens.Take("(") ? _tokens.Before(")", _tokens.Nested(Joined)) : Table();
+        if (source is PgFrom.Table { Path: var path } && _tokens.Is("("))
+            source = new PgFrom.Function(at, _calls.Parse(at, path), _tokens.Take("with", "ordinality"));
+        if (_tokens.Take("as") || _tokens.IsAtName)
+        {
+            if (_tokens[1].Is("(") && _tokens[3].Kind == TokenKind.Word) throw PgError.NotServed("a column definition list", at: at);
+            source = source with { Alias = _tokens.Name().Value, Columns = _tokens.Names() };
+        }
+
+        _tokens.Refuse("tablesample", "use WHERE random() < 0.1");
+        return source;
+    }
+}

@@ -1,0 +1,58 @@
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>A statement as it was written.</summary>
+internal abstract record PgStatement
+{
+    /// <summary>All that was sent with it, since the places of errors count from there.</summary>
+    public string Text { get; init; } = "";
+
+    /// <summary>About what its tree takes.</summary>
+    public long Bytes { get; init; }
+
+    public List<PgName[]> Tables { get; init; } = [];
+
+    public int Parameters { get; init; }
+
+    public sealed record Empty : PgStatement;
+
+    public sealed record Read(PgQuery Query) : PgStatement;
+
+    public sealed record Explain(PgStatement Inner) : PgStatement;
+
+    public abstract record Write(PgFrom.Table Table) : PgStatement
+    {
+        public List<PgCommon> With { get; init; } = [];
+
+        public List<PgItem> Returning { get; init; } = [];
+    }
+
+    public sealed record Insert(PgFrom.Table Table, List<PgName> Columns, PgQuery Rows, PgConflict? Conflict) : Write(Table);
+
+    /// <summary>An UPDATE, or without assignments a DELETE.</summary>
+    public sealed record Change(PgFrom.Table Table, List<(PgName Column, PgTerm Value)> Assignments, PgFrom? From, PgTerm? Where) : Write(Table);
+
+    public sealed record CopyOut(PgQuery Query, CopyFormat Format) : PgStatement;
+
+    public sealed record CopyIn(PgFrom.Table Table, List<PgName> Columns, CopyFormat Format) : Write(Table);
+
+    /// <summary>SET, RESET, or BEGIN with its modes. A null stands for the value that the session began with.</summary>
+    public sealed record Set(string Tag, bool IsLocal, List<(string Name, string? Value)> Values) : PgStatement;
+
+    public sealed record Declare(string Name, PgQuery Query) : PgStatement;
+
+    public sealed record Fetch(string Name, long Count, bool IsMove) : PgStatement;
+
+    public sealed record Prepare(string Name, List<PgType> Types, PgStatement Inner) : PgStatement;
+
+    public sealed record Execute(string Name, List<PgTerm> Arguments) : PgStatement;
+
+    /// <summary>A command to the session, such as COMMIT or DEALLOCATE.</summary>
+    public sealed record Command(string Tag, string? Name = null) : PgStatement;
+
+    public sealed record Show(PgQuery Query) : PgStatement;
+}
+
+/// <param name="Assignments">Empty: DO NOTHING.</param>
+internal sealed record PgConflict(List<PgName> Columns, string? Constraint, List<(PgName Column, PgTerm Value)> Assignments, PgTerm? Where);

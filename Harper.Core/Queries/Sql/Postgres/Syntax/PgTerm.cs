@@ -1,0 +1,53 @@
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>An expression as it was written.</summary>
+internal abstract record PgTerm(int At)
+{
+    public sealed record Constant(int At, object? Value, PgType Type) : PgTerm(At);
+
+    public sealed record Parameter(int At, int Number) : PgTerm(At);
+
+    public sealed record Named(int At, PgName[] Path) : PgTerm(At);
+
+    /// <param name="IsCopied">It leaves out the columns that COPY FROM would not take back.</param>
+    public sealed record Star(int At, PgName[] Table, bool IsCopied = false) : PgTerm(At);
+
+    public sealed record Default(int At) : PgTerm(At);
+
+    /// <summary>An operator, or a form with keywords such as <c>case</c> and <c>in</c>.</summary>
+    public sealed record Operator(int At, string Sign, params PgTerm[] Sides) : PgTerm(At);
+
+    public sealed record Cast(int At, PgTerm Value, PgType Type, params int[] Sizes) : PgTerm(At);
+
+    public sealed record Member(int At, PgTerm Value, PgName Name) : PgTerm(At);
+
+    public sealed record Nested(int At, PgQuery Query, SubQueryKind Kind) : PgTerm(At);
+
+    /// <summary>A comparison with ANY or ALL of an array or a query.</summary>
+    public sealed record Quantified(int At, PgTerm Value, string Sign, bool IsAll, PgTerm Among) : PgTerm(At);
+
+    public sealed record Function(int At, string Name, params PgTerm[] Arguments) : PgTerm(At)
+    {
+        public bool IsDistinct { get; init; }
+
+        public List<PgOrder> Order { get; init; } = [];
+
+        public bool IsWithinGroup { get; init; }
+
+        public PgTerm? Filter { get; init; }
+
+        public PgWindow? Over { get; init; }
+    }
+}
+
+internal sealed record PgOrder(PgTerm Value, Direction Direction);
+
+internal sealed record PgWindow(string? Base, List<PgTerm> Partition, List<PgOrder> Order, (FrameUnit Unit, PgEdge Start, PgEdge End)? Frame);
+
+/// <param name="Side">-1 before the current row, 0 at it, and 1 after it.</param>
+/// <param name="Distance">Null: unbounded.</param>
+internal sealed record PgEdge(int Side, PgTerm? Distance);
+
+internal sealed record PgItem(PgTerm Value, string? Alias = null);

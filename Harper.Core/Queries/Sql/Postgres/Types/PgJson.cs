@@ -1,0 +1,80 @@
+using System.Text;
+using System.Text.Json;
+using Harper.Core.Values;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>The texts of json and jsonb.</summary>
+internal static class PgJson
+{
+    public static JsonElement Parse(string text)
+    {
+        try
+        {
+            return JsonElement.Parse(text, new JsonDocumentOptions { MaxDepth = 200 });
+        }
+        catch (JsonException)
+        {
+            throw PgError.BadText(PgType.Json, text);
+        }
+    }
+
+    /// <summary>As jsonb prints a document: each name once, and shorter names first.</summary>
+    /// <param name="isCompared">Equal numbers get the same digits.</param>
+    public static string Normal(JsonElement value, bool isCompared = false) => value.ValueKind switch
+    {
+        JsonValueKind.Object => ObjectOf(value.EnumerateObject().Select(member => (Unescaped(() => member.Name), Normal(member.Value, isCompared)))),
+        JsonValueKind.Array => ArrayOf(value.EnumerateArray().Select(item => Normal(item, isCompared))),
+        JsonValueKind.String => Quoted(TextOf(value)!),
+        JsonValueKind.Number => (PgNumeric.Parse(value.GetRawText()) is var number && isCompared ? number.Trimmed() : number).ToString(),
+        _ => value.GetRawText(),
+    };
+
+    public static string ArrayOf(IEnumerable<string> items) => $"[{string.Join(", ", items)}]";
+
+    public static string ObjectOf(IEnumerable<(string Name, string Value)> members) =>
+        "{" + string.Join(", ", members.Reverse().DistinctBy(member => member.Name)
+        .OrderBy(member => Encoding.UTF8.GetByteCount(member.Name)).ThenBy(member => member.Name, StringComparer.Ordinal)
+        .Select(member => $"{Quoted(member.Name)}: {member.Value}")) + "}";
+
+    /// <summary>What <c>->></c> gives.</summary>
+    public static string? TextOf(JsonElement? found) => found is not { ValueKind: not JsonValueKind.Null } value ? null
+        : value.ValueKind == JsonValueKind.String ? Unescaped(() => value.GetString()!) : value.GetRawText();
+
+    /// <summary>What <c>to_json</c> gives.</summary>
+    public static string Of(object? value, PgType type, PgContext context) => value is null ? "null" : type.Form switch
+    {
+        PgForm.Truth => value is true ? "true" : "false",
+        PgForm.Json or PgForm.Whole or PgForm.Float or PgForm.Numeric when !type.IsOid => PgText.Of(value, type, context),
+        PgForm.Time => Quoted(PgTime.Text(PgTime.Of(value), type, context.Zone, isJson: true)),
+        PgForm.List => $"[{string.Join(',', ((object?[])value).Select(item => Of(item, type.Element!, context)))}]",
+        PgForm.Record =>
+            $"{{{string.Join(',', ((object?[])value).Zip(type.Fields, (item, field) => $"{Quoted(field.Name)}:{Of(item, field.Type, context)}"))}}}",
+        _ => Quoted(PgText.Of(value, type, context)),
+    };
+
+    public static string Quoted(string text)
+    {
+        var quoted = new StringBuilder("\"", text.Length + 2);
+        foreach (var letter in text)
+        {
+            if ("\"\\\b\f\n\r\t".IndexOf(letter) is >= 0 and var known) quoted.Append('\\').Append("\"\\bfnrt"[known]);
+            else if (letter < ' ') quoted.Append($"\\u{(int)letter:x4}");
+            else quoted.Append(letter);
+        }
+
+        return quoted.Append('"').ToString();
+    }
+
+    private static string Unescaped(Func<string> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (InvalidOperationException)
+        {
+            throw PgError.BadText(PgType.Json, "half of a surrogate pair");
+        }
+    }
+}

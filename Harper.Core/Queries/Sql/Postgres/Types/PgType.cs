@@ -1,0 +1,129 @@
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>How the engine holds the values of a type.</summary>
+internal enum PgForm : byte
+{
+    Truth,
+
+    /// <summary>A double, or a BigInteger beyond 2^53.</summary>
+    Whole,
+    Float,
+    Numeric,
+    Text,
+
+    /// <summary>A text of hexadecimal digits, which has the order of its bytes.</summary>
+    Bytes,
+    Uuid,
+
+    /// <summary>The text of the document.</summary>
+    Json,
+
+    /// <summary>Milliseconds since 1970, or since midnight, as a date or as a double with microseconds.</summary>
+    Time,
+    Interval,
+    List,
+    Record,
+}
+
+/// <summary>A type of PostgreSQL.</summary>
+internal sealed class PgType
+{
+    private static readonly Dictionary<string, PgType> ByName = [];
+    private static readonly Dictionary<long, PgType> ByOid = [];
+
+    public static readonly PgType Bool = Add(16, 1000, "bool", "boolean", 1, 'B', PgForm.Truth);
+    public static readonly PgType Bytea = Add(17, 1001, "bytea", null, -1, 'U', PgForm.Bytes);
+    public static readonly PgType Letter = Add(18, 1002, "char", "\"char\"", 1, 'S', PgForm.Text);
+    public static readonly PgType Identifier = Add(19, 1003, "name", null, 64, 'S', PgForm.Text);
+    public static readonly PgType Int8 = Add(20, 1016, "int8", "bigint", 8, 'N', PgForm.Whole);
+    public static readonly PgType Int2 = Add(21, 1005, "int2", "smallint", 2, 'N', PgForm.Whole);
+    public static readonly PgType Int4 = Add(23, 1007, "int4", "integer", 4, 'N', PgForm.Whole);
+    public static readonly PgType Regproc = Add(24, 1008, "regproc", null, 4, 'N', PgForm.Whole);
+    public static readonly PgType Text = Add(25, 1009, "text", null, -1, 'S', PgForm.Text);
+    public static readonly PgType ObjectId = Add(26, 1028, "oid", null, 4, 'N', PgForm.Whole);
+    public static readonly PgType Json = Add(114, 199, "json", null, -1, 'U', PgForm.Json);
+    public static readonly PgType Float4 = Add(700, 1021, "float4", "real", 4, 'N', PgForm.Float);
+    public static readonly PgType Float8 = Add(701, 1022, "float8", "double precision", 8, 'N', PgForm.Float);
+    public static readonly PgType Unknown = Add(705, 0, "unknown", null, -2, 'X', PgForm.Text);
+    public static readonly PgType Bpchar = Add(1042, 1014, "bpchar", "character", -1, 'S', PgForm.Text);
+    public static readonly PgType Varchar = Add(1043, 1015, "varchar", "character varying", -1, 'S', PgForm.Text);
+    public static readonly PgType Date = Add(1082, 1182, "date", null, 4, 'D', PgForm.Time);
+    public static readonly PgType Time = Add(1083, 1183, "time", "time without time zone", 8, 'D', PgForm.Time);
+    public static readonly PgType Timestamp = Add(1114, 1115, "timestamp", "timestamp without time zone", 8, 'D', PgForm.Time);
+    public static readonly PgType Timestamptz = Add(1184, 1185, "timestamptz", "timestamp with time zone", 8, 'D', PgForm.Time);
+    public static readonly PgType Interval = Add(1186, 1187, "interval", null, 16, 'T', PgForm.Interval);
+    public static readonly PgType Numeric = Add(1700, 1231, "numeric", null, -1, 'N', PgForm.Numeric);
+    public static readonly PgType Regclass = Add(2205, 2210, "regclass", null, 4, 'N', PgForm.Whole);
+    public static readonly PgType Regtype = Add(2206, 2211, "regtype", null, 4, 'N', PgForm.Whole);
+    public static readonly PgType Record = Add(2249, 2287, "record", null, -1, 'P', PgForm.Record);
+    public static readonly PgType Void = Add(2278, 0, "void", null, 4, 'P', PgForm.Text);
+    public static readonly PgType Uuid = Add(2950, 2951, "uuid", null, 16, 'U', PgForm.Uuid);
+    public static readonly PgType Jsonb = Add(3802, 3807, "jsonb", null, -1, 'U', PgForm.Json);
+    public static readonly PgType Regnamespace = Add(4089, 4090, "regnamespace", null, 4, 'N', PgForm.Whole);
+    public static readonly PgType Int2Vector = Listed(new(22, "int2vector", null, -1, 'A', PgForm.List) { Element = Int2, First = 0 });
+    public static readonly PgType OidVector = Listed(new(30, "oidvector", null, -1, 'A', PgForm.List) { Element = ObjectId, First = 0 });
+
+    private readonly string _title;
+
+    private PgType(int oid, string name, string? title, short length, char category, PgForm form) =>
+        (Oid, Name, _title, Length, Category, Form) = (oid, name, title ?? name, length, category, form);
+
+    public static IEnumerable<PgType> All => ByOid.Values;
+
+    public int Oid { get; }
+
+    public string Name { get; }
+
+    public short Length { get; }
+
+    /// <summary>The letter of <c>pg_type.typcategory</c>.</summary>
+    public char Category { get; }
+
+    public PgForm Form { get; }
+
+    public PgType? Element { get; private init; }
+
+    /// <summary>The subscript of the first element.</summary>
+    public int First { get; private init; } = 1;
+
+    public PgType? ArrayOrNone { get; private set; }
+
+    public PgType Array => ArrayOrNone ?? throw PgError.NotServed($"an array of {this}");
+
+    public (string Name, PgType Type)[] Fields { get; private init; } = [];
+
+    public bool IsPreferred => this == Text || this == Float8 || this == Timestamptz || this == ObjectId;
+
+    public bool IsInteger => this == Int4 || this == Int8 || this == Int2;
+
+    /// <summary>An oid, also one that is shown as a name.</summary>
+    public bool IsOid => Form == PgForm.Whole && !IsInteger;
+
+    public (long Least, long Most) Range =>
+        IsOid ? (0, uint.MaxValue) : Length == 2 ? (short.MinValue, short.MaxValue) : Length == 4 ? (int.MinValue, int.MaxValue)
+            : (long.MinValue, long.MaxValue);
+
+    public static PgType? Find(string name) => ByName.GetValueOrDefault(name);
+
+    public static PgType? Find(long oid) => ByOid.GetValueOrDefault(oid);
+
+    public static PgType RecordOf(params (string Name, PgType Type)[] fields) =>
+        new PgType(Record.Oid, Record.Name, null, -1, 'P', PgForm.Record) { Fields = fields }.WithArray(Record.Array.Oid);
+
+    public override string ToString() => _title;
+
+    private static PgType Add(int oid, int array, string name, string? title, short length, char category, PgForm form)
+    {
+        var type = Listed(new PgType(oid, name, title, length, category, form));
+        if (array != 0) Listed(type.WithArray(array).Array);
+        return type;
+    }
+
+    private static PgType Listed(PgType type) => ByOid[type.Oid] = ByName[type.Name] = ByName[type._title] = type;
+
+    private PgType WithArray(int oid)
+    {
+        ArrayOrNone = new PgType(oid, "_" + Name, _title + "[]", -1, 'A', PgForm.List) { Element = this };
+        return this;
+    }
+}

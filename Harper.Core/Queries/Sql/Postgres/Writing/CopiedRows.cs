@@ -1,0 +1,76 @@
+using System.Buffers.Binary;
+using Harper.Core.Operations;
+using Harper.Core.Storage.Layout;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Reads the data of COPY FROM as the values that its columns store.</summary>
+internal sealed class CopiedRows(ReadOnlyMemory<byte> data, CopyFormat format, List<PgColumn> columns, PgContext context)
+{
+    private readonly ByteBuilder _field = new();
+    private int _at;
+
+    private ReadOnlySpan<byte> Rest => data.Span[_at..];
+
+    public IEnumerable<object?[]> Read()
+    {
+        if (format.IsBinary && !Take(CopyFormat.Signature.Length).SequenceEqual(CopyFormat.Signature)) throw Malformed("COPY file signature not recognized");
+        if (format.HasHeader) Fields();
+        for (var line = format.HasHeader ? 2 : 1; Rest is not ([] or [0xFF, 0xFF] or [(byte)'\\', (byte)'.'] or [(byte)'\\', (byte)'.', 10 or 13, ..]); line++)
+            yield return Row(line);
+    }
+
+    private static OperationError Malformed(string reason) => PgError.Of("22P04", reason);
+
+    private object?[] Row(int line)
+    {
+        try
+        {
+            var fields = format.IsBinary ? null : Fields();
+            var count = fields?.Count ?? BinaryPrimitives.ReadUInt16BigEndian(Take(2));
+            if (count != columns.Count)
+                throw Malformed(count > columns.Count ? "extra data after last expected column" : $"missing data for column \"{columns[count].Name}\"");
+            return [.. columns.Select((column, place) => column.Stored(
+                fields is null ? Binary(column.Type) : fields[place] is { } text ? PgText.Parse(text, column.Type, context) : null, column.Type, context))];
+        }
+        catch (OperationError error) when (error.Sql is { State: var state })
+        {
+            throw PgError.Of(state, $"{error.Message} (COPY, line {line})");
+        }
+    }
+
+    private ReadOnlySpan<byte> Take(int length) => length <= Rest.Length ? data.Span[_at..(_at += length)] : throw Malformed("unexpected end of COPY data");
+
+    private object? Binary(PgType type) =>
+        BinaryPrimitives.ReadInt32BigEndian(Take(4)) is >= 0 and var length ? PgBinary.Read(Take(length), type, context) : null;
+
+    private List<string?> Fields()
+    {
+        List<string?> fields = [Field()];
+        while (Rest.StartsWith((byte)format.Delimiter))
+        {
+            _at++;
+            if (Field() is var field && fields.Count <= columns.Count) fields.Add(field);
+        }
+
+        _at += Rest.StartsWith("\r\n"u8) ? 2 : Math.Min(1, Rest.Length);
+        return fields;
+    }
+
+    private string? Field()
+    {
+        var (isOpen, isQuoted) = (false, false);
+        for (_field.Clear(); isOpen || (Rest is [not (10 or 13) and var next, ..] && next != format.Delimiter);)
+        {
+            var letter = Take(1)[0];
+            if (!format.IsCsv && letter == '\\') _field.Byte(letter).Bytes(Take(1));
+            else if (isOpen && letter == format.Escape && Rest is [var escaped, ..] && (escaped == format.Quote || escaped == format.Escape))
+                _field.Bytes(Take(1));
+            else if (format.IsCsv && letter == format.Quote) (isOpen, isQuoted) = (!isOpen, true);
+            else _field.Byte(letter);
+        }
+
+        var text = PgBinary.Utf8(_field.Written);
+        return !isQuoted && text == format.Null ? null : format.IsCsv ? text : PgLexer.Unescaped(text, isCopy: true);
+    }
+}

@@ -1,0 +1,63 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>What a transaction has written to one table.</summary>
+/// <param name="Rows">Each record as it will be, by the value of its key; null: it is deleted.</param>
+/// <param name="Undeclared">What it has written to attributes without a type.</param>
+internal sealed record PendingTable(ImmutableSortedDictionary<object, EncodedRecord?> Rows, ImmutableDictionary<string, Sorts> Undeclared)
+{
+    public static readonly PendingTable None = new(
+        ImmutableSortedDictionary.Create<object, EncodedRecord?>(Comparer<object>.Create(SqlOrder.Compare)), ImmutableDictionary<string, Sorts>.Empty);
+}
+
+/// <summary>The writes of a transaction before its commit. It is immutable, so a savepoint or a cursor simply keeps one.</summary>
+internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> Tables, ImmutableStack<(LocalWrite Write, RecordKey Sent)> Writes)
+{
+    public static readonly PendingRows None = new(ImmutableDictionary<TableName, PendingTable>.Empty, []);
+
+    /// <summary>About what the trees take for one write.</summary>
+    private const int WriteBytes = 400;
+
+    /// <summary>The first table that was written.</summary>
+    public (DatabaseName Database, TableDefinition Table)? First { get; private init; }
+
+    public int Count { get; private init; }
+
+    /// <summary>The memory that it takes.</summary>
+    public long Bytes { get; private init; }
+
+    public PendingTable Of(PgTable table) => (First?.Database == table.Database ? Tables.GetValueOrDefault(table.Definition.Name) : null) ?? PendingTable.None;
+
+    /// <summary>Refuses a table that cannot be written in one commit with the others.</summary>
+    public void Admit(PgTable table)
+    {
+        if (First is not var (database, first)) return;
+        if (database != table.Database) throw PgError.NotServed("a transaction that writes to two databases", "commit between them");
+        var (one, other) = first.Allows(TableFeature.MixedTransaction) ? (table.Definition, first) : (first, table.Definition);
+        if (!one.Allows(TableFeature.MixedTransaction) && other.Allows(TableFeature.MixedTransaction))
+            throw PgError.Of(PgError.NotServedState, Exclusions.WordsOf(TableFeature.MixedTransaction, one.Name.Value, other.Name.Value));
+    }
+
+    /// <param name="write">Its condition is judged on the stored record, so only the first write of a key keeps it.</param>
+    public PendingRows With(PgTable table, object key, EncodedRecord? after, LocalWrite write, RecordKey sent)
+    {
+        var (rows, undeclared) = Of(table);
+        for (var reader = new RecordReader(write.Value); reader.MoveNext();)
+            if (table.Definition.Find(reader.Name) is null or { Type: null or "Any", Assigned: AssignedTime.None })
+                undeclared = undeclared.SetItem(reader.Name, undeclared.GetValueOrDefault(reader.Name) | ValueSample.SortOf(reader.Value));
+        return this with
+        {
+            Tables = Tables.SetItem(write.Table, new PendingTable(rows.Remove(key).Add(key, after), undeclared)),
+            Writes = Writes.Push((rows.ContainsKey(key) ? write with { Condition = null } : write, sent)),
+            First = First ?? (table.Database, table.Definition),
+            Count = Count + 1,
+            Bytes = Bytes + WriteBytes + write.Value.Values.Length + (after?.Values.Length ?? 0),
+        };
+    }
+}

@@ -1,0 +1,151 @@
+using Harper.Core.Sql.Syntax;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>How records are changed or deleted.</summary>
+/// <param name="Query">Gives for each its key, the new values of <paramref name="Columns"/>, and the old ones of <paramref name="Read"/>.</param>
+internal sealed record ChangePlan(SelectStatement Query, List<PgColumn> Columns, List<string> Read);
+
+/// <summary>Lowers an INSERT, an UPDATE or a DELETE to the queries that give its values.</summary>
+internal sealed class WriteLowering
+{
+    private readonly PgLowering _statement;
+    private readonly PgScope _scope;
+    private readonly List<CommonTable> _with;
+
+    public WriteLowering(PgStatement.Write write, PgLowering statement)
+    {
+        (_statement, var catalog) = (statement, statement.Context.Catalog);
+        (_scope, _with) = new QueryLowering(new PgScope(statement)).With(write.With);
+        Table = (catalog.Find(write.Table.Path) ?? throw catalog.Missing(write.Table.Path, write.Table.At)) as PgTable
+            ?? throw PgError.NotServed("writing to the catalog");
+        var (returned, others) = (new TableUse(Table, statement), PgNamespace.None);
+        if (write is PgStatement.Change change) others = Lower(change, returned);
+        else if (write is PgStatement.Insert insert) Lower(insert);
+        else Inserted = Targets(((PgStatement.CopyIn)write).Columns, int.MaxValue);
+        if (write.Returning is []) return;
+        var outputs = SelectLowering.Outputs(write.Returning, _scope.Inner(returned.NamesOf(write.Table).Beside(others)).In("RETURNING"));
+        Returning = new Lowered(Lowered.Of(outputs, [returned.AtHand(Written)]).Query with { With = _with }, outputs);
+    }
+
+    public PgTable Table { get; }
+
+    /// <summary>The columns that new records get; null: the statement inserts none.</summary>
+    public List<PgColumn>? Inserted { get; private set; }
+
+    /// <summary>Gives the values of <see cref="Inserted"/>.</summary>
+    public SelectStatement? NewRows { get; private set; }
+
+    /// <summary>The unique columns in which a value that is taken is no error.</summary>
+    public List<PgColumn> Arbiters { get; private set; } = [];
+
+    /// <summary>For an INSERT, it reads <see cref="Conflicts"/>.</summary>
+    public ChangePlan? Change { get; private set; }
+
+    /// <summary>The records that were in the way, each with the values that it has kept out.</summary>
+    public List<RowAtHand> Conflicts { get; } = [];
+
+    /// <summary>It reads <see cref="Written"/>.</summary>
+    public Lowered? Returning { get; }
+
+    /// <summary>Each written record, with its row of <see cref="Change"/>.</summary>
+    public List<RowAtHand> Written { get; } = [];
+
+    public WriteMode Mode => Inserted is not null ? WriteMode.Insert : Change!.Columns is [] ? WriteMode.Delete : WriteMode.Update;
+
+    private PgNamespace Lower(PgStatement.Change change, TableUse returned)
+    {
+        var (use, from) = (new TableUse(Table, _statement), new FromLowering(_scope));
+        var own = from.Stored(change.Table, use, change.Where);
+        var all = change.From is null ? own : from.Beside(own, new PgFrom.Join(change.From.At, change.Table, change.From), change.Where);
+        if (all.Sources[0].Alias != use.Alias) throw PgError.Of("42P10", $"invalid reference to FROM-clause entry for table \"{Table.Name}\"");
+        var items = (Change = Changing(use, all, change.Assignments, change.Where)).Query.Items;
+        return new PgNamespace(all.Names.Tables[1..], all.Names.Columns[own.Names.Columns.Count..]).Through(returned.Alias, value =>
+        {
+            Lowered.Add(items, value);
+            return returned.Other(items.Count - 1);
+        });
+    }
+
+    private ChangePlan Changing(TableUse use, Joined from, List<(PgName Column, PgTerm Value)> assignments, PgTerm? condition)
+    {
+        var (scope, columns) = (_scope.Inner(from.Names), Targets(assignments.ConvertAll(one => one.Column), 0));
+        var where = condition is null ? null : scope.In("WHERE").Condition(condition, "WHERE").Value;
+        var values = columns.Zip(assignments, (column, one) =>
+            Assigned(column, one.Value is PgTerm.Default ? Typed.Of(one.Value.At, null, PgType.Unknown) : scope.In("UPDATE").Lower(one.Value)).Value).ToList();
+        var items = Lowered.ItemsOf([use.Stored(use.Used[0]), .. values, .. use.Used.Skip(1).Select(use.Stored)]);
+        return new ChangePlan(new SelectStatement(items, from.Sources, where) { With = _with }, columns, use.Used[1..]);
+    }
+
+    private void Lower(PgStatement.Insert insert)
+    {
+        var (queries, values) = (new QueryLowering(_scope), insert.Rows is PgQuery.Values { IsBare: true } bare ? bare : null);
+        var rows = values is null ? queries.Lower(insert.Rows) : null;
+        var width = rows?.Columns.Count ?? QueryLowering.WidthOf(values!);
+        var columns = Inserted = Targets(insert.Columns, width);
+        if (width != columns.Count)
+            throw PgError.Syntax(
+                $"INSERT has more {(width > columns.Count ? "expressions than target columns" : "target columns than expressions")}", insert.Rows.At);
+        rows = rows is not null ? queries.Changed(rows, (value, place) => Assigned(columns[place], value)) : width == 0 ? Lowered.Of([], [])
+            : queries.Listed(values!.Rows.ConvertAll(row => columns.Zip(row, Listed).ToList()));
+        NewRows = rows.Query with { With = [.. _with, .. rows.Query.With] };
+
+        // The keys that a node generates without a declared type are numbers.
+        if (Table.Find(Table.Definition.PrimaryKey) is { IsBlank: true } key) key.Expect(Sorts.Whole);
+        if (insert.Conflict is { } conflict) Lower(conflict, insert.Table, columns);
+
+        Typed Listed(PgColumn column, PgTerm term) =>
+            term is PgTerm.Default ? Typed.Of(term.At, null, PgType.Text) : Assigned(column, _scope.In("VALUES").Lower(term));
+    }
+
+    private void Lower(PgConflict conflict, PgFrom.Table written, List<PgColumn> inserted)
+    {
+        var keys = Table.Indexes.FindAll(index => index.IsUnique && index.Name == (conflict.Constraint ?? index.Name)).ConvertAll(index => index.Columns[0]);
+        Arbiters = conflict.Columns switch { [] => keys, [var name] => name.Among(keys, column => column.Name), _ => [] };
+        if (Arbiters is []) throw PgError.Of("42P10", "there is no unique or exclusion constraint matching the ON CONFLICT specification");
+        if (conflict.Assignments is []) return;
+        var use = new TableUse(Table, _statement);
+        var excluded = Table.Columns.ConvertAll(column => new ScopeColumn(
+            column.Name, at => inserted.IndexOf(column) is >= 0 and var place ? use.Read(column, use.Other(place), at) : Typed.Of(at, null, column.Type)));
+        var names = use.NamesOf(written).Beside(new PgNamespace([("excluded", null, excluded)], excluded));
+        Change = Changing(use, new Joined([use.AtHand(Conflicts)], names), conflict.Assignments, conflict.Where);
+    }
+
+    /// <param name="count">Without names, so many of the first columns are meant.</param>
+    private List<PgColumn> Targets(List<PgName> names, int count)
+    {
+        if (names.Count > QueryParser.MaxColumns) throw PgError.TooComplex($"it writes more than {QueryParser.MaxColumns} columns");
+        var columns = names is [] ? [.. Table.Columns.Where(column => !column.IsGenerated).Take(count)] : names.ConvertAll(name =>
+            name.Among(Table.Columns, column => column.Name) is [var only] ? only
+                : Table.Permission.Attributes is not null ? throw new TableUse(Table, _statement).Denied()
+            : !Table.Definition.SchemaDefined ? Table.Add(name.Value)
+            : throw PgError.Of("42703", $"column \"{name}\" of relation \"{Table.Name}\" does not exist"));
+        if (columns.Find(column => column.IsGenerated) is { } own)
+            throw PgError.Of("428C9", $"column \"{own.Name}\" gets its values from the node: leave it out");
+        return columns.Distinct().Count() == columns.Count ? columns : throw PgError.Of(count == 0 ? "42601" : "42701", "a column is specified more than once");
+    }
+
+    /// <summary>The value as the column stores it.</summary>
+    private Typed Assigned(PgColumn column, Typed value)
+    {
+        // A list has no array type here, so it takes an array as it takes JSON.
+        var type = value.Type != PgType.Unknown && (column.TakesAny || (column.Type == PgType.Jsonb && value.Type.Element is not null)) ? value.Type
+            : column.Type;
+        var converted = _statement.TryConvert(value, type, CastPlace.Assignment)
+            ?? throw PgError.Mismatch($"column \"{column.Name}\" is of type {type} but expression is of type {value.Type}", value.At);
+        if (column.IsBlank && (value.Parameter > 0 || value.Value is not Literal { Value: null })) column.Expect(SortOf(type));
+        return _statement.Compute(value.At, $"store {column.Name}", type, given => column.Stored(given[0], type, _statement.Context), converted);
+    }
+
+    private static Sorts SortOf(PgType type) => type.Form switch
+    {
+        PgForm.Truth => Sorts.Truth,
+        PgForm.Whole => type == PgType.Int8 ? Sorts.Big : Sorts.Whole,
+        PgForm.Float or PgForm.Numeric => Sorts.Fraction,
+        PgForm.Time when type != PgType.Time => Sorts.Date,
+        PgForm.Bytes => Sorts.Bytes,
+        PgForm.Json or PgForm.List or PgForm.Record => Sorts.Nested,
+        _ => Sorts.Text,
+    };
+}

@@ -1,0 +1,108 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Harper.Core.Messages;
+using Harper.Core.Postgres;
+using Harper.Core.Sessions;
+using Harper.Core.Storage.Layout;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>A client that shows each message of a server as a line.</summary>
+internal sealed class PgProbe(Socket socket) : IDisposable
+{
+    private readonly NetworkStream _stream = new(socket, ownsSocket: true);
+
+    /// <summary>The words of the last error.</summary>
+    public string Complaint { get; private set; } = "";
+
+    public static async Task<PgProbe> ConnectAsync(string host, int port = 5432)
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(IPAddress.Parse(host), port);
+        return new PgProbe(socket);
+    }
+
+    public static async Task<PgProbe> LogInAsync(string host, string user = "admin", string password = SecuredNode.Password)
+    {
+        var probe = await ConnectAsync(host);
+        Assert.Equal("ready I", await probe.SendAsync(Greeting(user), Message('p', password)));
+        return probe;
+    }
+
+    public static byte[] Greeting(string user) => Message(' ', 3 << 16, "user", user, "database", "data", "")[1..];
+
+    public static byte[] Message(char kind, params object[] fields)
+    {
+        var bytes = fields.Aggregate(new ByteBuilder().Byte((byte)kind).UInt32(0), (to, field) => field switch
+        {
+            string text => to.Bytes(Encoding.UTF8.GetBytes(text)).Byte(0),
+            int number => to.UInt32((uint)number),
+            short number => to.UInt16((ushort)number),
+            _ => to.Bytes((byte[])field),
+        });
+        bytes.SetUInt32(1, (uint)bytes.Length - 1);
+        return bytes.Written.ToArray();
+    }
+
+    public Task<string> AskAsync(string sql) => SendAsync(Message('Q', sql));
+
+    /// <summary>As an extended query with binary values.</summary>
+    public Task<string> AskInStepsAsync(string sql) =>
+        SendAsync(Message('P', "", sql, (short)0), Message('B', "", "", 0, (short)1, (short)1), Message('D', "P"), Message('E', "", 0), Message('S'));
+
+    /// <summary>The answers until the server is ready or has closed the connection. Rows before an error are left out.</summary>
+    public async Task<string> SendAsync(params byte[][] messages)
+    {
+        var (lines, whole, head) = (new List<string>(), 0, new byte[5]);
+        try
+        {
+            await _stream.WriteAsync(messages.SelectMany(message => message).ToArray());
+            while (head[0] != 'Z')
+            {
+                await _stream.ReadExactlyAsync(head).AsTask().WaitAsync(Wait.Deadline);
+                var body = new byte[BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(1)) - 4];
+                await _stream.ReadExactlyAsync(body);
+                if (head[0] == 'E') lines.RemoveRange(whole, lines.Count - whole);
+                if (LineOf(new PgMessage((char)head[0], body)) is { } line) lines.Add(line);
+                if (head[0] == 'C') whole = lines.Count;
+            }
+        }
+        catch (IOException)
+        {
+            lines.Add("closed");
+        }
+
+        return string.Join("; ", lines);
+    }
+
+    /// <summary>Sends bytes and then nothing more, and reads until the server closes.</summary>
+    public async Task EndWithAsync(byte[] bytes)
+    {
+        await _stream.WriteAsync(bytes);
+        socket.Shutdown(SocketShutdown.Send);
+        await _stream.CopyToAsync(Stream.Null).WaitAsync(Wait.Deadline);
+    }
+
+    public void Dispose() => _stream.Dispose();
+
+    private static string Shown(ReadOnlyMemory<byte>? value) => value is not { Span: var bytes } ? "null"
+        : System.Text.Unicode.Utf8.IsValid(bytes) && !bytes.ContainsAnyInRange((byte)0, (byte)8) ? Encoding.UTF8.GetString(bytes) : Convert.ToHexString(bytes);
+
+    private string? LineOf(PgMessage message) => message.Kind switch
+    {
+        'T' => string.Join(
+            ',', message.List(() => (Name: message.Text(), message.Int32(), message.Int16(), Type: message.Int32(), message.Int32(), message.Int32()))
+            .Select(column => $"{column.Name}:{column.Type}")),
+        'D' => string.Join('|', message.List(message.Value).Select(Shown)),
+        'd' => Shown(message.Rest),
+        'C' => message.Text(),
+        'E' => "error " + (Complaint = Encoding.UTF8.GetString(message.Rest.Span).Replace('\0', ' ')).Split(' ')[2][1..],
+        'Z' => $"ready {message.Letter()}",
+        's' => "suspended",
+        _ => null,
+    };
+}

@@ -1,0 +1,230 @@
+using System.Net;
+using Dapper;
+using Harper.Core.Messages;
+using Harper.Core.Sessions;
+using Harper.Host.Composition;
+using Harper.Tests.Support;
+using Npgsql;
+using Xunit;
+using static Harper.Tests.Postgres.PgProbe;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>What the port does that no comparison with PostgreSQL shows.</summary>
+public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
+{
+    private readonly LocalNode _node = kennel.Node;
+
+    [Fact]
+    public async Task Npgsql_with_Dapper_should_list_read_and_write_inside_TLS()
+    {
+        await Kennel.CreateAsync(_node, "Visit", "id:ID dogName:String cost:Float at:Date scan:Bytes notes:[String] total:BigInt");
+        await using var db = await Kennel.OpenAsync(_node.Address, "Port=5433;SSL Mode=Require");
+        Assert.Single((await db.GetSchemaAsync("Tables")).Select("table_name = 'Visit'"));
+        Assert.Equal(7, (await db.GetSchemaAsync("Columns", [null, null, "Visit"])).Rows.Count);
+        var at = DateTime.UnixEpoch.AddMilliseconds(5);
+        var visit = new { name = "C:\\", cost = 1.25m, at, scan = new byte[] { 0, 255 }, notes = new[] { "a" }, total = 1e25m + 1 };
+        await using var transaction = await db.BeginTransactionAsync();
+        var id = await db.QuerySingleAsync<string>("INSERT INTO visit VALUES (DEFAULT, @name, @cost, @at, @scan, @notes, @total) RETURNING id", visit);
+        await transaction.CommitAsync();
+        var read = await db.QuerySingleAsync<(string, double, DateTime, string, decimal)>(
+            "SELECT dogname, cost, at, notes, total FROM public.\"Visit\" WHERE id = ANY(@ids) AND scan = @scan",
+            new { ids = new[] { Guid.Parse(id) }, visit.scan });
+        Assert.Equal((visit.name, 1.25, visit.at, "[\"a\"]", visit.total), read);
+        await using (var copy = await db.BeginBinaryImportAsync("COPY visit (cost) FROM STDIN (FORMAT BINARY)"))
+        {
+            await copy.WriteRowAsync(default, 2.0);
+            await copy.CompleteAsync();
+        }
+
+        Assert.Equal("""[{"n":3.25}]""", await OverHttpAsync("SELECT SUM(cost) AS n FROM Visit"));
+        Assert.Equal("""[{"data_type":"bytea"}]""", await OverHttpAsync("SELECT data_type FROM information_schema.columns WHERE column_name = 'scan'"));
+    }
+
+    [Fact]
+    public async Task A_password_should_not_be_asked_for_where_others_could_read_it()
+    {
+        using var plain = await ConnectAsync(_node.Address, 5433);
+        Assert.Equal("error 28000; closed", await plain.SendAsync(Greeting("admin")));
+        Assert.False(PostgresComposition.IsLoopback(IPEndPoint.Parse("192.0.2.1:1")));
+        using var wrong = await ConnectAsync(_node.Address);
+        Assert.Equal("error 28P01; closed", await wrong.SendAsync(Greeting("admin"), Message('p', "wrong")));
+    }
+
+    [Fact]
+    public async Task A_connection_should_have_the_rights_that_its_user_has_now()
+    {
+        await _node.CallAsync(RoleOf("add_role", "name"));
+        await _node.CallAsync(new { operation = "add_user", role = "vet", username = "sue", password = SecuredNode.Password, active = true });
+        var tokens = await _node.CallAsync(new { operation = "create_authentication_tokens", username = "sue", password = SecuredNode.Password });
+        using PgProbe sue = await LogInAsync(_node.Address, "sue"),
+        byToken = await LogInAsync(_node.Address, "sue", tokens.GetProperty("operation_token").GetString()!);
+        Assert.Equal("1|Rex", await RowsAsync(byToken, "SELECT * FROM dog WHERE id = 1"));
+        Assert.Equal("dog|id; dog|name", await RowsAsync(sue, "SELECT table_name, column_name FROM information_schema.columns"));
+        Assert.Equal("dog; dog_pkey", await RowsAsync(sue, "SELECT relname FROM pg_class WHERE relnamespace = 'data'::regnamespace"));
+        Assert.Equal("error 42703; ready I", await sue.AskAsync("SELECT id FROM dog ORDER BY age"));
+        foreach (var sql in (string[])["TABLE breed", "TABLE nothing", "TABLE system.hdb_user", "DELETE FROM dog", "UPDATE dog SET name = ''",
+            "INSERT INTO dog VALUES (9)"])
+            Assert.Equal("error 42501; ready I", await sue.AskAsync(sql));
+        await _node.CallAsync(RoleOf("alter_role", "age"));
+        Assert.Equal("1|3", await RowsAsync(sue, "SELECT * FROM dog WHERE id = 1"));
+        await _node.CallAsync(new { operation = "alter_user", username = "sue", active = false });
+        Assert.Equal("error 28000; closed", await sue.AskAsync("SELECT 1"));
+        Assert.Equal("error 28000; closed", await byToken.AskAsync("SELECT 1"));
+
+        static string RoleOf(string operation, string attribute) => $$"""
+            {"operation": "{{operation}}", "id": "vet", "role": "vet", "permission": {"data": {"tables": {"dog": {"read": true, "insert": false,
+            "update": false,
+            "delete": false, "attribute_permissions": [{"attribute_name": "{{attribute}}", "read": true, "insert": false, "update": false}] } } } } }
+            """;
+    }
+
+    [Fact]
+    public async Task Transactions_should_be_unseen_before_their_commit_and_lose_no_update()
+    {
+        await Kennel.CreateAsync(_node, "account", "id:Int n:Int");
+        using PgProbe one = await LogInAsync(_node.Address), other = await LogInAsync(_node.Address);
+        await one.AskAsync("BEGIN; INSERT INTO account VALUES (1, 0); INSERT INTO account VALUES (2, 0)");
+        Assert.Equal("0", await RowsAsync(other, "SELECT count(*) FROM account"));
+        await one.AskAsync("COMMIT; BEGIN; UPDATE account SET n = n + 1");
+        await other.AskAsync("UPDATE account SET n = n + 10 WHERE id = 1");
+        Assert.Equal("COMMIT; ready I", await one.AskAsync("COMMIT"));
+        await one.AskAsync("BEGIN; UPDATE account SET n = n + 1 RETURNING n");
+        await other.AskAsync("UPDATE account SET n = n + 10 WHERE id = 1");
+        Assert.Equal("error 40001; ready I", await one.AskAsync("COMMIT"));
+        await one.AskAsync("BEGIN; DELETE FROM account WHERE id = 2; INSERT INTO account VALUES (3, 0)");
+        await other.AskAsync("INSERT INTO account VALUES (3, 5)");
+        Assert.Equal("error 23505; ready I", await one.AskAsync("COMMIT"));
+        for (var turn = 0; turn < 20; turn++)
+            await Task.WhenAll(new[] { one, other }.Select(probe =>
+                probe.AskInStepsAsync("INSERT INTO account VALUES (4, 1) ON CONFLICT (id) DO UPDATE SET n = account.n + 1")));
+        Assert.Equal("21; 1; 5; 40", await RowsAsync(one, "SELECT n FROM account ORDER BY id"));
+    }
+
+    [Fact]
+    public async Task A_unique_attribute_should_refuse_or_take_a_second_value_as_the_statement_says()
+    {
+        await Kennel.CreateAsync(_node, "owner", "id:Int mail:String= n:Int", "\"database\": \"people\", \"consistency\": \"cluster\",");
+        using var probe = await LogInAsync(_node.Address);
+        const string Insert = "INSERT INTO people.owner (mail, n) VALUES ('a', 1)";
+        Assert.Equal("INSERT 0 1; ready I", await probe.AskAsync(Insert));
+        Assert.Equal("error 23505; ready I", await probe.AskAsync(Insert));
+        Assert.Equal("2", await RowsAsync(probe, Insert + " ON CONFLICT (mail) DO UPDATE SET n = owner.n + 1 RETURNING n"));
+        Assert.Equal("DELETE 1; error 0A000; ready I", await probe.AskAsync("DELETE FROM people.owner; DELETE FROM dog"));
+    }
+
+    [Fact]
+    public async Task An_attribute_without_a_type_should_take_that_of_its_values()
+    {
+        await _node.CallAsync(new { operation = "create_table", table = "loose", primary_key = "id" });
+        using var probe = await LogInAsync(_node.Address);
+        Assert.Equal("", await RowsAsync(probe, "SELECT * FROM loose WHERE id = 1"));
+        var made = await RowsAsync(probe, "INSERT INTO loose (id, n, word, list) VALUES (0, 1.5, 'a', ARRAY[1]) RETURNING __createdtime__");
+        Assert.Equal(made, await RowsAsync(probe, "SELECT __createdtime__ FROM loose"));
+        await probe.AskAsync("INSERT INTO loose (id, n) SELECT g, g FROM generate_series(1, 1100) g");
+        const string First = "SELECT id, n, word, list FROM loose WHERE id = 0";
+        Assert.Equal("id:20,n:701,word:25,list:3802; 0|1.5|a|[1]; SELECT 1; ready I", await probe.AskAsync(First));
+        await OverHttpAsync("UPDATE loose SET n = @[2] WHERE id = 1050");
+        foreach (var sql in (string[])["SELECT n FROM loose", "SELECT sum(n) FROM loose"])
+        {
+            Assert.Equal("error 22000; ready I", await probe.AskAsync(sql));
+            Assert.Contains("declare a type", probe.Complaint);
+        }
+
+        await probe.AskAsync("PREPARE first AS " + First);
+        await OverHttpAsync("UPDATE loose SET n = 'many' WHERE id = 1050");
+        Assert.StartsWith("id:20,n:25,", await probe.AskAsync(First));
+        Assert.Equal("error 0A000; ready I", await probe.SendAsync(Message('B', "", "first", 0, (short)0), Message('E', "", 0), Message('S')));
+    }
+
+    [Fact]
+    public async Task Keys_and_indexes_should_serve_as_they_do_over_HTTP()
+    {
+        await Kennel.CreateAsync(_node, "event", "id:Long n:Int* word:String* at:Date*");
+        using var probe = await LogInAsync(_node.Address);
+        await probe.AskAsync("INSERT INTO event SELECT g, g, 'w' || g, to_timestamp(g) FROM generate_series(1, 2000) g");
+        Assert.Equal("2000", await RowsAsync(probe, "SELECT id FROM event ORDER BY n DESC LIMIT 1"));
+        foreach (var clause in (string[])
+        [
+            "WHERE id = '5'", "WHERE id = ANY ('{1,2}')", "WHERE n < 2.5", "WHERE word LIKE 'w123%'", "WHERE at > now() - interval '1 day'",
+            "ORDER BY n DESC LIMIT 3",
+            "a JOIN event b ON b.id = a.n WHERE a.id = 2 + 3",
+        ])
+            Assert.DoesNotContain("whole table", await RowsAsync(probe, "EXPLAIN SELECT * FROM event " + clause));
+        await probe.AskAsync("BEGIN; DELETE FROM event WHERE id = 1");
+        Assert.DoesNotContain("whole table", await RowsAsync(probe, "EXPLAIN UPDATE event SET n = 0 WHERE id = 2"));
+    }
+
+    [Fact]
+    public async Task An_endless_answer_should_come_in_parts_and_end_when_it_is_cancelled()
+    {
+        const string Endless = "SELECT * FROM generate_series(1, 2000000000)";
+        using var probe = await LogInAsync(_node.Address);
+        Assert.Equal(
+            "1; 2; suspended; 3; suspended; ready I",
+            await probe.SendAsync(
+                Message('P', "", Endless, (short)0), Message('B', "", "", 0, (short)0), Message('E', "", 2), Message('E', "", 1), Message('S')));
+        Assert.Equal("SET; error 57014; ready I", await probe.AskAsync("SET statement_timeout = 20; SELECT pg_sleep(20)"));
+        await using var db = await Kennel.OpenAsync(_node.Address);
+        await using var command = new NpgsqlCommand(Endless, db);
+        await using var rows = await command.ExecuteReaderAsync();
+        Assert.Contains("postgres/client-", await _node.AdminAsync("actors"));
+        command.Cancel();
+        var failure = await Assert.ThrowsAnyAsync<Exception>(rows.NextResultAsync);
+        Assert.Contains("57014: canceling", failure.ToString());
+    }
+
+    [Theory]
+    [InlineData("CREATE TABLE t (id int)", "CREATE TABLE")]
+    [InlineData("SELECT * FROM dog FOR UPDATE", "FOR UPDATE")]
+    [InlineData("SELECT age FROM dog GROUP BY ROLLUP (age)", "ROLLUP")]
+    [InlineData("SELECT to_tsvector(name) FROM dog", "to_tsvector")]
+    [InlineData("SELECT '::1'::inet", "inet")]
+    [InlineData("SELECT 'NaN'::float8", "NaN")]
+    [InlineData("SELECT substring('ab' FROM 'a|ab')", "longer choice")]
+    [InlineData("UPDATE dog SET id = id + 100", "primary key")]
+    [InlineData("BEGIN ISOLATION LEVEL SERIALIZABLE", "serializable")]
+    [InlineData("SET standard_conforming_strings = off", "standard_conforming_strings")]
+    [InlineData("COPY dog TO 'dogs.csv'", "COPY with a file")]
+    public async Task What_is_not_served_should_be_refused_by_its_name(string sql, string name)
+    {
+        using var probe = await LogInAsync(_node.Address);
+        Assert.StartsWith("error 0A000", await probe.AskAsync(sql));
+        Assert.Contains(name, probe.Complaint);
+    }
+
+    [Fact]
+    public async Task Garbage_and_huge_messages_should_meet_their_limits()
+    {
+        using PgProbe stranger = await ConnectAsync(_node.Address), probe = await LogInAsync(_node.Address);
+        Assert.Equal("error 08P01; closed", await stranger.SendAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray()));
+        foreach (var (open, close) in new[] { ("(", ")"), ("1 + ", ""), ("(SELECT ", ")") })
+            Assert.Equal("error 54001; ready I",
+                await probe.AskAsync($"SELECT {string.Concat(Enumerable.Repeat(open, 2000))}1{string.Concat(Enumerable.Repeat(close, 2000))}"));
+        Assert.Equal("error 08P01; ready I", await probe.SendAsync(Message('P', ""), Message('Q', "DELETE FROM dog"), Message('S')));
+        Assert.Equal("error 08P01; closed", await probe.SendAsync([(byte)'Q', 0x7F, 0, 0, 0]));
+    }
+
+    [Fact]
+    public async Task A_draining_node_should_let_a_transaction_end_and_send_its_clients_away()
+    {
+        await using var node = await new LocalNode(Loopback.TakePrefix() + ".1", ("POSTGRES_PORT", "5432"), ("POSTGRES_IDLETIMEOUT", "5s")).StartAndWaitAsync();
+        await Kennel.CreateAsync(node, "note", "id:Int");
+        using (var silent = await LogInAsync(node.Address)) Assert.Equal("error 57P05; closed", await silent.SendAsync());
+        using var writer = await LogInAsync(node.Address);
+        await writer.AskAsync("BEGIN; INSERT INTO note VALUES (1)");
+        using PgProbe idle = await LogInAsync(node.Address), late = await ConnectAsync(node.Address);
+        var draining = node.DrainAsync();
+        Assert.Equal("error 57P01; closed", await idle.SendAsync());
+        Assert.Equal("COMMIT; ready I", await writer.AskAsync("COMMIT"));
+        Assert.Equal("error 57P01; closed", await writer.SendAsync());
+        Assert.Equal("error 57P03; closed", await late.SendAsync(Greeting("admin")));
+        await draining;
+    }
+
+    private static async Task<string> RowsAsync(PgProbe probe, string sql) =>
+        (await probe.AskAsync(sql)).Split("; ") is [_, .. var rows, _, _] ? string.Join("; ", rows)
+            : throw new InvalidOperationException($"{sql}: {probe.Complaint}");
+
+    private async Task<string> OverHttpAsync(string sql) => (await _node.CallAsync(new { operation = "sql", sql })).GetRawText();
+}
