@@ -21,6 +21,9 @@ public sealed class PeerActor : DescribedActor, IWithTimers
     /// <summary>A node that reaches so many peers is no newcomer itself.</summary>
     private const int Crowd = 3;
 
+    /// <summary>How often the patience begins anew for a newcomer that is there, and has not heard of this node yet.</summary>
+    private const int MostPatiences = 5;
+
     private static readonly TimeSpan NewcomerPatience = TimeSpan.FromSeconds(10);
 
     private readonly PeersServices _services;
@@ -37,6 +40,9 @@ public sealed class PeerActor : DescribedActor, IWithTimers
 
     /// <summary>The peer has joined a crowd, so each database is dialled only when the peer has asked for it.</summary>
     private bool _letsPeerBegin;
+
+    /// <summary>The patience ended before the peer had dialled.</summary>
+    private bool _hasBegun;
 
     /// <param name="plan">The plan to use if the membership view has none for this peer. After a restart the view's plan is the newer one.</param>
     public static Props Props(PeersServices services, PeerConnections connections, PeerPlan plan) =>
@@ -213,7 +219,10 @@ public sealed class PeerActor : DescribedActor, IWithTimers
     private void OnRetryDue(PeerDatabase database)
     {
         var system = _databases.GetValueOrDefault(DatabaseName.System.Value);
-        if (database != system && database.Refusal is not null && database.Refusal == system?.Refusal && system.Dial.Phase != DialPhase.Idle)
+        _hasBegun |= database == system && database.IsDeferred;
+        if (database != system && database.IsDeferred && _letsPeerBegin && database.Patiences++ < MostPatiences && system?.IsConnected == false)
+            Timers.StartSingleTimer(database.Name, new RetryDue(database.Name), NewcomerPatience);
+        else if (database != system && database.Refusal is not null && database.Refusal == system?.Refusal && system.Dial.Phase != DialPhase.Idle)
             Timers.StartSingleTimer(database.Name, new RetryDue(database.Name), _services.Reconnect.First);
         else Dial(database);
     }
@@ -310,6 +319,9 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         if (!database.Take(Sender, status)) return;
         if (status.PeerKind.Dialect.KnowsOurOperations == false) DialDeferred();
         if (!before && database.IsConnected) _log.Info("Connected to {Peer} for {Database}", _plan.Peer, database.Name);
+
+        // A peer that lets this node in before it has dialled is waiting too, as when two clusters meet.
+        if (_letsPeerBegin && _hasBegun && !before && database is { Name.IsSystem: true, IsConnected: true, LastError: null }) DialDeferred();
         Show(changed: database);
     }
 
@@ -349,6 +361,8 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         if (end == DialEnd.ForGood || (end == DialEnd.Refused && next.Failures == 2))
             _log.Warning("{Peer} {Says} for {Database}: {Reason}", _plan.Peer, end == DialEnd.ForGood ? "said never again" : "refuses this node", database.Name, error.Reason);
         else if (!again) _log.Info("No connection to {Peer} for {Database}: {Code} {Reason}", _plan.Peer, database.Name, error.Code, error.Reason);
+        // The newcomer dials as soon as it has heard of this node.
+        if (_letsPeerBegin && end == DialEnd.Refused && database.SendingStatus is null && delay < NewcomerPatience) delay = NewcomerPatience;
         if (delay is { } wait) Timers.StartSingleTimer(database.Name, new RetryDue(database.Name), wait);
         Show();
     }

@@ -23,6 +23,9 @@ internal sealed class PeerDatabase(DatabaseName name)
     /// <summary>The first dial waits for a sign that the peer has the database.</summary>
     public bool IsDeferred { get; set; }
 
+    /// <summary>How often that wait has run out.</summary>
+    public int Patiences { get; set; }
+
     public DialState Dial { get; set; } = DialState.New;
 
     /// <summary>The last known kind of the peer. It is kept because a connection that is refused does not tell the kind.</summary>

@@ -151,6 +151,23 @@ public sealed class SendingSpecs
     }
 
     [Fact]
+    public void Rule_21_the_late_news_of_the_only_copy_should_end_just_the_streams_that_were_planned_before_it()
+    {
+        var copied = Here with { Floor = Vector((Third, 500)) };
+        Assert.Equal(SendingPhase.Streaming, After(plannedAt: copied, copying: false, Third));
+        Assert.Equal(SendingPhase.Ended, After(plannedAt: Here, copying: false, Third));
+        Assert.Equal(SendingPhase.Ended, After(plannedAt: copied, copying: true, Third));
+        Assert.Equal(SendingPhase.Ended, After(plannedAt: copied, copying: false));
+
+        SendingPhase After(ReplicationPositions plannedAt, bool copying, params NodeName[] sources)
+        {
+            var state = Ask(Start(plannedAt, OursNamed(Peer)), plannedAt, new SubscriptionEntry(Self, Now), new SubscriptionEntry(Third, 500)).State;
+            state = On(state, copied, new SendingEvent.SourcesChanged([.. sources])).State;
+            return On(state, copied, new SendingEvent.OwnCopyChanged(copying)).State.Phase;
+        }
+    }
+
+    [Fact]
     public void Rule_21_a_request_that_has_waited_should_be_made_anew_before_decided_changes_cause_a_copy()
     {
         var agreed = Harper.Core.Agreement.AgreedOrigin.Of(Ours);

@@ -14,6 +14,9 @@ internal sealed record SupplyState
     /// <summary>This node's own copy ended while it sent one to the peer. So this node has more by now than it told the peer.</summary>
     public bool GotMore { get; init; }
 
+    /// <summary>The floor under which the stream was planned; null: the peer was served a copy, or no copy had ended here.</summary>
+    public ImmutableDictionary<NodeName, double>? PlannedFloor { get; init; }
+
     /// <summary>Some member does not stream to this node.</summary>
     public bool IsApart { get; init; }
 
@@ -57,6 +60,15 @@ internal static class OwnSupply
 
     /// <summary>A stream begins, which tells the peer all that this node has.</summary>
     public static void OnToldAll(SendingSteps step) => step.Supply = step.Supply with { GotMore = false };
+
+    public static void OnPlanned(SendingSteps step, bool isStream) => step.Supply = step.Supply with
+    {
+        PlannedFloor = isStream && step.Moment?.Positions is { Copy: null, HasHistory: true, Floor: { IsEmpty: false } floor } ? floor : null,
+    };
+
+    /// <summary>Whether the stream was planned after the end of this node's only copy, which a busy node tells its sessions seconds later.</summary>
+    public static bool FollowsOnlyCopy(SendingSteps step) =>
+        !step.Supply.Sources.IsEmpty && step.Moment?.Positions is { Copy: null } positions && ReferenceEquals(positions.Floor, step.Supply.PlannedFloor);
 
     /// <summary>Whether a request must wait, because another node is the better source for now.</summary>
     public static bool HoldsBack(SendingSteps step) => (IsIncomplete(step) && !IsOverdue(step)) || AwaitsFirstCopy(step);

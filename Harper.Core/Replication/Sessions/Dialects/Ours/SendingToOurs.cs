@@ -40,6 +40,12 @@ internal sealed class SendingToOurs : SendingDialect
         return true;
     }
 
+    /// <summary>A needless close would make the peer start its streams from all other nodes anew.</summary>
+    public override void OnOwnCopy(SendingSteps step, bool copying)
+    {
+        if (copying || !OwnSupply.FollowsOnlyCopy(step)) base.OnOwnCopy(step, copying);
+    }
+
     /// <summary>The peer itself remembers which tables it did not ask for.</summary>
     public override TableFilter Offered(SendingContext context, ControlFrame.SubscriptionRequest request) => context.Filter;
 
