@@ -87,8 +87,12 @@ public sealed class WritePipelineSpecs : IAsyncLifetime
         _stages.Decide = _ => Stale;
         var result = await RunAsync(1);
         Assert.Equal((WriteCase.Unavailable, 503), (result.Case, result.Error!.Status));
-        Assert.InRange(_now, 3000, 3400);
-        Assert.InRange(plans, 10, 30);
+        Assert.InRange(_now, 20_000, 20_200);
+        Assert.InRange(plans, 95, 115);
+
+        (_now, _stages.Plan) = (0, _ => throw WriteResult.Replan("the rule has changed"));
+        Assert.Equal(WriteCase.Unavailable, (await RunAsync(1)).Case);
+        Assert.InRange(_now, 3000, 3200);
     }
 
     [Theory]

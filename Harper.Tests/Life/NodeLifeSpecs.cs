@@ -147,6 +147,19 @@ public sealed class NodeLifeSpecs : IAsyncDisposable
     }
 
     [LongRunFact]
+    public async Task A_delayed_will_should_not_leave_with_its_node()
+    {
+        var (a, b) = await PairAsync();
+        var hello = MqttProbe.Hello("testator", expiry: 3600);
+        (hello.WillFlag, hello.WillTopic, hello.WillMessage, hello.WillRetain, hello.WillDelayInterval) = (true, "Dog/1", "{}"u8.ToArray(), true, 3000);
+        using var device = await MqttProbe.ConnectAsync(b.Address, hello);
+
+        await a.CallAsync(new { operation = "remove_node", hostname = b.Address });
+
+        Assert.Equal([1], await IdsAsync(a));
+    }
+
+    [LongRunFact]
     public async Task Over_TLS_a_voter_should_move_and_be_renamed_and_a_removed_node_hand_in_its_writes()
     {
         var (secure, authorization) = (("REPLICATION_PORT", ""), new { username = "admin", password = SecuredNode.Password });

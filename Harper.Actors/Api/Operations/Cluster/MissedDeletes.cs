@@ -50,7 +50,7 @@ internal sealed class MissedDeletes(IDatabaseHandle database, TableName table, R
         if (_inserted.Contains(key) || await HasRowAsync(key, cancellation).ConfigureAwait(false)) return null;
         return revives == false ? change with { Version = Math.BitIncrement(_blindTo) } : throw new OperationError(409,
             $"The cluster lacks records of '{database.Name}.{table}', and its log no longer says whether it has deleted them. "
-            + "Add 'revive': true to take them, or 'revive': false to leave them out");
+            + "Add 'revive': true to take them, or 'revive': false to leave them out for good, also those that only the removed node has ever had");
     }
 
     private async Task<double> ReadLogAsync(EventId from, CancellationToken cancellation)

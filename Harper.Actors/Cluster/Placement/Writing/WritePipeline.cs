@@ -78,7 +78,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     /// <param name="policies">Those of the first attempt, if the caller has asked for them.</param>
     public async Task<WriteResult> RunAsync(PendingWrite write, WritePolicy[]? policies = null)
     {
-        var (split, setBackAt) = ((SplitWrite?)null, double.PositiveInfinity);
+        var (split, setBackAt, patience) = ((SplitWrite?)null, double.PositiveInfinity, ReplanMs);
         try
         {
             for (var pause = 0; ; pause = Math.Clamp(2 * pause, FirstPauseMs, LongestPauseMs))
@@ -99,8 +99,8 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
 
                 var hasMoved = result is { Case: WriteCase.Replan, Cause: ReplanCause.Moved };
                 if (hasMoved && write.Hops == 0) return result;
-                var deadline = setBackAt + (result.Cause == ReplanCause.StaleRows ? MovingMs : ReplanMs);
-                if (result.Case != WriteCase.Replan || Now() >= deadline) return split?.Sum(result.Final()) ?? result.Final();
+                if (result.Cause == ReplanCause.StaleRows) patience = MovingMs;
+                if (result.Case != WriteCase.Replan || Now() >= setBackAt + patience) return split?.Sum(result.Final()) ?? result.Final();
                 setBackAt = Math.Min(setBackAt, Now());
                 write = write with { Writes = split?.Rest() ?? write.Writes, HasMoved = write.HasMoved || hasMoved };
                 if (pause > 0) await PauseAsync(pause, write.Cancellation).ConfigureAwait(false);

@@ -301,6 +301,7 @@ internal sealed class RoutedFeed
         {
             var stretch = await _logs.BetweenAsync(node, after, until, cancellation).ConfigureAwait(false);
             if (stretch.IsShort) Break($"{node} has left with its log");
+            else if (stretch.IsSecondHand) NoteSecondHand(new Stamp(after, node), stretch);
             await AddAsync(node, stretch, cancellation).ConfigureAwait(false);
         }
 
