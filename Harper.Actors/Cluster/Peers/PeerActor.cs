@@ -41,7 +41,7 @@ public sealed class PeerActor : DescribedActor, IWithTimers
     /// <summary>The peer has joined a crowd, so each database is dialled only when the peer has asked for it.</summary>
     private bool _letsPeerBegin;
 
-    /// <summary>The patience ended before the peer had dialled.</summary>
+    /// <summary>This node has dialled <c>system</c> before the peer did.</summary>
     private bool _hasBegun;
 
     /// <param name="plan">The plan to use if the membership view has none for this peer. After a restart the view's plan is the newer one.</param>
@@ -131,7 +131,10 @@ public sealed class PeerActor : DescribedActor, IWithTimers
         // Two nodes that an operator has introduced know each other already.
         _letsPeerBegin = !_plan.IsLeaf && !_services.View.Settings.IsLeaf && !_plan.SendsFor(DatabaseName.System).IsNone
             && !_services.View.WasIntroducedTo(_plan.Peer) && _services.Board.All.Count(peer => peer.IsReachable) >= Crowd;
-        Of(DatabaseName.System).IsDeferred = _letsPeerBegin;
+
+        // The peer may be in a crowd too, so of two names the greater tries once.
+        _hasBegun = _services.Self.CompareTo(_plan.Peer) > 0;
+        Of(DatabaseName.System).IsDeferred = _letsPeerBegin && !_hasBegun;
     }
 
     private void OnAsked(ConnectionProtocol.Asked asked)

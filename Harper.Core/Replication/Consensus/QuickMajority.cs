@@ -3,7 +3,7 @@ namespace Harper.Core.Consensus;
 /// <summary>What a leader has learnt from the answers of one follower.</summary>
 /// <param name="Term">The term in which it has answered.</param>
 /// <param name="Stored">Its disk has the leader's log up to this index.</param>
-/// <param name="QuickestMs">Its quickest answer of late.</param>
+/// <param name="QuickestMs">Its quickest answer of late for which it had to sync.</param>
 internal sealed record FollowerProgress(long Term, long Stored, double QuickestMs)
 {
     public static readonly FollowerProgress Unknown = new(-1, 0, double.PositiveInfinity);
@@ -11,8 +11,11 @@ internal sealed record FollowerProgress(long Term, long Stored, double QuickestM
     /// <summary>One late answer is chance, so it raises <see cref="QuickestMs"/> by this factor at most.</summary>
     private const double Slowing = 1.1;
 
+    /// <summary>An answer to a heartbeat or a repeat says nothing about the disk, so it changes nothing.</summary>
     public FollowerProgress After(long term, long stored, double tookMs) =>
-        term < Term ? this : new(term, term == Term ? Math.Max(Stored, stored) : stored, Math.Min(tookMs, QuickestMs * Slowing));
+        term < Term || (term == Term && stored <= Stored) ? this : new(term, stored, Math.Min(tookMs, QuickestMs * Slowing));
+
+    public FollowerProgress Doubted() => this with { QuickestMs = double.PositiveInfinity };
 }
 
 /// <summary>Chooses the followers that get an entry at once. With the leader they are a majority, and the others get many entries at a time.</summary>

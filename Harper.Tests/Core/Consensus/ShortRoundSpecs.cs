@@ -67,6 +67,26 @@ public sealed class ShortRoundSpecs
         static int[]? Chosen(params FollowerProgress[] followers) => QuickMajority.Choose(followers, term: 2, index: 1000);
     }
 
+    [Fact]
+    public void Quick_heartbeats_should_hide_neither_a_slow_disk_nor_a_doubt()
+    {
+        var slow = FollowerProgress.Unknown.After(term: 2, stored: 9, tookMs: 15).After(2, 9, 0.1);
+        var doubted = new FollowerProgress(2, 9, 1).Doubted().After(2, 9, 0.1);
+        Assert.Null(QuickMajority.Choose([slow, doubted], 2, 10));
+        Assert.Equal([1], QuickMajority.Choose([slow, doubted.After(2, 10, 1)], 2, 11)!);
+    }
+
+    [Fact]
+    public async Task A_large_backlog_should_be_left_to_the_library()
+    {
+        await using var voters = new SimulatedVoters();
+        await voters.StartAsync(2);
+        var leader = await ReadyLeaderAsync(voters);
+        var large = leader.Voter.Log.Append(new LogEntry(leader.Term, (byte)AgreedTopic.Tables, new byte[100_000]));
+        Assert.False(await leader.WriteAsync());
+        Assert.Single(voters.All, voter => voter.Log.Last >= large);
+    }
+
     private static async Task<SimulatedVoters.Leader> ReadyLeaderAsync(SimulatedVoters voters)
     {
         var leader = await voters.ElectAsync(voters.All);

@@ -10,7 +10,7 @@ namespace Harper.Actors.Consensus;
 /// <summary>A voter as the library calls it: its messages travel over a <see cref="VoterLink"/>, and <see cref="RaftGroup"/> takes them there.</summary>
 internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> link) : IRaftClusterMember, IDisposable
 {
-    private const int MessageBytes = 1 << 20;
+    private const int MessageBytes = 1 << 20, ShortRoundBytes = 64 << 10;
 
     /// <summary>An election waits for every voter, so a silent one must be given up before the election times out.</summary>
     private static readonly TimeSpan VotePatience = TimeSpan.FromSeconds(1.2), AppendPatience = TimeSpan.FromSeconds(3);
@@ -95,15 +95,16 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
     {
         var known = _progress;
         if (known.Term != term || group.Log.OfTerm(term, known.Stored, index) is not { } entries) return false;
+        if (entries.Sum(static entry => (long)entry.Bytes.Length) > ShortRoundBytes) return false;
         Task sending = AppendEntriesAsync<LogEntry, LogEntry[]>(term, entries, known.Stored, term, group.Log.Committed, CancellationToken.None);
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return _progress is var now && now.Term == term && now.Stored >= index;
     }
 
-    /// <summary>The voter is not counted on until it has answered again.</summary>
+    /// <summary>The voter is not counted on until it has stored further entries in time.</summary>
     public void Doubt()
     {
-        lock (_lock) _progress = FollowerProgress.Unknown;
+        lock (_lock) _progress = _progress.Doubted();
     }
 
     public async Task<Result<HeartbeatResult>> InstallSnapshotAsync(
