@@ -33,6 +33,7 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
     private ImmutableDictionary<NodeName, (RoutedTable Table, double Since)> _withheld = [];
     private ImmutableDictionary<TableName, SpreadTable> _tables = [];
     private Task<Completed?>? _completing;
+    private readonly DatabaseCatalog _first = database.Engine.Catalog;
 
     /// <summary>How far the transactions before one entry were sent, when they were too many for one stretch.</summary>
     private (double Position, double Through, double LastSent) _cut;
@@ -66,9 +67,7 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         if (tables.Count != _tables.Count || !tables.All(_tables.Contains)) (_tables, _completing) = (tables, null);
         WatchWithheld();
 
-        // A session that ends before its copy is confirmed would take that copy again.
-        if (kept.AreKeysOutgrown && database.Engine.Positions.Confirmed.GetValueOrDefault(kept.Peer) > plan.RowsAfter)
-            throw new StreamOutdatedException("the edge is to list its keys anew");
+        WatchKeys(plan);
         if (_completing is null && (tables.IsEmpty || stretch.Transactions.IsEmpty)) return stretch;
         _completing ??= kept.TryAsync(tables.Values.First(), CompleteAsync(stretch, after, plan), _ => Waiting());
         if (!_completing.IsCompleted) return null;
@@ -93,6 +92,18 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
     }
 
     private string? Waiting() => _withheld.IsEmpty ? null : $"only {string.Join(", ", _withheld.Keys.Order())} can complete its last writes";
+
+    private void WatchKeys(SendPlan plan)
+    {
+        if (plan.Rows is not { } rows || rows.Edge != kept.Peer) return;
+
+        // Rows that were sent before their table was spread may still be on their way, so the edge's list would lack them.
+        var isNewlySpread = _tables.Keys.Any(name => rows.Down.ContainsKey(name) && _first.Find(name)?.Residency is null);
+
+        // A session that ends before its copy is confirmed would take that copy again.
+        var isOutgrown = kept.AreKeysOutgrown && database.Engine.Positions.Confirmed.GetValueOrDefault(kept.Peer) > plan.RowsAfter;
+        if (isNewlySpread || isOutgrown) throw new StreamOutdatedException("the edge is to list its keys anew");
+    }
 
     private void WatchWithheld()
     {
