@@ -101,7 +101,7 @@ internal sealed class RequestBody : IDisposable
             var total = (_file?.Position ?? _length) + read.Buffer.Length;
             if (total > _most) throw TooLarge(_most);
             if (_file is null && (total > MemoryBytes || !TryReserve(total, Math.Min(claimed, MemoryBytes))))
-                await MakeRoomAsync(folder, total, claimed, cancellation).ConfigureAwait(false);
+                await MakeRoomAsync(folder, _length > 0 ? Bytes : read.Buffer.First, total, claimed, cancellation).ConfigureAwait(false);
             if (_file is { } file) await WriteAsync(file, read.Buffer, cancellation).ConfigureAwait(false);
             else
             {
@@ -115,13 +115,14 @@ internal sealed class RequestBody : IDisposable
         }
     }
 
-    private ValueTask MakeRoomAsync(string folder, long total, long claimed, CancellationToken cancellation)
+    private ValueTask MakeRoomAsync(string folder, ReadOnlyMemory<byte> beginning, long total, long claimed, CancellationToken cancellation)
     {
         if (Outsiders.Owns(folder)) throw total > MemoryBytes ? NotSpooled() : TooMuch();
-        if (!(_mayBeStrict ??= Outsiders.MayNotKnow(folder, Bytes.Span))) return MoveToFileAsync(folder, cancellation);
+        if (!(_mayBeStrict ??= Outsiders.MayNotKnow(folder, beginning.Span))) return MoveToFileAsync(folder, cancellation);
         if (TryReserve(total, claimed > 0 ? claimed : Math.Min(2 * total, BudgetBytes))) return default;
+        if (total <= MemoryBytes) throw TooMuch();
         throw new OperationError(503, "This node has no memory for the body, and keeps it off its disk because it may be for a strict table that is not "
-            + "known here: name an existing 'table' before the records, or send several requests");
+            + "known here: name 'database' and 'table' before the records, or send several requests");
     }
 
     private async ValueTask MoveToFileAsync(string folder, CancellationToken cancellation)

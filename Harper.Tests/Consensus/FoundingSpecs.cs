@@ -26,19 +26,19 @@ public sealed class FoundingSpecs
     [Fact]
     public async Task A_replicated_drop_without_a_majority_should_drop_the_table_where_it_arrives_and_give_no_key_twice()
     {
-        await using var cluster = await JoinedAsync(2);
-        var (here, away) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await using var cluster = await JoinedAsync(4);
+        var (here, away) = (cluster.Nodes[0], cluster.Nodes[2..]);
         var create = new { operation = "create_table", table = "seat", primary_key = "id", consistency = "cluster" };
         var insert = new { operation = "insert", table = "seat", records = new[] { new { id = 1 } } };
         await here.CallAsync(create);
         await UntilVotersAsync(cluster.Nodes);
-        Assert.Equal(200, (await DecideAsync(away, () => insert)).Status);
-        await away.StopAsync();
+        foreach (var node in away) Assert.Equal(200, (await DecideAsync(node, () => insert)).Status);
+        await Task.WhenAll(away.Select(node => node.StopAsync()));
 
         Assert.Contains("failed", (await here.CallAsync(new { operation = "drop_table", table = "seat", replicated = true })).ToString());
         await here.CallAsync(create);
-        await UntilAlarmAsync(here, "alone, and may lack records");
-        await away.StartAgainAsync();
+        foreach (var node in cluster.Nodes[..2]) await UntilAlarmAsync(node, "alone, and may lack records");
+        await Task.WhenAll(away.Select(node => node.StartAgainAsync()));
         Assert.Equal(0, (await DecideAsync(here, () => insert)).Body.GetProperty("inserted_hashes").GetArrayLength());
     }
 

@@ -113,7 +113,10 @@ public sealed class RollingUpgradeSpecs : IAsyncDisposable
             }
         });
 
-        await UntilAllSayAsync("data", status => IsRouted(status) && status.GetProperty("state").ValueEquals("in place"), "the records are in place");
+        await UntilAllSayAsync(
+            "data",
+            status => IsRouted(status) != status.TryGetProperty("attached_to", out _) && status.GetProperty("state").ValueEquals("in place"),
+            "the centre routes the table, and the leaves keep it");
         foreach (var node in _nodes) await load.UntilAllIsOnAsync(node);
         foreach (var node in _nodes[..3]) await node.StopAsync();
         foreach (var leaf in _nodes[3..]) await load.UntilAllIsOnAsync(leaf);

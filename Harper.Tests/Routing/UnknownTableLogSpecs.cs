@@ -44,6 +44,7 @@ public sealed class UnknownTableLogSpecs
         await Wait.UntilAsync(() => IsLogged("system_information"), "the log is written");
         Assert.Empty(Traces.InFiles(outside.Root, "SECRET").Concat(Traces.InFiles(outside.Root, data)));
 
+        await outside.CallAsync(new { operation = "create_table", database = "archive", table = "patient", primary_key = "id" });
         await PostLongAsync("patient", isSpooled: false);
         await PostLongAsync("open", isSpooled: true);
 

@@ -151,7 +151,8 @@ public sealed partial class OperationDispatcher(
     internal static async Task<OperationAnswer> ForwardAsync(
         OperationAnswer answer, OperationCall call, IOperationForwarding forwarding, CancellationToken cancellation)
     {
-        var results = await forwarding.ForwardAsync(call.Fields.Without("replicated"), call.Caller.User, cancellation).ConfigureAwait(false);
+        var fields = (answer.ForPeers ?? call.Fields).Without("replicated");
+        var results = await forwarding.ForwardAsync(fields, call.Caller.User, cancellation).ConfigureAwait(false);
         var buffer = new ArrayBufferWriter<byte>();
         var writer = new Utf8JsonWriter(buffer);
         await using (writer.ConfigureAwait(false)) await answer.WriteToAsync(writer, cancellation).ConfigureAwait(false);

@@ -22,6 +22,9 @@ internal interface IConsensus
     /// <summary>The other voters; null: this node does not vote.</summary>
     IReadOnlyList<NodeName>? OtherVoters { get; }
 
+    /// <summary>This node reaches no majority of the voters, and no hub that has a leader.</summary>
+    bool IsCutOff { get; }
+
     /// <summary>The voters of a version that cannot ask through a hub.</summary>
     IEnumerable<NodeName> OlderVoters { get; }
 

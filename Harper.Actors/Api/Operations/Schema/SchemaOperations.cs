@@ -12,6 +12,9 @@ namespace Harper.Actors.Operations.Schema;
 /// <summary>Creates, drops and describes databases, tables and attributes (R-SCH-01 to 09).</summary>
 public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationFamily
 {
+    /// <summary>Tells the other nodes that no majority has decided a drop, so that each of them drops alone.</summary>
+    private const string Undecided = "undecided";
+
     internal Func<bool> SharesAgreedTables { get; init; } = () => false;
 
     /// <summary>Counts the records of routed tables; null: the node has none.</summary>
@@ -100,13 +103,14 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         // The decision of the cluster may have dropped the table here before the operation was passed on to this node.
         bool HasEnded() => Core.Agreement.TableDrop.HasEnded(database.Engine.Catalog, arguments.Table);
         if (database.Engine.Catalog.Find(arguments.Table) is null && !(IsForThisNode(call) && HasEnded())) database.Require(arguments.Table, 404);
-        var isAlone = IsForThisNode(call) ? call.Origin != CallOrigin.Socket
+        var isAlone = IsForThisNode(call) ? call.Origin != CallOrigin.Socket || call.Fields.Has(Undecided)
             : Data is not null && !await Data.DecideDropAsync(arguments.Database, arguments.Table, cancellation).ConfigureAwait(false);
         SchemaEdit[] mark = isAlone && database.Engine.Catalog.Find(arguments.Table) is { } table
             ? [new SchemaEdit.MarkDroppedAlone(table.Name, table.Id, true)] : [];
         var dropped = await database.CommitAsync(new CommitRequest.Schema([.. mark, new SchemaEdit.DropTable(arguments.Table)])).ConfigureAwait(false);
         if (!HasEnded()) DatabaseLookup.OrThrow<CommitResult.SchemaChanged>(dropped);
-        return OperationAnswer.Message($"successfully deleted table '{arguments.Database}.{arguments.Table}'");
+        return OperationAnswer.Message($"successfully deleted table '{arguments.Database}.{arguments.Table}'")
+            with { ForPeers = isAlone ? call.Fields.With(Undecided, "true") : null };
     }
 
     private async ValueTask<OperationAnswer> CreateAttributeAsync(AttributeArguments arguments)

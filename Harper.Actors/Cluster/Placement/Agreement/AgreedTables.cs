@@ -94,7 +94,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
             if (!proposal.Tables.IsEmpty) WriteResult.Of(await AskAsync(database, proposal, cancellation).ConfigureAwait(false)).OrThrow();
             return true;
         }
-        catch (OperationError error) when (error.LacksAgreement)
+        catch (OperationError error) when (error.LacksAgreement && consensus.IsCutOff)
         {
             return false;
         }

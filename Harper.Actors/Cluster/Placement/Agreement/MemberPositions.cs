@@ -41,8 +41,12 @@ internal sealed class MemberPositions(AgreedDatabases all)
                 {
                     var answer = await parts.Others.CallAsync(peer, new { Operation, Database = database.Name.Value }, Deadline, default).ConfigureAwait(false);
                     var isInStep = TakenVersions.Read(answer.GetProperty(TakenVersions.Member))!.GetValueOrDefault(last.Origin) >= last.Version;
-                    if (await RowsOfAsync(peer, answer).ConfigureAwait(false) is not { } rows) return null;
-                    if (isInStep && rows <= database.Engine.Counts.Rows.GetValueOrDefault(table.Name)) return null;
+                    var isOlder = !answer.TryGetProperty(Tables, out var tables);
+
+                    // An older voter may have the records from before a decided drop. It counts its records only for a digest, which reads them all.
+                    if (isOlder && table.DroppedUpTo > 0) return null;
+                    if (isOlder && isInStep) return await HasMoreByDigestAsync(peer).ConfigureAwait(false) ? peer : null;
+                    if (!isOlder && HasNoMore(tables, isInStep)) return null;
                     await Task.Delay(100).ConfigureAwait(false);
                 }
                 while (Stopwatch.GetElapsedTime(began) < Deadline);
@@ -55,16 +59,14 @@ internal sealed class MemberPositions(AgreedDatabases all)
             }
         }
 
-        // An older voter does not say when its table began, and counts its records only for a digest.
-        async Task<long?> RowsOfAsync(NodeName peer, JsonElement answer)
-        {
-            if (!answer.TryGetProperty(Tables, out var tables))
-                return (await LoneDrops.DigestOfAsync(parts, peer, database, table, default).ConfigureAwait(false)).GetProperty("rows").GetInt64();
-            return tables.TryGetProperty(table.Name.Value, out var theirs)
-                && theirs.GetProperty("dropped").GetDouble() >= table.DroppedUpTo && theirs.GetProperty("began").GetDouble() < table.Began
-                ? theirs.GetProperty("rows").GetInt64()
-                : null;
-        }
+        async Task<bool> HasMoreByDigestAsync(NodeName peer) =>
+            (await LoneDrops.DigestOfAsync(parts, peer, database, table, default).ConfigureAwait(false)).GetProperty("rows").GetInt64() > OwnRows();
+
+        bool HasNoMore(JsonElement tables, bool isInStep) => !tables.TryGetProperty(table.Name.Value, out var theirs)
+            || theirs.GetProperty("dropped").GetDouble() < table.DroppedUpTo || theirs.GetProperty("began").GetDouble() >= table.Began
+            || (isInStep && theirs.GetProperty("rows").GetInt64() <= OwnRows());
+
+        long OwnRows() => database.Engine.Counts.Rows.GetValueOrDefault(table.Name);
     }
 
     /// <summary>Why the leader must not begin a new origin; null: it may.</summary>

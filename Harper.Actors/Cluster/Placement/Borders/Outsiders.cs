@@ -42,15 +42,15 @@ internal static class Outsiders
 
     /// <summary>
     /// Whether an operation that begins so may hold records of a strict table of which this node has not heard: it names an unknown table, or it names none
-    /// while this node is not sure to know all.
+    /// while this node is new, or cut off from most of its peers.
     /// </summary>
     public static bool MayNotKnow(string folder, ReadOnlySpan<byte> operation)
     {
         if (!ByFolder.TryGetValue(folder, out var node) || node.Members.Of(DatabaseName.Data) is not [_, ..] members) return false;
         var head = OperationHead.Of(operation);
-        if (head.Table is not { } table)
-            return head.MayHoldRecords && (node.Databases.MayBeOutside(hasPeers: true) || members.Any(member => member.AwaySinceMs is not null));
-        return !node.Databases.All.Any(database => (head.Database ?? database.Name.Value) == database.Name.Value
+        var isCutOff = 2 * members.Count(member => member.AwaySinceMs is not null) > members.Length;
+        if (head.Table is not { } table) return head.MayHoldRecords && (isCutOff || node.Databases.MayBeOutside(hasPeers: true));
+        return !node.Databases.All.Any(database => (head.Database ?? DatabaseName.Data.Value) == database.Name.Value
             && database.Engine.Catalog.Tables.Keys.Any(known => known.Value == table));
     }
 
