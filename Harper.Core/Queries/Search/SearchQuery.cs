@@ -54,6 +54,9 @@ public sealed record SearchQuery(SearchCondition? Condition)
     /// </summary>
     internal SearchQuery? Preferred { get; init; }
 
+    /// <summary>The table is joined to a large one, so a scan takes blocks however small it is.</summary>
+    internal bool PrefersBlocks { get; init; }
+
     /// <summary>The records are only counted.</summary>
     internal bool IsCounted { get; init; }
 

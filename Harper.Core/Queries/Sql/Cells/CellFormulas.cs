@@ -8,6 +8,10 @@ namespace Harper.Core.Sql.Cells;
 /// <summary>Turns a checked expression into a formula over cells. Each part that has no such form keeps its general formula.</summary>
 internal readonly struct CellFormulas(Formulas formulas)
 {
+    /// <summary>The names of LIKE, NOT LIKE, ILIKE and SUBSTRING in the dialect of PostgreSQL, where a backslash escapes.</summary>
+    public const string CasedLike = "(~~ text text bool)", CasedUnlike = "(!~~ text text bool)", CaselessLike = "(~~* text text bool)",
+        TypedSubstring = "(substring text int4 int4 text)";
+
     /// <summary>The general formula of an aggregate takes a slot, so it must not be made twice.</summary>
     public CellFormula Of(Expression whole, Formula general) => whole is Field field ? new CellFormula.Slot(field.Slot)
         : (whole.Parts().All(IsPlain) ? Unboxed(whole) : null) ?? Boxing(whole, general);
@@ -50,7 +54,7 @@ internal readonly struct CellFormulas(Formulas formulas)
     {
         (_, [var left, var right]) when call.Function is { OfNumbers: { } compute, TakesNull: false } =>
             new CellFormula.Checked(compute, Of(left), Of(right), OfBoxes(call)),
-        ("SUBSTRING" or "SUBSTR", [Field text, var from, var length]) => TextPart(call, text, CountOf(from) - 1, CountOf(length)),
+        ("SUBSTRING" or "SUBSTR" or TypedSubstring, [Field text, var from, var length]) => TextPart(call, text, CountOf(from) - 1, CountOf(length)),
         ("LEFT", [Field text, var length]) => TextPart(call, text, 0, CountOf(length)),
         ("AND" or "OR", var parts) => new CellCondition.Junction(Array.ConvertAll(parts, Of), decisive: call.Name == "OR"),
         ("NOT", [var inner]) => new CellCondition.Not(Of(inner)),
@@ -59,8 +63,11 @@ internal readonly struct CellFormulas(Formulas formulas)
             new CellCondition.Junction([Comparison(">=", Of(field), Operand(low, field)), Comparison("<=", Of(field), Operand(high, field))], decisive: false),
         ("IS", [var inner, Literal { Value: null }]) => new CellCondition.IsNull(Of(inner)),
         ("IN", [var sought, _, ..]) when call.Arguments.Skip(1).All(Formulas.IsConstant) => Among(sought, call.Arguments[1..]),
-        ("LIKE", [Field field, Literal { Value: string text }]) when PlainPattern.Of(text) is { } pattern =>
+        ("LIKE" or CasedLike or CaselessLike, [Field field, Literal { Value: string text }])
+            when (call.Name == "LIKE" || !text.Contains('\\')) && PlainPattern.Of(text, heedsCase: call.Name == CasedLike) is { } pattern =>
             new CellCondition.Like(Of(field), pattern, Boxing(call, formulas.Of(call))),
+        (CasedUnlike, [Field field, Literal { Value: string text }]) when !text.Contains('\\') && PlainPattern.Of(text, heedsCase: true) is { } pattern =>
+            new CellCondition.Not(new CellCondition.Like(Of(field), pattern, new CellCondition.Not(Boxing(call, formulas.Of(call))))),
         ("CASE" or "IF" or "IIF", var parts) => new CellFormula.Choice(Array.ConvertAll(parts, Of)),
         ("COALESCE" or "IFNULL", var parts) => new CellFormula.FirstKnown(Array.ConvertAll(parts, Of)),
         ("+" or "-" or "*" or "/" or "%", [var left, var right]) => new CellFormula.Arithmetic(call.Name[0], Of(left), Of(right), OfBoxes(call)),

@@ -12,24 +12,26 @@ internal sealed class PlainPattern
 
     /// <summary>The Kelvin sign is the only other character that is a case of an ASCII letter.</summary>
     private readonly bool _hasK;
+    private readonly bool _heedsCase;
 
     [ThreadStatic]
     private static byte[]? _lowered;
 
-    private PlainPattern(string lowered) => (_parts, _hasK) = (Array.ConvertAll(lowered.Split('%'), Encoding.ASCII.GetBytes), lowered.Contains('k'));
+    private PlainPattern(string pattern, bool heedsCase) =>
+        (_parts, _hasK, _heedsCase) = (Array.ConvertAll(pattern.Split('%'), Encoding.ASCII.GetBytes), !heedsCase && pattern.Contains('k'), heedsCase);
 
-    public static PlainPattern? Of(string pattern) =>
-        pattern.Length <= MaxPatternChars && Ascii.IsValid(pattern) && !pattern.Contains('_') ? new PlainPattern(pattern.ToLowerInvariant()) : null;
+    public static PlainPattern? Of(string pattern, bool heedsCase) => pattern.Length <= MaxPatternChars && Ascii.IsValid(pattern) && !pattern.Contains('_')
+        ? new PlainPattern(heedsCase ? pattern : pattern.ToLowerInvariant(), heedsCase) : null;
 
     /// <summary>Null: only the general formula can tell.</summary>
     public bool? Fits(ReadOnlySpan<byte> text)
     {
         if (text.Length > MaxTextBytes || (_hasK && text.IndexOf("\u212A"u8) >= 0)) return null;
         var (first, last) = (_parts[0], _parts[^1]);
-        if (_parts.Length == 1) return Ascii.EqualsIgnoreCase(text, first);
+        if (_parts.Length == 1) return AreSame(text, first);
         if (text.Length < first.Length + last.Length) return false;
-        if (!Ascii.EqualsIgnoreCase(text[..first.Length], first) || !Ascii.EqualsIgnoreCase(text[^last.Length..], last)) return false;
-        var rest = _parts.Length == 2 ? default : Lowered(text[first.Length..^last.Length]);
+        if (!AreSame(text[..first.Length], first) || !AreSame(text[^last.Length..], last)) return false;
+        var rest = _parts.Length == 2 ? default : _heedsCase ? text[first.Length..^last.Length] : Lowered(text[first.Length..^last.Length]);
         for (var part = 1; part < _parts.Length - 1; part++)
         {
             var at = rest.IndexOf(_parts[part]);
@@ -38,6 +40,8 @@ internal sealed class PlainPattern
         }
         return true;
     }
+
+    private bool AreSame(ReadOnlySpan<byte> text, ReadOnlySpan<byte> part) => _heedsCase ? text.SequenceEqual(part) : Ascii.EqualsIgnoreCase(text, part);
 
     private static ReadOnlySpan<byte> Lowered(ReadOnlySpan<byte> text)
     {

@@ -14,6 +14,9 @@ internal interface ILaneSource
     Lane Read(int column, int[] rows, RowBlock block);
 }
 
+/// <summary>The second core has met work that only the thread of the statement may do.</summary>
+internal sealed class BlockLeftException : Exception;
+
 /// <summary>
 /// About a thousand rows on their way through conditions and joins (ADR 23). A row is only its number in each of its tables. So an attribute is read when a
 /// step asks for it, and only for the rows that have come so far.
@@ -53,7 +56,7 @@ internal sealed class RowBlock(int width, SqlRun? run)
     public Lane this[int slot] => _lanes[slot] ??= Read(slot);
 
     /// <summary>For work that only the thread of the statement may do. On another thread it gives up the block.</summary>
-    public SqlRun NeedRun() => Run ?? throw new NotSupportedException("this block is left to the thread of the statement");
+    public SqlRun NeedRun() => Run ?? throw new BlockLeftException();
 
     /// <summary>Takes the first rows of a table.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]

@@ -16,7 +16,7 @@ internal sealed class RowFormula(Expression source, Formula general, Formulas fo
 
     public Formula General => general;
 
-    public CellFormula Cells => _cells ??= new CellFormulas(formulas).Of(source, general);
+    public CellFormula Cells => _cells ??= new CellFormulas(formulas).Of(formulas.WithSlots(source), general);
 
     public int[] Slots => field ??= [.. CellFormulas.SlotsOf(source).Distinct()];
 

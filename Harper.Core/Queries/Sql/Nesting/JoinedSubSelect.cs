@@ -98,7 +98,10 @@ internal sealed class JoinedSubSelect
         return _inner.Items[0].Value.Parts().All(part => part is not Call { IsComparison: true } test || !test.Arguments.Any(side => side is Field))
             && (IsUnique || (_inner is { Limit: 1, Distinct: false } && _inner.Order.TrueForAll(term => OuterTies.IsFixed(term.Value))));
 
-        static bool IsSmall(Call call) => OuterTies.IsFixed(call) && (Aggregates.Merging(call) is not null || call.Name is "DECIMAL_SUM");
+        // A function that can fail must not see the rows of keys that nobody asks for, and a filter of keys lets some pass.
+        static bool IsSmall(Call call) => OuterTies.IsFixed(call)
+            && (Aggregates.Merging(call) is not null || call.Name is "DECIMAL_SUM" or Postgres.PgAggregates.ExactSum)
+            && call.Parts().All(part => part is not Call { Function.Names: not ("+" or "-" or "*" or "read") });
     }
 
     private (BoundTable Table, double Rows) TableOf(List<Expression> grouping)
@@ -139,7 +142,7 @@ internal sealed class JoinedSubSelect
 
     private Field ColumnOf(Expression inner)
     {
-        if (_columns.Find(column => column.Inner.IsSameAs(inner)).Outer is { } known) return known;
+        if (_columns.Find(column => Alternatives.GiveTheSame(column.Inner, inner)).Outer is { } known) return known;
         _columns.Add((inner, new Field(inner.At, _number, _outer.NewSlot(), $"{_columns.Count}", (inner as Field)?.Type) { Time = inner.Time }));
         return _columns[^1].Outer;
     }

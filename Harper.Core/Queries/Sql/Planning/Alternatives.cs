@@ -1,4 +1,5 @@
 using System.Numerics;
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
@@ -28,11 +29,15 @@ internal static class Alternatives
     /// <summary>Only such an expression may be computed for rows that a condition before it would have kept from it.</summary>
     public static bool NeverFails(Expression value) => value is not Call call || call.Detail is OuterValue
         || (Formulas.IsConstant(call) && !call.Parts().Any(part => part is Call { Detail: not null }))
-        || ((call.IsComparison || call is { Name: "LIKE", Arguments: [_, Literal] }
+        || ((call.IsComparison || call is { Name: "LIKE" or CellFormulas.CasedLike, Arguments: [_, Literal] }
                 || (call.Name == "-" && Array.TrueForAll(call.Arguments, IsNumber))
                 || call.Name is "AND" or "OR" or "NOT" or "IS" or "CASE" or "COALESCE" or "+" or "*" or "/" or "%" or "LENGTH" or "ROUND" or "LOWER" or "UPPER"
                     or DateFunctions.AsTimeName or CalendarFunctions.IsDateName)
             && Array.TrueForAll(call.Arguments, NeverFails));
+
+    /// <summary>Whether one expression can stand for the other. Equal constants are not enough for that: a date equals its number.</summary>
+    public static bool GiveTheSame(Expression one, Expression other) => one.IsSameAs(other) && !JoinConditions.IsRandom(one)
+        && one.Parts().Zip(other.Parts()).All(pair => pair is not (Literal first, Literal second) || Equals(first.Value, second.Value));
 
     private static bool IsNumber(Expression value) =>
         value is Literal { Value: double } or Call { Name: "*" or "/" } || Kinds.DeclaredTypes.IsNumber(value.Declared);
@@ -40,5 +45,6 @@ internal static class Alternatives
     private static IEnumerable<Expression> Branches(Expression any) => any is Call { Name: "OR" } call ? call.Arguments.SelectMany(Branches) : [any];
 
     private static bool AreSame(Expression one, Expression other) =>
-        one.IsSameAs(other) || (other is Call { Name: "=", Arguments: [var left, var right] } equal && one.IsSameAs(equal with { Arguments = [right, left] }));
+        GiveTheSame(one, other)
+        || (other is Call { Name: "=", Arguments: [var left, var right] } equal && GiveTheSame(one, equal with { Arguments = [right, left] }));
 }

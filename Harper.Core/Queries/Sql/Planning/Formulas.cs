@@ -13,7 +13,13 @@ namespace Harper.Core.Sql.Planning;
 /// <param name="aggregate">Returns the slot for an aggregate's result; null: aggregates cannot stand here.</param>
 internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
 {
+    private Dictionary<Expression, int>? _slots;
+
     public SqlRun Run => run;
+
+    /// <summary>A checked expression with the slots of its aggregates in their places. A part of a length of time looks into its aggregates.</summary>
+    public Expression WithSlots(Expression whole) => _slots is null || whole.Parts().Any(part => part is Call { Name: KindFunctions.Part }) ? whole
+        : whole.Replace(part => _slots.TryGetValue(part, out var slot) ? new SlotValue(slot).For(part) : null);
 
     public static bool IsConstant(Expression expression) => expression switch
     {
@@ -71,7 +77,8 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
         if (call.Detail is ILateValue late) return late.FormulaOf(Of(call.Arguments));
         if (call.Detail is WindowCall) throw run.Text.Invalid(call.At, "OVER can stand in SELECT and ORDER BY, and not within an aggregate or a window");
         if (Aggregates.Is(call))
-            return Slot(aggregate?.Invoke(call) ?? throw run.Text.Invalid(call.At, $"{call.Name} can stand in SELECT, HAVING and ORDER BY, and not within another aggregate"));
+            return Slot((_slots ??= new(ReferenceEqualityComparer.Instance))[call] = aggregate?.Invoke(call)
+                ?? throw run.Text.Invalid(call.At, $"{call.Name} can stand in SELECT, HAVING and ORDER BY, and not within another aggregate"));
         if (call.Distinct) throw run.Text.Invalid(call.At, "DISTINCT belongs into an aggregate of one value");
         if (call is { IsComparison: true, Name: not ("=" or "IN") }) CheckTypes(call);
         return (call.Name, call.Arguments) switch

@@ -52,6 +52,7 @@ internal sealed class JoinPlanner
             joined |= 1UL << step.Table;
             return Alone[step.Table] with
             {
+                Query = Alone[step.Table].Query with { PrefersBlocks = isLarge },
                 On = RowFormula.All([.. decides[true]], _formulas),
                 After = RowFormula.All([.. decides[false]], _formulas),
                 LeftKey = RowFormula.Of(keys.Select(key => key.Left), _formulas),

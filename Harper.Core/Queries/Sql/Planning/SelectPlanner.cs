@@ -7,6 +7,8 @@ namespace Harper.Core.Sql.Planning;
 /// <summary>Plans a bound SELECT: its joins, groups and order. It reads no record.</summary>
 internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
 {
+    private const int MostCompared = 64;
+
     private readonly ColumnBinder _binder = select.Binder;
     private readonly Formulas _ofRows = new(run);
     private readonly List<AggregatePlan> _aggregates = [];
@@ -80,6 +82,7 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
 
     private int AddAggregate(Call call)
     {
+        if (_aggregates.Count < MostCompared && _aggregates.Find(known => Alternatives.GiveTheSame(known.Call!, call)) is { } same) return same.Slot;
         _aggregateCalls.Add(call);
         var slot = _binder.SlotOfAggregate(_aggregates.Count);
         _aggregates.Add(new AggregatePlan(slot, RowFormula.Of(call.Arguments[0], _ofRows), Aggregates.Of(call, run)) { Call = call });

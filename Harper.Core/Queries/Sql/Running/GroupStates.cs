@@ -23,6 +23,7 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
         { Name: "COUNT" or "SUM" or "AVG", Distinct: false, Detail: null } => new Totals(plan, hold),
         { Name: "MIN", Detail: null, Arguments: [Call { Name: "[]" } list] } when Array.TrueForAll(list.Arguments, item => item is Field) =>
             new LeastLists(plan, Array.ConvertAll(list.Arguments, item => ((Field)item).Slot), hold),
+        { Name: "MIN" or "MAX", Detail: null } => new Extremes(plan, hold),
         _ => new GroupStates(plan, hold),
     };
 
@@ -42,6 +43,8 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
     {
         if (_states[group]!.Add(value) is not 0 and var grown) hold(grown);
     }
+
+    private bool IsGeneral(int group) => group < _states.Length && _states[group] is not null;
 
     private Aggregate Make(int group)
     {
@@ -101,8 +104,50 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
                 base.Add(group, value);
             }
         }
+    }
 
-        private bool IsGeneral(int group) => group < _states.Length && _states[group] is not null;
+    /// <summary>MIN and MAX as one number. A group gets the general state with its first value of another kind than the first of all.</summary>
+    private sealed class Extremes(AggregatePlan plan, Action<long> hold) : GroupStates(plan, hold)
+    {
+        private readonly double _sign = plan.Call!.Name == "MIN" ? -1 : 1;
+
+        /// <summary>Each times the sign. NaN: there is none yet.</summary>
+        private double[] _greatest = [0];
+        private CellKind? _kind;
+
+        public override void Begin(int group)
+        {
+            Hold(12);
+            Reach(ref _greatest, group);
+            _greatest[group] = double.NaN;
+        }
+
+        [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+        public override void Add(ReadOnlySpan<int> groups, Lane values, RowBlock block)
+        {
+            if (values is not NumberLane { Values: var numbers } lane || lane.Kind != _kind || _states.Length > 0) base.Add(groups, values, block);
+            else for (var row = 0; row < groups.Length; row++) Offer(groups[row], numbers[row]);
+        }
+
+        public override Cell Result(int group) => IsGeneral(group) ? base.Result(group) : double.IsNaN(_greatest[group]) ? default
+            : _kind == CellKind.Date ? Cell.OfDate(_sign * _greatest[group]) : Cell.Of(_sign * _greatest[group]);
+
+        protected override void Add(int group, in Cell value)
+        {
+            if (value.IsNumeric && (_kind ??= value.Kind) == value.Kind && !IsGeneral(group)) Offer(group, value.Number);
+            else if (!value.IsNull)
+            {
+                if (!IsGeneral(group) && Result(group) is var before) Make(group).Add(before);
+                base.Add(group, value);
+            }
+        }
+
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        private void Offer(int group, double number)
+        {
+            ref var greatest = ref _greatest[group];
+            if (_sign * number > greatest || double.IsNaN(greatest)) greatest = _sign * number;
+        }
     }
 
     /// <summary>MIN of a list of columns, without making a list of each row. Groups of joined rows find their first row so.</summary>

@@ -11,6 +11,8 @@ internal sealed class ColumnRoom(long limit)
 
     public long Used => Interlocked.Read(ref _used);
 
+    public long Free => limit - Used;
+
     public bool IsEmpty => _tables.IsEmpty;
 
     /// <summary>Scans are numbered as they begin.</summary>

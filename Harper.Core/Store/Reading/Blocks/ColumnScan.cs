@@ -16,6 +16,8 @@ internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attrib
     /// <summary>A stored row weighs one, and one more for each 512 bytes.</summary>
     private const int BlockWeight = 1024;
 
+    private const int MostFurther = 24, SmallValueBytes = 9;
+
     private readonly byte[] _prefix = StoreKeys.Table(store.Table.Id);
     private IStoreCursor? _cursor;
     private BlockWriter? _writer;
@@ -24,6 +26,9 @@ internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attrib
     public TableStore Store => store;
 
     public string[] Attributes => attributes;
+
+    /// <summary>The attributes that it takes from the store: its own, and behind them some for later scans.</summary>
+    public string[] Copied { get; private set; } = [.. attributes];
 
     public ColumnRoom Room => room;
 
@@ -48,6 +53,7 @@ internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attrib
         var isWhole = run.First.AsSpan().SequenceEqual(first) || (!_hasBegun && run.Weight > 0);
         (_hasBegun, Place) = (true, run.End);
         if (isWhole && run.Block is { } kept) return kept;
+        if (run.HasOthers && _writer is null) AddFurther();
         // A run that has grown a little stays one, or each insert would split off a run of one row.
         return Read(isWhole ? run.First : first, run.End, isWhole && run.Weight is > 0 and < BlockWeight * 3 / 2 ? 2 * BlockWeight : BlockWeight);
     }
@@ -80,9 +86,20 @@ internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attrib
 
     private static ulong NumberOf(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt64BigEndian([.. bytes[..Math.Min(8, bytes.Length)], .. new byte[8]]);
 
+    /// <summary>
+    /// A table that is scanned for other attributes than before will be so again. Taking its small columns along costs less than one more scan.
+    /// </summary>
+    private void AddFurther()
+    {
+        if (TableSample.Of(store) is not { Rows: > 0 } sample) return;
+        var further = store.Table.Attributes.Select(attribute => attribute.Name).Except(attributes).Take(MostFurther)
+            .Select(name => (Name: name, Bytes: sample.Column(store, name).Bytes / sample.Rows)).Where(column => column.Bytes <= SmallValueBytes).ToList();
+        if (3 * store.Rows * further.Sum(column => column.Bytes) <= room.Free) Copied = [.. attributes, .. further.Select(column => column.Name)];
+    }
+
     private ColumnBlock Read(byte[] first, byte[]? end, int most)
     {
-        var (cursor, writer) = (_cursor ??= store.Snapshot.SweepingCursor(Family.Rows), _writer ??= new BlockWriter(store, attributes));
+        var (cursor, writer) = (_cursor ??= store.Snapshot.SweepingCursor(Family.Rows), _writer ??= new BlockWriter(store, Copied));
         var (weight, limit) = (1, end is null ? StoreKeys.After(_prefix) : [.. _prefix, .. end]);
         for (cursor.Seek([.. _prefix, .. first]); cursor.Valid; cursor.Next())
         {
@@ -100,6 +117,6 @@ internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attrib
         var block = writer.Take(out var time);
         Stored++;
         IsOutOfRoom = !store.State.Columns.Keep(first, Place, weight, block, time, this);
-        return block;
+        return block with { Columns = block.Columns[..attributes.Length] };
     }
 }

@@ -5,7 +5,8 @@ namespace Harper.Core.Reading;
 /// <summary>Where a scan reads next: a block that is kept, or the store.</summary>
 /// <param name="End">The key at which the next run begins; null: there is none.</param>
 /// <param name="Weight">What the run weighed when it was last read (<see cref="ColumnScan"/>); 0: it never was.</param>
-internal readonly record struct KeptRun(byte[] First, byte[]? End, int Weight, ColumnBlock? Block);
+/// <param name="HasOthers">It has columns, though perhaps not those that the scan needs.</param>
+internal readonly record struct KeptRun(byte[] First, byte[]? End, int Weight, ColumnBlock? Block, bool HasOthers);
 
 /// <summary>
 /// The columns that scans have read of one table, in runs of keys. The writer names each row before it stores it, which drops the columns of that row's run. A
@@ -57,7 +58,8 @@ internal sealed class KeptColumns
             var run = _runs[place];
             _writes = 0;
             foreach (var attribute in scan.Attributes) _usedAt[attribute] = scan.Turn;
-            return new KeptRun(run.First, place + 1 < _runs.Count ? _runs[place + 1].First : null, run.Weight, BlockOf(run, scan));
+            var end = place + 1 < _runs.Count ? _runs[place + 1].First : null;
+            return new KeptRun(run.First, end, run.Weight, BlockOf(run, scan), run.Columns is { Count: > 0 });
         }
     }
 
@@ -84,7 +86,7 @@ internal sealed class KeptColumns
             if (!hasRoom || run.ChangedIn > scan.Store.Commits) return hasRoom;
             if (run.Time != time) Empty(run);
             (run.Time, run.Rows, run.RecordBytes, run.Columns) = (time, block.Rows, block.RecordBytes, run.Columns ?? []);
-            foreach (var (attribute, column) in scan.Attributes.Zip(block.Columns))
+            foreach (var (attribute, column) in scan.Copied.Zip(block.Columns))
             {
                 _usedAt.TryAdd(attribute, scan.Turn);
                 if (run.Columns.TryAdd(attribute, column)) _room.Count(column.Bytes);

@@ -47,7 +47,7 @@ internal sealed class SharedBlocks(BlockStep steps, RowFormula[] values, int wid
         }
         catch (Exception)
         {
-            // The statement itself comes to the same block, and does what only it may do or reports what is wrong.
+            // The block is left to the statement, which reports any fault in it. Or the statement has ended, and cleared its joins.
             _hasGivenUp = true;
         }
 
