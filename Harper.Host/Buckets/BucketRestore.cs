@@ -21,9 +21,6 @@ namespace Harper.Host.Buckets;
 /// <param name="joins">The databases are the first copy of a node that joins the running cluster.</param>
 internal sealed class BucketRestore(HarperConfig config, RebuildTools tools, IReadOnlyList<string> urls, RestoreWish wish, bool joins, TextWriter output)
 {
-    /// <summary>Every running node renews its mark more often.</summary>
-    private const double OldestFirstCopyMs = 2 * 3_600_000;
-
     private readonly DatabaseFolders _folders = RepairCommand.FoldersOf(config);
     private readonly string _work = BucketComposition.RestoreFolderOf(config);
 
@@ -53,7 +50,7 @@ internal sealed class BucketRestore(HarperConfig config, RebuildTools tools, IRe
                 await RestoreAsync(cluster, plan, database, cancellation).ConfigureAwait(false);
             if (!joins) await EndAsync(cluster, plan, cancellation).ConfigureAwait(false);
             File.Delete(BegunFile);
-            Say([.. plan.Problems.Select(problem => $"Accepted: {problem}"), .. plan.Notes]);
+            Say([.. plan.Problems.Select(problem => $"Accepted: {problem}"), .. plan.Notes.Distinct()]);
             Say([joins ? "Start this node and let it join. Its peers send what came later"
                 : "Start this node, and let further ones join it with empty folders"]);
         }
@@ -84,12 +81,13 @@ internal sealed class BucketRestore(HarperConfig config, RebuildTools tools, IRe
         var pinned = goesOn ? wish with { Until = begun!.Moment, Cluster = begun.Chain } : wish;
         var cluster = await StoredCluster.FindAsync(buckets, pinned, cancellation).ConfigureAwait(false);
         var plan = await cluster.PlanAsync(pinned, cancellation).ConfigureAwait(false);
-        if (joins && plan.Moment < Now - OldestFirstCopyMs)
+        if (joins && plan.Moment < Now - MomentPlan.LongestIdleMs)
             throw new CommandFailure($"the bucket ends at {MomentPlan.Text(plan.Moment)}, which is too old for a first copy: let the node copy from its peers");
 
         // These are of an unfinished restore of something else.
         foreach (var name in goesOn ? [] : _folders.FindDatabases(tools.Stores).ToList()) tools.Stores.Remove(_folders.FolderOf(name));
-        PrivateFiles.Write(BegunFile, JsonSerializer.Serialize(new Begun(Command, plan.Moment, cluster.Chains[0].Newest.Chain)));
+        if (goesOn) plan.Notes.AddRange(begun!.Notes);
+        Keep(cluster, plan);
         Say([$"{(goesOn ? "Going on with" : "Restoring")} the moment {MomentPlan.Text(plan.Moment)}"]);
         return (cluster, plan);
     }
@@ -109,6 +107,7 @@ internal sealed class BucketRestore(HarperConfig config, RebuildTools tools, IRe
             .ConfigureAwait(false);
         if (joins) NewIdentity.OfJoiner(replica, tables);
         Say([name.IsSystem ? $"Users and roles are those of {first.Chain.Node}" : BucketCheck.Summary(replica.Engine)]);
+        Keep(cluster, plan);
         Finish(replica, plan);
     }
 
@@ -135,6 +134,9 @@ internal sealed class BucketRestore(HarperConfig config, RebuildTools tools, IRe
         Say([$"The applications are in {config.ComponentsRoot}"]);
     }
 
+    private void Keep(StoredCluster cluster, MomentPlan plan) =>
+        PrivateFiles.Write(BegunFile, JsonSerializer.Serialize(new Begun(Command, plan.Moment, cluster.Chains[0].Newest.Chain, plan.Notes)));
+
     private void Finish(Replica replica, MomentPlan plan)
     {
         var name = replica.Engine.Name;
@@ -154,5 +156,5 @@ internal sealed class BucketRestore(HarperConfig config, RebuildTools tools, IRe
         foreach (var line in lines) output.WriteLine(Terminal.Printable(line));
     }
 
-    private sealed record Begun(string Command, double Moment, string Chain);
+    private sealed record Begun(string Command, double Moment, string Chain, List<string> Notes);
 }

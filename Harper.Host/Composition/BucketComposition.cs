@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json;
 using Harper.Actors.Buckets;
 using Harper.Actors.Node;
@@ -12,6 +13,8 @@ using Harper.Host.Buckets;
 using Harper.Host.Components;
 using Harper.Host.Configuration;
 using Harper.Host.Schema;
+using Harper.Host.Security;
+using Microsoft.Extensions.Logging;
 
 namespace Harper.Host.Composition;
 
@@ -48,17 +51,18 @@ internal static class BucketComposition
         }
     }
 
-    public static BucketFeature Create(HarperConfig config, NodeComposition node, ComponentStore components, NodeParts status)
+    public static BucketFeature Create(HarperConfig config, NodeComposition node, ComponentStore components, NodeParts status, ILoggerFactory loggers)
     {
         var services = node.Running.Services;
         var parts = new BucketParts(services, node.Cluster.View, node.Cluster.Others, new ApplicationFiles(components))
         {
-            Configured = BucketKeys.NamingOf(config.Values!, services.Clock.NowMs),
+            Configured = Configured(config, services.Clock.NowMs),
             Interval = config.Get<TimeSpan>(ConfigCatalogue.BucketInterval),
             Retention = new ChainRetention(config.Get<TimeSpan>(ConfigCatalogue.BucketRetention).TotalMilliseconds),
             IsInPlace = config.Get<bool>(ConfigCatalogue.BucketInPlace),
             FromPeers = config.Get<bool>(ConfigCatalogue.BucketInPlace) ? "none" : config.Get<string>(ConfigCatalogue.BucketFromPeers)!,
             Folder = FolderOf(config),
+            Log = loggers.CreateLogger<BucketFeature>(),
             Scratch = RootFolder.SpoolOf(config),
             Open = naming => Open(naming),
             OpenReplica = OpenReplica,
@@ -77,5 +81,17 @@ internal static class BucketComposition
         node.Cluster.AddAlarms(() => BucketReport.Of(bucket)?.Alarms ?? []);
         node.Cluster.Bucket = () => BucketReport.Of(bucket);
         return bucket;
+    }
+
+    /// <summary>The keys count as named when a start first saw them, so that a restart overrules no later command on the other nodes.</summary>
+    private static BucketNaming? Configured(HarperConfig config, double now)
+    {
+        if (BucketKeys.NamingOf(config.Values!, 0) is not { } naming) return null;
+        var file = Path.Combine(Directory.CreateDirectory(FolderOf(config)).FullName, "configured");
+        var digest = Convert.ToHexString(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(naming)));
+        if (File.Exists(file) && File.ReadAllText(file).Split(' ') is [var seen, var time] && seen == digest && double.TryParse(time, out var first))
+            now = first;
+        else PrivateFiles.Write(file, $"{digest} {now:R}");
+        return naming with { Changed = now, IsInPlace = config.Get<bool>(ConfigCatalogue.BucketInPlace) };
     }
 }

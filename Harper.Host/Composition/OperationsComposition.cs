@@ -73,7 +73,7 @@ internal static class OperationsComposition
         {
             IsDefault = config.Get<bool>(ConfigCatalogue.ReplicateUsers),
         };
-        bucket = BucketComposition.Create(config, node, components.Store, nodeParts);
+        bucket = BucketComposition.Create(config, node, components.Store, nodeParts, loggers);
         var catalog = composed = new OperationCatalog(
         [
             .. DataFamilies.Create(databases, data),

@@ -151,12 +151,34 @@ public sealed class BucketClusterSpecs : BucketNodes
 
         inside.Start("--STORAGE_BUCKET_INPLACE", "true");
         await inside.WaitUntilAnsweringAsync();
+        await Wait.UntilAsync(async () => $"{(await StatusAsync(inside)).Member("alarms")}".Contains("is strict"), "the former bucket is still refused");
+        await inside.CallAsync(Bucket.Naming);
         await UntilFollowingAsync(inside);
         await inside.StopAsync();
         await RefusesAsync("strict table", Bucket.RestoreAsync(Node()));
         var restored = Node(("REPLICATION_SHARD", "1"));
         await Bucket.RestoreAsync(restored, wish: wish => wish with { Shard = 1 });
         await UntilAsync(await restored.StartAndWaitAsync(), Dogs, "1:4");
+    }
+
+    [Fact]
+    public async Task What_a_node_does_not_share_should_be_undone_from_no_other_and_a_restricted_peer_should_get_no_passphrase()
+    {
+        var nodes = await StartAsync(2, ("REPLICATION_DATABASES", "[\"data\"]"));
+        var (a, b, restricted) = (nodes[0], nodes[1], await Node().StartAndWaitAsync());
+        object[] flow = [new { database = "system" }, new { database = "data", excludeTables = (string[])["secrets"] }];
+        var authorization = new { username = "admin", password = "Abc1234!" };
+        await restricted.CallAsync(new { operation = "add_node", url = $"ws://{a.Address}:9933", authorization, receivesFrom = flow, sendsTo = flow });
+        foreach (var node in nodes) await CreateAsync(node, "dog", database: "local");
+        Assert.Contains(restricted.Address, $"{(await a.CallAsync(Bucket.Naming)).Member("incomplete")}", StringComparison.Ordinal);
+        await UntilFollowingAsync(nodes);
+
+        var undo = new { operation = "undo_table", database = "local", table = "dog", until = await MomentAsync() };
+        Assert.Contains("this node's own", $"{(await JobAsync(b, undo, "ERROR")).Member("message")}", StringComparison.Ordinal);
+        Assert.Contains("does not replicate", $"{(await StatusAsync(b)).Member("alarms")}", StringComparison.Ordinal);
+        Assert.Equal("none", $"{(await StatusAsync(restricted)).Member("state")}");
+        await b.CallAsync(new TestBucket(Bucket.Url, "another key", "and its secret").Naming);
+        Assert.True((await StatusAsync(a)).Member("has_users").GetBoolean());
     }
 
     [LongRunFact]

@@ -103,6 +103,7 @@ public sealed class BucketNodeSpecs : BucketNodes
         Assert.Equal(chain, $"{(await StatusAsync(node)).Member("chain")}");
         Assert.Equal("2:Bello 3:Waits", await RestoredAsync(null, Dogs));
         await RefusesAsync("its next base is of", Bucket.RestoreAsync(Node(), inGap));
+        Assert.Contains("It lacks 'data'", await Bucket.RestoreAsync(node, checks: true), StringComparison.Ordinal);
         await UntilFollowingAsync(node);
         var written = (await StatusAsync(node)).Member("objects_written").GetInt32();
         await Wait.PassAsync(TimeSpan.FromSeconds(1));

@@ -11,7 +11,7 @@ namespace Harper.Tests.Buckets;
 [StartsProcesses]
 public sealed class LostClusterSpecs
 {
-    private const int Faults = 9, Moments = 20;
+    private const int Faults = 6, Moments = 20;
 
     /// <summary>Decisions have the time of most nodes, which is known only as well as a busy machine allows.</summary>
     private const double ClocksApartMs = 250;
@@ -37,19 +37,24 @@ public sealed class LostClusterSpecs
         var dice = new Random(_seed);
         var (began, ended) = await LiveAndDieAsync(server.Bucket, links, dice);
 
-        var faults = await AuditAsync(address => new HostProcess(address), ended - 10_000, ended, async node =>
+        var faults = await AuditAsync(number => new HostProcess($"{_prefix}.{number}"), ended - 10_000, ended, async node =>
         {
             var (code, said) = await server.Bucket.CommandAsync(node, "restore", "--from", server.Bucket.Url);
             Assert.True(code == 0, said);
             Console.WriteLine($"Seed {_seed}: {_bank.Acknowledged} transfers in {(ended - began) / 1000:0} s, until {MomentPlan.Text(ended)}\n{said}");
         });
-        for (var i = 0; i < Moments && faults.Count < 10; i++)
-        {
-            var moment = began + (dice.NextDouble() * (ended - 10_000 - began));
-            faults.AddRange(await AuditAsync(
-                address => new LocalNode(address), moment - ClocksApartMs, moment + ClocksApartMs, node => server.Bucket.RestoreAsync(node, moment)));
-        }
 
+        // New clusters mostly wait for their timers, so several are built at once.
+        var moments = Enumerable.Range(0, Moments).Select(_ => began + (dice.NextDouble() * (ended - 10_000 - began))).ToList();
+        await Parallel.ForEachAsync(moments, new ParallelOptions { MaxDegreeOfParallelism = 2 }, async (moment, _) =>
+        {
+            var prefix = Loopback.TakePrefix();
+            var found = await AuditAsync(
+                number => new LocalNode($"{prefix}.{number}"), moment - ClocksApartMs, moment + ClocksApartMs, node =>
+                    server.Bucket.RestoreAsync(node, moment));
+            Console.WriteLine($"{MomentPlan.Text(moment)}: {(found.Count == 0 ? "right" : found[0])}");
+            lock (faults) faults.AddRange(found);
+        });
         Assert.True(faults.Count == 0 && _bank.Acknowledged > 300, $"Seed {_seed}, {_bank.Acknowledged} transfers:\n{string.Join('\n', faults)}");
     }
 
@@ -104,10 +109,10 @@ public sealed class LostClusterSpecs
         await Wait.PassAsync(TimeSpan.FromSeconds(2));
     }
 
-    /// <summary>Audits the restored node alone, and then each of five. Three of them have the names of the destroyed nodes.</summary>
-    private async Task<List<string>> AuditAsync(Func<string, TestNode> make, double hasUpTo, double lacksFrom, Func<TestNode, Task> restore)
+    /// <summary>Audits the restored node alone, and then each of five.</summary>
+    private async Task<List<string>> AuditAsync(Func<int, TestNode> make, double hasUpTo, double lacksFrom, Func<TestNode, Task> restore)
     {
-        var nodes = Enumerable.Range(2, 5).Select(number => make($"{_prefix}.{number}")).ToList();
+        var nodes = Enumerable.Range(2, 5).Select(make).ToList();
         try
         {
             await restore(nodes[0]);

@@ -40,7 +40,7 @@ internal sealed class BucketFeature(BucketParts parts, Func<Props, Task<IActorRe
         : new(null, _naming?.Url, 0, _naming?.Changed ?? 0, _naming is { IsFromPeer: false });
 
     /// <summary>A bucket inside this node's strict places is not for the others.</summary>
-    public BucketNaming? Offer => parts.IsInPlace ? null : _naming;
+    public BucketNaming? Offer => parts.IsInPlace || _naming is { IsInPlace: true } ? null : _naming;
 
     /// <summary>Reads what an operation or a peer has named before.</summary>
     public void Load()
@@ -63,7 +63,7 @@ internal sealed class BucketFeature(BucketParts parts, Func<Props, Task<IActorRe
     {
         if (naming.Changed <= _naming?.Changed) return;
         var isSame = naming.IsSame(_naming);
-        if (isSame) naming = naming with { IsFromPeer = naming.IsFromPeer && _naming!.IsFromPeer };
+        if (_naming is { IsFromPeer: false } own && (own.Url, own.Passphrase) == (naming.Url, naming.Passphrase)) naming = naming with { IsFromPeer = false };
         Directory.CreateDirectory(parts.Folder);
         await BackupOperations.WriteFileAsync(Path.Combine(parts.Folder, NamingFile), to => JsonSerializer.SerializeAsync(to, naming)).ConfigureAwait(false);
         _naming = naming;

@@ -5,6 +5,7 @@ using Harper.Core.Buckets;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Storage;
+using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Buckets;
 
@@ -45,6 +46,8 @@ internal sealed record BucketParts(NodeServices Node, MembershipView Members, Ot
     public required Func<BucketNaming, SealedBucket> Open { get; init; }
 
     public required OpenReplica OpenReplica { get; init; }
+
+    public required ILogger Log { get; init; }
 
     public string Era => NewIdentity.EraOf(Members.Current.Records);
 

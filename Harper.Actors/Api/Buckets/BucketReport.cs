@@ -71,8 +71,8 @@ internal sealed record BucketReport(string Url, string State, double LagMs, stri
     private static IEnumerable<string> Gaps(BucketFeature bucket)
     {
         var (parts, heard) = (bucket.Parts, bucket.Peers.Heard.ToList());
-        if (!bucket.Word.HasUsers && parts.Others.Deciding.All(peer => heard.Exists(each => each.Key == peer && !each.Value.HasUsers)))
-            yield return "no node writes users and applications: run set_bucket on one that has them";
+        if (!bucket.Word.HasUsers && bucket.Peers.Present.All(peer => heard.Exists(each => each.Key == peer && !each.Value.HasUsers)))
+            yield return "no node in reach writes users and applications: run set_bucket on one that has them";
         if (parts.Node.Databases.All.All(database => database.Engine.Catalog.Policy.Allows(TableFeature.WholeBackup))) yield break;
         foreach (var (peer, _) in heard.Where(each => each.Value.Url is null
             && parts.Node.Databases.All.Any(one => BucketRules.HasShare(one.Engine, each.Key))))

@@ -47,8 +47,6 @@ internal sealed class TableReplay
         {
             if (LifeAt(name, _untilMs) is not { } table || (table.Definition.Born > _untilMs && _database.Catalog.Find(name) is null)) continue;
             Ensure(table);
-            foreach (var index in table.Definition.Indexes.Where(index => index.IsOwn && _database.Catalog.Find(name) is not null))
-                Edit(new SchemaEdit.WantIndex(name, index.Attributes, IsWanted: true), _untilMs);
             foreach (var dropped in table.DroppedAttributes)
                 if (dropped.Life.At <= _untilMs && _database.Catalog.Find(name)?.Find(dropped.Name) is not null)
                     Edit(new SchemaEdit.DropAttribute(name, dropped.Name), dropped.Life.At);

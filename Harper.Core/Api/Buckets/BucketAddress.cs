@@ -42,6 +42,9 @@ internal sealed record BucketNaming(string? Url, string? Passphrase, string? Acc
     /// <summary>Another node has named it.</summary>
     public bool IsFromPeer { get; init; }
 
+    /// <summary>It was named as one inside the strict places of this node.</summary>
+    public bool IsInPlace { get; init; }
+
     /// <exception cref="OperationError">400: it cannot be used.</exception>
     public BucketNaming Checked()
     {

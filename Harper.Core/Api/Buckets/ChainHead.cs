@@ -84,6 +84,12 @@ internal sealed record ChainBase(string Database, Guid Run, double Time, long Se
     /// <summary>No version in the base is above this vector.</summary>
     public ImmutableDictionary<string, double> Through { get; init; } = [];
 
+    /// <summary>When its archive was made, which a later base of an unchanged database uses again.</summary>
+    public double Saved { get; init; }
+
+    /// <summary>The last mark before its run.</summary>
+    public double Since { get; init; }
+
     /// <summary>When its run ended; null: it goes on.</summary>
     public double? Ended { get; init; }
 }

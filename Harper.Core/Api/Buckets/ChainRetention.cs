@@ -1,3 +1,4 @@
+using Harper.Core.Commit;
 namespace Harper.Core.Buckets;
 
 /// <summary>Decides when a chain needs a base, and what it no longer needs.</summary>
@@ -17,6 +18,10 @@ internal sealed record ChainRetention(double KeepMs)
     /// <summary>A base is also due when the changes after the last one would take far longer to replay than a new one takes to fetch.</summary>
     public bool IsDue(ChainBase? newest, DatabaseHead database, double now) => newest is null || now - newest.Time >= BaseEveryMs
         || Threshold.BytesAfterBase.IsExceeded(database.Bytes - newest.RunBytes, Math.Max(LeastBytes, newest.Bundle.Bytes));
+
+    /// <summary>An archive must not keep dropped or expired records for ever.</summary>
+    public bool MayUseAgain(ChainBase newest, DatabaseHead state, IDatabaseEngine database, double now) =>
+        newest.RunBytes == state.Bytes && now - newest.Saved < KeepMs && !database.StoredTables.Any(table => table.DroppedAt >= newest.Saved);
 
     /// <summary>Gives up a base only when a later one serves the oldest moment that is kept, or when its run ended before that moment.</summary>
     /// <param name="begun">The first segment that a base needs which is still being written.</param>

@@ -63,15 +63,17 @@ internal sealed class ChangeList
     {
         var (position, stamp, previous, user) = (from.Double(), new Stamp(from.Double(), names.Origin(from.Number())), from.Double(), names[from.Number()]);
         var changes = ImmutableArray.CreateBuilder<LoggedChange>(from.Count());
+        var bytes = 0;
         while (changes.Count < changes.Capacity)
         {
             var (flags, held, operation) = (from.Byte(), (HeldKind)from.Byte(), (OriginatingOperation)from.Byte());
             var (table, key) = (new TableName(names[from.Number()]!), new RecordKey(from.Counted()));
             var value = new EncodedRecord(names.Shape(from.Number()), from.Counted());
             var change = new Change(table, key, (ChangeKind)(flags & KindMask), value, (flags & Expires) == 0 ? null : from.Double(), operation);
+            bytes += value.Values.Length;
             changes.Add(new LoggedChange(ExpiryMark.On(change, flags >> MarkShift), (flags & Stub) != 0, held));
         }
 
-        return new LoggedTransaction(position, stamp, previous, user, changes.MoveToImmutable());
+        return new LoggedTransaction(position, stamp, previous, user, changes.MoveToImmutable()) { Bytes = bytes };
     }
 }

@@ -6,6 +6,9 @@ namespace Harper.Core.Buckets;
 /// <summary>Decides whether the chains of a cluster hold one whole moment, and from which bases it is built (ADR 25).</summary>
 internal sealed class MomentPlan
 {
+    /// <summary>Every running node renews its mark more often.</summary>
+    public const double LongestIdleMs = 2 * 3_600_000;
+
     /// <summary>A node that has been silent for less is waited for, if others have writes of it that its own chain lacks.</summary>
     private const double PatienceMs = 10_000;
 
@@ -18,6 +21,7 @@ internal sealed class MomentPlan
     public MomentPlan(IReadOnlyList<ChainAt> cluster, double moment, RestoreWish wish)
     {
         (Moment, _wish) = (moment, wish);
+        SegmentsAfter = cluster.Max(chain => chain.Newest.Number - chain.Head.Number);
         Names = [.. cluster.SelectMany(chain => chain.Newest.Peers.Keys.Append(chain.Node))];
         var current = cluster.OrderBy(chain => chain.Head.Began).GroupBy(chain => chain.Node)
             .Select(lives => lives.LastOrDefault(chain => chain.Head.Began <= moment) ?? lives.First()).ToList();
@@ -33,6 +37,9 @@ internal sealed class MomentPlan
 
     /// <summary>Every node that the cluster is known to have had, also after the moment.</summary>
     public HashSet<string> Names { get; }
+
+    /// <summary>The most segments that any chain has after the moment.</summary>
+    public long SegmentsAfter { get; }
 
     public List<DatabasePlan> Databases { get; } = [];
 
@@ -123,6 +130,12 @@ internal sealed class MomentPlan
         {
             (having.Count > 0 && _wish.Database is null ? Problems : Notes).Add("the bucket has no users and no applications of that time");
             return;
+        }
+
+        if (!Reaches(owner))
+        {
+            (Moment - owner.Head.Mark > LongestIdleMs && _wish.Database is null ? Problems : Notes)
+                .Add($"the users and applications are those that {owner.Node} had at {Text(owner.Head.Mark)}");
         }
 
         Databases.Add(new DatabasePlan(DatabaseName.System, Moment, [new(owner, owner.BasesOf(system, Moment)[^1])], new HashSet<TableName>(), Moment));

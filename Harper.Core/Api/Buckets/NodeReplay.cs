@@ -2,6 +2,7 @@ using Harper.Core.Backups;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Journal;
+using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
 
 namespace Harper.Core.Buckets;
@@ -11,6 +12,7 @@ internal sealed class NodeReplay
 {
     private readonly Replica _replica;
     private readonly DatabasePlan _plan;
+    private readonly RestoreSource _source;
     private readonly TableReplay _tables;
     private readonly double _position;
     private readonly long _journal;
@@ -18,7 +20,7 @@ internal sealed class NodeReplay
     public NodeReplay(Replica replica, DatabasePlan plan, RestoreSource source)
     {
         IDatabaseEngine engine = replica.Engine;
-        (_replica, _plan, _position) = (replica, plan, engine.Positions.Head);
+        (_replica, _plan, _source, _position) = (replica, plan, source, engine.Positions.Head);
         _journal = engine.Journal is { } mark && mark.Run == source.Base.Run ? mark.Last
             : throw new InvalidDataException($"the base {source.Base.Bundle.Name} does not belong to the segments that follow it");
         _tables = new TableReplay(engine, source.Chain.Tables[plan.Name.Value], plan.Moment);
@@ -29,7 +31,7 @@ internal sealed class NodeReplay
     {
         if (entry.Position <= _position || entry.Position > _plan.Moment) return;
         Prepare(entry.Changes.Select(logged => logged.Change.Table), entry.Position, entry.Stamp.Version);
-        _replica.Add(new CommitRequest.Replay(entry, _plan.Shared), entry.Changes.Length + 1);
+        _replica.Add(new CommitRequest.Replay(entry, _plan.Shared) { Bytes = entry.Bytes }, entry.Changes.Length + 1);
     }
 
     public void Take(JournalEntry entry)
@@ -44,6 +46,15 @@ internal sealed class NodeReplay
     {
         _replica.Flush();
         _tables.Finish();
+        foreach (var table in _source.Chain.Living(_plan.Name.Value, _plan.Moment))
+        {
+            if (_replica.Engine.Catalog.Find(table.Name) is not { } here) continue;
+            foreach (var index in here.Indexes.Concat(table.Indexes).Where(index => index.IsOwn))
+            {
+                var isWanted = table.Indexes.Any(then => then.IsOwn && then.Attributes.SequenceEqual(index.Attributes));
+                _replica.Edit(new SchemaEdit.WantIndex(table.Name, index.Attributes, isWanted));
+            }
+        }
     }
 
     private void Prepare(IEnumerable<TableName> tables, double position, double version)

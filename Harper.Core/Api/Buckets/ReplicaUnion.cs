@@ -19,10 +19,13 @@ namespace Harper.Core.Buckets;
 /// </summary>
 internal sealed class ReplicaUnion(Replica main, DatabasePlan plan)
 {
+    /// <summary>A log is searched so much further back than is needed at once.</summary>
+    private const double SearchedMs = 600_000;
+
     private readonly HashSet<TableName> _byRows = [.. plan.Shared];
     private readonly ReplicationPositions _begun = main.Engine.Positions;
     private readonly Dictionary<NodeName, double> _through = new(main.Engine.Positions.Through);
-    private readonly Dictionary<NodeName, HashSet<(double, TableName, ulong)>> _logged = [];
+    private readonly Dictionary<NodeName, (double From, HashSet<(double, TableName, ulong)> Changes)> _logged = [];
     private readonly double _settledTo = plan.Sources.Max(source => source.Chain.Before?.Databases.GetValueOrDefault(plan.Name.Value)?.SettledTo ?? 0);
 
     /// <summary>For each table, how many records had values that no source holds.</summary>
@@ -49,7 +52,7 @@ internal sealed class ReplicaUnion(Replica main, DatabasePlan plan)
         var (version, origin) = entry.Stamp;
         var isOrdered = !double.IsNaN(entry.Previous);
         if (!IsTakenFrom(source, origin) || version <= (isOrdered ? ThroughOf(origin) : _begun.Floor.GetValueOrDefault(origin))) return;
-        var known = !isOrdered || version <= _begun.Seen.GetValueOrDefault(origin) ? LoggedOf(origin) : _logged.GetValueOrDefault(origin);
+        var known = !isOrdered || version <= _begun.Seen.GetValueOrDefault(origin) ? LoggedOf(entry.Stamp) : _logged.GetValueOrDefault(origin).Changes;
         var local = source.Chain.Tables[plan.Name.Value].Where(table => table.Definition.Replicate == false).Select(table => table.Definition.Name).ToList();
         ImmutableArray<LoggedChange> changes =
         [
@@ -69,7 +72,7 @@ internal sealed class ReplicaUnion(Replica main, DatabasePlan plan)
         var hasGap = !plan.Sources[0].State.IsWhole || Lacks(source, theirs.Floor);
 
         // No version is above its position, so what is new in the order of its origin lies behind this one.
-        var after = source.State.HasOriginals ? 0 : theirs.Through.Where(origin => origin.Value > ThroughOf(origin.Key))
+        var after = source.State.HasOriginals ? _begun.SettledTo - SearchedMs : theirs.Through.Where(origin => origin.Value > ThroughOf(origin.Key))
             .Select(origin => ThroughOf(origin.Key)).Append(theirs.Head).Min();
         foreach (var entry in LogReplay.Entries(other.Engine, after))
         {
@@ -120,14 +123,14 @@ internal sealed class ReplicaUnion(Replica main, DatabasePlan plan)
         || !plan.Sources.Exists(other => other.Chain.Node == origin.Value && other.Chain.Head.Mark >= plan.Moment);
 
     /// <summary>The vector does not show changes that came out of order, and an addition must not count twice.</summary>
-    private HashSet<(double, TableName, ulong)> LoggedOf(NodeName origin) => _logged.GetValueOrDefault(origin) ?? (_logged[origin] =
-    [
-        .. from entry in LogReplay.Entries(main.Engine, 0)
-           where entry.Stamp.Origin == origin
-           from logged in entry.Changes
-           where logged.IsApplied
-           select NameOf(entry.Stamp.Version, logged.Change),
-    ]);
+    private HashSet<(double, TableName, ulong)> LoggedOf(Stamp stamp)
+    {
+        if (_logged.TryGetValue(stamp.Origin, out var known) && known.From < stamp.Version) return known.Changes;
+        var changes = LogReplay.Entries(main.Engine, stamp.Version - SearchedMs).Where(entry => entry.Stamp.Origin == stamp.Origin)
+            .SelectMany(entry => entry.Changes.Where(logged => logged.IsApplied).Select(logged => NameOf(entry.Stamp.Version, logged.Change))).ToHashSet();
+        _logged[stamp.Origin] = (stamp.Version - SearchedMs, changes);
+        return changes;
+    }
 
     /// <summary>Takes over what another node knows of a table. False: its rows are its own, or those of an earlier table of that name.</summary>
     private bool Admit(StoredTable table)

@@ -26,7 +26,7 @@ internal static class DatabaseLoading
         LoadQuarantine(state);
         state.Surveys.Load(state);
         state.Blobs.Load();
-        state.Journal = Journal.RowJournal.ReadMark(state.Store);
+        state.Journal = Journal.RowJournal.ReadMark(state.Store, state.Positions.Head);
         state.UnreadablePositions = unreadable.Count;
         PositionMending.Mend(state, unreadable);
         RowRecount.Mend(state, unreadable);

@@ -51,6 +51,6 @@ internal sealed record JournalEntry(long Number, double After, double Time, Read
             rows.Add(new RowImage(table, key, row.IsEmpty ? null : RowCodec.Read(row, names)));
         }
 
-        return new CommitRequest.PutRows(rows) { Copied = copied };
+        return new CommitRequest.PutRows(rows) { Copied = copied, Bytes = Bytes.Length };
     }
 }

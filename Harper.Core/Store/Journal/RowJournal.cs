@@ -24,13 +24,16 @@ internal static class RowJournal
 
     private const long MaxBytes = 256 << 20;
 
-    /// <summary>Null: no journal is kept.</summary>
-    public static JournalMark? ReadMark(IOrderedStore store)
+    /// <summary>Null: no journal is kept. If an earlier version has written since, the next commit ends the journal.</summary>
+    public static JournalMark? ReadMark(IOrderedStore store, double head)
     {
         var value = new ByteBuilder(64);
         if (!store.TryGet(Family.Index, KeyOf(0), value)) return null;
         var from = new ByteParser(value.Written);
-        return new JournalMark(from.Guid(), from.Guid(), from.Double(), from.Number(), from.Number(), from.Number());
+        var mark = new JournalMark(from.Guid(), from.Guid(), from.Double(), from.Number(), from.Number(), from.Number());
+        var wasKept = head == mark.Position
+            || (store.TryGet(Family.Meta, [(byte)MetaKind.Head], value.Clear()) && value.Length > sizeof(double) + sizeof(uint));
+        return wasKept ? mark : mark with { Incarnation = Guid.Empty };
     }
 
     /// <summary>Null: there is no such entry.</summary>
@@ -99,6 +102,7 @@ internal static class RowJournal
     /// <summary>A table that is whole on this node reads the same whether or not it was settled. Shares must be exact, because they are united later.</summary>
     private static IEnumerable<PendingRow>? Unlogged(CommitGroup group, CommitRequest request) => request switch
     {
+        CommitRequest.Remote { Lent: not null } => group.ChangedRows().Concat(group.ChangedRows(takenBack: true)),
         CommitRequest.Remote when group.State.HasBorders => group.ChangedRows(takenBack: true),
         CommitRequest.Remote or CommitRequest.Draft => null,
         CommitRequest.Local { Lent: null } local when local.Loans.IsDefault || !local.Loans.Any(loan => loan.Rows.Count > 0) => null,

@@ -17,7 +17,9 @@ internal static class PositionsStore
     {
         var key = new ByteBuilder(16);
         var value = new ByteBuilder(64);
-        if (before?.Head != after.Head) Put(batch, MetaKind.Head, key, value, to => to.Double(after.Head));
+
+        // Versions that keep no journal leave out the byte behind the head, which shows that one of them has written.
+        if (before?.Head != after.Head) Put(batch, MetaKind.Head, key, value, to => to.Double(after.Head).Byte(1));
         if (before?.Incarnation != after.Incarnation) Put(batch, MetaKind.Incarnation, key, value, to => to.Guid(after.Incarnation));
         if (before?.HasHistory != after.HasHistory) Put(batch, MetaKind.HasHistory, key, value, to => to.Byte(after.HasHistory ? (byte)1 : (byte)0));
         if (before?.SetBackAt != after.SetBackAt) Put(batch, MetaKind.SetBack, key, value, to => to.Double(after.SetBackAt ?? 0));

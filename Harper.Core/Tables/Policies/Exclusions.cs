@@ -51,7 +51,7 @@ internal static class Exclusions
             + "use 'harper export' or export_records, which send them to you"),
         Refused(ForeignBucket, "a bucket that is not declared to be in the place", Strict,
             "The rule of '{table}' is strict, so this node writes nothing of '{name}': "
-            + "give it a bucket inside its place, with storage.bucket.url and storage.bucket.inPlace"),
+            + "set storage.bucket.inPlace, and then name a bucket inside its place on this node"),
         Refused(RowFilter, "an edge's filter on rows. Without one, the edge asks its hub", Strict,
             "strict tables take no filter on rows, so nothing of {table} flows"),
         Refused(LocalDrop, "a drop on one node", Agreed,

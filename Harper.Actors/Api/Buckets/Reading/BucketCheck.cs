@@ -18,7 +18,8 @@ internal static class BucketCheck
         foreach (var chain in cluster.Chains) count += await ReadAllAsync(chain, faults, tools.Progress, cancellation).ConfigureAwait(false);
         if (faults.Count > 0)
             throw new InvalidDataException(
-                string.Join("; ", faults.Take(MostNamed)) + (faults.Count > MostNamed ? $"; and {faults.Count - MostNamed} more" : ""));
+                string.Join("; ", faults.Take(MostNamed)) + (faults.Count > MostNamed ? $"; and {faults.Count - MostNamed} more" : "")
+                + ". A running cluster writes all anew when it gets another prefix");
 
         var plan = await cluster.PlanAsync(wish, cancellation).ConfigureAwait(false);
         List<string> said = [$"The bucket restores up to {MomentPlan.Text(plan.Moment)}, and all {count} objects are whole"];
@@ -40,11 +41,16 @@ internal static class BucketCheck
             tools.Stores.Remove(scratch);
         }
 
-        return [.. said, .. plan.Problems, .. plan.Notes];
+        return [.. said, .. cluster.Chains.SelectMany(chain => GapsOf(chain.Newest)), .. plan.Problems, .. plan.Notes];
     }
 
     public static string Summary(IDatabaseEngine database) =>
         $"Database '{database.Name}': {database.Counts.Rows.Count} tables, {database.Counts.Rows.Values.Sum()} records";
+
+    private static IEnumerable<string> GapsOf(ChainHead head) =>
+        from bases in head.Bases.Where(each => each.Database != ChainBase.Applications).GroupBy(each => each.Database)
+        from next in bases.DistinctBy(each => each.Run).Skip(1)
+        select $"It lacks '{bases.Key}' of {head.Node} between {MomentPlan.Text(next.Since)} and {MomentPlan.Text(next.Time + 1)}";
 
     private static async Task<long> ReadAllAsync(StoredChain chain, List<string> faults, RebuildProgress progress, CancellationToken cancellation)
     {

@@ -96,7 +96,7 @@ internal sealed class DatabaseRebuild(StoredCluster cluster, DatabasePlan plan, 
         return true;
     }
 
-    private async IAsyncEnumerable<(LoggedTransaction? Logged, JournalEntry? Journal)> ChangesAsync(RestoreSource source, Replica takesBlobs)
+    private async IAsyncEnumerable<(LoggedTransaction? Logged, JournalEntry? Journal)> ChangesAsync(RestoreSource source, Replica into)
     {
         await foreach (var segment in cluster[source.Chain.Head.Chain].ReadAsync(source.Base.Segment, source.Chain.Head.Number,
             cancellation).ConfigureAwait(false))
@@ -104,12 +104,15 @@ internal sealed class DatabaseRebuild(StoredCluster cluster, DatabasePlan plan, 
             Count();
             if (segment.Parts.FirstOrDefault(part => part.Database == plan.Name.Value) is not { } part) continue;
             if (part.Blobs is { } blobs)
-                await UnpackAsync(source, blobs, from => BlobBundle.ReadAsync(from, takesBlobs, cancellation), () => { }).ConfigureAwait(false);
+                await UnpackAsync(source, blobs, from => BlobBundle.ReadAsync(from, into, cancellation), () => { }).ConfigureAwait(false);
             foreach (var change in ChangeList.Read(part.Changes))
             {
                 yield return change;
                 await PauseAsync(change.Logged?.Changes.Length ?? 1).ConfigureAwait(false);
             }
+
+            // What waits would keep its whole segment in memory.
+            into.Flush();
         }
     }
 

@@ -5,6 +5,9 @@ namespace Harper.Actors.Buckets;
 /// <summary>The chains of one cluster. What stands in the way of a restore is an <see cref="InvalidDataException"/>.</summary>
 internal sealed class StoredCluster(List<StoredChain> chains, List<string> unread)
 {
+    /// <summary>A restore leaves out more than this only when its moment is named.</summary>
+    private const int MostSkippedMs = 60_000, MostSkippedSegments = 15;
+
     public IReadOnlyList<StoredChain> Chains => chains;
 
     public StoredChain this[string id] => chains.First(chain => chain.Newest.Chain == id);
@@ -47,9 +50,9 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<string> unrea
         plan.Notes.AddRange(unread.Select(id => $"The objects below {id}/ have another passphrase, and are left out"));
         if (plan.Problems.Count == 0 || (wish.AcceptsLoss && plan.Databases.Count > 0)) return plan;
 
-        var last = wish.Until is null ? plan : await LatestAsync(wish with { AcceptsLoss = false }, cancellation).ConfigureAwait(false);
+        var last = await LatestAsync(wish with { AcceptsLoss = false, Until = plan.Moment }, cancellation).ConfigureAwait(false);
         throw new InvalidDataException($"{MomentPlan.Text(plan.Moment)} cannot be restored: {string.Join("; ", plan.Problems)}"
-            + (last.Problems.Count == 0 ? $". The last whole moment is {MomentPlan.Text(last.Moment)}" : ""));
+            + (last.Problems.Count == 0 ? $". The last whole moment is {MomentPlan.Text(last.Moment)}, which --until can name" : ""));
     }
 
     private static async Task<bool> OpensAsync(SealedBucket bucket, string id, CancellationToken cancellation)
@@ -88,6 +91,7 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<string> unrea
 
             // A moment from before a database had its first base would pass for whole, without that database.
             if (newest.Existing.Except(plan.Databases.Select(database => database.Name.Value)).Any() && !wish.AcceptsLoss) continue;
+            if (wish.Until is null && newest.Moment - moment > MostSkippedMs && plan.SegmentsAfter > MostSkippedSegments) return newest;
             if (plan != newest) plan.Notes.Add($"Later moments, up to {MomentPlan.Text(newest.Moment)}, are not whole: {newest.Problems[0]}");
             return plan;
         }

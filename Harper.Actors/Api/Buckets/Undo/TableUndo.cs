@@ -40,11 +40,12 @@ internal sealed class TableUndo(UndoArguments undo, IReadView past, DataAccess d
     public async Task RunAsync(IDatabaseDirectory databases, RestoreWish here)
     {
         _target = databases.Find(undo.Database)?.Engine.Catalog.Find(undo.Target);
+        var now = databases.Find(undo.Database)?.Engine.Catalog.FindInLog(undo.Table);
         var (existed, condition) = (_target is not null, ConditionOf());
         if (_target is not null && (undo.Into is not null || _target.PrimaryKey != _table.PrimaryKey))
             throw new OperationError(409, $"Another table '{undo.Target}' exists: name a new one with 'into'");
-        if (_target is null && !undo.IsPreview) _target = await CreateAsync(databases).ConfigureAwait(false);
-        Tally.ShowsRecords = _table.Allows(TableFeature.ForeignBucket) && _target?.Allows(TableFeature.ForeignBucket) != false;
+        if (_target is null && !undo.IsPreview) _target = await CreateAsync(databases, now).ConfigureAwait(false);
+        Tally.ShowsRecords = _table.Allows(TableFeature.ForeignBucket) && now?.Allows(TableFeature.ForeignBucket) != false;
         if (existed) await data.CatchUpAsync(undo.Database, undo.Target, cancellation).ConfigureAwait(false);
 
         // Newer records go first, because one may have taken the unique value of a record that comes back.
@@ -65,11 +66,11 @@ internal sealed class TableUndo(UndoArguments undo, IReadView past, DataAccess d
         return SearchBinding.Query(search, both).Condition;
     }
 
-    private async Task<TableDefinition?> CreateAsync(IDatabaseDirectory databases)
+    private async Task<TableDefinition?> CreateAsync(IDatabaseDirectory databases, TableDefinition? now)
     {
         var (database, _) = await databases.CreateAsync(undo.Database).ConfigureAwait(false);
         var indexes = _table.Indexes.Where(index => index.IsOwn).Select(index => new SchemaEdit.WantIndex(undo.Target, index.Attributes, IsWanted: true));
-        await CommitAsync(database, new CommitRequest.Schema([new SchemaEdit.CreateTable(BucketRules.Like(_table, undo.Target)), .. indexes]))
+        await CommitAsync(database, new CommitRequest.Schema([new SchemaEdit.CreateTable(BucketRules.Like(_table, now, undo.Target)), .. indexes]))
             .ConfigureAwait(false);
         return database.Engine.Catalog.Find(undo.Target);
     }

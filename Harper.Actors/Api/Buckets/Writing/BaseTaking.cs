@@ -54,7 +54,7 @@ internal sealed class BaseTaking(BucketParts parts, SealedBucket bucket, Databas
             if (!parts.Retention.IsDue(newest, state, parts.Now) || parts.Node.Databases.Find(new DatabaseName(name)) is not { } database) continue;
 
             // A database that has not changed keeps its archive, and lets the segments before this one go.
-            Start(name, newest is null ? AtOnce : 1, () => newest?.RunBytes == state.Bytes
+            Start(name, newest is null ? AtOnce : 1, () => newest is not null && parts.Retention.MayUseAgain(newest, state, database.Engine, parts.Now)
                 ? Task.FromResult(newest with { Time = parts.Now, Segment = head.Number })
                 : SaveAsync(database, head, cancellation));
         }
@@ -82,6 +82,8 @@ internal sealed class BaseTaking(BucketParts parts, SealedBucket bucket, Databas
         var bundle = await WriteAsync(head, to => BackupArchive.WriteSavedAsync([saved], to, cancellation), cancellation).ConfigureAwait(false);
         return new ChainBase(database.Name.Value, state.Run, time, head.Number, state.Bytes, bundle)
         {
+            Saved = time,
+            Since = state.Since,
             Through = positions.Through.ToImmutableDictionary(origin => origin.Key.Value, origin => origin.Value),
         };
     }

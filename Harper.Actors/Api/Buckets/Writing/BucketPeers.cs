@@ -4,6 +4,7 @@ using System.Text.Json;
 using Harper.Actors.Cluster;
 using Harper.Core.Buckets;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 
 namespace Harper.Actors.Buckets;
 
@@ -51,10 +52,17 @@ internal sealed class BucketPeers(BucketParts parts)
     public void Hear(NodeName peer, BucketWord word) => _heard[peer] = word.Chain is { } id && !ObjectNames.IsChain(id) ? word with { Chain = null } : word;
 
     /// <summary>Whoever has the passphrase can read all. So it passes only between nodes that give each other all their data anyway.</summary>
-    public bool SharesAll(NodeName peer) => !parts.Members.Settings.IsLeaf && parts.Members.Current.Plan.Find(peer) is { IsLeaf: false, Record: not null } plan
-        && parts.Node.Databases.All.Where(database => !database.Name.IsSystem && parts.Members.Settings.Databases.Includes(database.Name)).All(database =>
-            plan.Links.GetValueOrDefault(database.Name) is { Rows: null } link && link.Sends.ByDefault && link.Receives.ByDefault
-            && database.Engine.Catalog.Tables.Values.All(table => table.Replicate == false || link.Sends.And(link.Receives).Allows(table.Name)));
+    public bool SharesAll(NodeName peer)
+    {
+        var known = parts.Members.Current;
+        if (known.Settings.IsLeaf || known.Plan.Find(peer) is not { IsLeaf: false, Record: not null }) return false;
+
+        // Databases that do not exist yet count too. The last name stands for those that no direction names.
+        var names = parts.Node.Databases.All.Select(database => database.Name).Union([DatabaseName.Data, new DatabaseName("/any")])
+            .Where(name => !name.IsSystem && known.Settings.Databases.Includes(name)).ToList();
+        return names.Count > 0 && names.TrueForAll(name =>
+            known.LinkWith(peer, new LocalDatabase(name, [])) is { Rows: null } link && link.Sends.And(link.Receives) == TableFilter.All);
+    }
 
     public ChainHead Describe(ChainHead head)
     {

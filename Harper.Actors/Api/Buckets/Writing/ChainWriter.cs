@@ -28,9 +28,10 @@ internal sealed class ChainWriter
 
     public ChainWriter(BucketParts parts, BucketNaming naming, BucketPeers peers, Action wake)
     {
-        (_parts, Naming, _peers, Bucket, _follower) = (parts, naming, peers, parts.Open(naming), new DatabaseFollower(parts));
+        (_parts, Naming, _peers, Bucket, _tidiedAt) = (parts, naming, peers, parts.Open(naming), parts.Now);
+        _follower = new DatabaseFollower(parts, parts.IsInPlace && naming.IsInPlace);
         (_files, _bases) = (new ChainFiles(parts, Bucket, naming.Url!), new BaseTaking(parts, Bucket, _follower, wake));
-        CompleteAt = _tidiedAt = parts.Now;
+        CompleteAt = parts.Node.Databases.All.Min(DatabaseFollower.OldestWaiting) ?? parts.Now;
     }
 
     public BucketNaming Naming { get; }
@@ -82,7 +83,7 @@ internal sealed class ChainWriter
         }
 
         CompleteAt = Math.Min(now, reached);
-        Troubles = [.. databases.Select(_follower.RefusalOf).Append(_bases.Failure).Append(_upkeepFailure).OfType<string>()];
+        Troubles = [.. databases.Select(_follower.RefusalOf).Concat(LeftOut()).Append(_bases.Failure).Append(_upkeepFailure).OfType<string>()];
         _peers.Owe(Math.Min(_ownNewest, _head.Mark));
         return double.IsFinite(reached);
     }
@@ -95,6 +96,11 @@ internal sealed class ChainWriter
     }
 
     public bool IsWritten(DatabaseName name) => WritesAll || (!name.IsSystem && _parts.Members.Settings.Databases.Includes(name));
+
+    private IEnumerable<string> LeftOut() => _parts.Node.Databases.Closed.Select(name => $"the database '{name}' is closed, and so not written").Concat(
+        from database in _parts.Node.Databases.All
+        where !database.Name.IsSystem && !IsWritten(database.Name)
+        select $"the database '{database.Name}' does not replicate, so it is written only after set_bucket on this node");
 
     private async Task SendAsync(CancellationToken cancellation)
     {
@@ -128,8 +134,8 @@ internal sealed class ChainWriter
                 .Append(_ownNewest).Max();
         }
 
-        foreach (var name in _parts.Node.Databases.Closed.Select(closed => closed.Value).Intersect(before.Databases.Keys).Except(states.Keys).ToList())
-            states[name] = before.Databases[name] with { Run = Guid.Empty, Obstacle = "it was closed" };
+        foreach (var name in _parts.Node.Databases.Closed.Where(IsWritten).Select(closed => closed.Value).Except(states.Keys).ToList())
+            states[name] = (before.Databases.GetValueOrDefault(name) ?? new(default, 0, 0, 0)) with { Run = Guid.Empty, Obstacle = "it was closed" };
         var drops = ((IDatabaseDirectory)_parts.Node.Databases).Dropped.ToDictionary(drop => drop.Name.Value, drop => drop.Time);
         var head = before with
         {

@@ -10,6 +10,7 @@ using Harper.Core.Positions;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
 using Harper.Core.Values;
+using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Buckets;
 
@@ -19,7 +20,7 @@ namespace Harper.Actors.Buckets;
 internal sealed record Followed(DatabaseHead Head, ReadOnlyMemory<byte> Changes, HashSet<string> Blobs, double Reached, Dictionary<NodeName, double> Origins);
 
 /// <summary>Reads the log and the journal of a database from where the bucket stands, and begins a new run after a gap.</summary>
-internal sealed class DatabaseFollower(BucketParts parts)
+internal sealed class DatabaseFollower(BucketParts parts, bool isInPlace)
 {
     private const int StretchBytes = 256 << 10;
 
@@ -28,13 +29,17 @@ internal sealed class DatabaseFollower(BucketParts parts)
     public static Task EndAsync(IDatabaseHandle database) =>
         database.Engine.Journal is null ? Task.CompletedTask : database.CommitAsync(new CommitRequest.KeepJournal(null));
 
+    /// <summary>The position of the oldest transaction that the bucket lacks; null: there is none.</summary>
+    public static double? OldestWaiting(IDatabaseHandle database) =>
+        database.Engine.Journal is { } mark && database.ReadLog(mark.Position, 1).Transactions is [var oldest, ..] ? oldest.Position : null;
+
     public static Task ConfirmAsync(IDatabaseHandle database, DatabaseHead head) =>
         database.Engine.Journal is { } mark && mark.Run == head.Run && (mark.Position < head.Position || mark.Confirmed < head.Journal)
             ? database.CommitAsync(new CommitRequest.ConfirmJournal(head.Run, head.Position, head.Journal))
             : Task.CompletedTask;
 
     /// <summary>Why the database must not go to this bucket; null: it may.</summary>
-    public string? RefusalOf(IDatabaseHandle database) => !parts.IsInPlace && BucketRules.Confined(database.Engine, parts.Node.Self) is { } table
+    public string? RefusalOf(IDatabaseHandle database) => !isInPlace && BucketRules.Confined(database.Engine, parts.Node.Self) is { } table
         ? Exclusions.WordsOf(TableFeature.ForeignBucket, table.Value, database.Name.Value)
         : null;
 
@@ -49,6 +54,8 @@ internal sealed class DatabaseFollower(BucketParts parts)
             if (Continues(database, before) && RefusalOf(database) is null) return read;
         }
 
+        if (before is { Bytes: > 0 })
+            parts.Log.LogWarning("The bucket lacks the database '{Database}' from {Time} until its next base", database.Name, MomentPlan.Text(mark));
         var head = new DatabaseHead(Guid.Empty, before?.Run == Guid.Empty ? before.Since : mark, 0, 0)
         {
             Obstacle = RefusalOf(database) ?? (database.Engine.Positions.IsFirstCopyRunning ? "it was taking its first copy" : null),

@@ -43,7 +43,8 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
         var naming = fields.IsNull("url") || fields.Text("url") == "none" ? new BucketNaming(null, null, null, null, changed)
             : new(check.Required("url"), check.Required("passphrase"), fields.Text("aws_access_key_id"), fields.Text("aws_secret_access_key"), changed);
         check.Throw();
-        return Parts.Configured is null ? naming.Checked() : throw new OperationError(409, "This node has storage.bucket.url: change or remove that key");
+        return Parts.Configured is null ? naming.Checked() with { IsInPlace = Parts.IsInPlace }
+            : throw new OperationError(409, "This node has storage.bucket.url: change or remove that key");
     }
 
     private async ValueTask<OperationAnswer> NameAsync(BucketNaming naming, OperationCall call, CancellationToken cancellation)
@@ -90,7 +91,7 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
         var refusal = Parts.Configured is not null ? "it has storage.bucket.url" : Parts.FromPeers == "none" ? "it takes no bucket from peers" : null;
         if (refusal is null && call.Fields.Element("secret")?.Deserialize<BucketNaming>(OtherNodes.Json) is { } offer && offer.Changed <= soon
             && bucket.Peers.SharesAll(peer))
-            await bucket.NameAsync(offer.Checked() with { IsFromPeer = true }).ConfigureAwait(false);
+            await bucket.NameAsync(offer.Checked() with { IsFromPeer = true, IsInPlace = false }).ConfigureAwait(false);
         return Json(bucket.Word with { Refusal = refusal });
     }
 
@@ -100,8 +101,8 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
             throw new OperationError(409, $"Table '{into}' exists: 'into' names a new table");
         return AsJobAsync(call, Here with { Until = undo.Until, Database = undo.Database.Value, Cluster = undo.Cluster }, async (reading, ends) =>
         {
-            var plan = await reading.Cluster.PlanAsync(reading.Wish, ends).ConfigureAwait(false);
-            var rebuild = new DatabaseRebuild(reading.Cluster, plan.Databases.First(each => each.Name == undo.Database), reading.Tools, ends);
+            var plan = await PlanAsync(undo, reading, ends).ConfigureAwait(false);
+            var rebuild = new DatabaseRebuild(reading.Cluster, plan.Databases[0], reading.Tools, ends);
             using var replica = await rebuild.WholeAsync(reading.Scratch, acceptsLoss: false, plan.Notes).ConfigureAwait(false);
             using var past = replica.Engine.OpenView(Parts.Now);
             var work = new TableUndo(undo, past, data, call.Caller, reading.Progress, ends);
@@ -109,6 +110,26 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
             reading.Progress.Keep(work.Tally.ToJson(plan.Notes));
             return work.Tally.Message;
         });
+    }
+
+    /// <summary>What does not replicate must come from this node's own chain, since another node may have other records under the same name.</summary>
+    private async Task<MomentPlan> PlanAsync(UndoArguments undo, Reading reading, CancellationToken cancellation)
+    {
+        var plan = await reading.Cluster.PlanAsync(reading.Wish, cancellation).ConfigureAwait(false);
+        if (IsOfAnother(plan)) plan = await reading.Cluster.PlanAsync(reading.Wish with { Node = Parts.Node.Self.Value }, cancellation).ConfigureAwait(false);
+        if (IsOfAnother(plan)) throw new OperationError(409, $"'{undo.Database}.{undo.Table}' is this node's own, and the bucket has only that of another");
+        return Parts.Node.Databases.Find(undo.Database) is { } live && BucketRules.ConfinedSince(live.Engine, plan.Databases[0]) is { } strict
+            ? throw new OperationError(409, $"'{strict}' got its strict rule after that moment: send the undo to a node that is inside all its places")
+            : plan;
+
+        bool IsOfAnother(MomentPlan planned)
+        {
+            var (source, members) = (planned.Databases[0].Sources[0].Chain, Parts.Members);
+            return source.Node != Parts.Node.Self.Value && undo.Cluster is null && (!members.Settings.Databases.Includes(undo.Database)
+                || members.Current.Plan.Find(new NodeName(source.Node))?.Links.GetValueOrDefault(undo.Database) is { IsApart: true }
+                || planned.Databases[0].Sources.SelectMany(each => each.Chain.Tables[undo.Database.Value])
+                    .Any(table => table.Definition is { Replicate: false } local && local.Name == undo.Table));
+        }
     }
 
     private async ValueTask<OperationAnswer> AsJobAsync(OperationCall call, RestoreWish wish, Func<Reading, CancellationToken, Task<string>> work)

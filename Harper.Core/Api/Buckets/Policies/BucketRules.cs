@@ -23,6 +23,12 @@ internal static class BucketRules
         tables.Where(table => table.Definition.IsStrict).SelectMany(table => table.Definition.Residency!.Rule.Placements)
             .All(place => !place.Admits(new NodeName(of.Node), of.Shard) || by.CrossesBorders || place.Admits(by.Self, by.Shard));
 
+    /// <summary>A table of which this node is outside, and whose present borders did not hold yet at the moment; null: there is none.</summary>
+    public static TableName? ConfinedSince(IDatabaseEngine live, DatabasePlan past) => live.Catalog.Tables.Values.Where(live.IsOutside).FirstOrDefault(now =>
+        past.Sources.SelectMany(source => source.Chain.Tables[past.Name.Value]).Any(then =>
+            then.Definition.Name == now.Name
+                && (now.Residency!.Changed > past.Moment || then.Definition.Residency?.Rule.Json != now.Residency.Rule.Json)))?.Name;
+
     /// <summary>Whether a restore on this node would have had the record, if it existed then.</summary>
     public static bool IsInReach(TableDefinition table, VisibleRecord record, RestoreWish by) => !table.IsStrict
         || Border.MayStore(table.Residency!.Rule, by.Self, by.Shard, record.Key, new Row(default, true, record.Record, [], [], null), hasKey: false);
@@ -69,11 +75,12 @@ internal static class BucketRules
     /// <summary>A new node gets its share from the holders.</summary>
     public static bool IsHandedOver(TableDefinition table) => table.IsRouted;
 
-    /// <summary>A declaration of a table like one of the past.</summary>
-    public static TableSpec Like(TableDefinition table, TableName name) => TableSpec.Of(table) with
+    /// <summary>A declaration of a table like one of the past, within the borders that it has now.</summary>
+    public static TableSpec Like(TableDefinition table, TableDefinition? now, TableName name) => TableSpec.Of(table) with
     {
         Name = name,
         Attributes = table.Attributes,
+        Residency = now is { IsStrict: true } ? now.Residency : table.Residency,
         IsAgreed = table.IsAgreed,
         Exported = table.Exported && name == table.Name,
     };
