@@ -80,14 +80,15 @@ internal static class BucketCommand
         ThroughputRun.Fill(pair, table, records, sequential: true);
         var digest = TableDigest.Read(pair.ClientA, table);
         UntilWritten(pair);
-        Console.WriteLine($"restore of {records:n0} records right after their load: {Restore(pair, url, table, digest):n1} s");
-        Console.WriteLine($"restore of {records:n0} records from a base: {Restore(pair, Begin(pair), table, digest):n1} s");
+        Console.WriteLine($"restore of {records:n0} records right after their load: {Restore(pair, url, table, digest)}");
+        Console.WriteLine($"restore of {records:n0} records from a base: {Restore(pair, Begin(pair), table, digest)}");
         pair.ClientA.Run("""{"operation":"set_bucket","url":"none"}""");
         JoinRun.Run(pair, table, records, figures);
-        Console.WriteLine($"copy of {records:n0} records from a peer: {records / figures.CopyRate:n1} s");
+        Console.WriteLine($"copy of {records:n0} records from a peer: {records / figures.CopyRate:n1} s, "
+            + $"{(figures.CopyCpuFrom + figures.CopyCpuTo) * records / 1e6:n1} s of processor");
     }
 
-    private static double Restore(BenchPair pair, string url, BenchTable table, TableDigest expected)
+    private static string Restore(BenchPair pair, string url, BenchTable table, TableDigest expected)
     {
         using var node = new BenchNode(pair.System, $"r{Guid.NewGuid():N}"[..8], "127.0.0.5", pair.Folder);
         var start = new ProcessStartInfo(pair.System.Program, [.. pair.System.Command.Skip(1), "restore", "--from", url])
@@ -95,11 +96,11 @@ internal static class BucketCommand
             Environment = { ["ROOTPATH"] = node.DataFolder, ["NODE_HOSTNAME"] = node.Address, ["STORAGE_BUCKET_PASSPHRASE"] = Passphrase },
             RedirectStandardOutput = true,
         };
-        var watch = Stopwatch.StartNew();
+        var (watch, cpu) = (Stopwatch.StartNew(), CpuOfEndedChildren());
         using var restore = Process.Start(start)!;
         var said = restore.StandardOutput.ReadToEnd();
         restore.WaitForExit();
-        var seconds = watch.Elapsed.TotalSeconds;
+        var seconds = $"{watch.Elapsed.TotalSeconds:n1} s, {CpuOfEndedChildren() - cpu:n1} s of processor";
         node.Start();
         using var client = new BenchClient(node.Operations);
         return TableDigest.Read(client, table) == expected ? seconds : throw new BenchFailure($"the restored records differ: no figure\n{said}");
@@ -113,21 +114,19 @@ internal static class BucketCommand
         return url;
     }
 
+    private static double CpuOfEndedChildren() => File.ReadAllText("/proc/self/stat").Split(") ")[^1].Split(' ')[13..15].Sum(double.Parse) / 100;
+
     private static double Cpu(BenchPair pair) => pair.A.Usage.CpuSeconds + pair.B.Usage.CpuSeconds;
 
     /// <summary>Waits until the bucket has a whole moment with all writes, and returns how many bytes the first node has written.</summary>
     private static double UntilWritten(BenchPair pair)
     {
-        if (Status(pair.A).GetProperty("state").ValueEquals("none")) return 0;
-        Wait.Until("the bucket has all", Deadline, () => new[] { Status(pair.A), Status(pair.B) } is var both
+        if (Status(pair.ClientA).GetProperty("state").ValueEquals("none")) return 0;
+        Wait.Until("the bucket has all", Deadline, () => new[] { Status(pair.ClientA), Status(pair.ClientB) } is var both
             && both.All(status => $"{status.GetProperty("state")} {status.GetProperty("lag_ms")}" == "following 0")
             && both.Min(status => status.GetProperty("mark").GetDouble()) >= both.Max(status => status.GetProperty("since").GetDouble()), pauseMs: 200);
-        return Status(pair.A).GetProperty("bytes_written").GetDouble();
+        return Status(pair.ClientA).GetProperty("bytes_written").GetDouble();
     }
 
-    private static JsonElement Status(BenchNode node)
-    {
-        using var connection = new RawConnection(node.Operations);
-        return JsonElement.Parse(connection.Send(RawConnection.Request("""{"operation":"bucket_status"}""")));
-    }
+    private static JsonElement Status(BenchClient node) => node.Run("""{"operation":"bucket_status"}""");
 }

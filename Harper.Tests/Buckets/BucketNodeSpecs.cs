@@ -184,6 +184,24 @@ public sealed class BucketNodeSpecs : BucketNodes
         Assert.DoesNotMatch($"{Passphrase}|S3RVER", node.Output);
     }
 
+    [LongRunFact]
+    [StartsProcesses]
+    public async Task A_real_server_should_give_up_old_objects_and_still_restore()
+    {
+        await using var server = new RealObjectServer($"{Prefix}.99");
+        await using var links = new CuttableLinks();
+        await server.StartSeaweedAsync();
+        links.Open($"{Prefix}.99");
+        var node = await Node(("STORAGE_BUCKET_RETENTION", "4s")).StartAndWaitAsync();
+        await node.CallAsync(server.Bucket.Naming);
+        await FillAsync(node);
+        using var opened = server.Bucket.Open();
+        var first = ObjectNames.Segment($"{(await StatusAsync(node)).Member("chain")}", 1);
+        await Wait.UntilAsync(async () => await opened.Objects.GetAsync(first, default) is null, "the first segment is removed");
+        await node.StopAsync();
+        Assert.Contains("1 tables, 2 records", await server.Bucket.RestoreAsync(node, checks: true), StringComparison.Ordinal);
+    }
+
     private static async Task FillAsync(LocalNode node)
     {
         await CreateAsync(node, "dog");

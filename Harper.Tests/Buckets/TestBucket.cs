@@ -71,6 +71,8 @@ internal sealed class TestBucket(string url, string? keyId = null, string? secre
         return job;
     }
 
+    public SealedBucket Open() => BucketComposition.Open(new BucketNaming(url, Passphrase, keyId, secret, 0));
+
     /// <summary>Returns what the command would print.</summary>
     public async Task<string> RestoreAsync(
         TestNode into, double? until = null, Func<RestoreWish, RestoreWish>? wish = null, bool joins = false, bool checks = false, RebuildProgress? progress =
