@@ -52,7 +52,8 @@ internal sealed class RetailClients(Retailer retailer, int seed)
         {
             var isForeign = region is not null && all.GetValueOrDefault(record.Id) is { } central && central.GetProperty("region").GetString() != region;
             if (isForeign && found.ContainsKey(record.Id)) return $"it has {record} of another region";
-            if (!isForeign && record.Violation(found.GetValueOrDefault(record.Id), record.Writes) is { } violation) return violation;
+            if (!isForeign && record.Violation(found.GetValueOrDefault(record.Id), record.Writes) is { } violation)
+                return $"{violation}; {await WhereAsync(record)}";
         }
 
         return null;
@@ -81,6 +82,13 @@ internal sealed class RetailClients(Retailer retailer, int seed)
         var seller = found.GetValueOrDefault(sales.Key)?.GetProperty("seller").GetString();
         var isRight = sales.All(sale => sale.Node == seller ? HasSold(sale) || sale.IsOpen : !HasSold(sale) && (seller is not null || !sale.IsDone));
         return isRight ? null : $"{sales.Key} was sold by {seller ?? "nobody"}, after {string.Join("; ", sales)}";
+    }
+
+    /// <summary>Tells a write that its node has lost from one that has not travelled.</summary>
+    private async Task<string> WhereAsync(MarkedRecord record)
+    {
+        var search = new { operation = "search_by_id", table = record.Table, ids = new[] { record.Id }, get_attributes = (string[])["id"] };
+        return string.Join(", ", await Task.WhenAll(retailer.Nodes.All.Select(async node => $"{await Exchange.OperationAsync(node, search, Patience)}")));
     }
 
     private void Count(NodeProcess node, string table, Exchange exchange)

@@ -55,8 +55,8 @@ internal sealed class ConsensusFeature : IConsensus
     public bool IsCutOff => _started?.Keeper is { } keeper
         && (keeper is { IsVoter: true, Raft.Log.Voters: var voters } ? 2 * voters.Count(keeper.IsReachable) <= voters.Length : !keeper.HasLeader);
 
-    public IEnumerable<NodeName> OlderVoters => _started?.Keeper is not { Raft.Log.Voters: var voters } ? []
-        : voters.Select(voter => voter.Name).Where(name => _isOlder.GetValueOrDefault(name));
+    public IEnumerable<NodeName> OlderVoters => _started?.Keeper is not { Raft.Log.Voters: var voters } keeper ? []
+        : voters.Select(voter => voter.Name).Where(name => name != keeper.Self && _isOlder.GetValueOrDefault(name, true) && keeper.IsVoter);
 
     /// <summary>What this node tells each peer that it replicates with, which may be cut off again before the voters have greeted it.</summary>
     public IEnumerable<string> Traits => _started?.Keeper.Raft?.Log.Seat.Weight == LogWeight.Firm ? [WireCapabilities.Seated] : [];

@@ -25,7 +25,7 @@ internal interface IConsensus
     /// <summary>This node reaches no majority of the voters, and no hub that has a leader.</summary>
     bool IsCutOff { get; }
 
-    /// <summary>The voters of a version that cannot ask through a hub.</summary>
+    /// <summary>The voters of a version that cannot ask through a hub, and those whose version is not known yet.</summary>
     IEnumerable<NodeName> OlderVoters { get; }
 
     /// <summary>Begins to found or join the group, and returns at once. Founding takes seconds, so it should not wait for the first write.</summary>

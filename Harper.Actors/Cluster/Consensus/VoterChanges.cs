@@ -60,14 +60,16 @@ internal sealed class VoterChanges(ConsensusParts parts)
         foreach (var name in strangers) _unknown.TryAdd(name, Stopwatch.GetTimestamp());
         var nodes = fellows.Append(new Fellow(parts.Self, own, null) { IsOuter = own.Reach!.IsOuter })
             .Concat(strangers.Where(name => Stopwatch.GetElapsedTime(_unknown[name]) < GossipPatience).Select(name => new Fellow(name, null, null)))
-            .Where(node => (!node.IsOuter || node.Heard is { Reach: null }) && (node.Says is not null || voters.Contains(node.Name)))
+            .Where(node => (!node.IsOuter || MayBeOlder(node)) && (node.Says is not null || voters.Contains(node.Name)))
             .Where(node => !HasLeft(node.Name))
             .ToDictionary(node => node.Name, node => node.Says);
 
         // An older node can ask the leader only as a voter, so it keeps the vote that it has.
-        var older = fellows.Where(fellow => fellow.Heard is { Reach: null }).Select(fellow => fellow.Name)
+        var older = fellows.Where(MayBeOlder).Select(fellow => fellow.Name)
             .Where(name => nodes.ContainsKey(name) && (voters.Contains(name) || !own.Reach.Apart.Contains(name)));
         return [.. VoterChoice.Of(nodes, voters, isUsed: own.Seat?.Weight == LogWeight.Firm), .. older];
+
+        static bool MayBeOlder(Fellow node) => node is { Heard.Reach: null } or { Heard: null, IsOuter: true };
 
         bool HasLeft(NodeName name) =>
             records.IsRemoved(name) || _retired.ContainsKey(name) || records.Find(name) is { IsLeaving: true } or { Hubs.IsEmpty: false };

@@ -61,7 +61,7 @@ internal static class Exclusions
             "The cluster agrees on '{table}', so it must replicate between all voters, but it does not between this node and {name}: "
             + "list the database in 'replication.databases', without 'sharded'"),
         Refused(OlderVoter, "a voter of an earlier version that does not exchange the table whole", Agreed,
-            "The cluster agrees on '{table}', and {name} votes without having all of it, because it runs an earlier version: upgrade that node"),
+            "The cluster agrees on '{table}', and {name} votes without having all of it, as earlier versions do: upgrade that node and start it"),
         Refused(OneWayWrite, "a write from a node that does not exchange the table both ways", Agreed,
             "Nothing was changed, because the directions of {table} do not allow it to {name}"),
         Refused(Uniqueness, "`@unique`", "a table that is not agreed",
