@@ -22,6 +22,9 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
 
     public bool IsDry { get; init; }
 
+    /// <summary>A new table declares no types.</summary>
+    public bool IsUntyped { get; init; }
+
     public int PieceBytes { get; init; } = 2 << 20;
 
     /// <param name="options">Fields of <c>import_upload</c>.</param>
@@ -128,7 +131,8 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
         var key = found.Member("primary_key").Text();
         if (!IsDry)
         {
-            var create = new { operation = "create_table", database = into.Database, table = into.Table, primary_key = key };
+            JsonElement? attributes = !IsUntyped && found.TryGetProperty("attributes", out var declared) ? declared : null;
+            var create = new { operation = "create_table", database = into.Database, table = into.Table, primary_key = key, attributes, dynamic = true };
             await node.RunAsync(create, cancellation).ConfigureAwait(false);
             _made = into;
         }

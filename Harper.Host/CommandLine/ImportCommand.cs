@@ -20,7 +20,8 @@ internal static class ImportCommand
         var database = new Option<string?>("--database") { Description = TableChoice.DatabaseMeaning };
         var key = new Option<string?>("--key") { Description = "The key of a new table; without it, a column id or the first, if its values differ" };
         var dry = new Option<bool>("--dry-run") { Description = "Only show what the file holds" };
-        var command = new Command("import", "Load a file of this machine into a table of any node.") { file, table, database, key, dry };
+        var untyped = new Option<bool>("--no-types") { Description = "A new table declares no types, and so takes any value in any column" };
+        var command = new Command("import", "Load a file of this machine into a table of any node.") { file, table, database, key, dry, untyped };
         foreach (var field in Fields)
         {
             Option option = field.Kind == "boolean" ? new Option<bool>(FlagOf(field.Name)) : new Option<string>(FlagOf(field.Name));
@@ -37,7 +38,8 @@ internal static class ImportCommand
                     : TableChoice.OfFile(path, parsed.GetValue(database));
                 using var node = NodeClient.Connect((string?)null);
                 using var progress = ProgressLine.OnStandardError();
-                var import = new FileImport(node, Console.Out, progress) { Json = parsed.WantsJson(), IsDry = parsed.GetValue(dry) };
+                var import = new FileImport(node, Console.Out, progress)
+                { Json = parsed.WantsJson(), IsDry = parsed.GetValue(dry), IsUntyped = parsed.GetValue(untyped) };
                 return await import.RunAsync(path, into, parsed.GetValue(key), OptionsOf(parsed), cancellation).ConfigureAwait(false);
             },
             Console.Error));

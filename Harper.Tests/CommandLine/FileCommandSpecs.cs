@@ -21,6 +21,25 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
     }
 
     [Theory]
+    [InlineData(false, "id:Long zip:String n:Float ok:Boolean list: more:")]
+    [InlineData(true, "id: zip: n: ok: list: more:")]
+    public async Task A_new_table_should_declare_the_types_that_were_found_and_take_further_files(bool isUntyped, string types)
+    {
+        var table = $"found_{isUntyped}";
+        foreach (var text in (string[])["id,zip,n,ok,list\n1,01067,1.5,true,[1]\n2,10001,N/A,false,[]\n", "id,zip,n,more\n3,25988,N/A,x\n4,25989,2,y\n"])
+        {
+            var (code, said) = await fixture.RunAsync((node, output) => new FileImport(node, output, new ProgressLine(null)) { IsUntyped = isUntyped }
+                .RunAsync(fixture.Write("found.csv", text), TableChoice.Of(table, null), null, [], default));
+            Assert.True(code == 0, said);
+        }
+
+        var described = await fixture.Node.DoAsync($$"""{"operation": "describe_table", "table": "{{table}}"}""");
+        Assert.Equal(types.Split(' ').Order(),
+            described["attributes"]!.AsArray().Select(one => $"{one!["attribute"]}:{one["type"]}").Where(one => one[0] != '_').Order());
+        Assert.Equal($$"""[{"zip":{{(isUntyped ? "25988" : "\"25988\"")}},"n":null}]""", await fixture.SelectAsync($"SELECT zip, n FROM {table} WHERE id = 3"));
+    }
+
+    [Theory]
     [InlineData("a.csv", "name,ID\nx,1\ny,2\n", "the key ID.")]
     [InlineData("b.csv", "kind,n\nx,1\nx,2\n", "the key id, whose values are generated.")]
     [InlineData("c.csv", "id,n\n1,1\n1,2\n", "the key row_id, whose values are generated.")]
@@ -118,7 +137,8 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
         await ImportAsync(path);
         var again = await fixture.SelectAsync("SELECT id, version, part, word, land, n FROM parts_again");
         Assert.Equal(Records, Regex.Unescape(again));
-        await ImportAsync(path, options: new() { ["action"] = "upsert", ["quotes"] = "any" });
+        await fixture.Node.DoAsync("""{"operation": "drop_table", "table": "parts_again"}""");
+        await ImportAsync(path, options: new() { ["quotes"] = "any" });
         Assert.Equal("""[{"part":-12},{"part":-12}]""", await fixture.SelectAsync("SELECT part FROM parts_again"));
     }
 

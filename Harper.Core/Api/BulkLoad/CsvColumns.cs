@@ -15,6 +15,9 @@ public readonly record struct CsvColumn(string? Name, string? Type, bool IsLeftO
 
     /// <summary>The caller named the type, so the load checks the cells itself.</summary>
     internal bool IsTold { get; init; }
+
+    /// <summary>The type that an import has found and declared. The cells are read as they were then, with the same words for missing values.</summary>
+    internal ColumnKind Found { get; init; }
 }
 
 /// <summary>The columns of a CSV file, read from its header. Names are checked, and a repeated name gets a number.</summary>
@@ -80,7 +83,8 @@ public sealed class CsvColumns
             var attribute = table?.Find(name);
             if (table is not null && attribute is null && table.Attributes.FirstOrDefault(known => known.Name != table.PrimaryKey && Letters(known.Name) == Letters(name)) is { } like && !written.Contains(like.Name))
                 notes.Add($"Column '{name}' is a new attribute, beside the table's '{like.Name}': if they are one, say 'columns': {{\"{cell}\": \"{like.Name}\"}}");
-            columns.Add(new CsvColumn(name, attribute?.Type) { Written = cell });
+            var found = table is { SchemaDefined: false } && attribute is { Born: 0, Assigned: AssignedTime.None } ? KindOf(attribute.Type) : ColumnKind.Any;
+            columns.Add(new CsvColumn(name, found == ColumnKind.Any ? attribute?.Type : null) { Written = cell, Found = found });
         }
         return new CsvColumns(columns.DrainToImmutable(), notes.DrainToImmutable()) { SecondLine = unnamed.SecondLine };
     }
@@ -140,6 +144,9 @@ public sealed class CsvColumns
         if (other.Length > 0 && (one.EndsWith(other, StringComparison.Ordinal) || one.StartsWith(other, StringComparison.Ordinal))) return 1;
         return other.Length > 3 && one.Length == other.Length && one.Zip(other).Count(pair => pair.First != pair.Second) == 1 ? 2 : 3;
     }
+
+    private static ColumnKind KindOf(string? type) =>
+        type switch { "String" => ColumnKind.String, "Float" or "Long" => ColumnKind.Float, "Boolean" => ColumnKind.Boolean, _ => ColumnKind.Any };
 
     private static string Letters(string name) => string.Concat(name.Where(char.IsLetterOrDigit)).ToUpperInvariant();
 

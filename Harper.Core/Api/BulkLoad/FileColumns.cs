@@ -36,8 +36,20 @@ internal sealed class FileColumns(string? key)
         }
     }
 
+    public bool HasMixed => _columns.Values.Any(column => column.Type == "Any");
+
     /// <summary>The one type of an attribute's values, or <c>Any</c>.</summary>
     public string TypeOf(string name) => _columns.GetValueOrDefault(name)?.Type ?? "Any";
+
+    /// <summary>The type that a new table declares for a column; null: none would keep all its values as they are.</summary>
+    /// <param name="read">The type with which the column is loaded.</param>
+    public string? Declared(string name, string read, bool isKey) => (read, _columns.GetValueOrDefault(name)) switch
+    {
+        ("ID" or "Int" or "Long" or "BigInt" or "Date" or "Bytes", _) => read,
+        ("String" or "Boolean" or "Float", { HasLongNumbers: false } column) when column.Type == read =>
+            isKey && column is { Type: "Float", HasFractions: false } ? "Long" : read,
+        _ => null,
+    };
 
     /// <summary>How many records have no value in a key.</summary>
     public long Lacking(string name) => Records - (_columns.GetValueOrDefault(name)?.Filled ?? 0);
@@ -90,6 +102,8 @@ internal sealed class FileColumns(string? key)
 
         public bool IsUnfit { get; private set; }
 
+        public bool HasLongNumbers { get; private set; }
+
         public void Add(ref Utf8JsonReader json)
         {
             if (json.TokenType == JsonTokenType.Null) return;
@@ -101,6 +115,7 @@ internal sealed class FileColumns(string? key)
                 _ => "Json",
             };
             Type = Type is null || Type == type ? type : "Any";
+            HasLongNumbers |= type == "Float" && !(json.TryGetDouble(out var size) && Math.Abs(size) <= CellCoercion.MaxExact);
             if (Seen is null || json.ValueSpan.Trim((byte)' ').IsEmpty) return;
             Filled++;
             IsUnfit |= type is "Boolean" or "Json" || json.ValueSpan.Length > MaxKeyBytes;

@@ -26,7 +26,7 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
         if (fields.Has("primary_key") || primaryKey is null) primaryKey = check.RequiredName("primary_key");
         var spec = new TableSpec(new TableName(table), primaryKey, declared is null ? Dynamic(primaryKey) : WithKey(declared, primaryKey))
         {
-            SchemaDefined = declared is not null,
+            SchemaDefined = check.Flag("dynamic") != true && declared is not null,
             NestedTypes = VectorDeclarations.AddTo(null, vectors),
             ExpirationSeconds = check.Seconds("expiration"),
             Audit = check.Flag("audit") ?? true,

@@ -30,7 +30,9 @@ internal sealed class UploadSurvey(ICsvReader csv, TableWrites writes, LoadInput
             var file = RecordLoad.Recognise(csv, input, planned, table is null && key is null ? options with { GenerateKeys = true } : options)
                 ?? throw OperationError.Bad("The file is empty");
             var (columns, account) = Read(file);
-            if (file.Learn() || account.Refused > 0) (columns, account) = Read(file);
+
+            // The first pass guesses each cell by itself. A new table declares the types that the cells have once their whole column is known.
+            if (file.Learn() || account.Refused > 0 || (table is null && columns.HasMixed)) (columns, account) = Read(file);
             return Describe(file, columns, account);
         }
         catch (DecoderFallbackException wrong)
@@ -85,6 +87,16 @@ internal sealed class UploadSurvey(ICsvReader csv, TableWrites writes, LoadInput
         found["columns"] = JsonSerializer.SerializeToNode(names.Select(name => new { name, type = TypeOf(name) }));
         found["primary_key"] = chosen ?? FreeKey(names);
         found["generate_keys"] = chosen is null || options.GenerateKeys;
+        if (table is null)
+        {
+            var own = chosen ?? FreeKey(names);
+            string? Declared(string name) =>
+                name.StartsWith("__", StringComparison.Ordinal) || (name == own && options.GenerateKeys) ? null
+                : columns.Declared(name, TypeOf(name), name == own);
+            var all = CreateTableArguments.Dynamic(own).Select(attribute => attribute.Name).Union(columns.Names);
+            found["attributes"] = JsonSerializer.SerializeToNode(all.Select(name => new { name, type = Declared(name), indexed = true }));
+        }
+
         found["table_exists"] = table is not null;
         found["notes"] = JsonSerializer.SerializeToNode(notes);
         found["preview"] = Preview(file);

@@ -50,6 +50,7 @@ internal static class DataPages
           + table
           primary_key! text the attribute that names a record
           attributes list declared attributes with name, type, indexed, unique and nullable; without them the table takes and indexes any
+          dynamic boolean true: the table also takes and indexes any beside its declared attributes
           consistency text cluster: a majority of the nodes decides each write
           expiration number seconds after which a record expires
           audit boolean false: keep no history of the records
