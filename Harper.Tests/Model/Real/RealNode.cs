@@ -70,6 +70,7 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
             ["NODE_HOSTNAME"] = address,
             ["OPERATIONSAPI_NETWORK_DOMAINSOCKET"] = "null",
             ["MQTT_NETWORK_PORT"] = "1883",
+            ["POSTGRES_PORT"] = "5432",
             ["STORAGE_BUCKET_INPLACE"] = "true",
             ["STORAGE_BUCKET_INTERVAL"] = "100",
             ["REPLICATION_PORT"] = "9933",

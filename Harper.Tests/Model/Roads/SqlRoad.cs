@@ -7,7 +7,7 @@ namespace Harper.Tests.Model.Roads;
 /// <summary>SQL, with names in backticks or double quotes, and values as parameters or literals.</summary>
 internal sealed class SqlRoad(RealNode node, long start) : Road(node, start), ICountingRoad
 {
-    private static readonly Dictionary<string, string> Operators =
+    public static readonly Dictionary<string, string> Operators =
         new() { ["eq"] = "=", ["ne"] = "<>", ["lt"] = "<", ["le"] = "<=", ["gt"] = ">", ["ge"] = ">=" };
 
     public override bool Expresses(Write[] writes) =>

@@ -3,7 +3,7 @@ using Harper.Tests.Model.Real;
 namespace Harper.Tests.Model.Roads;
 
 /// <summary>The name of a <see cref="Road"/>, which steps can keep while nodes come and go.</summary>
-internal enum Via { Operations, Rest, Sql, JavaScript, Client, GraphQl }
+internal enum Via { Operations, Rest, Sql, JavaScript, Client, GraphQl, Postgres }
 
 internal static class Vias
 {
@@ -14,6 +14,7 @@ internal static class Vias
         Via.Operations => new OperationsRoad(node, start),
         Via.Rest => new RestRoad(node, start),
         Via.Sql => new SqlRoad(node, start),
+        Via.Postgres => new PostgresRoad(node, start),
         Via.JavaScript => new ScriptRoad(node, start),
         Via.GraphQl => new GraphQlRoad(node, start),
         _ => new ClientRoad(node, start),
