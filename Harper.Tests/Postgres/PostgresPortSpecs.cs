@@ -109,8 +109,10 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         const string Insert = "INSERT INTO people.owner (mail, n) VALUES ('a', 1)";
         Assert.Equal("INSERT 0 1; ready I", await probe.AskAsync(Insert));
         Assert.Equal("error 23505; ready I", await probe.AskAsync(Insert));
+        Assert.Equal("BEGIN; error 23505; ready E", await probe.AskAsync("BEGIN; " + Insert));
+        Assert.Equal("ROLLBACK; INSERT 0 1; ready I", await probe.AskAsync("ROLLBACK; " + Insert + ", ('b', 1), ('b', 2) ON CONFLICT DO NOTHING"));
         Assert.Equal("2", await RowsAsync(probe, Insert + " ON CONFLICT (mail) DO UPDATE SET n = owner.n + 1 RETURNING n"));
-        Assert.Equal("DELETE 1; error 0A000; ready I", await probe.AskAsync("DELETE FROM people.owner; DELETE FROM dog"));
+        Assert.Equal("DELETE 2; error 0A000; ready I", await probe.AskAsync("DELETE FROM people.owner; DELETE FROM dog"));
     }
 
     [Fact]
@@ -119,9 +121,15 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         await _node.CallAsync(new { operation = "create_table", table = "loose", primary_key = "id" });
         using var probe = await LogInAsync(_node.Address);
         Assert.Equal("", await RowsAsync(probe, "SELECT * FROM loose WHERE id = 1"));
+        Assert.Equal("null", await RowsAsync(probe, "SELECT sum(id) + max(coalesce(id, 0)) FROM loose"));
+        Assert.Equal("error 42P18; ready I", await probe.SendAsync(Message('Q', "COPY loose FROM STDIN"), Message('d', "1\n"u8.ToArray()), Message('c')));
+        var bound = Message('B', "", "", (short)0, (short)1, 1, "1"u8.ToArray(), (short)0);
+        Assert.Equal("error 42P18; ready I",
+            await probe.SendAsync(Message('P', "", "INSERT INTO loose VALUES ($1)", (short)0), bound, Message('E', "", 0), Message('S')));
         var made = await RowsAsync(probe, "INSERT INTO loose (id, n, word, list) VALUES (0, 1.5, 'a', ARRAY[1]) RETURNING __createdtime__");
         Assert.Equal(made, await RowsAsync(probe, "SELECT __createdtime__ FROM loose"));
         await probe.AskAsync("INSERT INTO loose (id, n) SELECT g, g FROM generate_series(1, 1100) g");
+        Assert.Equal("550.0", await RowsAsync(probe, "SELECT round(avg(n), 1) FROM loose"));
         const string First = "SELECT id, n, word, list FROM loose WHERE id = 0";
         Assert.Equal("id:20,n:701,word:25,list:3802; 0|1.5|a|[1]; SELECT 1; ready I", await probe.AskAsync(First));
         await OverHttpAsync("UPDATE loose SET n = @[2] WHERE id = 1050");
@@ -134,6 +142,8 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         await probe.AskAsync("PREPARE first AS " + First);
         await OverHttpAsync("UPDATE loose SET n = 'many' WHERE id = 1050");
         Assert.StartsWith("id:20,n:25,", await probe.AskAsync(First));
+        await probe.AskAsync("UPDATE loose SET n = coalesce(n, 'none') WHERE id = 5");
+        Assert.Equal("""[{"n":5}]""", await OverHttpAsync("SELECT n FROM loose WHERE id = 5"));
         Assert.Equal("error 0A000; ready I", await probe.SendAsync(Message('B', "", "first", 0, (short)0), Message('E', "", 0), Message('S')));
     }
 
@@ -201,6 +211,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         foreach (var (open, close) in new[] { ("(", ")"), ("1 + ", ""), ("(SELECT ", ")") })
             Assert.Equal("error 54001; ready I",
                 await probe.AskAsync($"SELECT {string.Concat(Enumerable.Repeat(open, 2000))}1{string.Concat(Enumerable.Repeat(close, 2000))}"));
+        Assert.Equal("error 54000; ready I", await probe.AskAsync($"SELECT {string.Concat(Enumerable.Repeat("ROW(", 40))}'a b'{new string(')', 40)}"));
         Assert.Equal("error 08P01; ready I", await probe.SendAsync(Message('P', ""), Message('Q', "DELETE FROM dog"), Message('S')));
         Assert.Equal("error 08P01; closed", await probe.SendAsync([(byte)'Q', 0x7F, 0, 0, 0]));
     }

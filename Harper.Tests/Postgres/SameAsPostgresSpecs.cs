@@ -21,12 +21,12 @@ public sealed class SameAsPostgresSpecs(Kennel kennel) : IClassFixture<Kennel>
     public async Task Spread_strict_and_agreed_tables_should_give_the_same()
     {
         var prefix = Loopback.TakePrefix();
-        await using LocalNode a = NodeOf(1), b = NodeOf(2);
-        await Task.WhenAll(a.StartAndWaitAsync(), b.StartAndWaitAsync());
-        await b.CallAsync(
-            new { operation = "add_node", url = $"ws://{a.Address}:9933", authorization = new { username = "admin", password = SecuredNode.Password } });
+        await using LocalNode a = NodeOf(1), b = NodeOf(2), c = NodeOf(3);
+        await Task.WhenAll(a.StartAndWaitAsync(), b.StartAndWaitAsync(), c.StartAndWaitAsync());
+        var authorization = new { username = "admin", password = SecuredNode.Password };
+        foreach (var node in (LocalNode[])[b, c]) await node.CallAsync(new { operation = "add_node", url = $"ws://{a.Address}:9933", authorization });
         foreach (var kind in (string[])["""
-            "residency": {"replicateTo": 0},
+            "residency": {"replicateTo": 1},
             """, """
             "residency": {"strict": true, "shard": 2},
             """, """
@@ -34,7 +34,7 @@ public sealed class SameAsPostgresSpecs(Kennel kennel) : IClassFixture<Kennel>
             """])
         {
             await Kennel.CreateAsync(a, kind);
-            await Wait.UntilAsync(() => IsReady(a, kind) && IsReady(b, kind), $"both nodes have the tables with {kind}");
+            await Wait.UntilAsync(() => IsReady(a, kind) && IsReady(b, kind) && IsReady(c, kind), $"all nodes have the tables with {kind}");
             await Kennel.FillAsync(a.Address);
             await CompareWrittenAsync(a);
             await CompareGeneratedAsync(a, 200);
@@ -42,7 +42,7 @@ public sealed class SameAsPostgresSpecs(Kennel kennel) : IClassFixture<Kennel>
         }
 
         LocalNode NodeOf(int number) =>
-            new($"{prefix}.{number}", ("POSTGRES_PORT", "5432"), ("REPLICATION_SHARD", $"{number}"), ("REPLICATION_ROUTETOHOLDERS", "true"));
+            new($"{prefix}.{number}", ("POSTGRES_PORT", "5432"), ("REPLICATION_SHARD", $"{number}"));
 
         static bool IsReady(LocalNode node, string kind) =>
             node.Databases.Find(DatabaseName.Data)?.Engine.Catalog.Tables.Values.Count(table =>

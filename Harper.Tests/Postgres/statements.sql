@@ -71,6 +71,9 @@ SELECT tags -> 'a', tags ->> 0, tags #>> '{bb,c}', tags ? 'x', tags @> '{"a": 1}
 SELECT row_to_json(d), to_jsonb(d), json_build_object('n', name, 'l', ARRAY[age]), d::text, jsonb_set('{"a": [1]}', '{a,3}', to_jsonb(id)) FROM dog d ORDER BY id
 SELECT json_agg(b ORDER BY id), jsonb_object_agg(name, id) FROM breed b
 SELECT '{a,"b c",NULL,""}'::text[], (ARRAY[1, 2, 3])[2:], ARRAY[]::int[], ARRAY[1.5, 2] @> '{2}', '\x00ff'::bytea, 'A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11'::uuid, 'yes'::bool, NULL, pg_typeof(1.0)
+SELECT d.id, row_to_json(b), count(b) OVER () FROM dog d LEFT JOIN breed b ON b.id = d.breed ORDER BY 1
+SELECT d + interval '30 days' FROM (VALUES (1, date '2021-01-31'), (2, '2021-01-29')) t(n, d) ORDER BY d + interval '1 month', n
+SELECT timestamp(0) '2020-07-01 10:00:00.6' AT TIME ZONE 'CET', '2024-01-01 10:00 PST'::timestamptz, to_date('1/5/2020', 'MM/DD/YYYY'), current_timestamp(0) > 'yesterday'
 SELECT 123.456::numeric(4, 2)
 COPY (SELECT * FROM dog ORDER BY id) TO STDOUT
 COPY (SELECT * FROM dog ORDER BY id) TO STDOUT WITH (FORMAT csv, HEADER)
@@ -103,6 +106,7 @@ ROLLBACK TO s; INSERT INTO dog VALUES (41); DELETE FROM dog WHERE id = 41; UPDAT
 BEGIN; DELETE FROM dog; SET application_name = 'gone'; ROLLBACK; SHOW application_name
 BEGIN; DELETE FROM dog WHERE id = 40; INSERT INTO dog VALUES (20)
 COMMIT
+BEGIN; INSERT INTO breed VALUES (7, 'mix'); SELECT dog.id FROM dog JOIN breed ON breed.id = dog.breed WHERE breed <> 1 ORDER BY 1; ROLLBACK
 BEGIN READ ONLY; DELETE FROM dog
 ROLLBACK; SAVEPOINT outside
 SELECT * FROM dog WHERE id >= 20 ORDER BY id

@@ -24,7 +24,7 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
     }
 
     /// <summary>The data is one transaction, and so has the limit of one.</summary>
-    public async Task<ReadOnlyMemory<byte>> ReceiveAsync(PgStatement.CopyIn copy)
+    public async Task<ReadOnlyMemory<byte>> ReceiveAsync(PgStatement.CopyIn copy, CancellationToken cancellation)
     {
         using (var host = session.HostOf(copy, default))
         {
@@ -36,6 +36,7 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
         var (data, most) = (new ByteBuilder(), session.Parts.Sql.Operations.MaxTransactionBytes);
         while (await channel.ReadAsync(session.Parts.Limits.Holding).ConfigureAwait(false) is { Kind: not 'c' } message)
         {
+            cancellation.ThrowIfCancellationRequested();
             if (message.Kind is 'H' or 'S') continue;
             if (message.Kind != 'd')
                 throw message.Kind == 'f' ? PgError.Of("57014", "COPY from stdin failed") : PgError.Protocol("unexpected message during COPY");

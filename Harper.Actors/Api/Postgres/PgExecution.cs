@@ -23,7 +23,7 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         PgType[] types = [.. given, .. Enumerable.Repeat(PgType.Unknown, Math.Max(0, statement.Parameters - given.Length))];
         using var host = session.HostOf(statement, default);
         var columns = Describe(statement, await PgLowering.OfAsync(statement, _transaction.ContextOf(host), types, null).ConfigureAwait(false));
-        session.Add(name, new PgPrepared(statement, Array.ConvertAll(types, type => type == PgType.Unknown ? PgType.Text : type), columns));
+        session.Add(name, new PgPrepared(statement, types, columns));
     }
 
     /// <returns>The tag of the command; null: it has given the most rows, and may have more.</returns>
@@ -123,7 +123,8 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
     {
         if (_transaction.Settings["transaction_read_only"] == "on") throw PgError.Of("25006", "cannot write in a read-only transaction");
         _ = PgMessage.Each(prepared.Columns is null ? [] : portal.Formats, prepared.Columns?.Length ?? 0);
-        var copied = prepared.Statement is CopyIn copy ? await new PgCopy(session, channel, copy.Format).ReceiveAsync(copy).ConfigureAwait(false) : default;
+        var copied = prepared.Statement is CopyIn copy
+            ? await new PgCopy(session, channel, copy.Format).ReceiveAsync(copy, portal.Cancelling.Token).ConfigureAwait(false) : default;
 
         // Each run of the write is listed as a query of its own.
         ((SqlHost)portal.Context!.Host).EndReading();

@@ -47,8 +47,10 @@ internal sealed class PgRecords(
                 await lowering.Run.NextRowAsync().ConfigureAwait(false);
                 var key = KeyOf(write.Value);
                 var same = Current(key, stored);
-                if (await ObstacleAsync(write.Value, same).ConfigureAwait(false) is { } obstacle) Meet(obstacle, row);
+                var obstacle = plan.Arbiters.Exists(column => column.Name == _key) ? same : null;
+                if ((obstacle ?? await OwnerAsync(write.Value, plan.Arbiters).ConfigureAwait(false)) is { } met) Meet(met, row);
                 else if (same is not null) throw Taken(key);
+                else if (!isBlind && await OwnerAsync(write.Value, plan.Inserted!).ConfigureAwait(false) is not null) throw NotUnique();
                 else Add(key, null, write, sent, row);
             }
         }
@@ -70,7 +72,10 @@ internal sealed class PgRecords(
                     throw new OperationError(412, "A record has changed while the statement read it");
                 var condition = new WriteCondition { Match = seen is [] ? [] : [RecordTag.Of(before, seen)], Seen = seen };
                 if (change.Columns is []) data.Delete(access, NameOf(row[0]!), condition);
-                else data.Write(access, WriteMode.Update, NameOf(row[0]!), Changes(change.Columns, row), condition);
+                else data.Write(access, WriteMode.Update, NameOf(row[0]!), Changes(change, row, before), condition);
+                if (await OwnerAsync(data.LastWrite(access).Value, change.Columns).ConfigureAwait(false) is { } owner
+                    && SqlOrder.Compare(KeyOf(owner), row[0]) != 0)
+                    throw NotUnique();
                 Add(row[0]!, before, data.LastWrite(access), NameOf(row[0]!).Sent, row);
             }
         }
@@ -109,9 +114,12 @@ internal sealed class PgRecords(
         return (writes[^1], writes.NameOf(writes.Count - 1).Sent, plan.Change is null ? [] : Held(row));
     }
 
-    private ReadOnlyMemory<byte> Changes(List<PgColumn> columns, object?[] row) =>
-        columns.FindIndex(column => column.Name == _key) is >= 0 and var place && SqlOrder.Compare(row[0], row[1 + place]) != 0
-            ? throw PgError.NotServed("changing a primary key", "insert a new record and delete the old one") : JsonOf(columns.Zip(row.Skip(1)));
+    private OperationError NotUnique() => PgError.Of("23505", $"duplicate key value violates a unique constraint of \"{_table.Name}\"");
+
+    private ReadOnlyMemory<byte> Changes(ChangePlan change, object?[] row, EncodedRecord before) => JsonOf(change.Columns.Zip(row.Skip(1), (column, value) =>
+        column.Name == _key && SqlOrder.Compare(row[0], value) != 0
+            ? throw PgError.NotServed("changing a primary key", "insert a new record and delete the old one")
+        : (column, change.Read.Contains(column.Name) ? column.Restored(_table.ValueOf(before, column.Name), value) : value)));
 
     private bool IsAsRead(EncodedRecord record, List<string> names, object?[] values) => _table.Definition.Allows(TableFeature.Snapshot)
         || names.Zip(values).All(read => _table.Definition.Find(read.First) is null || SqlOrder.Compare(_table.ValueOf(record, read.First), read.Second) == 0);
@@ -133,15 +141,14 @@ internal sealed class PgRecords(
         return found;
     }
 
-    /// <summary>The record that has a value of the new one in a column of ON CONFLICT.</summary>
-    private async ValueTask<EncodedRecord?> ObstacleAsync(EncodedRecord record, EncodedRecord? sameKey)
+    /// <summary>The record that has a value of this one in a unique column. What the role cannot read is left to the commit.</summary>
+    private async ValueTask<EncodedRecord?> OwnerAsync(EncodedRecord record, List<PgColumn> columns)
     {
-        if (sameKey is not null && plan.Arbiters.Exists(column => column.Name == _key)) return sameKey;
-        foreach (var name in plan.Arbiters.Select(column => column.Name).Where(name => name != _key))
+        foreach (var name in columns.Where(column => column.Attribute.IsUnique && _table.MayRead(column)).Select(column => column.Name))
         {
             if (_table.ValueOf(record, name) is not { } value) continue;
             var own = Pending.Of(_table).Rows;
-            if (own.Values.FirstOrDefault(other => other is { } kept && Has(kept)) is { } pending) return pending;
+            if (Pending.Of(_table).Owners.TryGetValue(new[] { name, value }, out var key) && own[key] is { } pending && Has(pending)) return pending;
             var query = new SearchQuery(SearchConditions.Compare(_table.Definition, new Field(0, 0, 0, name, null), Comparator.Equals, value));
             await foreach (var found in lowering.Run.Host.SearchAsync(_table.Database, _table.Definition.Name, query).ConfigureAwait(false))
                 if (Has(found.Record) && !own.ContainsKey(KeyOf(found.Record))) return Kept(found.Record);

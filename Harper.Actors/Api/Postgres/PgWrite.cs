@@ -44,7 +44,8 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
             if (plan.Inserted is { } inserted)
                 await records.InsertAsync(NewRows(plan, inserted, lowering), isBlind).ConfigureAwait(false);
             if (plan.Change is { } change)
-                await records.ChangeAsync(change, needsWhole: !isAlone || columns is not null || _statement.Tables.Count > 1).ConfigureAwait(false);
+                await records.ChangeAsync(change, needsWhole: !isAlone || plan.Inserted is not null || columns is not null || _statement.Tables.Count > 1)
+                    .ConfigureAwait(false);
         }
         finally
         {

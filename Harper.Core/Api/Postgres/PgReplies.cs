@@ -56,7 +56,8 @@ internal sealed class PgReplies
         End(to.Byte(0));
     }
 
-    public void Types(PgType[] types) => End(types.Aggregate(Begin('t').UInt16((ushort)types.Length), (to, type) => to.UInt32((uint)type.Oid)));
+    public void Types(PgType[] types) =>
+        End(types.Aggregate(Begin('t').UInt16((ushort)types.Length), (to, type) => to.UInt32((uint)(type == PgType.Unknown ? PgType.Text : type).Oid)));
 
     /// <param name="columns">Null: the statement gives no rows.</param>
     public void Describe(PgField[]? columns, bool[] formats)

@@ -1,5 +1,8 @@
+using Harper.Core.Identity;
 using Harper.Core.Permissions;
+using Harper.Core.Reading;
 using Harper.Core.Schema;
+using Harper.Core.Search;
 
 namespace Harper.Core.Sql;
 
@@ -11,6 +14,9 @@ internal interface ISqlNode
 
     /// <summary>All of them, also those that the caller does not see.</summary>
     IEnumerable<DatabaseCatalog> Databases { get; }
+
+    /// <summary>Searches with the node's own rights, since a column has the same type for a role that may only write it.</summary>
+    IAsyncEnumerable<VisibleRecord> SampleAsync(DatabaseName database, TableName table, SearchQuery query);
 
     Guid NewId();
 

@@ -20,18 +20,18 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     {
         var (session, watched) = (data.Open(caller), new WatchedStatement(settings.Operations, caller, text, target));
         session.Statement = watched;
-        return new SqlHost(session, settings, watched) { Directory = data.Databases };
+        return new SqlHost(session, settings, watched) { Data = data };
     }
 
     public DataSession Session => session;
 
     ISqlNode ISqlHost.Node => this;
 
-    public Core.Permissions.RolePermission Sight => session.Caller.Sight;
+    public RolePermission Sight => session.Caller.Sight;
 
-    public IEnumerable<Core.Schema.DatabaseCatalog> Databases => Directory?.All.Select(database => database.Engine.Catalog) ?? [];
+    public IEnumerable<Core.Schema.DatabaseCatalog> Databases => Data?.Databases.All.Select(database => database.Engine.Catalog) ?? [];
 
-    private Databases.IDatabaseDirectory? Directory { get; init; }
+    private DataAccess? Data { get; init; }
 
     public IQueryScope Scope => session;
 
@@ -73,6 +73,13 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     public long WriteScratch(ReadOnlySpan<byte> bytes) => _scratch.Append(bytes);
 
     public void ReadScratch(long offset, Span<byte> into) => _scratch.Read(offset, into);
+
+    public async IAsyncEnumerable<VisibleRecord> SampleAsync(DatabaseName database, TableName table, SearchQuery query)
+    {
+        using var own = Data!.Open(new Caller(null, SuperUser: true));
+        using var records = own.Search(own.Table(database, table, Grants.Read), query, _cancellation);
+        while (await records.MoveNextAsync().ConfigureAwait(false)) yield return records.Current;
+    }
 
     public Guid NewId() => Guid.NewGuid();
 

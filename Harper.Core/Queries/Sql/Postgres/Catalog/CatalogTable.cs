@@ -1,5 +1,6 @@
 using System.Globalization;
 using Harper.Core.Identity;
+using Harper.Core.Operations;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
 
@@ -53,7 +54,18 @@ internal sealed class CatalogTable(string name, string columns, Func<PgCatalog, 
 
     private async IAsyncEnumerable<object?[]> ReadAsync(PgCatalog catalog)
     {
-        foreach (var table in NeedsSamples ? catalog.Tables : []) await table.SampleAsync(PendingRows.None).ConfigureAwait(false);
+        foreach (var table in NeedsSamples ? catalog.Tables : [])
+        {
+            try
+            {
+                await table.SampleAsync(PendingRows.None).ConfigureAwait(false);
+            }
+            catch (OperationError away) when (away.Status is 502 or 503)
+            {
+                // The holders of one table must not hide all others. Its attributes without a type show as texts.
+            }
+        }
+
         foreach (var given in rows?.Invoke(catalog) ?? [])
         {
             var next = 0;

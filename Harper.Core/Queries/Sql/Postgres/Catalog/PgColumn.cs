@@ -3,6 +3,7 @@ using System.Text;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Syntax;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Values;
 
@@ -51,8 +52,8 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
         },
     };
 
-    /// <summary>The stored values are those of the type, so that keys and indexes serve.</summary>
-    public bool IsDirect => !IsBlank && !(isComputed && Type.Form == PgForm.Time) && Type.Form switch
+    /// <summary>The stored values are those of the type, so that keys and indexes serve. Otherwise each is checked as it is read.</summary>
+    public bool IsDirect => !IsBlank && !IsUnsure && !(isComputed && Type.Form == PgForm.Time) && Type.Form switch
     {
         PgForm.Truth => HasOnly(Sorts.Truth),
         PgForm.Whole => HasOnly(Sorts.Whole | Sorts.Big),
@@ -60,6 +61,9 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
         PgForm.Time => HasOnly(Sorts.Date | Sorts.Number),
         _ => Type == PgType.Text && HasOnly(Sorts.Text),
     };
+
+    /// <summary>Neither a declaration nor an index tells of the values beyond the sample.</summary>
+    private bool IsUnsure => IsUndeclared && attribute is { Indexed: false, IsPrimaryKey: false };
 
     private bool IsUndeclared => attribute.Type is null or "Any";
 
@@ -90,6 +94,24 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
         PgForm.Time when type != PgType.Time => new SqlDate(PgTime.Floor(PgTime.Of(value) + 500, 1000) / 1000),
         PgForm.Bytes => Binary(Convert.FromHexString((string)value)),
         _ => SqlCodec.Parsed(PgJson.Of(value, type, context)) ?? (value is "null" ? null : throw PgError.Of("22000", $"\"{Name}\" cannot store this value")),
+    };
+
+    /// <summary>The first value of a blank column decides its type, so one that came without a type must not be in doubt.</summary>
+    public string Undoubted(string first) => SqlCodec.Parsed(first) is null or string ? first : throw PgError.Of(
+        "42P18", $"column \"{Name}\" has no type yet, and {SqlText.Short(first)} may be a text or not: cast it, declare the attribute, or use harper import");
+
+    /// <summary>Numbers among texts, and dates and bytes within JSON, are read in another form. Those that an UPDATE hands back keep their own.</summary>
+    public object? Restored(object? old, object? now) => (old, now) switch
+    {
+        (SqlObject before, SqlObject after) => after.Aggregate(new SqlObject(), (all, member) =>
+        {
+            all[member.Key] = Restored(before.GetValueOrDefault(member.Key), member.Value);
+            return all;
+        }),
+        (object?[] before, object?[] after) => after.Select((item, place) => Restored(before.ElementAtOrDefault(place), item)).ToArray(),
+        (not null, string text) when (TakesAny || (Type == PgType.Jsonb && old is SqlDate or SqlOpaque)) && !SqlCodec.HasBlob(old)
+            && PgValue.Text(old) == text => old,
+        _ => now,
     };
 
     public OperationError Missing() => PgError.Of("23502", $"null value in column \"{Name}\" violates not-null constraint");

@@ -6,13 +6,27 @@ using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Search;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
 using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>The sorts of values that an attribute was seen to hold.</summary>
 [Flags]
-internal enum Sorts { None = 0, Truth = 1, Whole = 2, Fraction = 4, Big = 8, Date = 16, Text = 32, Bytes = 64, Nested = 128, Number = Whole | Fraction }
+internal enum Sorts
+{
+    None = 0,
+    Truth = 1,
+    Whole = 2,
+    Fraction = 4,
+    Number = Whole | Fraction,
+    Big = 8,
+    Date = 16,
+    Text = 32,
+    Bytes = 64,
+    Nested = 128,
+}
 
 /// <summary>What the first records of a table hold. A column needs its type before a row is read, also if no schema declares one.</summary>
 /// <param name="Commits">Of the table when it was taken; null: other nodes hold records too.</param>
@@ -34,14 +48,15 @@ internal sealed record ValueSample(Dictionary<string, Sorts> Found, int Records,
             && ((commits is not null && known.Commits == commits)
                 || ((isDeclared || known.Records > FewRecords) && (host.Now - known.Taken).Duration() < Life)))
             return known;
-        if ((isDeclared && commits is null) || host.Scope.Find(database, table.Name) is null) return known;
+        if (isDeclared && commits is null) return known;
         try
         {
             known = await TakeAsync(database, table, commits, host).ConfigureAwait(false);
         }
-        catch (OperationError away) when (away.Status is 502 or 503 && known is not null)
+        catch (OperationError away) when (away.Status is 502 or 503 && (known is not null || table.SchemaDefined))
         {
             // The statement itself may need none of the holders that are away.
+            if (known is null) return null;
             known = known with { Taken = host.Now };
         }
 
@@ -80,11 +95,22 @@ internal sealed record ValueSample(Dictionary<string, Sorts> Found, int Records,
     private static async Task<ValueSample> TakeAsync(DatabaseName database, TableDefinition table, long? commits, ISqlHost host)
     {
         var (found, records, bytes) = (new Dictionary<string, Sorts>(), 0, 0L);
-        await foreach (var record in host.SearchAsync(database, table.Name, new SearchQuery(null) { Limit = MostRecords }).ConfigureAwait(false))
+        await foreach (var record in host.Node.SampleAsync(database, table.Name, new SearchQuery(null) { Limit = MostRecords }).ConfigureAwait(false))
         {
             for (var reader = new RecordReader(record.Record); reader.MoveNext();)
                 found[reader.Name] = found.GetValueOrDefault(reader.Name) | SortOf(reader.Value);
             if (++records > FewRecords & (bytes += record.Record.Values.Length) > MostBytes) break;
+        }
+
+        // Where the index lies on other nodes, a search finds a text among numbers or a number among texts.
+        var unsure = table.Attributes.Where(attribute =>
+            attribute is { Type: null or "Any", Assigned: AssignedTime.None } and not { Indexed: false, IsPrimaryKey: false });
+        foreach (var name in commits is null && (records == MostRecords || bytes > MostBytes) ? unsure.Select(attribute => attribute.Name) : [])
+        {
+            object least = (found.GetValueOrDefault(name) & (Sorts.Number | Sorts.Date)) == 0 ? double.MinValue : "";
+            var other = new SearchQuery(SearchConditions.Compare(table, new Field(0, 0, 0, name, null), Comparator.GreaterThanEqual, least)) { Limit = 1 };
+            await foreach (var record in host.Node.SampleAsync(database, table.Name, other).ConfigureAwait(false))
+                if (RecordReader.TryFind(record.Record, name, out var value)) found[name] = found.GetValueOrDefault(name) | SortOf(value);
         }
 
         return new ValueSample(found, records, commits, host.Now);

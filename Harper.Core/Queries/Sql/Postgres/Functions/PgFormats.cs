@@ -72,7 +72,9 @@ internal static partial class PgFormats
             "SS" => "ss",
             _ => throw PgError.NotServed($"reading a time by {match.Value}"),
         });
-        return format.Contains("yyyy") && DateTime.TryParseExact(a.Text(0), format, CultureInfo.InvariantCulture, DateTimeStyles.AllowWhiteSpaces, out var time)
+        string[] formats = [format, format.Replace("dd", "d").Replace("MM", format.Contains("MMM") ? "MM" : "M").Replace("HH", "H")];
+        return format.Contains("yyyy")
+            && DateTime.TryParseExact(a.Text(0), formats, CultureInfo.InvariantCulture, DateTimeStyles.AllowWhiteSpaces, out var time)
             ? PgTime.Of(time) : throw PgError.NotServed($"reading \"{SqlText.Short(a.Text(0))}\", which is not exactly as its template with a year says,");
     }
 

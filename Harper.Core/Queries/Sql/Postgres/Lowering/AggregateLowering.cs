@@ -51,8 +51,7 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
 
     private Typed? Aggregate(Typed[] values) => (call.Name, values) switch
     {
-        ("count", [{ Fields: not null }]) when call.Arguments[0] is not PgTerm.Operator =>
-            throw PgError.NotServed("count of a whole row", "count its key", _at),
+        ("sum" or "avg", [{ Offered.Category: 'X' } blank]) => Aggregate([_statement.Convert(blank, Float8)]),
         ("count", [var value]) => Count(value),
         ("min" or "max", [{ Type.Category: not ('B' or 'U') } value]) =>
             Engine(call.Name.ToUpperInvariant(), value.Type.Category == 'S' ? Text : value.Type, Comparisons.Ordered(value)),

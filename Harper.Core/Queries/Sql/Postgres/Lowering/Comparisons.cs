@@ -60,8 +60,7 @@ internal sealed class Comparisons(PgScope scope)
 
     private Typed[] Alike(int at, string sign, Typed[] sides)
     {
-        // A column without a type and without values fits whatever it is compared with.
-        var given = sides.Select(side => side.Origin is { Column.IsBlank: true } ? PgType.Unknown : side.Type).Distinct().ToArray();
+        var given = sides.Select(side => side.Offered).Distinct().ToArray();
         if (Array.Exists(given, one => one.Form == PgForm.Record)) throw PgError.NotServed("this comparison of rows", at: at);
         var type = PgCasts.Common(given) is { } common && common != PgType.Json ? common
             : throw PgLowering.Undefined(at, sign == "same" ? "=" : sign, given[0], given[^1]);
@@ -110,8 +109,7 @@ internal sealed class Comparisons(PgScope scope)
         }
 
         if (!Has(sign)) return _statement.Constant(list, $"{sign} with an array") is null ? Of(at, null, PgType.Bool) : Of(at, false, PgType.Bool);
-        var type = value.Origin is { Column.IsBlank: true } ? element
-            : PgCasts.Common([value.Type, element]) ?? throw PgLowering.Undefined(at, sign, value.Type, element);
+        var type = PgCasts.Common([value.Offered, element]) ?? throw PgLowering.Undefined(at, sign, value.Type, element);
         return Test(at, "(any)", Ordered(_statement.Convert(value, type, CastPlace.Explicit)), _statement.Convert(list, type.Array), Of(at, sign, PgType.Text));
     }
 }

@@ -78,6 +78,7 @@ internal sealed class FromLowering(PgScope outer)
     private Expression? Narrowing(PgNamespace names, PgTerm? where)
     {
         var (alone, parts) = (outer.Inner(names).In("WHERE") with { Outer = null }, new List<Expression>());
+        (var wasNarrowing, _statement.IsNarrowing) = (_statement.IsNarrowing, true);
         foreach (var part in PartsOf(where))
         {
             try
@@ -90,6 +91,7 @@ internal sealed class FromLowering(PgScope outer)
             }
         }
 
+        _statement.IsNarrowing = wasNarrowing;
         return Conditions.All(parts);
     }
 
@@ -101,6 +103,7 @@ internal sealed class FromLowering(PgScope outer)
             throw PgError.NotServed("this LATERAL join", "write ON true, and the condition within", join.At);
         var inner = new SelectStatement(Lowered.ItemsOf(lists), left.Sources, Narrowing(left.Names, where));
         var rows = MadeRows.Expanded(inner, lists.Count, least: join.Kind == JoinKind.Left ? 1 : 0);
+        right = right.Optional(join.Kind == JoinKind.Left);
         var both = new Joined([Lowered.SourceOf(rows, alias)], left.Names.Through(alias, value => Lowered.Add(inner.Items, value)).Beside(right));
         return isPlain ? both : AsOne(both, On(join, both.Names));
     }
@@ -119,7 +122,7 @@ internal sealed class FromLowering(PgScope outer)
         if (right.Sources.Count > 1 && (join is not { On: null, Using: null } || right.Sources.Exists(source => source.Join.HasFlag(JoinKind.Right))))
             right = AsOne(right, null);
         if (left.Sources.Count + right.Sources.Count > MaxTables) throw PgError.TooComplex($"it joins more than {MaxTables} tables");
-        var names = left.Names.Beside(right.Names);
+        var names = left.Names.Optional(join.Kind.HasFlag(JoinKind.Right)).Beside(right.Names.Optional(join.Kind.HasFlag(JoinKind.Left)));
         var on = join.Using is null ? On(join, names) : Using(join, left.Names.Columns, right.Names.Columns, names.Columns);
         return new Joined([.. left.Sources, right.Sources[0] with { Join = join.Kind, On = on }, .. right.Sources.Skip(1)], names);
     }

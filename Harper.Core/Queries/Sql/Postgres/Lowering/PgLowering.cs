@@ -23,6 +23,12 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     public SqlRun Run => run;
 
+    /// <summary>A name is tried on some tables alone, where it must not pass for a whole row.</summary>
+    public bool IsNarrowing { get; set; }
+
+    /// <summary>It reads a table without a schema, in which nobody has chosen that numbers are floats.</summary>
+    public bool ReadsLooseNumbers { get; set; }
+
     public bool IsDescribed => values is null;
 
     public static async ValueTask<PgLowering> OfAsync(PgStatement statement, PgContext context, PgType[] types, object?[]? values)
@@ -48,7 +54,8 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     /// <summary>The values that EXECUTE gives to the parameters of a prepared statement.</summary>
     public object?[] Arguments(List<PgTerm> terms, PgType[] wanted) => terms.Count != wanted.Length ? throw PgError.Syntax("wrong number of parameters")
-        : [.. terms.Zip(wanted, (term, type) => Constant(Convert(new PgScope(this).In("EXECUTE").Lower(term), type, CastPlace.Assignment), "a parameter"))];
+        : [.. terms.Zip(wanted, (term, type) =>
+            Constant(Convert(new PgScope(this).In("EXECUTE").Lower(term), PgCasts.Common([type])!, CastPlace.Assignment), "a parameter"))];
 
     public string NewName() => $"t{++_names}";
 
@@ -92,15 +99,15 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         if (value.Type == to) return value;
         if (value.Type == PgType.Unknown)
         {
-            if (value.Parameter > 0 && types[value.Parameter - 1] == PgType.Unknown) types[value.Parameter - 1] = to;
+            if (IsDescribed && value.Parameter > 0 && types[value.Parameter - 1] == PgType.Unknown) types[value.Parameter - 1] = to;
             return value.Value is Literal { Value: string text } ? Typed.Of(value.At, PgText.Parse(text, to, context), to) : new Typed(value.Value, to);
         }
 
-        if (PgCasts.PlaceOf(value.Type, to) > place) return null;
+        if (PgCasts.PlaceOf(value.Offered, to) > place) return null;
         return PgCasts.Conversion(value.Type, to, context) is { } convert ? Map("cast", value, to, convert) : new Typed(value.Value, to);
     }
 
-    public static PgType CommonType(IEnumerable<Typed> values, string clause) => PgCasts.Common(values.Select(value => value.Type))
+    public static PgType CommonType(IEnumerable<Typed> values, string clause) => PgCasts.Common(values.Select(value => value.Offered))
         ?? throw (values.Any(value => value.Type.Form == PgForm.Record) ? PgError.NotServed($"{clause} of rows")
             : PgError.Mismatch($"{clause} types {string.Join(" and ", values.Select(value => value.Type).Distinct())} cannot be matched", values.Last().At));
 
@@ -109,9 +116,11 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     public static PgChoice Choose(int at, string name, Typed[] arguments)
     {
-        var given = Array.ConvertAll(arguments, argument => argument.Type);
-        return PgFunction.Choose(name, given) ?? throw (PgFunction.Named(name).Any() ? Undefined(at, name, given)
-            : PgError.NotServed($"the {(PgLexer.IsSign(name[0]) ? "operator" : "function")} {name}", at: at));
+        var given = Array.ConvertAll(arguments, argument => argument.Offered);
+        if (PgFunction.Choose(name, given) is { } choice) return choice;
+        var isKnown = PgFunction.Named(name).Any() && !given.Contains(PgType.Bytea) && name is not ("timezone" or "regexp_replace" or "substring");
+        throw isKnown ? Undefined(at, name, given)
+            : PgError.NotServed($"the {(PgLexer.IsSign(name[0]) ? "operator" : "function")} {name}({string.Join<PgType>(", ", given)})", at: at);
     }
 
     public static OperationError Undefined(int at, string name, params PgType[] given) => PgError.Of(
@@ -120,6 +129,8 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     public Typed Apply(int at, string name, params Typed[] arguments)
     {
+        if (ReadsLooseNumbers && (name, arguments.Length) is ("round" or "trunc" or "%" or "mod", 2))
+            arguments = Array.ConvertAll(arguments, value => value.Type == PgType.Float8 ? Convert(value, PgType.Numeric, CastPlace.Explicit) : value);
         var choice = Choose(at, name, arguments);
         var function = new SqlFunction(name, 0, SqlFunction.Many, (given, its) => choice.Apply(given, context, its), choice.Function.TakesNull)
         { OfNumbers = choice.Function.OfNumbers };

@@ -10,6 +10,9 @@ internal sealed record ScopeColumn(string Name, Func<int, Typed> Use)
     public bool IsHidden { get; init; }
 
     public bool IsGenerated { get; init; }
+
+    /// <summary>An outer join may find no row of its table.</summary>
+    public bool MayBeMissing { get; init; }
 }
 
 /// <summary>What a FROM makes known: its tables with their columns, and the columns that need no table's name.</summary>
@@ -28,6 +31,9 @@ internal sealed record PgNamespace(List<(string? Name, string? Schema, List<Scop
     public static IEnumerable<ScopeColumn> ColumnsOf(IEnumerable<PgOutput> outputs) =>
         outputs.Select(output => new ScopeColumn(output.Name, at => output.Value with { Value = output.Value.Value with { At = at } }));
 
+    public PgNamespace Optional(bool isOptional) => !isOptional ? this
+        : new(Tables.ConvertAll(table => table with { Columns = table.Columns.ConvertAll(column => column with { MayBeMissing = true }) }), Columns);
+
     public PgNamespace Beside(PgNamespace other) =>
         other.Tables.Find(one =>
             one.Name is not null && Tables.Exists(own => own.Name == one.Name && (own.Schema ?? one.Schema) == (one.Schema ?? own.Schema))).Name is { } twice
@@ -36,10 +42,11 @@ internal sealed record PgNamespace(List<(string? Name, string? Schema, List<Scop
     /// <summary>The same names for a SELECT further out. The inner one hands on each column that is used.</summary>
     public PgNamespace Through(string alias, Func<Expression, string> handOn)
     {
-        Dictionary<ScopeColumn, Typed> handed = [];
+        Dictionary<Func<int, Typed>, Typed> handed = [];
         return new(Tables.ConvertAll(table => table with { Columns = table.Columns.ConvertAll(Outer) }), Columns.ConvertAll(Outer));
 
-        ScopeColumn Outer(ScopeColumn column) => column with { Use = at => handed.GetValueOrDefault(column) ?? (handed[column] = Handed(column.Use(at))) };
+        ScopeColumn Outer(ScopeColumn column) =>
+            column with { Use = at => handed.GetValueOrDefault(column.Use) ?? (handed[column.Use] = Handed(column.Use(at))) };
 
         Typed Handed(Typed inner) => inner.From(alias, handOn(inner.Value), inner.At);
     }

@@ -30,7 +30,7 @@ internal sealed class TermLowering(PgScope scope)
     {
         PgTerm.Constant constant => Of(term.At, constant.Value, constant.Type),
         PgTerm.Parameter parameter => _statement.Parameter(term.At, parameter.Number),
-        PgTerm.Named named => scope.Find(named.Path, term.At) ?? WholeRow(term.At, scope.FindTable(named.Path, term.At)
+        PgTerm.Named named => scope.Find(named.Path, term.At) ?? WholeRow(term.At, (_statement.IsNarrowing ? null : scope.FindTable(named.Path, term.At))
             ?? throw PgError.Of("42703", $"column \"{string.Join('.', named.Path)}\" does not exist", term.At)),
         PgTerm.Star { Table: [_, ..] } star => WholeRow(term.At, scope.ColumnsOf(star.Table, term.At)),
         PgTerm.Cast cast => Cast(cast),
@@ -47,8 +47,15 @@ internal sealed class TermLowering(PgScope scope)
         _ => throw PgError.Syntax($"{(term is PgTerm.Default ? "DEFAULT" : "*")} is not allowed in this context", term.At),
     };
 
-    private Typed WholeRow(int at, List<ScopeColumn> columns) =>
-        Row(at, [.. columns.Where(column => !column.IsHidden).Select(column => new PgOutput(column.Name, _statement.Again(column.Use(at))))]);
+    /// <summary>A row that an outer join has not found is null, which only a column that is never null can tell.</summary>
+    private Typed WholeRow(int at, List<ScopeColumn> columns)
+    {
+        var row = Row(at, [.. columns.Where(column => !column.IsHidden).Select(column => new PgOutput(column.Name, _statement.Again(column.Use(at))))]);
+        if (!columns.Exists(column => column.MayBeMissing)) return row;
+        if (!Array.Exists(row.Fields!, field => field.Origin is { Column.IsRequired: true }))
+            throw PgError.NotServed("a whole row without a key beside an outer join", "name its columns", at);
+        return Native(at, "CASE", row.Type, Operator(at, "null", [row]), Of(at, null, row.Type), row) with { Fields = row.Fields };
+    }
 
     private static Typed Row(int at, PgOutput[] fields) =>
         Native(at, "[]", PgType.RecordOf([.. fields.Select(field => (field.Name, field.Value.Type))]), fields.Select(field => field.Value)) with
@@ -119,6 +126,8 @@ internal sealed class TermLowering(PgScope scope)
                 Func<object?, object?, object?> choose = name == "least" ? Operators.Less : Operators.Greater;
                 return _statement.Compute(at, name, Comparisons.Ordered(alike[0]).Type, values =>
                     values.OfType<object>().DefaultIfEmpty().Aggregate(choose), alike);
+            case ("current_timestamp" or "localtimestamp" or "localtime", [{ Value: Literal { Value: double digits } }]):
+                return Cast(new PgTerm.Cast(at, call with { Arguments = [] }, PgLowering.Choose(at, name, []).Result, (int)digits));
             case ("pg_sleep", [var seconds]):
                 var pause = QueryParser.AllOf(at, MadeRows.Delayed(_statement.Convert(seconds, PgType.Float8).Value));
                 return new Typed(new SubQuery(pause, SubQueryKind.Value).Of(at), PgType.Void);

@@ -20,6 +20,9 @@ internal sealed record Typed(Expression Value, PgType Type)
     /// <summary>The values of a row that is written out, which are compared one by one.</summary>
     public Typed[]? Fields { get; init; }
 
+    /// <summary>A column without a type and without values fits wherever a constant without a type does.</summary>
+    public PgType Offered => Origin is { Column.IsBlank: true } ? PgType.Unknown : Type;
+
     public bool IsVolatile => Value.Parts().Any(Formulas.IsRandom);
 
     public static Typed Of(int at, object? value, PgType type) => new(new Literal(at, value), type);

@@ -23,19 +23,17 @@ internal static class PgJson
     /// <param name="isCompared">Equal numbers get the same digits.</param>
     public static string Normal(JsonElement value, bool isCompared = false) => value.ValueKind switch
     {
-        JsonValueKind.Object => ObjectOf(value.EnumerateObject().Select(member => (Unescaped(() => member.Name), Normal(member.Value, isCompared)))),
+        JsonValueKind.Object =>
+            ObjectOf(value.EnumerateObject().Select(member => (Unescaped(() => member.Name), member.Value)), one => Normal(one, isCompared)),
         JsonValueKind.Array => ArrayOf(value.EnumerateArray().Select(item => Normal(item, isCompared))),
         JsonValueKind.String => Quoted(TextOf(value)!),
         JsonValueKind.Number => (PgNumeric.Parse(value.GetRawText()) is var number && isCompared ? number.Trimmed() : number).ToString(),
         _ => value.GetRawText(),
     };
 
-    public static string ArrayOf(IEnumerable<string> items) => $"[{string.Join(", ", items)}]";
+    public static string ArrayOf(IEnumerable<string> items) => $"[{PgText.Join(", ", items)}]";
 
-    public static string ObjectOf(IEnumerable<(string Name, string Value)> members) =>
-        "{" + string.Join(", ", members.Reverse().DistinctBy(member => member.Name)
-        .OrderBy(member => Encoding.UTF8.GetByteCount(member.Name)).ThenBy(member => member.Name, StringComparer.Ordinal)
-        .Select(member => $"{Quoted(member.Name)}: {member.Value}")) + "}";
+    public static string ObjectOf(IEnumerable<(string Name, string Value)> members) => ObjectOf(members, text => text);
 
     /// <summary>What <c>->></c> gives.</summary>
     public static string? TextOf(JsonElement? found) => found is not { ValueKind: not JsonValueKind.Null } value ? null
@@ -64,6 +62,13 @@ internal static class PgJson
         }
 
         return quoted.Append('"').ToString();
+    }
+
+    private static string ObjectOf<T>(IEnumerable<(string Name, T Value)> members, Func<T, string> textOf)
+    {
+        var sorted = members.Reverse().DistinctBy(member => member.Name)
+            .OrderBy(member => Encoding.UTF8.GetByteCount(member.Name)).ThenBy(member => member.Name, StringComparer.Ordinal);
+        return "{" + PgText.Join(", ", sorted.Select(member => $"{Quoted(member.Name)}: {textOf(member.Value)}")) + "}";
     }
 
     private static string Unescaped(Func<string> read)

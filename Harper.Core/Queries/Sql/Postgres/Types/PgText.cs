@@ -11,6 +11,8 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>The values of each type as PostgreSQL prints and reads them.</summary>
 internal static class PgText
 {
+    private const int MaxChars = 16 << 20;
+
     private static readonly SearchValues<char> OfArrays = SearchValues.Create("{},\"\\ \t\n\r\v\f"), OfRecords = SearchValues.Create("(),\"\\ \t\n\r\v\f");
 
     public static string Of(object value, PgType type, PgContext context) => type.Form switch
@@ -22,9 +24,9 @@ internal static class PgText
         PgForm.Bytes => "\\x" + value,
         PgForm.Time => PgTime.Text(PgTime.Of(value), type, context.Zone),
         PgForm.List when type.First == 0 => string.Join(' ', (object?[])value),
-        PgForm.List => $"{{{string.Join(',', ((object?[])value).Select(item => item is null ? "NULL" : AsElement(Of(item, type.Element!, context))))}}}",
+        PgForm.List => $"{{{Join(",", ((object?[])value).Select(item => item is null ? "NULL" : AsElement(Of(item, type.Element!, context))))}}}",
         PgForm.Record =>
-            $"({string.Join(',', ((object?[])value).Zip(type.Fields, (item, field) => item is null ? "" : AsField(Of(item, field.Type, context))))})",
+            $"({Join(",", ((object?[])value).Zip(type.Fields, (item, field) => item is null ? "" : AsField(Of(item, field.Type, context))))})",
         _ => PgValue.Text(value),
     };
 
@@ -45,6 +47,14 @@ internal static class PgText
         PgForm.Record => throw PgError.NotServed("input of anonymous composite types"),
         _ => type == PgType.Letter && text.Length > 1 ? text[..1] : text,
     };
+
+    /// <summary>Quotes double at each level of a value, and an exponent becomes many digits, so a short value can have a huge text.</summary>
+    public static string Join(string separator, IEnumerable<string> parts)
+    {
+        var length = 0L;
+        return string.Join(separator, parts.Select(part => (length += part.Length) <= MaxChars ? part
+            : throw PgError.Of("54000", $"an array, a row or a JSON document has at most {MaxChars >> 20} million characters")));
+    }
 
     public static long Fitting(object value, PgType type) =>
         PgValue.Long(value) is var whole && whole >= type.Range.Least && whole <= type.Range.Most ? whole : throw PgValue.Misfit(value, $"of type {type}");

@@ -11,8 +11,10 @@ internal sealed partial record PgZone(TimeZoneInfo? Rules, long Offset)
     public static readonly PgZone Utc = new(null, 0);
 
     /// <summary>An offset in a name counts westwards, as in POSIX.</summary>
-    public static PgZone Of(string name, PgSettings settings)
+    /// <param name="isSetting">An abbreviation such as CET means a place there, and elsewhere one offset.</param>
+    public static PgZone Of(string name, PgSettings settings, bool isSetting = false)
     {
+        if (!isSetting && HoursOf(name.ToUpperInvariant()) is { } hours) return new PgZone(null, hours * PgTime.Hour);
         if (name.ToUpperInvariant() is "UTC" or "GMT" or "Z" or "ETC/UTC") return Utc;
         if (Posix().Match(name) is { Success: true } match) return new PgZone(null, -OffsetOf(match.Groups[1].Value));
         return Place().IsMatch(name) && settings.FindZone(name) is { } rules ? new PgZone(rules, 0)
@@ -21,7 +23,7 @@ internal sealed partial record PgZone(TimeZoneInfo? Rules, long Offset)
 
     public static PgZone OfSetting(string value, PgSettings settings) =>
         double.TryParse(value, CultureInfo.InvariantCulture, out var hours) && Math.Abs(hours) < 16 ? new(null, (long)(hours * PgTime.Hour))
-            : Of(value, settings);
+            : Of(value, settings, true);
 
     /// <param name="signed">Such as +02, -0530 or +05:30.</param>
     public static long OffsetOf(string signed)
@@ -39,9 +41,23 @@ internal sealed partial record PgZone(TimeZoneInfo? Rules, long Offset)
     public long ToMoment(long local) =>
         OffsetAt(local + PgTime.Day) is var after && OffsetAt(local - after) == after ? local - after : local - OffsetAt(local - PgTime.Day);
 
+    private static int? HoursOf(string abbreviation) => abbreviation switch
+    {
+        "PST" => -8,
+        "PDT" or "MST" => -7,
+        "MDT" or "CST" => -6,
+        "CDT" or "EST" => -5,
+        "EDT" => -4,
+        "WET" => 0,
+        "CET" or "MET" or "BST" => 1,
+        "CEST" or "EET" => 2,
+        "JST" => 9,
+        _ => null,
+    };
+
     [GeneratedRegex(@"\A(?i:UTC|GMT)?([-+][01]?[0-9](:[0-5][0-9])?)\z")]
     private static partial Regex Posix();
 
-    [GeneratedRegex(@"\A[A-Za-z]{1,20}(/[-+A-Za-z0-9_]{1,30}){1,2}\z")]
+    [GeneratedRegex(@"\A[-A-Za-z0-9]{1,20}(/[-+A-Za-z0-9_]{1,30}){0,2}\z")]
     private static partial Regex Place();
 }

@@ -26,17 +26,25 @@ internal sealed class CopiedRows(ReadOnlyMemory<byte> data, CopyFormat format, L
     {
         try
         {
+            if (format.IsBinary && columns.Find(column => column.IsBlank) is { } blank)
+                throw PgError.Of("42P18", $"column \"{blank.Name}\" has no type yet: declare the attribute");
             var fields = format.IsBinary ? null : Fields();
             var count = fields?.Count ?? BinaryPrimitives.ReadUInt16BigEndian(Take(2));
             if (count != columns.Count)
                 throw Malformed(count > columns.Count ? "extra data after last expected column" : $"missing data for column \"{columns[count].Name}\"");
             return [.. columns.Select((column, place) => column.Stored(
-                fields is null ? Binary(column.Type) : fields[place] is { } text ? PgText.Parse(text, column.Type, context) : null, column.Type, context))];
+                fields is null ? Binary(column.Type) : fields[place] is { } text ? Parsed(text, column) : null, column.Type, context))];
         }
         catch (OperationError error) when (error.Sql is { State: var state })
         {
             throw PgError.Of(state, $"{error.Message} (COPY, line {line})");
         }
+    }
+
+    private object Parsed(string text, PgColumn column)
+    {
+        if (column.IsBlank && column.Undoubted(text).Length > 0) column.Expect(Sorts.Text);
+        return PgText.Parse(text, column.Type, context);
     }
 
     private ReadOnlySpan<byte> Take(int length) => length <= Rest.Length ? data.Span[_at..(_at += length)] : throw Malformed("unexpected end of COPY data");

@@ -14,6 +14,9 @@ internal sealed record PendingTable(ImmutableSortedDictionary<object, EncodedRec
 {
     public static readonly PendingTable None = new(
         ImmutableSortedDictionary.Create<object, EncodedRecord?>(Comparer<object>.Create(SqlOrder.Compare)), ImmutableDictionary<string, Sorts>.Empty);
+
+    /// <summary>For a list of a unique attribute's name and a value, the key of the record that got this value last.</summary>
+    public ImmutableDictionary<object, object> Owners { get; init; } = ImmutableDictionary.Create<object, object>(SqlOrder.Equality);
 }
 
 /// <summary>The writes of a transaction before its commit. It is immutable, so a savepoint or a cursor simply keeps one.</summary>
@@ -51,9 +54,12 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
         for (var reader = new RecordReader(write.Value); reader.MoveNext();)
             if (table.Definition.Find(reader.Name) is null or { Type: null or "Any", Assigned: AssignedTime.None })
                 undeclared = undeclared.SetItem(reader.Name, undeclared.GetValueOrDefault(reader.Name) | ValueSample.SortOf(reader.Value));
+        var owners = Of(table).Owners;
+        foreach (var attribute in table.Definition.Attributes)
+            if (attribute.IsUnique && after is { } record) owners = owners.SetItem(new[] { attribute.Name, table.ValueOf(record, attribute.Name) }, key);
         return this with
         {
-            Tables = Tables.SetItem(write.Table, new PendingTable(rows.Remove(key).Add(key, after), undeclared)),
+            Tables = Tables.SetItem(write.Table, new PendingTable(rows.Remove(key).Add(key, after), undeclared) { Owners = owners }),
             Writes = Writes.Push((rows.ContainsKey(key) ? write with { Condition = null } : write, sent)),
             First = First ?? (table.Database, table.Definition),
             Count = Count + 1,

@@ -129,6 +129,9 @@ internal sealed class WriteLowering
     /// <summary>The value as the column stores it.</summary>
     private Typed Assigned(PgColumn column, Typed value)
     {
+        if (column.IsBlank && value is { Parameter: > 0, Type.Category: 'X' })
+            value = _statement.Map("first", value, PgType.Text, text => column.Undoubted((string)text)) with { Parameter = value.Parameter };
+
         // A list has no array type here, so it takes an array as it takes JSON.
         var type = value.Type != PgType.Unknown && (column.TakesAny || (column.Type == PgType.Jsonb && value.Type.Element is not null)) ? value.Type
             : column.Type;
