@@ -119,3 +119,4 @@ SELECT trim(path[n]) FROM generate_series(1, array_upper(string_to_array(current
 SELECT column_name::text FROM information_schema.table_constraints JOIN information_schema.key_column_usage USING (constraint_name, table_name) WHERE table_name = 'dog'
 SELECT c.relname, relkind FROM pg_class c LEFT JOIN pg_stat_user_tables s ON s.relid = c.oid WHERE relnamespace = 'data'::regnamespace AND c.relname ~ '^dog' ORDER BY 1
 SELECT indexdef FROM pg_indexes WHERE tablename = 'dog' ORDER BY 1
+SELECT conname, 'xy'::char FROM pg_constraint WHERE contype = 'p'::char AND conrelid = 'dog'::regclass AND 1 = ANY(conkey)

@@ -40,6 +40,7 @@ internal static class PgCatalogFunctions
             : index.Columns.ElementAtOrDefault((int)a.Whole(1) - 1) is { } column ? PgNames.Quoted(column.Name) : ""),
         Strict("pg_get_constraintdef", "oid bool? > text", a => RelationOf(a, 0) is PgIndex { IsUnique: true } key ? $"{key.Constraint} {key.Keys}" : null),
         Strict("pg_table_size pg_relation_size pg_total_relation_size", "regclass > int8", a => (RelationOf(a, 0) as PgTable)?.Bytes),
+        Strict("pg_stat_get_numscans", "oid > int8", _ => null), // The scans of an index are not counted.
         Strict("pg_database_size", "any > int8", a =>
             a.Context.Catalog.Tables.Where(table => Names(a, 0, table.Schema)).Sum(table => table.Bytes)),
         Strict("pg_size_pretty", "numeric > text", a => Pretty(a.Exact(0).ToDouble())),

@@ -93,6 +93,8 @@ internal static class SystemTables
         new("pg_description", "objoid classoid objsubid:int4 description:text"),
         new("pg_shdescription", "objoid classoid description:text"),
         new("pg_enum", "oid enumtypid enumsortorder:float4 enumlabel:name"),
+        new("pg_event_trigger", "oid evtname:name evtevent:name evtowner evtfoid evtenabled:char evttags:_text"),
+        new("pg_language", "oid lanname:name lanowner lanispl:bool lanpltrusted:bool lanplcallfoid laninline lanvalidator lanacl:_text"),
         new("pg_extension", "oid extname:name extowner extnamespace extrelocatable:bool extversion:text extconfig:_oid extcondition:_text"),
         new("pg_foreign_table", "ftrelid ftserver ftoptions:_text"),
         new("pg_inherits", "inhrelid inhparent inhseqno:int4 inhdetachpending:bool"),

@@ -80,6 +80,8 @@ internal static class PgCasts
         ("numeric", [> 0 and <= PgNumeric.MaxDigits and var most, ..]) => value =>
             ((PgNumeric)value).Rounded(sizes.ElementAtOrDefault(1)) is var rounded && BigInteger.Abs(rounded.Digits) < BigInteger.Pow(10, most)
                 ? rounded : throw PgError.Of("22003", "numeric field overflow"),
+        ("bpchar", [1]) => value => PgValue.Text(value) is [not ' ', ..] text
+            ? PgTextFunctions.Part(text, 0, 1) : throw PgError.NotServed("a blank of the type character"),
         ("varchar", [> 0 and var most]) => value => PgTextFunctions.Part(PgValue.Text(value), 0, most),
         ("timestamp" or "timestamptz" or "time", [<= 6 and var digits]) when (long)Math.Pow(10, 6 - digits) is var unit =>
             value => PgTime.Value(PgTime.Floor(PgTime.Of(value) + (unit / 2), unit)),
