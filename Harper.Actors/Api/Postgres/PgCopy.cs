@@ -34,7 +34,7 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
 
         await channel.FlushAsync().ConfigureAwait(false);
         var (data, most) = (new ByteBuilder(), session.Parts.Sql.Operations.MaxTransactionBytes);
-        while (await channel.ReadAsync(session.Parts.Limits.Holding).ConfigureAwait(false) is { Kind: not 'c' } message)
+        while (await channel.ReadAsync(session.Parts.Limits.Holding, leaving: CancellationToken.None).ConfigureAwait(false) is { Kind: not 'c' } message)
         {
             cancellation.ThrowIfCancellationRequested();
             if (message.Kind is 'H' or 'S') continue;
