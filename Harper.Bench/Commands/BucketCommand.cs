@@ -123,7 +123,7 @@ internal static class BucketCommand
     {
         if (Status(pair.ClientA).GetProperty("state").ValueEquals("none")) return 0;
         Wait.Until("the bucket has all", Deadline, () => new[] { Status(pair.ClientA), Status(pair.ClientB) } is var both
-            && both.All(status => $"{status.GetProperty("state")} {status.GetProperty("lag_ms")}" == "following 0")
+            && both.All(status => status.GetProperty("state").ValueEquals("following") && status.GetProperty("lag_ms").GetDouble() == 0)
             && both.Min(status => status.GetProperty("mark").GetDouble()) >= both.Max(status => status.GetProperty("since").GetDouble()), pauseMs: 200);
         return Status(pair.ClientA).GetProperty("bytes_written").GetDouble();
     }

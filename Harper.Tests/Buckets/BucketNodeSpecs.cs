@@ -79,6 +79,9 @@ public sealed class BucketNodeSpecs : BucketNodes
             await File.WriteAllBytesAsync(file, whole);
         }
 
+        await RefusesAsync("the oldest base is of", Bucket.RestoreAsync(Node(), Now - 3_600_000));
+        await File.AppendAllTextAsync(segments[^1], "more");
+        await RefusesAsync("do not need it", Bucket.RestoreAsync(Node(), wish: wish => wish with { AcceptsLoss = true }));
         using var other = new SealedBucket(new FolderBucket(Objects), "another passphrase");
         await RefusesAsync("the passphrase does not open", StoredCluster.FindAsync([other], new RestoreWish(default, null), default));
     }

@@ -14,7 +14,11 @@ internal sealed class StoredChain(SealedBucket bucket, ChainHead newest)
     public ChainHead Newest => newest;
 
     /// <summary>What is wrong with the segment after the newest; null: there is none.</summary>
-    public string? Damage { get; private init; }
+    public string? Damage
+    {
+        get => field is null ? null : $"{field} (moments up to {MomentPlan.Text(newest.Mark)} do not need it)";
+        private init;
+    }
 
     /// <summary>Null: it has no segment.</summary>
     /// <exception cref="InvalidDataException">Its last segments cannot be read.</exception>

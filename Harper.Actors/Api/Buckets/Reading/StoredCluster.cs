@@ -43,13 +43,17 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<string> unrea
     /// <summary>Plans the moment that is wished for, or the last whole one.</summary>
     public async Task<MomentPlan> PlanAsync(RestoreWish wish, CancellationToken cancellation)
     {
-        if (!wish.AcceptsLoss && chains.Find(chain => chain.Damage is not null && !(wish.Until <= chain.Newest.Mark)) is { } damaged)
-            throw new InvalidDataException($"{damaged.Damage}. Moments up to {MomentPlan.Text(damaged.Newest.Mark)} do not need it");
+        if (chains.Find(chain => chain.Damage is not null && !(wish.Until <= chain.Newest.Mark)) is { } damaged)
+            throw new InvalidDataException(damaged.Damage);
         var plan = wish.Until is { } until ? await AtAsync(until, wish, cancellation).ConfigureAwait(false)
             : await LatestAsync(wish, cancellation).ConfigureAwait(false);
         plan.Notes.AddRange(unread.Select(id => $"The objects below {id}/ have another passphrase, and are left out"));
         if (plan.Problems.Count == 0 || (wish.AcceptsLoss && plan.Databases.Count > 0)) return plan;
 
+        var first = chains.SelectMany(chain => chain.Newest.Bases).Where(each => each.Database == (wish.Database ?? each.Database))
+            .Min(each => (double?)each.Time);
+        if (plan.Moment < first)
+            throw new InvalidDataException($"{MomentPlan.Text(plan.Moment)} cannot be restored: the oldest base is of {MomentPlan.Text(first.Value + 1)}");
         var last = await LatestAsync(wish with { AcceptsLoss = false, Until = plan.Moment }, cancellation).ConfigureAwait(false);
         throw new InvalidDataException($"{MomentPlan.Text(plan.Moment)} cannot be restored: {string.Join("; ", plan.Problems)}"
             + (last.Problems.Count == 0 ? $". The last whole moment is {MomentPlan.Text(last.Moment)}, which --until can name" : ""));

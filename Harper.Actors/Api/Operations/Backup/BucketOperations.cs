@@ -153,7 +153,7 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
             }
             catch (Exception failure) when (failure is InvalidDataException or IOException or StoreException)
             {
-                throw new OperationError(409, $"The bucket does not restore: {failure.Message}");
+                throw new OperationError(409, $"Reading the bucket: {failure.Message}");
             }
             finally
             {
