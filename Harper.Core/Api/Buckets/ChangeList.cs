@@ -52,11 +52,11 @@ internal sealed class ChangeList
         }
     }
 
-    public ReadOnlyMemory<byte> Write()
+    public ReadOnlyMemory<byte> AppendTo(ByteBuilder whole)
     {
-        var whole = new ByteBuilder();
+        var start = whole.Length;
         _names.Write(whole);
-        return whole.Bytes(_body.Written).WrittenMemory;
+        return whole.Bytes(_body.Written).WrittenMemory[start..];
     }
 
     private static LoggedTransaction ReadTransaction(ref StoredReader from, NameList names)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.IO.Compression;
@@ -26,7 +27,7 @@ internal sealed class ObjectSeal(string passphrase, string chain)
     /// <param name="salt">Random bytes.</param>
     public ArraySegment<byte> Close(string name, ReadOnlySpan<byte> content, ReadOnlySpan<byte> salt)
     {
-        var bytes = GC.AllocateUninitializedArray<byte>(ContentAt + BrotliEncoder.GetMaxCompressedLength(content.Length));
+        var bytes = ArrayPool<byte>.Shared.Rent(ContentAt + BrotliEncoder.GetMaxCompressedLength(content.Length));
         if (!BrotliEncoder.TryCompress(content, bytes.AsSpan(ContentAt), out var length, quality: 0, window: 18))
             throw new InvalidDataException($"the object {name} cannot be compressed");
         (bytes[0], bytes[1]) = (Format, Cost);
@@ -34,7 +35,9 @@ internal sealed class ObjectSeal(string passphrase, string chain)
         salt.CopyTo(bytes.AsSpan(SaltAt, SaltBytes));
         using var cipher = CipherOf(name, bytes);
         cipher.Encrypt(Nonce, bytes.AsSpan(ContentAt, length), bytes.AsSpan(ContentAt, length), bytes.AsSpan(TagAt, TagBytes), bytes.AsSpan(0, SaltAt));
-        return new ArraySegment<byte>(bytes, 0, ContentAt + length);
+        var closed = bytes[..(ContentAt + length)];
+        ArrayPool<byte>.Shared.Return(bytes);
+        return closed;
     }
 
     /// <exception cref="InvalidDataException">The bytes are not what was written under this name and passphrase.</exception>

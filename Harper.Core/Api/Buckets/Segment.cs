@@ -42,10 +42,9 @@ internal sealed record Segment(ChainHead Head, ReadOnlyMemory<byte> Schema, IRea
         return tables.ToLookup(each => each.Database, each => each.Table);
     }
 
-    public ReadOnlyMemory<byte> Write()
+    public ReadOnlyMemory<byte> Write(ByteBuilder bytes)
     {
         var head = JsonSerializer.SerializeToUtf8Bytes(Head);
-        var bytes = new ByteBuilder(head.Length + Schema.Length + 16 + Parts.Sum(part => part.Changes.Length + 1024));
         var to = new StoredWriter(bytes);
         to.Counted(head);
         to.Counted(Schema.Span);

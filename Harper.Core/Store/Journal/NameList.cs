@@ -11,6 +11,7 @@ internal sealed class NameList : IRowDictionary
     private readonly OrderedDictionary<string, bool> _names = [];
     private readonly OrderedDictionary<Shape, bool> _shapes = [];
     private readonly List<Shape> _read = [];
+    private (Shape? Shape, int Id) _last;
 
     public string? this[int id] => id == 0 ? null : _names.GetAt(id - 1).Key;
 
@@ -28,7 +29,7 @@ internal sealed class NameList : IRowDictionary
 
     public NodeName Origin(int id) => this[id] is { } name ? new NodeName(name) : default;
 
-    public int ShapeId(Shape shape) => IdIn(_shapes, shape);
+    public int ShapeId(Shape shape) => ReferenceEquals(shape, _last.Shape) ? _last.Id : (_last = (shape, IdIn(_shapes, shape))).Id;
 
     public Shape Shape(int id) => _read[id - 1];
 

@@ -14,6 +14,7 @@ internal sealed class ChainFiles(BucketParts parts, SealedBucket bucket, string 
     private const string LastFile = "segment";
 
     private readonly FolderBucket _own = new(parts.Folder);
+    private ByteBuilder _plain = new();
     private (string Name, ArraySegment<byte> Bytes)? _unsent;
 
     /// <summary>The last head, if its chain can go on in this bucket, or else that of a new chain.</summary>
@@ -44,7 +45,7 @@ internal sealed class ChainFiles(BucketParts parts, SealedBucket bucket, string 
     public async Task KeepAsync(Segment segment, CancellationToken cancellation)
     {
         var name = ObjectNames.Segment(segment.Head.Chain, segment.Head.Number);
-        var bytes = bucket.Close(name, segment.Write());
+        var bytes = bucket.Close(name, segment.Write(_plain = segment.Parts.Count == 0 ? new ByteBuilder() : _plain.Clear()));
         byte[] file = [.. new ByteBuilder().Text(url).Text(name).Written, .. bytes.AsSpan()];
         await _own.PutAsync(LastFile, file, cancellation).ConfigureAwait(false);
         _unsent = (name, bytes);

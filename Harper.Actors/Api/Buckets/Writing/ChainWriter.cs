@@ -117,6 +117,7 @@ internal sealed class ChainWriter
     private async Task<(ChainHead Head, List<SegmentPart> Changes, double Reached)> ReadAsync(
         ChainHead before, List<IDatabaseHandle> databases, double now, CancellationToken cancellation)
     {
+        _follower.BeginRound();
         var (states, changes, reached) = (ImmutableDictionary.CreateBuilder<string, DatabaseHead>(), new List<SegmentPart>(), double.PositiveInfinity);
         foreach (var database in databases)
         {

@@ -8,6 +8,7 @@ using Harper.Core.Journal;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Schema;
+using Harper.Core.Storage.Layout;
 using Harper.Core.TransactionLog;
 using Harper.Core.Values;
 using Microsoft.Extensions.Logging;
@@ -24,7 +25,11 @@ internal sealed class DatabaseFollower(BucketParts parts, bool isInPlace)
 {
     private const int StretchBytes = 256 << 10;
 
-    private readonly ChangeList _changes = new();
+    private ChangeList _changes = new();
+    private ByteBuilder _read = new();
+
+    /// <summary>Ends what was read before. Buffers stay while there are changes, because each new large one brings a full collection nearer.</summary>
+    public void BeginRound() => (_changes, _read) = _read.Length == 0 ? (new ChangeList(), new ByteBuilder()) : (_changes, _read.Clear());
 
     public static Task EndAsync(IDatabaseHandle database) =>
         database.Engine.Journal is null ? Task.CompletedTask : database.CommitAsync(new CommitRequest.KeepJournal(null));
@@ -110,7 +115,7 @@ internal sealed class DatabaseFollower(BucketParts parts, bool isInPlace)
         return read with
         {
             Head = read.Head with { Position = logged is null ? positions.Head : position, Journal = number, Bytes = head.Bytes + _changes.Length },
-            Changes = _changes.Length == 0 ? default : _changes.Write(),
+            Changes = _changes.Length == 0 ? default : _changes.AppendTo(_read),
             Reached = double.IsFinite(next) ? Math.BitDecrement(next) : next,
         };
 
