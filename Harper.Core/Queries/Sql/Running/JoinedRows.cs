@@ -126,13 +126,16 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
     private IEnumerable<Task?> Gathered(IEnumerable<Task?> left)
     {
         using var rows = left.GetEnumerator();
+
+        // The numbers of computed rows give the order of the answer, and would differ from round to round.
+        var isReadOnce = plan is { Table.Rows: not null, TakesFirst: false };
         for (var (most, hasMore) = (plan.FirstGathered!.Value, true); hasMore; most *= Growth)
         {
             var waiting = new RowFile(leftSlots, run, run.Host.StepBytes);
             var keys = Array.ConvertAll(plan.RightKey, part => part.Source is Field ? new KeyFilter(run.Host.StepBytes) : null);
             try
             {
-                while (!Threshold.GatheredRows.IsReached(waiting.Count, most) && (hasMore = rows.MoveNext()))
+                while ((isReadOnce || !Threshold.GatheredRows.IsReached(waiting.Count, most)) && (hasMore = rows.MoveNext()))
                 {
                     if (rows.Current is { } pending) yield return pending;
                     else Gather(waiting, keys);
