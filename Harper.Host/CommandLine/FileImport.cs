@@ -112,16 +112,18 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
         var name = path == "-" ? "standard input" : Path.GetFileName(path);
         Say(Terminal.Printable($"{name}: {Terminal.Counted(Count(found, "records"), "record")} in {found.Member("format")}{sheets}"));
         var preview = found.GetProperty("preview").EnumerateArray().ToList();
-        TextTable.Write([.. found.GetProperty("columns").EnumerateArray().Select(column => RowOf(column, preview))], output, null);
+        var declared = (!IsUntyped && found.TryGetProperty("attributes", out var attributes) ? attributes.EnumerateArray().ToList() : [])
+            .ToDictionary(attribute => attribute.Member("name").Text()!, attribute => attribute.Member("type").Text());
+        TextTable.Write([.. found.GetProperty("columns").EnumerateArray().Select(column => RowOf(column, preview, declared))], output, null);
         foreach (var note in found.Member("notes").Texts()) Say("note: " + Terminal.Printable(WithFlags(note)));
     }
 
-    private static JsonElement RowOf(JsonElement column, List<JsonElement> preview)
+    private static JsonElement RowOf(JsonElement column, List<JsonElement> preview, Dictionary<string, string?> declared)
     {
         var name = column.Member("name").Text()!;
         var example = preview.Select(record => record.Member(name)).Where(value => value.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null))
             .Select(value => value.ValueKind == JsonValueKind.String ? value.GetString()! : value.GetRawText()).FirstOrDefault(text => text.Length > 0) ?? "";
-        var type = column.Member("type").Text();
+        var type = declared.GetValueOrDefault(name) ?? column.Member("type").Text();
         return JsonSerializer.SerializeToElement(new { column = name, type, example = example.Length > MaxExample ? example[..MaxExample] + "..." : example });
     }
 

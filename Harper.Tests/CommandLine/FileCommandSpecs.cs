@@ -31,6 +31,7 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
             var (code, said) = await fixture.RunAsync((node, output) => new FileImport(node, output, new ProgressLine(null)) { IsUntyped = isUntyped }
                 .RunAsync(fixture.Write("found.csv", text), TableChoice.Of(table, null), null, [], default));
             Assert.True(code == 0, said);
+            if (said.Contains("Made table")) Assert.Matches($"id +│ {(isUntyped ? "Float" : "Long")} ", said);
         }
 
         var described = await fixture.Node.DoAsync($$"""{"operation": "describe_table", "table": "{{table}}"}""");

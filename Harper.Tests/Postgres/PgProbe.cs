@@ -33,7 +33,7 @@ internal sealed class PgProbe(Socket socket) : IDisposable
         return probe;
     }
 
-    public static byte[] Greeting(string user) => Message(' ', 3 << 16, "user", user, "database", "data", "")[1..];
+    public static byte[] Greeting(string user, string database = "data") => Message(' ', 3 << 16, "user", user, "database", database, "")[1..];
 
     public static byte[] Message(char kind, params object[] fields)
     {

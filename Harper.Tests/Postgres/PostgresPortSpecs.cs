@@ -147,6 +147,91 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Equal("error 0A000; ready I", await probe.SendAsync(Message('B', "", "first", 0, (short)0), Message('E', "", 0), Message('S')));
     }
 
+    [Theory]
+    [InlineData("listed", null, "@[700]")]
+    [InlineData("truth", "Float", "true")]
+    [InlineData("word", "Int", "'many'")]
+    [InlineData("half", "Int", "700.5")]
+    [InlineData("nested", "Long @indexed", "@[700]")]
+    [InlineData("big", "BigInt", "'many'")]
+    public async Task A_misfit_beyond_the_sample_should_be_an_error_until_it_is_corrected(string table, string? type, string misfit)
+    {
+        var isIndexed = type is null or "Long @indexed";
+        await (isIndexed ? _node.CallAsync(new { operation = "create_table", table, primary_key = "id" }) : DeclareAsync("Any"));
+        using var probe = await LogInAsync(_node.Address);
+        await probe.AskAsync($"INSERT INTO {table} (id, n) SELECT g, g FROM generate_series(1, 1100) g");
+        var search = $"SELECT id FROM {table} WHERE n = 7";
+        Assert.Equal(isIndexed, await UsesIndexAsync());
+        await OverHttpAsync($"UPDATE {table} SET n = {misfit} WHERE id = 1050");
+        if (type is not null) await DeclareAsync(type);
+        foreach (var sql in (string[])
+        [
+            search, $"SELECT count(*) FROM {table} GROUP BY n", $"SELECT id FROM {table} ORDER BY n LIMIT 1", $"SELECT sum(n) > 0 FROM {table}",
+            $"SELECT count(*) FROM {table} a NATURAL JOIN {table} b", $"DELETE FROM {table} WHERE n < 0", $"SELECT id FROM {table} WHERE id = 1050 AND n > 0",
+        ])
+            Assert.Equal((sql, "error 22000; ready I"), (sql, await probe.AskAsync(sql)));
+        Assert.Equal("UPDATE 1; ready I", await probe.AskAsync($"UPDATE {table} SET n = 7 WHERE id = 1050"));
+        Assert.Equal("7; 1050", await RowsAsync(probe, search + " ORDER BY id"));
+        Assert.Equal(isIndexed, await UsesIndexAsync());
+
+        async Task<bool> UsesIndexAsync() => !(await RowsAsync(probe, "EXPLAIN " + search)).Contains("whole table");
+
+        Task DeclareAsync(string declared) =>
+            _node.CallAsync(Writing.WritingNode.Declaring($"type {table} @table {{ id: Long @primaryKey  n: {declared} }}").Deployment(table));
+    }
+
+    [Fact]
+    public async Task The_holders_of_a_spread_table_should_tell_of_its_misfits()
+    {
+        await _node.CallAsync(new { operation = "create_table", table = "far", primary_key = "id", residency = new { replicateTo = 0 } });
+        var records = Enumerable.Range(1, 1100).Select(id => new { id, n = id == 1050 ? new[] { 700 } : (object)id, m = id });
+        await _node.CallAsync(new { operation = "insert", table = "far", records });
+        using var probe = await LogInAsync(_node.Address);
+        Assert.Equal("error 22000; ready I", await probe.AskAsync("SELECT id FROM far WHERE n = 7"));
+        Assert.DoesNotContain("whole table", await RowsAsync(probe, "EXPLAIN SELECT id FROM far WHERE m = 7"));
+        await OverHttpAsync("UPDATE far SET m = true WHERE id = 1050");
+        Assert.Equal("error 22000; ready I", await probe.AskAsync("SELECT sum(m) FROM far"));
+    }
+
+    [Fact]
+    public async Task A_table_as_an_import_makes_it_should_have_days_and_whole_numbers_and_no_misspelt_column()
+    {
+        await Kennel.CreateAsync(_node, "sale", "id:Long qty:Float* sold:String* zip:String*", "\"dynamic\": true,");
+        using var probe = await LogInAsync(_node.Address);
+        await probe.AskAsync("INSERT INTO sale VALUES (1, 3, '2026-01-05', '20260105'), (2, 1.5, '2026-02-01T10:00:00Z', ''), (3, 1, '', '')");
+        Assert.Equal("***|1|2026-01-08|Jan|1", await RowsAsync(
+            probe, "SELECT repeat('*', qty), div(qty, 2), sold + qty, to_char(sold, 'Mon'), extract(dow FROM sold) FROM sale WHERE id = 1"));
+        Assert.Equal("2026-01-01; 2026-02-01; null", await RowsAsync(probe, "SELECT date_trunc('month', sold)::date FROM sale GROUP BY 1 ORDER BY 1"));
+        Assert.Equal("2", await RowsAsync(probe, "SELECT id FROM sale WHERE sold > date '2026-02-01'"));
+        Assert.Equal("3; 4.5; 1", await RowsAsync(probe, "SELECT sum(qty) OVER (ORDER BY sold RANGE interval '30 days' PRECEDING) FROM sale ORDER BY id"));
+        foreach (var (sql, state) in new[]
+        {
+            ("SELECT repeat('*', qty) FROM sale", "22000"), ("SELECT sold + 1 FROM sale", "22007"), ("SELECT zip + 1 FROM sale", "22007"),
+            ("UPDATE sale SET qyt = 1", "42703"), ("INSERT INTO sale (id, qyt) VALUES (4, 1)", "42703"), ("SELECT zip, qty FROM sale GROUP BY 1", "42803"),
+        })
+            Assert.Equal((sql, $"error {state}; ready I"), (sql, await probe.AskAsync(sql)));
+        Assert.Contains("column \"qty\" must appear in the GROUP BY clause", probe.Complaint);
+    }
+
+    [Theory]
+    [InlineData("postgres", "ready I")]
+    [InlineData("admin", "error 3D000; closed")]
+    [InlineData("dta", "error 3D000; closed")]
+    public async Task A_connection_should_need_a_database_that_exists(string database, string answer)
+    {
+        using var probe = await ConnectAsync(_node.Address);
+        Assert.Equal(answer, await probe.SendAsync(Greeting("admin", database), Message('p', SecuredNode.Password)));
+    }
+
+    [Fact]
+    public async Task The_catalog_should_take_public_for_the_database_of_the_connection()
+    {
+        using var probe = await LogInAsync(_node.Address);
+        foreach (var test in (string[])["= 'public'", "IN ('public', 'x')", "LIKE 'public'", "OPERATOR(pg_catalog.~) '^(public)$' COLLATE pg_catalog.default"])
+            Assert.Equal("1", await RowsAsync(probe, $"SELECT count(*) FROM information_schema.tables WHERE table_name = 'dog' AND table_schema {test}"));
+        Assert.Equal("t", await RowsAsync(probe, "SELECT has_schema_privilege('public', 'usage')"));
+    }
+
     [Fact]
     public async Task Keys_and_indexes_should_serve_as_they_do_over_HTTP()
     {
@@ -161,6 +246,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
             "a JOIN event b ON b.id = a.n WHERE a.id = 2 + 3",
         ])
             Assert.DoesNotContain("whole table", await RowsAsync(probe, "EXPLAIN SELECT * FROM event " + clause));
+        Assert.Contains("(actual rows=4)", await RowsAsync(probe, "EXPLAIN ANALYZE SELECT * FROM event WHERE n < 5"));
         await probe.AskAsync("BEGIN; DELETE FROM event WHERE id = 1");
         Assert.DoesNotContain("whole table", await RowsAsync(probe, "EXPLAIN UPDATE event SET n = 0 WHERE id = 2"));
     }
@@ -195,6 +281,9 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("UPDATE dog SET id = id + 100", "primary key")]
     [InlineData("BEGIN ISOLATION LEVEL SERIALIZABLE", "serializable")]
     [InlineData("SET standard_conforming_strings = off", "standard_conforming_strings")]
+    [InlineData("SELECT to_char(5, 'RN')", "RN")]
+    [InlineData("SELECT set_config('a.b', name, false) FROM dog", "set_config")]
+    [InlineData("EXPLAIN ANALYZE DELETE FROM dog", "ANALYZE of a write")]
     [InlineData("COPY dog TO 'dogs.csv'", "COPY with a file")]
     public async Task What_is_not_served_should_be_refused_by_its_name(string sql, string name)
     {
@@ -220,8 +309,8 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     public async Task A_draining_node_should_let_a_transaction_end_and_send_its_clients_away()
     {
         await using var node = await new LocalNode(Loopback.TakePrefix() + ".1", ("POSTGRES_PORT", "5432"), ("POSTGRES_IDLETIMEOUT", "5s")).StartAndWaitAsync();
-        await Kennel.CreateAsync(node, "note", "id:Int");
         using (var silent = await LogInAsync(node.Address)) Assert.Equal("error 57P05; closed", await silent.SendAsync());
+        await Kennel.CreateAsync(node, "note", "id:Int");
         using var writer = await LogInAsync(node.Address);
         await writer.AskAsync("BEGIN; INSERT INTO note VALUES (1)");
         using PgProbe idle = await LogInAsync(node.Address), late = await ConnectAsync(node.Address);

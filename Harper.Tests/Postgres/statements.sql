@@ -120,3 +120,7 @@ SELECT column_name::text FROM information_schema.table_constraints JOIN informat
 SELECT c.relname, relkind FROM pg_class c LEFT JOIN pg_stat_user_tables s ON s.relid = c.oid WHERE relnamespace = 'data'::regnamespace AND c.relname ~ '^dog' ORDER BY 1
 SELECT indexdef FROM pg_indexes WHERE tablename = 'dog' ORDER BY 1
 SELECT conname, 'xy'::char FROM pg_constraint WHERE contype = 'p'::char AND conrelid = 'dog'::regclass AND 1 = ANY(conkey)
+SELECT to_char(n, f), to_char(n::float8, f), to_char(n::int, f) FROM unnest(ARRAY[0, 0.5, -0.5, -0.001, 0.125, 2.5, 12, -19.995, 100, 1234.5, -1234567]) n, unnest(ARRAY['999', 'FM999', '000', '9.9', 'FM9.99', '990.00', 'FM9,999.00', '9G999G999D99', 'FM$9,990.09', '$0,999', '99.0%']) f ORDER BY n, f
+BEGIN; SELECT set_config('app.who', 'a', true), pg_catalog.set_config('TimeZone', 'Asia/Tokyo', true); SELECT current_setting('app.who'), born FROM dog WHERE id = 1; COMMIT; SHOW timezone
+SELECT set_config('application_name', 'kept', false)
+SHOW application_name; SELECT set_config('application_name', NULL, false)

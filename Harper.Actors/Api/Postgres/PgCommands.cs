@@ -31,7 +31,7 @@ internal sealed class PgCommands(PgSession session, PgReplies replies)
             (_transaction.IsInBlock, _) = (true, _transaction.Began);
         }
 
-        foreach (var (name, value) in set.Values) _transaction.Set(settings => settings.With(name, value ?? _transaction.First.Find(name) ?? ""), set.IsLocal);
+        foreach (var (name, value) in set.Values) _transaction.Set(name, value, set.IsLocal);
         return set.Tag;
     }
 

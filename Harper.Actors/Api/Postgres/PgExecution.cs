@@ -57,12 +57,17 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
     private static PgQuery? QueryOf(PgStatement statement) =>
         statement switch { Read read => read.Query, Show show => show.Query, Declare cursor => cursor.Query, CopyOut copy => copy.Query, _ => null };
 
-    private static IEnumerable<object?[]> Steps(PgStatement statement, PgLowering lowering)
+    private static object?[] LineOf(object?[] step) =>
+        [WatchedStatement.LineOf(step) + (step is [_, _, _, var estimate, double rows, _] ? $" (rows={estimate}) (actual rows={rows})" : "")];
+
+    private static IAsyncEnumerable<object?[]> Steps(Explain explain, PgLowering lowering)
     {
+        var statement = explain.Inner;
+        if (explain.IsAnalyzed) return lowering.AnalyzeAsync(lowering.Query(QueryOf(statement)!).Query);
         var write = statement is Write written ? new WriteLowering(written, lowering) : null;
         var plan = lowering.Plan(write?.NewRows ?? write?.Change!.Query ?? lowering.Query(QueryOf(statement)!).Query);
         var target = write is null ? null : new SqlTarget(write.Table.Database, write.Table.Definition.Name, write.Mode, []);
-        return PlanSteps.Of(plan, target).Select(object?[] (step) => [WatchedStatement.LineOf(step)]);
+        return PlanSteps.Of(plan, target).ToAsyncEnumerable();
     }
 
     private ValueTask AdmitAsync(PgStatement statement) => _transaction.HasFailed && statement is not (Empty or Command { Tag: "COMMIT" or "ROLLBACK" })
@@ -110,7 +115,7 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         if (prepared.Statement is Execute execute && session.Prepared(execute.Name) is var named)
             await BeginAsync(portal, named, lowering.Arguments(execute.Arguments, named.Types), isLast).ConfigureAwait(false);
         else if (prepared.Statement is Explain explain)
-            (portal.Tag, portal.Columns, portal.Rows) = ("EXPLAIN", OfPlan, Steps(explain.Inner, lowering).ToAsyncEnumerable().GetAsyncEnumerator());
+            (portal.Tag, portal.Columns, portal.Rows) = ("EXPLAIN", OfPlan, Steps(explain, lowering).Select(LineOf).GetAsyncEnumerator());
         else if (lowering.Query(QueryOf(prepared.Statement) ?? throw PgError.NotServed("a cursor or EXECUTE for this command")) is var query
             && prepared.Statement is CopyOut copy)
             portal.Tag = $"COPY {await new PgCopy(session, channel, copy.Format).SendAsync(query, lowering).ConfigureAwait(false)}";

@@ -59,13 +59,14 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
         var caller = await logIn().ConfigureAwait(false);
         SqlOperation.CheckListed(caller, "sql");
         given.Remove("database", out var database);
-        var settings = new PgSettings(caller.User ?? user, DatabaseOf(database ?? "", user, caller)) { ProcessId = process, FindZone = FindZone };
+        var settings = new PgSettings(caller.User ?? user, DatabaseOf(database ?? "", caller)) { ProcessId = process, FindZone = FindZone };
         channel.MaxBytes = PgLimits.MessageBytes;
         return new PgSession(_parts, logIn, caller, given.Aggregate(settings, (all, one) => all.With(one.Key, one.Value)), socket.Closed);
     }
 
-    /// <summary>Clients that were given no database name the user, or <c>postgres</c>.</summary>
-    private string DatabaseOf(string name, string user, Caller caller) =>
+    /// <summary>Tools take <c>postgres</c> for granted, and a fresh node has no database yet.</summary>
+    private string DatabaseOf(string name, Caller caller) =>
         _parts.Data.Databases.Find(new DatabaseName(name)) is { } found && caller.Sight.Sees(found.Name) ? name
-        : name == user || name is "" or "postgres" or "data" ? DatabaseName.Data.Value : throw PgError.Of("3D000", $"database \"{name}\" does not exist");
+        : name is "" or "postgres" or "data" ? DatabaseName.Data.Value
+        : throw PgError.Of("3D000", $"database \"{name}\" does not exist: name one, such as data");
 }

@@ -38,7 +38,14 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     public DateTimeOffset Began => _began ??= parts.Sql.Time.GetUtcNow();
 
-    public PgContext ContextOf(ISqlHost host) => new(host, Settings, Began) { Pending = Pending };
+    public PgContext ContextOf(ISqlHost host) => new(host, Settings, Began) { Pending = Pending, Set = Set };
+
+    /// <param name="value">Null: the one that the session began with.</param>
+    public string Set(string name, string? value, bool isLocal)
+    {
+        Set(settings => settings.With(name, value ?? First.Find(name) ?? ""), isLocal);
+        return Settings[name];
+    }
 
     public void Set(Func<PgSettings, PgSettings> change, bool isLocal) =>
         _now = new State(Pending, change(Settings), isLocal ? _now.Lasting : change(_now.Lasting));

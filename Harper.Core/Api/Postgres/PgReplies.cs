@@ -48,7 +48,7 @@ internal sealed class PgReplies
     /// <param name="text">The statement that the place of the error counts in.</param>
     public void Error(OperationError error, string text, bool isFatal)
     {
-        var to = Notice('E', isFatal ? "FATAL" : "ERROR", PgError.StateOf(error), error.Message);
+        var to = Notice('E', isFatal ? "FATAL" : "ERROR", PgError.StateOf(error), PgError.MessageOf(error));
         if (error.Sql?.At is { } at && at <= text.Length) Text(to, $"P{text[..at].EnumerateRunes().Count() + 1}");
 
         // By this routine JDBC and others know that they must prepare the statement again.

@@ -8,6 +8,8 @@ internal static class PgError
 {
     public const string NotServedState = "0A000";
 
+    private const string Ungrouped = " has many values in a group";
+
     /// <param name="at">The offset in the statement; null: the error has no place.</param>
     public static OperationError Of(string state, string message, int? at = null) => new(400, message) { Sql = (state, at) };
 
@@ -35,7 +37,7 @@ internal static class PgError
     public static string StateOf(OperationError error) => error.Sql?.State ?? error.Status switch
     {
         400 when Says(error, "gives several rows") => "21000",
-        400 when Says(error, "has many values in a group") => "42803",
+        400 when Says(error, Ungrouped) => "42803",
         400 when Says(error, "needs a whole number") => "22023",
         400 when Says(error, "is required (") => "23502",
         400 when Says(error, "Invalid SQL") || Says(error, "One transaction cannot") => NotServedState,
@@ -53,6 +55,10 @@ internal static class PgError
         507 => "53100",
         _ => "XX000",
     };
+
+    /// <summary>The words of any error, without the advice that only the other dialect can follow.</summary>
+    public static string MessageOf(OperationError error) => error.Sql is null && error.Message.Split(Ungrouped) is [var before, _]
+        ? $"column \"{before.Split(": ", 2)[^1]}\" must appear in the GROUP BY clause or be used in an aggregate function" : error.Message;
 
     private static bool Says(OperationError error, string words) => error.Message.Contains(words, StringComparison.Ordinal);
 }

@@ -34,6 +34,9 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     public IEnumerable<string> Path => settings.Path.Select(name => SchemaOf(new PgName(name))).OfType<string>();
 
+    /// <summary>The schema that the name <c>public</c> means.</summary>
+    public string Public => SchemaOf(new PgName("public"))!;
+
     public IEnumerable<PgRelation> Relations => ByOid.Values;
 
     public IEnumerable<PgTable> Tables => Relations.OfType<PgTable>();

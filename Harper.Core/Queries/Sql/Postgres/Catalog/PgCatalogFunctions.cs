@@ -16,6 +16,7 @@ internal static class PgCatalogFunctions
         Strict("current_schema", "> name", a => a.Context.Catalog.Path.FirstOrDefault()),
         Strict("current_schemas", "bool > _name", a => a[0] is true ? a.Context.Catalog.Path.Prepend(PgCatalog.Own).Distinct() : a.Context.Catalog.Path),
         Strict("current_setting", "text bool? > text", a => a[1] is true ? a.Context.Settings.Find(a.Text(0)) : a.Context.Settings[a.Text(0)]),
+        Lax("set_config", "text text bool > text", a => a.Context.Set!(a.Text(0), a[1] as string, a[2] is true)) with { IsVolatile = true },
         Strict("pg_backend_pid", "> int4", a => a.Context.Settings.ProcessId),
         Strict("pg_is_in_recovery", "> bool", _ => false),
         Strict("pg_my_temp_schema", "> oid", _ => 0),
@@ -62,7 +63,8 @@ internal static class PgCatalogFunctions
     private static int Own(PgArguments a, int place) =>
         place == 0 || a.Text(0) == a.Context.Settings.User ? place : throw PgError.NotServed("asking for the privileges of another user");
 
-    private static bool Names(PgArguments a, int place, string schema) => a[place] is string name ? name == schema : a.Whole(place) == PgCatalog.OidOf(schema);
+    private static bool Names(PgArguments a, int place, string schema) =>
+        a[place] is string name ? (name == "public" ? a.Context.Catalog.Public : name) == schema : a.Whole(place) == PgCatalog.OidOf(schema);
 
     private static string[] Wanted(PgArguments a) => PgNames.Split(a.Text(a.Count - 1), ',');
 

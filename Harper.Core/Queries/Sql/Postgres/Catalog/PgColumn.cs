@@ -53,24 +53,34 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
     };
 
     /// <summary>The stored values are those of the type, so that keys and indexes serve. Otherwise each is checked as it is read.</summary>
-    public bool IsDirect => !IsBlank && !IsUnsure && !(isComputed && Type.Form == PgForm.Time) && Type.Form switch
-    {
-        PgForm.Truth => HasOnly(Sorts.Truth),
-        PgForm.Whole => HasOnly(Sorts.Whole | Sorts.Big),
-        PgForm.Float => HasOnly(Sorts.Number),
-        PgForm.Time => HasOnly(Sorts.Date | Sorts.Number),
-        _ => Type == PgType.Text && HasOnly(Sorts.Text),
-    };
+    public bool IsDirect => IsComparable && Type != PgType.Numeric;
+
+    /// <summary>The stored values compare as those of the type do.</summary>
+    public bool IsComparable => !IsDoubted && Fits(Sorts.None);
+
+    /// <summary>A value beyond the sample may not fit.</summary>
+    public bool IsDoubted { get; set; }
+
+    public bool IsUndeclared => attribute.Type is null or "Any";
 
     /// <summary>Neither a declaration nor an index tells of the values beyond the sample.</summary>
     private bool IsUnsure => IsUndeclared && attribute is { Indexed: false, IsPrimaryKey: false };
-
-    private bool IsUndeclared => attribute.Type is null or "Any";
 
     private Sorts Sorts => _sorts ??= attribute.Assigned != AssignedTime.None && IsUndeclared ? Sorts.Whole : sample();
 
     /// <summary>The statement is about to write such values.</summary>
     public void Expect(Sorts sorts) => _sorts = Sorts | sorts;
+
+    /// <summary>Whether the values of the sample, and further ones of these sorts, can be taken as they are stored.</summary>
+    public bool Fits(Sorts further) => !IsBlank && !IsUnsure && !(isComputed && Type.Form == PgForm.Time) && Type.Form switch
+    {
+        PgForm.Truth => HasOnly(Sorts.Truth, further),
+        PgForm.Whole => HasOnly(Sorts.Whole | Sorts.Big, further),
+        PgForm.Float => HasOnly(Sorts.Number, further),
+        PgForm.Numeric => HasOnly(Sorts.Number | Sorts.Big, further),
+        PgForm.Time => HasOnly(Sorts.Date | Sorts.Number, further),
+        _ => Type == PgType.Text && HasOnly(Sorts.Text, further),
+    };
 
     public object Read(object stored) => (Type.Form, stored) switch
     {
@@ -123,5 +133,5 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
         return new SqlOpaque(encoded.Written.ToArray());
     }
 
-    private bool HasOnly(Sorts sorts) => (Sorts & ~sorts) == 0;
+    private bool HasOnly(Sorts sorts, Sorts further) => ((Sorts | further) & ~sorts) == 0;
 }

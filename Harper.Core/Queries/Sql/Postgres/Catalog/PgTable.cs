@@ -52,6 +52,14 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
         IsReadable && host.Scope.View(database).StoreOf(definition) is { AllRows: var rows } stored
             ? stored.Store.ApproximateBytes(rows.Family, rows.From, rows.To) : null;
 
+    /// <summary>Those that the statement's snapshot has; null: other nodes hold records too.</summary>
+    public long? Commits => definition.Allows(TableFeature.IndexAlone) ? host.Scope.View(database).StoreOf(definition)?.Commits : null;
+
+    public bool IsWhollySampled => _sample is { IsWhole: true } && _sample.Commits == Commits;
+
+    /// <summary>It has no schema and only its key, so its first write names its columns.</summary>
+    public bool IsBare => !definition.SchemaDefined && definition.Attributes.All(one => one.IsPrimaryKey || one.Assigned != AssignedTime.None);
+
     public PgColumn? Find(string name) => Columns.Find(column => column.Name == name);
 
     public bool MayRead(PgColumn column) => Permission.MayRead(column.Name, column.Attribute.IsPrimaryKey);
@@ -67,7 +75,7 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
     public async ValueTask SampleAsync(PendingRows pending)
     {
         if (_isSampled) return;
-        (_sample, _isSampled) = (await ValueSample.OfAsync(database, definition, host).ConfigureAwait(false), true);
+        (_sample, _isSampled) = (await ValueSample.OfAsync(database, definition, Commits, host).ConfigureAwait(false), true);
         foreach (var (name, sorts) in pending.Of(this).Undeclared) (Find(name) ?? (definition.Find(name) is null ? Add(name) : null))?.Expect(sorts);
     }
 

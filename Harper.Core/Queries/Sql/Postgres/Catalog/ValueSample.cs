@@ -40,9 +40,11 @@ internal sealed record ValueSample(Dictionary<string, Sorts> Found, int Records,
 
     private readonly ConcurrentDictionary<string, (long Commits, Sorts Sorts)> _ends = new();
 
-    public static async ValueTask<ValueSample?> OfAsync(DatabaseName database, TableDefinition table, ISqlHost host)
+    /// <summary>The table had no further records.</summary>
+    public bool IsWhole { get; private init; }
+
+    public static async ValueTask<ValueSample?> OfAsync(DatabaseName database, TableDefinition table, long? commits, ISqlHost host)
     {
-        var commits = table.Allows(TableFeature.IndexAlone) ? host.Scope.View(database).StoreOf(table)?.Commits : null;
         var isDeclared = table.Attributes.All(attribute => attribute.Type is not (null or "Any") || attribute.Assigned != AssignedTime.None);
         if (Latest.TryGetValue(table, out var known)
             && ((commits is not null && known.Commits == commits)
@@ -113,6 +115,6 @@ internal sealed record ValueSample(Dictionary<string, Sorts> Found, int Records,
                 if (RecordReader.TryFind(record.Record, name, out var value)) found[name] = found.GetValueOrDefault(name) | SortOf(value);
         }
 
-        return new ValueSample(found, records, commits, host.Now);
+        return new ValueSample(found, records, commits, host.Now) { IsWhole = records < MostRecords && bytes <= MostBytes };
     }
 }

@@ -11,7 +11,7 @@ internal static partial class PgFormats
     public static IEnumerable<PgFunction> All =>
     [
         Strict("to_char", "timestamptz text > text", Written), Strict("to_char", "timestamp text > text", Written),
-        Strict("to_char", "any text > text", a => throw PgError.NotServed($"to_char of {a.Types[0]}")),
+        Strict("to_char", "interval text > text", _ => throw PgError.NotServed("to_char of an interval or a time of day")),
         Strict("to_date", "text text > date", a => PgTime.Floor(Read(a), PgTime.Day)),
         Strict("to_timestamp", "text text > timestamptz", a => a.Context.Zone.ToMoment(Read(a))),
     ];

@@ -54,12 +54,13 @@ internal sealed class Comparisons(PgScope scope)
         Literal { Value: null } => side,
         Literal { Value: PgNumeric { Scale: 0 } whole } when whole.Digits.GetBitLength() < 900 => Of(side.At, SqlValue.Whole(whole.Digits), PgType.Int8),
         Literal { Value: PgNumeric { Scale: < 20 } number } when number.Digits.GetBitLength() < 49 => Of(side.At, number.ToDouble(), PgType.Float8),
-        Call { Arguments: [Column column] } when side is { Type.Form: PgForm.Numeric, Origin: not null } => new Typed(column, PgType.Int8),
+        Call { Arguments: [Column column] } when side is { Type.Form: PgForm.Numeric, Origin.Column.IsComparable: true } => new Typed(column, PgType.Int8),
         _ => null,
     };
 
     private Typed[] Alike(int at, string sign, Typed[] sides)
     {
+        if (Array.Exists(sides, side => side.Type.Form == PgForm.Time)) sides = Array.ConvertAll(sides, new LooseValues(_statement).AsTime);
         var given = sides.Select(side => side.Offered).Distinct().ToArray();
         if (Array.Exists(given, one => one.Form == PgForm.Record)) throw PgError.NotServed("this comparison of rows", at: at);
         var type = PgCasts.Common(given) is { } common && common != PgType.Json ? common

@@ -26,18 +26,28 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
     /// <summary>A name is tried on some tables alone, where it must not pass for a whole row.</summary>
     public bool IsNarrowing { get; set; }
 
-    /// <summary>It reads a table without a schema, in which nobody has chosen that numbers are floats.</summary>
-    public bool ReadsLooseNumbers { get; set; }
+    /// <summary>It reads a table without a schema, in which nobody has chosen that numbers are floats and days are texts.</summary>
+    public bool ReadsLooseValues { get; set; }
+
+    /// <summary>It does nothing but call <c>set_config</c>. Any other part would still see the settings that the statement began with.</summary>
+    public bool OnlySets { get; private init; }
 
     public bool IsDescribed => values is null;
 
     public static async ValueTask<PgLowering> OfAsync(PgStatement statement, PgContext context, PgType[] types, object?[]? values)
     {
-        foreach (var path in statement.Tables)
-            if (context.Catalog.Find(path) is PgTable table) await table.SampleAsync(context.Pending).ConfigureAwait(false);
-        var run = new SqlRun(context.Host, new SqlText(statement.Text), 0) { IsTyped = true };
+        foreach (var table in statement.Tables.Select(context.Catalog.Find).OfType<PgTable>().Distinct())
+        {
+            await table.SampleAsync(context.Pending).ConfigureAwait(false);
+            if (values is not null && table is { IsReadable: true, IsWhollySampled: false })
+                await new ColumnFit(table, new PgLowering(context, NewRun(null), [], [])).JudgeAsync(statement).ConfigureAwait(false);
+        }
+
+        var run = NewRun(statement is PgStatement.Explain { IsAnalyzed: true } ? new StepNotes() : null);
         run.Hold(statement.Bytes);
-        return new PgLowering(context, run, types, values);
+        return new PgLowering(context, run, types, values) { OnlySets = SetsAlone(statement) };
+
+        SqlRun NewRun(StepNotes? notes) => new(context.Host, new SqlText(statement.Text), 0) { IsTyped = true, Notes = notes };
     }
 
     public Lowered Query(PgQuery query) => new QueryLowering(new PgScope(this)).Lower(query);
@@ -51,6 +61,16 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     public IAsyncEnumerable<object?[]> Rows(SelectStatement query) =>
         Plan(query) is { Limit: not 0 } plan ? SelectRows.Of(plan, run) : AsyncEnumerable.Empty<object?[]>();
+
+    /// <summary>Runs a query, and gives the steps of its plan with their figures.</summary>
+    public async IAsyncEnumerable<object?[]> AnalyzeAsync(SelectStatement query)
+    {
+        var plan = Plan(query);
+        while (plan.Final is { } final) plan = await final().ConfigureAwait(false);
+        run.Notes!.Plan = plan;
+        if (plan.Limit != 0) await SelectRows.Of(plan, run).LongCountAsync().ConfigureAwait(false);
+        foreach (var step in PlanSteps.Analyzed(plan, run.Notes)) yield return step;
+    }
 
     /// <summary>The values that EXECUTE gives to the parameters of a prepared statement.</summary>
     public object?[] Arguments(List<PgTerm> terms, PgType[] wanted) => terms.Count != wanted.Length ? throw PgError.Syntax("wrong number of parameters")
@@ -129,8 +149,8 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     public Typed Apply(int at, string name, params Typed[] arguments)
     {
-        if (ReadsLooseNumbers && (name, arguments.Length) is ("round" or "trunc" or "%" or "mod", 2))
-            arguments = Array.ConvertAll(arguments, value => value.Type == PgType.Float8 ? Convert(value, PgType.Numeric, CastPlace.Explicit) : value);
+        if (ReadsLooseValues) arguments = new LooseValues(this).For(name, arguments);
+        if (name == "set_config" && !OnlySets) throw PgError.NotServed("set_config within a query", "give it a SELECT of its own", at);
         var choice = Choose(at, name, arguments);
         var function = new SqlFunction(name, 0, SqlFunction.Many, (given, its) => choice.Apply(given, context, its), choice.Function.TakesNull)
         { OfNumbers = choice.Function.OfNumbers };
@@ -149,6 +169,10 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     public Typed List(int at, PgType type, params Typed[] items) => Array.TrueForAll(items, item => item.Value is Literal)
         ? Typed.Of(at, Array.ConvertAll(items, item => ((Literal)item.Value).Value), type) : Typed.Native(at, "[]", type, items);
+
+    private static bool SetsAlone(PgStatement statement) => statement is PgStatement.Read { Query: PgQuery.Select { From: null, Order: [] } select }
+        && select.Items.TrueForAll(item => item.Value is PgTerm.Function { Name: "set_config" } call
+            && (select.Items.Count == 1 || Array.TrueForAll(call.Arguments, argument => argument is PgTerm.Constant or PgTerm.Parameter)));
 
     private Typed Call(int at, SqlFunction function, PgType result, Typed[] arguments)
     {

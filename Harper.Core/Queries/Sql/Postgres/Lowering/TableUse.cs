@@ -79,7 +79,7 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
     private Typed Use(PgColumn column, int at)
     {
         if (!table.MayRead(column)) throw Denied();
-        statement.ReadsLooseNumbers |= !table.Definition.SchemaDefined;
+        statement.ReadsLooseValues |= !table.Definition.SchemaDefined;
         if (!Used.Contains(column.Name)) Used.Add(column.Name);
         var isUnknownKey = column.Attribute.IsPrimaryKey && !(column.IsDirect && statement.Context.Pending.Of(table).Rows.IsEmpty);
         return Read(column, column.Name, at) with { Dependents = isUnknownKey ? Used.Select(Stored) : [] };

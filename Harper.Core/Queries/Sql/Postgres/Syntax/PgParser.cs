@@ -19,7 +19,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
         while (tokens.Current.Kind != TokenKind.End)
         {
             if (tokens.Take(";")) continue;
-            (tokens.Tables, tokens.Parameters) = ([], 0);
+            (tokens.Tables, tokens.Mentioned, tokens.Parameters) = ([], [], 0);
             all.Add(new PgParser(tokens, text).Statement());
             if (!tokens.IsAtEnd) throw tokens.Unexpected();
         }
@@ -29,8 +29,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
 
     private PgStatement Statement() => Whole(() => tokens.TakeAny("explain", "copy", "declare", "prepare", "execute") switch
     {
-        "explain" => tokens.IsAny("analyze", "analyse", "verbose") || (tokens.Is("(") && !_queries.IsAtEnclosed())
-            ? throw PgError.NotServed("EXPLAIN with ANALYZE or other options", at: tokens.At) : new Explain(Whole(ReadOrWrite)),
+        "explain" => Explained(),
         "copy" => Copy(),
         "declare" => Cursor(tokens.Name().Value),
         "prepare" => tokens.Is("transaction") ? throw PgError.NotServed("PREPARE TRANSACTION")
@@ -42,8 +41,17 @@ internal sealed class PgParser(PgTokens tokens, string text)
     private PgStatement Whole(Func<PgStatement> parse)
     {
         var (start, statement) = (tokens.Place, parse());
-        var bytes = CostOfToken * (tokens.Place - start);
-        return statement with { Text = text, Bytes = bytes, Tables = tokens.Tables, Parameters = statement is Prepare ? 0 : tokens.Parameters };
+        var (bytes, parameters) = (CostOfToken * (tokens.Place - start), statement is Prepare ? 0 : tokens.Parameters);
+        return statement with { Text = text, Bytes = bytes, Tables = tokens.Tables, Names = tokens.Mentioned, Parameters = parameters };
+    }
+
+    private Explain Explained()
+    {
+        var isAnalyzed = tokens.TakeAny("analyze", "analyse") is not null || tokens.Take("(", "analyze", ")");
+        if (tokens.Is("verbose") || (tokens.Is("(") && !_queries.IsAtEnclosed()))
+            throw PgError.NotServed("EXPLAIN with other options than ANALYZE", at: tokens.At);
+        var inner = Whole(ReadOrWrite);
+        return isAnalyzed && inner is Write ? throw PgError.NotServed("EXPLAIN ANALYZE of a write") : new Explain(isAnalyzed, inner);
     }
 
     private PgStatement ReadOrWrite()

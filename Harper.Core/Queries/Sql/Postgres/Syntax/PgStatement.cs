@@ -13,13 +13,16 @@ internal abstract record PgStatement
 
     public List<PgName[]> Tables { get; init; } = [];
 
+    /// <inheritdoc cref="PgTokens.Mentioned"/>
+    public List<(int At, PgName Name)> Names { get; init; } = [];
+
     public int Parameters { get; init; }
 
     public sealed record Empty : PgStatement;
 
     public sealed record Read(PgQuery Query) : PgStatement;
 
-    public sealed record Explain(PgStatement Inner) : PgStatement;
+    public sealed record Explain(bool IsAnalyzed, PgStatement Inner) : PgStatement;
 
     public abstract record Write(PgFrom.Table Table) : PgStatement
     {

@@ -170,6 +170,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
         if (!tokens.IsAtName && !isCall && !tokens.Is("left", "(") && !tokens.Is("right", "(")) throw tokens.Unexpected();
         var path = tokens.Path();
         if (tokens.Is("(")) return new PgCallParser(tokens, this).Parse(at, path);
+        tokens.Mention(at, path[^1]);
         return isCall ? new Function(at, path[0].Value) : tokens.Take(".", "*") ? new Star(at, path) : new Named(at, path);
     }
 

@@ -29,6 +29,9 @@ internal sealed class PgTokens
     /// <summary>The tables that the current statement has named.</summary>
     public List<PgName[]> Tables { get; set; } = [];
 
+    /// <summary>The names that may mean columns, each with the place of its term.</summary>
+    public List<(int At, PgName Name)> Mentioned { get; set; } = [];
+
     /// <summary>The greatest number of a parameter.</summary>
     public int Parameters { get; set; }
 
@@ -96,7 +99,13 @@ internal sealed class PgTokens
     public List<T> Enclosed<T>(Func<T> item) => Expect("(").Before(")", List(item));
 
     /// <summary>Names in parentheses, or none.</summary>
-    public List<PgName> Names() => Is("(") ? Enclosed(Name) : [];
+    public List<PgName> Names() => Is("(") ? Enclosed(() => Mention(At, Name())) : [];
+
+    public PgName Mention(int at, PgName name)
+    {
+        Mentioned.Add((at, name));
+        return name;
+    }
 
     public T Nested<T>(Func<T> parse)
     {

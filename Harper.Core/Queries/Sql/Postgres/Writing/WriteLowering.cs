@@ -116,11 +116,12 @@ internal sealed class WriteLowering
     private List<PgColumn> Targets(List<PgName> names, int count)
     {
         if (names.Count > QueryParser.MaxColumns) throw PgError.TooComplex($"it writes more than {QueryParser.MaxColumns} columns");
+        var remedy = Table.Definition.SchemaDefined ? "" : ": the operation create_attribute adds one";
         var columns = names is [] ? [.. Table.Columns.Where(column => !column.IsGenerated).Take(count)] : names.ConvertAll(name =>
             name.Among(Table.Columns, column => column.Name) is [var only] ? only
                 : Table.Permission.Attributes is not null ? throw new TableUse(Table, _statement).Denied()
-            : !Table.Definition.SchemaDefined ? Table.Add(name.Value)
-            : throw PgError.Of("42703", $"column \"{name}\" of relation \"{Table.Name}\" does not exist"));
+            : Table.IsBare ? Table.Add(name.Value)
+            : throw PgError.Of("42703", $"column \"{name}\" of relation \"{Table.Name}\" does not exist{remedy}"));
         if (columns.Find(column => column.IsGenerated) is { } own)
             throw PgError.Of("428C9", $"column \"{own.Name}\" gets its values from the node: leave it out");
         return columns.Distinct().Count() == columns.Count ? columns : throw PgError.Of(count == 0 ? "42601" : "42701", "a column is specified more than once");
