@@ -44,7 +44,7 @@ public sealed class OriginalPeerSpecs : IAsyncDisposable
         var database = _node!.Databases.Find(Wiredb)!;
         await Wait.UntilAsync(() => Heard<ControlFrame.CommittedUpdate>().Any(update => update.Position == 1795418452806.995), "the last position is confirmed");
         var now = (double)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        foreach (var socket in _sockets.ToArray()) await socket.SendAsync(new ControlFrame.SequenceIdUpdate(now));
+        foreach (var socket in _sockets.ToArray()) await socket.SendAsync(OutgoingChanges.PositionOnly(now), default);
         await Wait.UntilAsync(() => database.Engine.Positions.Cursors.GetValueOrDefault(new NodeName(Original)) == now, "a later one is kept");
         var positions = database.Engine.Positions;
         Assert.Null(positions.Copy);

@@ -59,12 +59,47 @@ public sealed class ReceivingDataSpecs
     }
 
     [Fact]
-    public void Rule_14_a_position_without_records_should_move_the_cursor_of_an_original()
+    public void Rule_14_a_position_without_records_should_move_the_cursor_of_an_original_once_no_transaction_can_wait_before_it()
     {
         var drive = new ReceivingDrive(Receiving(), WithHistory with { Cursors = Vector((Peer, Now)) }).Streaming(OriginalNamed(Peer));
 
-        var update = drive.Frame(new ControlFrame.SequenceIdUpdate(44)).Commits<CommitRequest.Positions>().Single().Updates.Single();
-        Assert.Equal(new PositionUpdate.Cursor(Peer, 44), update);
+        // The walk races through ten hours of the log, and then keeps pace with the clock.
+        const double Minute = 60_000, End = Now + (600 * Minute);
+        Assert.Null(CursorAfter(0, Now + 1));
+        Assert.Null(CursorAfter(Minute, End));
+        Assert.Null(CursorAfter(300, End + 300));
+        Assert.Equal(End, CursorAfter(Minute, End + Minute));
+
+        // A position in the data is not taken back, and a new request drops what the original has held.
+        drive.Data(Transaction(Peer, End, position: End + Minute + 1));
+        Assert.Null(CursorAfter(Minute, End + (2 * Minute)));
+        Assert.Equal(Now, drive.On(new ReceivingEvent.DirectChanged([Third])).Request.Entries[0].StartTime);
+        Assert.Null(CursorAfter(Minute, End + (3 * Minute)));
+
+        double? CursorAfter(double pause, double position)
+        {
+            drive.Now += pause;
+            return drive.Frame(new ControlFrame.SequenceIdUpdate(position)).StoredCursor;
+        }
+    }
+
+    [Fact]
+    public void Rule_14_the_first_cursor_after_an_empty_copy_should_lie_before_a_transaction_that_the_original_holds_back()
+    {
+        var position = new ControlFrame.SequenceIdUpdate(Now);
+        Assert.Equal(Now - OriginalClock.MarginMs, Copying().Frame(position).Commits<CommitRequest.CopyComplete>().Single().IssuerPosition);
+        Assert.Equal(Now - OriginalClock.MarginMs, Silent().Frame(position).StoredCursor);
+        Assert.Null(Silent().Data(Transaction(Peer, Now - 2, position: Now - 1)).Frame(position).StoredCursor);
+        Assert.Empty(Copying().Data(Transaction(Peer, 20)).Frame(position).Commits<CommitRequest.CopyComplete>());
+
+        static ReceivingDrive Copying() => new ReceivingDrive(Receiving(), WithHistory).Named(OriginalNamed(Peer)).Turn().Applied(1);
+
+        static ReceivingDrive Silent()
+        {
+            var drive = Copying();
+            drive.Now += 11_000;
+            return drive.On(ReceivingEvent.Tick.Instance);
+        }
     }
 
     [Fact]
@@ -84,7 +119,9 @@ public sealed class ReceivingDataSpecs
     {
         var drive = new ReceivingDrive(Receiving(), WithHistory).Named(OriginalNamed(Peer)).Turn().Data(Transaction(Peer, 20, position: 33));
 
-        var update = drive.Frame(new ControlFrame.SequenceIdUpdate(44)).Commits<CommitRequest.Positions>().Single().Updates.Single();
+        Assert.Null(drive.Frame(new ControlFrame.SequenceIdUpdate(44)).StoredCursor);
+        drive.Now += OriginalClock.MarginMs;
+        var update = drive.Frame(new ControlFrame.SequenceIdUpdate(45)).Commits<CommitRequest.Positions>().Single().Updates.Single();
         Assert.Equal(new PositionUpdate.Cursor(Peer, 44), update);
     }
 

@@ -30,4 +30,12 @@ internal sealed record Original4State
     /// <summary>Since when there are nodes that neither send directly nor were asked for on this socket.</summary>
     [WrittenBy(typeof(RelayedOrigins))]
     public double? RelayWantedSince { get; init; }
+
+    /// <summary>A position that may have overtaken a transaction, and when it came.</summary>
+    [WrittenBy(typeof(BarePositions))]
+    public (double Position, double At)? Unproven { get; init; }
+
+    /// <summary>The stream has handed a cursor to the writer, which may not have stored it yet.</summary>
+    [WrittenBy(typeof(BarePositions))]
+    public bool GaveCursor { get; init; }
 }

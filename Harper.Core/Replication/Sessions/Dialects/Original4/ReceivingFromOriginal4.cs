@@ -1,4 +1,5 @@
 using Harper.Core.Commit;
+using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Wire.Control;
@@ -37,6 +38,7 @@ internal sealed class ReceivingFromOriginal4 : ReceivingFromOriginal
     /// <summary>4.7 sends no marker: what follows a request from 0 is the copy.</summary>
     public override void OnRequested(ReceivingSteps step, bool copy)
     {
+        BarePositions.OnNewWalk(step);
         if (copy) ReceivingCopy.Begin(step, null);
     }
 
@@ -61,8 +63,18 @@ internal sealed class ReceivingFromOriginal4 : ReceivingFromOriginal
 
     public override void OnPosition(ReceivingSteps step, double position)
     {
-        if (step.State.TakesRows) OnPositionInCopy(step, position);
-        else base.OnPosition(step, position);
+        if (step.State.TakesRows)
+        {
+            // After rows, the last of them is still held back, and comes with a position of its own.
+            if (position == 0 || step.Copying.Cursor is { Rows: 0 }) OnPositionInCopy(step, BarePositions.FirstCursor(step, position));
+        }
+        else if (position > 0 && TakesStream(step) && step.Blobs.Awaiting.IsEmpty) BarePositions.On(step, position);
+    }
+
+    public override double CursorAfter(ReceivingSteps step, double position, NodeName origin)
+    {
+        BarePositions.OnPositionInData(step);
+        return position;
     }
 
     /// <summary>A position within the data ends a copy, even when it is 0.</summary>
