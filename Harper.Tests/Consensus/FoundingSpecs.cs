@@ -1,3 +1,6 @@
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Schema;
 using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Consensus.VoterCluster;
@@ -40,6 +43,30 @@ public sealed class FoundingSpecs
         foreach (var node in cluster.Nodes[..2]) await UntilAlarmAsync(node, "alone, and may lack records");
         await Task.WhenAll(away.Select(node => node.StartAgainAsync()));
         Assert.Equal(0, (await DecideAsync(here, () => insert)).Body.GetProperty("inserted_hashes").GetArrayLength());
+    }
+
+    [Fact]
+    public async Task A_node_that_has_dropped_a_table_alone_without_a_mark_should_answer_no_current_read_until_it_has_the_records()
+    {
+        await using var cluster = await JoinedAsync(3);
+        var create = new { operation = "create_table", table = "seat", primary_key = "id", consistency = "cluster" };
+        var insert = new { operation = "insert", table = "seat", records = new[] { new { id = 1 } } };
+        var read = new { operation = "sql", sql = "SELECT id FROM data.seat", consistency = "cluster" };
+        await cluster.Nodes[0].CallAsync(create);
+        await UntilVotersAsync(cluster.Nodes);
+        foreach (var each in cluster.Nodes) Assert.Equal(200, (await DecideAsync(each, () => insert)).Status);
+        var node = cluster.Nodes[2];
+        var database = node.Databases.Find(DatabaseName.Data)!;
+        await Wait.UntilAsync(() => database.Engine.Positions is { Copy: null, PeerIncarnations.Count: 2 }, "no copy can bring the record back");
+
+        // Earlier versions drop a table so.
+        await database.CommitAsync(new CommitRequest.Schema([new SchemaEdit.DropTable(new TableName("seat"))]));
+        await node.CallAsync(create);
+        var (status, body) = await node.RunAsync(read);
+        Assert.True(status == 503 || body.GetArrayLength() == 1, $"{status} {body}");
+
+        await node.CallAsync(new { operation = "verify_database", database = "data" });
+        Assert.Equal("""[{"id":1}]""", (await DecideAsync(node, () => read)).Body.GetRawText());
     }
 
     private static async Task<VoterCluster> JoinedAsync(int nodes)

@@ -12,6 +12,7 @@ using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
@@ -30,6 +31,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     private static readonly TimeSpan ArrivalDeadline = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<DatabaseName, double> _droppedTo = new();
+    private readonly ConcurrentDictionary<Guid, bool> _whole = new();
 
     /// <summary>Starts the consensus with the first agreed table, so that the first write need not wait for its founding.</summary>
     public void Watch()
@@ -170,11 +172,28 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         if (hasArrived && proposal.Tables.IsEmpty && verdict.Last.Version > 0)
             hasArrived = await database.WaitUntilAsync(() => Covers(database, verdict.Last.Origin), ArrivalDeadline, cancellation).ConfigureAwait(false);
         if (verdict.Result is CommitResult.Rejected { Reason: CommitRejection.Overloaded } busy) throw Unavailable(busy.Message);
+        if (hasArrived && proposal is { Purpose: ProposalPurpose.Judge, Tables.IsEmpty: true } && verdict.Last.Version > 0)
+            await RefuseUnmarkedDropsAsync(database, verdict.Last).ConfigureAwait(false);
         if (hasArrived || verdict.Result is CommitResult.Rejected) return verdict.Result;
         var behind = $"This node has not received all that the cluster has decided for database '{database.Name}'";
         throw onlyReads
             ? Unavailable($"{behind}: try again, or ask another node")
             : Unavailable($"{behind}, so the write {UndecidedException.Words}: read on another node before you repeat it").As(WriteCase.Unknown);
+    }
+
+    /// <summary>An earlier version left no mark when it dropped a table alone. So a voter compares a table that it has made again, once after a start.</summary>
+    private async ValueTask RefuseUnmarkedDropsAsync(IDatabaseHandle database, Stamp last)
+    {
+        foreach (var (_, table) in database.Engine.Catalog.Tables)
+        {
+            if (table is not { IsAgreed: true, Began: > 0, DroppedUpTo: 0, WasDroppedAlone: false } || _whole.ContainsKey(table.Incarnation)) continue;
+            if (actors.Parts.Voters() is null) return;
+            if (await MemberPositions.WhoHasMoreAsync(actors.Parts, database, table, last, Refusal).ConfigureAwait(false) is not null)
+                throw Refusal(LoneDrops.Describe(database, table));
+            _whole[table.Incarnation] = true;
+        }
+
+        static OperationError Refusal(string reason) => Unavailable($"This node {reason}");
     }
 
     /// <summary>An answer names only the latest drops, the newest first. A node that knew none of them may have missed earlier ones.</summary>

@@ -25,12 +25,13 @@ internal sealed class MemberPositions(AgreedDatabases all)
 
     /// <summary>A voter whose table began before this node's, and that has more records of it or cannot be compared; null: none.</summary>
     /// <exception cref="OperationError">503: those that answer are no majority with this node, so the others may have the records.</exception>
-    public static async Task<NodeName?> WhoHasMoreAsync(AgreementParts parts, IDatabaseHandle database, TableDefinition table, Stamp last)
+    public static async Task<NodeName?> WhoHasMoreAsync(
+        AgreementParts parts, IDatabaseHandle database, TableDefinition table, Stamp last, Func<string, OperationError> refusal)
     {
         var silent = 0;
         var answers = await Task.WhenAll((parts.Voters() ?? []).Select(AskAsync)).ConfigureAwait(false);
         return answers.FirstOrDefault(peer => peer is not null) ?? (2 * silent <= answers.Length ? null
-            : throw Rounds.Refusal(parts, $"has made '{table.Name}' again, and too few voters say whether they have more records of it: try again"));
+            : throw refusal($"has made '{table.Name}' again, and too few voters say whether they have more records of it: try again"));
 
         async Task<NodeName?> AskAsync(NodeName peer)
         {

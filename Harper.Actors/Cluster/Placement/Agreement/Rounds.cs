@@ -121,7 +121,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
                 throw Resign(lead, parts, LoneDrops.Describe(database, table));
 
             // An earlier version has left no mark of such a drop.
-            if (await MemberPositions.WhoHasMoreAsync(parts, database, table, basis).ConfigureAwait(false) is { } fuller)
+            if (await MemberPositions.WhoHasMoreAsync(parts, database, table, basis, reason => Refusal(parts, reason)).ConfigureAwait(false) is { } fuller)
                 throw Resign(lead, parts, $"has dropped '{decided.Name}.{name}' alone, and may lack records that {fuller} has: run verify_database on it");
             _whole.Add(table.Incarnation);
         }
