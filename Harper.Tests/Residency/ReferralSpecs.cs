@@ -73,6 +73,22 @@ public sealed class ReferralSpecs : ClusterSpecBase
             "an alarm says that the holder is no peer");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_last_holder_of_a_record_should_be_removed_only_by_force(bool force)
+    {
+        var node = await StartWithReferralsAsync();
+        await node.WriteNodeRecordAsync($$"""{"name":"{{Holder}}","url":"ws://{{Holder}}:9933","replicates":true}""");
+        await Wait.UntilAsync(() => node.Members.Contains(Holder), "the holder is a member");
+        var (status, body) = await node.TryCallAsync(new { operation = "remove_node", hostname = Holder });
+        Assert.True(status == 409 && body.GetRawText().Contains("placed records of data.dog", StringComparison.Ordinal), $"{status} {body}");
+        Assert.Equal("""[{"name":"dog 1","age":1}]""", await ReadAsync(node, 1));
+
+        if (!force) await node.CallAsync(new { operation = "delete", table = "dog", ids = (int[])[1, 2] });
+        await node.CallAsync(new { operation = "remove_node", hostname = Holder, force });
+    }
+
     [Fact]
     public async Task An_invalidated_entry_of_a_cache_should_be_absent_until_it_is_put_again()
     {

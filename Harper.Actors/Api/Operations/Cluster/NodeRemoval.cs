@@ -8,6 +8,7 @@ using Harper.Actors.Residency;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
+using Harper.Core.Residency;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Cluster;
@@ -77,6 +78,11 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
     public async Task RefuseLastHoldersAsync(IReadOnlyCollection<NodeName> leaving, bool isForced, CancellationToken cancellation)
     {
         if (leaving.Count == 0 || isForced) return;
+        if (spread.All.FirstOrDefault(table => RefersOnlyTo(table, leaving, cancellation)) is { } referring)
+        {
+            throw new OperationError(409, $"An original has placed records of {referring} on {string.Join(", ", leaving)} alone: read them here and "
+                + "replace them with PUT, or give them up with 'force': true");
+        }
 
         // The other holders are behind for some seconds after a node has gone, which is when an operator removes it.
         for (var started = Stopwatch.GetTimestamp(); spread.DependingOn(leaving).FirstOrDefault() is { } behind;)
@@ -97,6 +103,24 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
         }
 
         await RefuseUnseenSharesAsync(leaving, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Whether a referral would lose its last holder with an original. The rows are read, since the keeper may not have seen the latest.</summary>
+    private bool RefersOnlyTo(SpreadTable table, IReadOnlyCollection<NodeName> leaving, CancellationToken cancellation)
+    {
+        if (!leaving.Any(table.Database.Engine.Positions.Cursors.ContainsKey)) return false;
+        using var view = table.Database.OpenView();
+        if (view.Catalog.Find(table.Name) is not { } definition) return false;
+        var staying = membership.View.Current.Plan.Peers.Keys.Except(leaving).ToHashSet();
+        using var rows = view.ScanRows(definition);
+        while (rows.MoveNext())
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (rows.Row is not { Exists: true } row || !Referral.Is(row.Value)) continue;
+            if (Referral.HoldersOf(row.Value) is var holders && holders.Any(leaving.Contains) && !staying.Overlaps(holders)) return true;
+        }
+
+        return false;
     }
 
     /// <summary>Asks the peers for the tables that this node does not share. One that is silent may know of such a table.</summary>
