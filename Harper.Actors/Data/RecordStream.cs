@@ -257,8 +257,9 @@ public sealed class RecordStream : IDisposable
 
         rows.Dispose();
 
-        // Any commit stores what was learnt. If this one is refused, the next does it.
-        if (_view.StoreOf(_chosen.Table) is { State.Surveys.HasNews: true }) _ = Database?.CommitAsync(new Core.Commit.CommitRequest.Positions([]));
+        // Any commit stores what was learnt. A full disk would take this one from its reserve, so there it is left to the next.
+        if (_view.StoreOf(_chosen.Table) is { State.Surveys.HasNews: true } && Database is { RefusesWrites: null })
+            _ = Database.CommitAsync(new Core.Commit.CommitRequest.Positions([]));
         Choose(CostPlanner.Plan(_view, _chosen.Table, _query, readsOthers: false, maySurvey: false));
         return Step.Changed;
     }

@@ -17,6 +17,7 @@ internal sealed class KeyFilter(long mostBytes)
     private List<int> _hashes = [];
     private HashSet<Cell>? _listed = new(CellOrder.Equality);
     private ulong[] _bits = [];
+    private long _listedBytes;
     private bool _isFull, _isDense;
     private double _least = double.MaxValue, _greatest = double.MinValue;
 
@@ -26,11 +27,17 @@ internal sealed class KeyFilter(long mostBytes)
     /// <summary>Null: not all values are numbers.</summary>
     public (double Least, double Greatest)? Range { get; private set; }
 
-    public long Bytes => (8L * (_bits.Length + _numbers.Count)) + (64L * (_listed?.Count ?? 0));
+    public long Bytes => (8L * (_bits.Length + _numbers.Capacity)) + (4L * _hashes.Capacity) + (_listed is null ? 0 : _listedBytes);
 
     public void Add(in Cell value)
     {
-        if (value.IsNull || (_isFull |= 16L * (_numbers.Count + _hashes.Count) > mostBytes)) return;
+        if (value.IsNull || _isFull) return;
+        if (16L * (_numbers.Count + _hashes.Count) >= mostBytes)
+        {
+            (_isFull, _numbers, _hashes, _listed) = (true, [], [], null);
+            return;
+        }
+
         if (value.IsNumber)
         {
             if (_numbers.Count == 0 || _numbers[^1] != value.Number) _numbers.Add(value.Number);
@@ -39,7 +46,8 @@ internal sealed class KeyFilter(long mostBytes)
 
         if (_listed?.Contains(value) == true) return;
         _hashes.Add(CellOrder.Hash(value));
-        if (_listed is { Count: < MostListed } && value.Size() <= MostListedBytes) _listed.Add(value.Copy());
+        _listedBytes += 64 + value.Size();
+        if (_listed is { Count: < MostListed } && value.Size() <= MostListedBytes && _listedBytes <= mostBytes / 2) _listed.Add(value.Copy());
         else _listed = null;
     }
 

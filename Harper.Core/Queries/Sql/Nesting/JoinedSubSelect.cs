@@ -29,9 +29,20 @@ internal sealed class JoinedSubSelect
     /// <summary>A run for one outer row may need only one record.</summary>
     public bool StopsEarly => InnerAggregates.All(call => call.Name is "MIN" or "MAX");
 
-    /// <summary>It computes something that may fail for a row which no outer row asks for, so the keys of these must filter its rows first.</summary>
-    public bool MayFail =>
-        !InnerAggregates.Select(call => call.Arguments[0]).Concat(_ties.Fixed).Concat(_inner.Order.Select(term => term.Value)).All(Alternatives.NeverFails);
+    /// <summary>The join would compute something that can fail, also for rows that nobody asks for. No filter of keys keeps all of these away.</summary>
+    public bool MayFail => !Computed.All(value => Alternatives.NeverFails(WithAnswers(value)));
+
+    /// <summary>It reads queries that are the same for all outer rows. These may fail, and so must not run before a row asks.</summary>
+    public bool ReadsQueries => _inner.Binder.SubSelects.Count > 0 || Array.Exists(_inner.Binder.Tables, table => table.Rows is not null);
+
+    private IEnumerable<Expression> Computed =>
+    [
+        .. _call.Arguments, .. Conditions.Split(_inner.Where), .. _inner.Binder.Tables.Select(table => table.On).OfType<Expression>(),
+        .. _inner.Order.Select(term => term.Value), .. InnerAggregates.Select(call => call.Arguments[0]),
+
+        // A single value is computed where the sub-select stood. But the constants that it compares for no rows are computed with the plan.
+        .. _sub.Query.Kind != SubQueryKind.Value ? Values : Values.SelectMany(value => value.Parts()).Where(part => part is Call { IsComparison: true }),
+    ];
 
     private SqlRun Run => _outer.Scope.Run;
 
@@ -90,7 +101,7 @@ internal sealed class JoinedSubSelect
         var outside = _ties.Varying.Concat(_ties.Equal.Select(pair => pair.Outer)).Concat(Values).Concat(_call.Arguments).SelectMany(value => value.Parts());
         if (outside.Any(part => part is Call { Detail: not (null or OuterValue) } || Formulas.IsRandom(part))) return false;
         if (_inner.Shown.SelectMany(value => value.Parts()).Any(part => part is Call { Detail: SubSelect })) return false;
-        if ((_ties.Equal.Count == 0 && !IsIn) || !_ties.Equal.TrueForAll(pair => Alternatives.NeverFails(pair.Outer))) return false;
+        if (_ties.Equal.Count == 0 && !IsIn) return false;
         if (_sub.Query.Kind != SubQueryKind.Value) return !_inner.IsGrouped && (_inner.Limit is null || _sub.Query.Kind == SubQueryKind.Exists);
         if (_inner.IsGrouped) return _ties.Varying.Count == 0 && InnerAggregates.All(IsSmall);
 
@@ -98,11 +109,16 @@ internal sealed class JoinedSubSelect
         return _inner.Items[0].Value.Parts().All(part => part is not Call { IsComparison: true } test || !test.Arguments.Any(side => side is Field))
             && (IsUnique || (_inner is { Limit: 1, Distinct: false } && _inner.Order.TrueForAll(term => OuterTies.IsFixed(term.Value))));
 
-        // A function that can fail must not see the rows of keys that nobody asks for, and a filter of keys lets some pass.
-        static bool IsSmall(Call call) => OuterTies.IsFixed(call)
-            && (Aggregates.Merging(call) is not null || call.Name is "DECIMAL_SUM" or Postgres.PgAggregates.ExactSum)
-            && call.Parts().All(part => part is not Call { Function.Names: not ("+" or "-" or "*" or "read") });
+        static bool IsSmall(Call call) => OuterTies.IsFixed(call) && (Aggregates.Merging(call) is not null || call.Name is Postgres.PgAggregates.ExactSum);
     }
+
+    /// <summary>Reading the result of an aggregate, or of a sub-select that has run before, cannot fail. So only their arguments are left.</summary>
+    private Expression WithAnswers(Expression value) => value.Replace(part =>
+        part is Call call && ((call.Detail is SubSelect { IsForEachRow: false } sub && !MayGiveTooMany(sub)) || Aggregates.Is(call))
+            ? Of("COALESCE", [new Field(call.At, 0, 0, "", null), .. call.Arguments.Select(WithAnswers)]) : null);
+
+    private static bool MayGiveTooMany(SubSelect sub) =>
+        sub is { Query.Kind: SubQueryKind.Value, Rows: not SelectSource { Select: { IsGrouped: true, Keys: [] } or { Limit: 1 } } };
 
     private (BoundTable Table, double Rows) TableOf(List<Expression> grouping)
     {

@@ -1,3 +1,4 @@
+using Harper.Core.Operations;
 using Harper.Core.Search;
 using Harper.Core.Sql.Keeping;
 using Harper.Core.Sql.Planning;
@@ -36,7 +37,8 @@ internal sealed class OuterMatching
         return _runsLeft-- <= 0;
     }
 
-    public async ValueTask<SelectPlan> PlanAsync(Func<BoundSelect, SelectPlan> plan)
+    /// <summary>Null: a value has failed, perhaps for a row that nobody asks for. Each run must then search for its own rows.</summary>
+    public async ValueTask<SelectPlan?> PlanAsync(Func<BoundSelect, SelectPlan> plan)
     {
         if (_plan is not null) return _plan;
         var (binder, formulas) = (_select.Binder, new Formulas(_state.Run));
@@ -45,7 +47,16 @@ internal sealed class OuterMatching
         var whole = new BoundSelect(binder, items, Conditions.All(_ties.Fixed)) { Names = [.. items.Select(item => item.Name)] };
         var rows = new KeyedRows(_ties.Equal.Count, isSet: false, _state.Kept);
         var source = new SelectSource(_state.WithValues(() => new SelectPlanner(whole, _state.Run).Plan()), [], _state.Run);
-        await _state.ReadAsync(source, Keep, rows.CloseAsync).ConfigureAwait(false);
+        try
+        {
+            await _state.ReadAsync(source, Keep, rows.CloseAsync).ConfigureAwait(false);
+        }
+        catch (OperationError error) when (error.Status == 400)
+        {
+            rows.Clear();
+            _runsLeft = long.MaxValue;
+            return null;
+        }
 
         var (key, filter) = (formulas.Of(_ties.Equal.Select(pair => pair.Outer)), formulas.All(_ties.Varying));
         return _plan = plan(_select with { ReadsTables = false, AfterJoins = _ => _select.AfterJoins?.Invoke(MatchesAsync()) ?? MatchesAsync() });

@@ -106,9 +106,15 @@ internal sealed class StatementState(SqlRun run)
     public async ValueTask ReadAsync(RowSource source, Func<object?[], bool> take, Func<ValueTask>? end = null)
     {
         var others = run.Held - Kept.Bytes;
-        await foreach (var row in source.ReadAsync().ConfigureAwait(false))
-            if (!take(row)) break;
-        if (end is not null) await end().ConfigureAwait(false);
-        run.Hold(others + Kept.Bytes - run.Held);
+        try
+        {
+            await foreach (var row in source.ReadAsync().ConfigureAwait(false))
+                if (!take(row)) break;
+            if (end is not null) await end().ConfigureAwait(false);
+        }
+        finally
+        {
+            run.Hold(others + Kept.Bytes - run.Held);
+        }
     }
 }

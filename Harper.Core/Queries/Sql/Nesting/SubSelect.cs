@@ -6,14 +6,14 @@ namespace Harper.Core.Sql.Nesting;
 
 /// <summary>
 /// A bound sub-select within an expression. The arguments of its call are the values that are compared with its rows, and then those that it takes from the
-/// outer row. It runs once for equal outer values, as long as its answers have room.
+/// outer row. It runs once for the same outer values, as long as its answers have room.
 /// </summary>
 internal sealed class SubSelect : ILateValue
 {
     /// <summary>Binding a SELECT costs as much as binding this many values.</summary>
     private const int Parts = 50;
 
-    private readonly Dictionary<object, SubAnswer> _answers = new(SqlOrder.Equality);
+    private readonly Dictionary<object, SubAnswer> _answers = new(Likeness.Comparer);
     private readonly StatementState _state;
     private readonly OuterValues _outer;
     private readonly RowSource _rows;

@@ -22,6 +22,9 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
     private readonly Dictionary<SubSelect, Expression> _values = [];
     private double? _rows;
 
+    /// <summary>A condition has kept its sub-select. It is tested after all joins, so these see rows that it removes.</summary>
+    private bool _filtersLate;
+
     private double OuterRows => _rows ??= plain.Tables[^1].Estimate ?? _run.Sizes.Of(plain.Tables[0], samples: true).Rows;
 
     /// <summary>After how many rows the reading may end; null: all are needed.</summary>
@@ -47,7 +50,8 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
         foreach (var condition in Conditions.Split(select.Where))
         {
             if (Required(condition, sets)) continue;
-            var rest = Replaced(condition);
+            var rest = _filtersLate ? condition : Replaced(condition);
+            _filtersLate |= SubSelect.IsNeededFor(rest);
             if (SubSelect.IsNeededFor(rest) || !rest.Parts().Any(part => part is Call { Detail: SlotValue })) where.Add(rest);
             else Require(rest);
         }
@@ -83,24 +87,31 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
     private Expression Shown(Expression value) =>
         select.IsGrouped ? value.Replace(part => part is Call call && Aggregates.Is(call) ? Replaced(call) : null) : Replaced(value);
 
-    private Expression Replaced(Expression value) => !SubSelect.IsNeededFor(value) ? value : value.Replace(part =>
-        part is Call { Detail: SubSelect { Query.Kind: SubQueryKind.Exists or SubQueryKind.Value } sub } call
-            ? _values.GetValueOrDefault(sub) ?? Join(call, JoinKind.Left, isNegated: false, isDue: false) : null);
+    private Expression Replaced(Expression value)
+    {
+        if (!SubSelect.IsNeededFor(value)) return value;
+        var isGuarded = MaySkipParts(value);
+        return value.Replace(part => part is Call { Detail: SubSelect { Query.Kind: SubQueryKind.Exists or SubQueryKind.Value } sub } call
+            ? _values.GetValueOrDefault(sub) ?? Join(call, JoinKind.Left, isNegated: false, isDue: false, isGuarded) : null);
+    }
+
+    private static bool MaySkipParts(Expression value) =>
+        value.Parts().Any(part => part is Call { Name: "CASE" or "IF" or "IIF" or "AND" or "OR" or "IN" or "COALESCE" or "IFNULL" });
 
     /// <returns>What stands in place of the sub-select; null: it stays.</returns>
-    private Expression? Join(Call call, JoinKind kind, bool isNegated, bool isDue)
+    private Expression? Join(Call call, JoinKind kind, bool isNegated, bool isDue, bool isGuarded = false)
     {
         var sub = (SubSelect)call.Detail!;
         if (!isDue && (!sub.IsForEachRow || _joins.Count >= MostJoins)) return null;
         if (JoinedSubSelect.Of(call, isNegated, select.Binder.Tables.Length + _joins.Count, select.Binder) is not { } joined) return null;
-        if (!isDue && !Pays(joined, sub.Rows.Records)) return null;
+        if (!isDue && (joined.MayFail || (joined.ReadsQueries && (isGuarded || _filtersLate)) || !Pays(joined, sub.Rows.Records))) return null;
         var (table, value, innerRows) = joined.Plan();
         var asking = Math.Min(OuterRows, ManyPartners * Wanted ?? OuterRows);
         var isLeftFirst = (asking < innerRows / 2) == (Threshold.JoinsPassedOver.Detours(1) == 0);
         _joins.Add(table with
         {
             Kind = kind,
-            Method = isLeftFirst || joined.MayFail ? JoinMethod.LeftFirst : JoinMethod.RightFirst,
+            Method = isLeftFirst || joined.ReadsQueries ? JoinMethod.LeftFirst : JoinMethod.RightFirst,
             FirstGathered = (isDue ? null : Wanted) + JoinMethods.LeastGathered ?? double.PositiveInfinity,
             KeepsOrder = !select.TakesAnyOrder,
             ReadingCost = innerRows * JoinCosts.Hold,

@@ -28,16 +28,19 @@ internal static class Alternatives
 
     /// <summary>Only such an expression may be computed for rows that a condition before it would have kept from it.</summary>
     public static bool NeverFails(Expression value) => value is not Call call || call.Detail is OuterValue
-        || (Formulas.IsConstant(call) && !call.Parts().Any(part => part is Call { Detail: not null }))
-        || ((call.IsComparison || call is { Name: "LIKE" or CellFormulas.CasedLike, Arguments: [_, Literal] }
+        || (Formulas.IsConstant(call) && !call.Parts().Any(part => part is Call { Detail: not null } or Call { Function: not null }))
+        || ((call.IsComparison || IsPlainLike(call)
                 || (call.Name == "-" && Array.TrueForAll(call.Arguments, IsNumber))
                 || call.Name is "AND" or "OR" or "NOT" or "IS" or "CASE" or "COALESCE" or "+" or "*" or "/" or "%" or "LENGTH" or "ROUND" or "LOWER" or "UPPER"
-                    or DateFunctions.AsTimeName or CalendarFunctions.IsDateName)
+                    or "IF" or "IIF" or "IFNULL" or "NULLIF" or "ABS" or "->" or DateFunctions.AsTimeName or CalendarFunctions.IsDateName)
             && Array.TrueForAll(call.Arguments, NeverFails));
 
-    /// <summary>Whether one expression can stand for the other. Equal constants are not enough for that: a date equals its number.</summary>
-    public static bool GiveTheSame(Expression one, Expression other) => one.IsSameAs(other) && !JoinConditions.IsRandom(one)
-        && one.Parts().Zip(other.Parts()).All(pair => pair is not (Literal first, Literal second) || Equals(first.Value, second.Value));
+    /// <summary>Whether one expression can stand for the other.</summary>
+    public static bool GiveTheSame(Expression one, Expression other) => one.IsSameAs(other) && !JoinConditions.IsRandom(one);
+
+    private static bool IsPlainLike(Call call) => call is { Name: "LIKE", Arguments: [_, Literal] }
+        || (call.Name is CellFormulas.CasedLike or CellFormulas.CasedUnlike or CellFormulas.CaselessLike
+            && call.Arguments is [_, Literal { Value: string pattern }] && !pattern.EndsWith('\\'));
 
     private static bool IsNumber(Expression value) =>
         value is Literal { Value: double } or Call { Name: "*" or "/" } || Kinds.DeclaredTypes.IsNumber(value.Declared);

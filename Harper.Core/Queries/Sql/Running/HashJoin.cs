@@ -25,12 +25,12 @@ internal sealed class HashJoin(JoinedRows join, Cell[] row, SqlRun run)
 
     /// <summary>Reads the right side, and gives only pauses.</summary>
     /// <param name="keys">They get the values of the parts of the key.</param>
-    public IEnumerable<Task?> Fill(IEnumerable<Task?> right, KeyFilter?[] keys)
+    public IEnumerable<Task?> Fill(IEnumerable<Task?> right, JoinKeys? keys)
     {
         var turn = 0L;
         foreach (var wait in right)
         {
-            for (var part = 0; wait is null && part < keys.Length; part++) keys[part]?.Add(_rightKey[part].Of(row));
+            if (wait is null) keys?.Add(row);
             if (wait is not null) yield return wait;
             else if (!TryHash(_rightKey, out var hash) && !join.KeepsRight) continue;
             else if (_dealt is not null) _dealt.Add(hash, row, turn++);

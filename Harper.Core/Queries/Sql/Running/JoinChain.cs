@@ -16,7 +16,7 @@ internal sealed class JoinChain
     private readonly Cell[] _row;
     private readonly SqlRun _run;
     private readonly int[] _slots;
-    private long _held;
+    private readonly List<JoinKeys> _keys = [];
 
     public JoinChain(SelectPlan plan, Cell[] row, SqlRun run)
     {
@@ -43,7 +43,7 @@ internal sealed class JoinChain
         {
             _first.Close();
             _joins.ForEach(join => join.Close());
-            _run.Hold(-_held);
+            _keys.ForEach(keys => keys.Clear());
         }
     }
 
@@ -53,15 +53,11 @@ internal sealed class JoinChain
         for (var open = _joins.FindAll(join => join.Plan.Method == JoinMethod.RightFirst); open.Count > 0;)
         {
             var next = open.Where(join => !open.Exists(other => Filters(other.Plan, join.Plan))).MinBy(join => join.Plan.ReadingCost)!;
-            var keys = Array.ConvertAll(next.Plan.LeftKey, part => !next.KeepsLeft && part.Source is Field ? new KeyFilter(_run.Host.StepBytes) : null);
+            var keys = JoinKeys.Of(next.Plan.RightKey, next.KeepsLeft ? [] : next.Plan.LeftKey, _run);
+            _keys.Add(keys);
             open.Remove(next);
             foreach (var pause in next.Fill(keys)) yield return pause;
-            foreach (var sieve in next.Plan.LeftKey.Zip(keys, (part, all) => KeySieve.Of(part.Source, all?.Close())).OfType<KeySieve>())
-            {
-                _held += sieve.Keys.Bytes;
-                _run.Hold(sieve.Keys.Bytes);
-                Pass(sieve);
-            }
+            Array.ForEach(keys.Close(), Pass);
         }
 
         static bool Filters(TablePlan one, TablePlan other) =>

@@ -33,7 +33,7 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
     public bool KeepsRight => plan.Kind.HasFlag(JoinKind.Right);
 
     /// <inheritdoc cref="HashJoin.Fill"/>
-    public IEnumerable<Task?> Fill(KeyFilter?[] keys) => (_filled = new HashJoin(this, row, run)).Fill(RightRows(), keys);
+    public IEnumerable<Task?> Fill(JoinKeys keys) => (_filled = new HashJoin(this, row, run)).Fill(RightRows(), keys);
 
     /// <inheritdoc cref="HashJoin.OfBlocks"/>
     public BlockJoin? OfBlocks() => _filled?.OfBlocks();
@@ -113,7 +113,7 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
         var hashed = new HashJoin(this, row, run);
         try
         {
-            foreach (var pause in hashed.Fill(RightRows(), [])) yield return pause;
+            foreach (var pause in hashed.Fill(RightRows(), keys: null)) yield return pause;
             foreach (var wait in hashed.To(left)) yield return wait;
         }
         finally
@@ -132,7 +132,7 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
         for (var (most, hasMore) = (plan.FirstGathered!.Value, true); hasMore; most *= Growth)
         {
             var waiting = new RowFile(leftSlots, run, run.Host.StepBytes);
-            var keys = Array.ConvertAll(plan.RightKey, part => part.Source is Field ? new KeyFilter(run.Host.StepBytes) : null);
+            var keys = JoinKeys.Of(plan.LeftKey, plan.RightKey, run);
             try
             {
                 while ((isReadOnce || !Threshold.GatheredRows.IsReached(waiting.Count, most)) && (hasMore = rows.MoveNext()))
@@ -143,21 +143,23 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
 
                 // The steps before this one go on with the row as they have left it.
                 Cell[] last = [.. row];
-                _right.KeysOfLeft = [.. plan.RightKey.Zip(keys, (part, all) => KeySieve.Of(part.Source, all?.Close())).OfType<KeySieve>()];
+                _right.KeysOfLeft = keys.Close();
                 foreach (var wait in waiting.Count == 0 ? [] : Hashed(RowFlow.Paced(waiting.Read(row), run))) yield return wait;
                 last.CopyTo(row, 0);
             }
             finally
             {
+                _right.KeysOfLeft = [];
+                keys.Clear();
                 waiting.Clear();
             }
         }
     }
 
-    private void Gather(RowFile waiting, KeyFilter?[] keys)
+    private void Gather(RowFile waiting, JoinKeys keys)
     {
         waiting.Add(row);
-        for (var part = 0; part < keys.Length; part++) keys[part]?.Add(plan.LeftKey[part].Cells.Of(row));
+        keys.Add(row);
     }
 
     private IEnumerable<Task?> EachWithEach(IEnumerable<Task?> left, IEnumerable<Task?> right)

@@ -34,8 +34,7 @@ internal abstract record Expression(int At)
     /// <summary>Whether two bound expressions say the same, wherever they stand.</summary>
     public bool IsSameAs(Expression other) => (this, other) switch
     {
-        (Literal { Value: Postgres.PgValue one }, Literal another) => one.Equals(another.Value) && $"{one}" == $"{another.Value}",
-        (Literal one, Literal another) => ReferenceEquals(one.Value, another.Value) || SqlOrder.Compare(one.Value, another.Value) == 0,
+        (Literal one, Literal another) => Likeness.Holds(one.Value, another.Value),
         (Field one, Field another) => one.Slot == another.Slot,
         (Call one, Call another) => one.Name == another.Name && one.Distinct == another.Distinct && Equals(one.Detail, another.Detail)
             && one.Arguments.Length == another.Arguments.Length

@@ -17,6 +17,8 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 {
     private const int MaxDepth = 200, MaxParts = 1_000_000;
 
+    private readonly Dictionary<PgType, string> _rowTypes = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<string, int> _rowShapes = [];
     private int _depth, _parts, _names;
 
     public PgContext Context => context;
@@ -180,8 +182,19 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
             return Typed.Of(at, known, result);
 
         // The engine takes calls of one name for the same function.
-        var name = $"({function.Names} {string.Join(' ', arguments.Select(argument => argument.Type.Name))} {result.Name})";
+        var name = $"({function.Names} {string.Join(' ', arguments.Select(argument => NameOf(argument.Type)))} {result.Name})";
         return new Typed(new Call(at, name, Array.ConvertAll(arguments, argument => argument.Value)) { Function = function }, result);
+    }
+
+    /// <summary>All types of rows have one name, but a function may show their fields. So each list of fields gets a number.</summary>
+    private string NameOf(PgType type)
+    {
+        if ((type.Element ?? type) is not { Form: PgForm.Record } row) return type.Name;
+        if (_rowTypes.TryGetValue(type, out var known)) return known;
+        StatementState.CheckStack();
+        var shape = string.Join('\0', row.Fields.Select(field => $"{field.Name}\0{NameOf(field.Type)}"));
+        _rowShapes.TryAdd(shape, _rowShapes.Count);
+        return _rowTypes[type] = $"{type.Name}{_rowShapes[shape]}";
     }
 
     /// <summary>Empty: it fails, which counts only if a row needs the value.</summary>
