@@ -26,6 +26,7 @@ public sealed class LargeJoinSpecs
             ("sale s JOIN shop p ON p.id = s.shop JOIN shop near ON near.id = p.town WHERE near.town = 7", 60),
             ("sale s WHERE EXISTS (SELECT * FROM shop p WHERE p.id = s.shop AND p.town = 7)", 60),
             ("shop p WHERE NOT EXISTS (SELECT * FROM sale s WHERE s.shop = p.id AND s.id < 90)", 10),
+            ("shop p WHERE NOT EXISTS (SELECT * FROM sale s WHERE s.shop = p.id AND CAST(s.id AS INT) < 90)", 10),
             ("shop p WHERE (SELECT COUNT(*) FROM sale s WHERE s.shop = p.id AND s.id < 90) = 0", 10),
         ])
         {

@@ -37,6 +37,7 @@ public sealed class SharedWorkSpecs(Kennel kennel) : IClassFixture<Kennel>
             ($"SELECT count(*) FROM {a} WHERE EXISTS (SELECT 1 FROM {b} WHERE k = a.id AND txt::int > 0)", "39"),
             ($"SELECT count(*) FROM {a} WHERE EXISTS (SELECT 1 FROM {b} JOIN dog ON dog.id = txt::int WHERE k = a.id)", "39"),
             ($"SELECT sum((SELECT sum(x * x) FROM {b} WHERE k = a.id)) FROM {a}", "156"),
+            ($"SELECT sum((SELECT sum(x * v) FROM {b} WHERE k = a.id AND x + 1 > 2)) FROM {a}", "3900"),
             ($"SELECT sum((SELECT x FROM {b} WHERE k = a.id ORDER BY 100 / v LIMIT 1)) FROM {a}", "78"),
             ($"SELECT id FROM {a} WHERE n IN (SELECT 100 / v FROM {b} WHERE v > a.id)", "3"),
             ($"SELECT id FROM {a} WHERE EXISTS (SELECT 1 FROM {b} WHERE v > a.id AND 100 / v = n)", "3"),

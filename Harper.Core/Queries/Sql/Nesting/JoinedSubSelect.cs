@@ -29,15 +29,11 @@ internal sealed class JoinedSubSelect
     /// <summary>A run for one outer row may need only one record.</summary>
     public bool StopsEarly => InnerAggregates.All(call => call.Name is "MIN" or "MAX");
 
-    /// <summary>The join would compute something that can fail, also for rows that nobody asks for. No filter of keys keeps all of these away.</summary>
-    public bool MayFail => !Computed.All(value => Alternatives.NeverFails(WithAnswers(value)));
+    public SubSelectRisks Risks => field ??= new(_call, _inner, Computed);
 
-    /// <summary>It reads queries that are the same for all outer rows. These may fail, and so must not run before a row asks.</summary>
-    public bool ReadsQueries => _inner.Binder.SubSelects.Count > 0 || Array.Exists(_inner.Binder.Tables, table => table.Rows is not null);
-
-    private IEnumerable<Expression> Computed =>
+    private Expression[] Computed =>
     [
-        .. _call.Arguments, .. Conditions.Split(_inner.Where), .. _inner.Binder.Tables.Select(table => table.On).OfType<Expression>(),
+        .. Conditions.Split(_inner.Where), .. _inner.Binder.Tables.Select(table => table.On).OfType<Expression>(),
         .. _inner.Order.Select(term => term.Value), .. InnerAggregates.Select(call => call.Arguments[0]),
 
         // A single value is computed where the sub-select stood. But the constants that it compares for no rows are computed with the plan.
@@ -111,14 +107,6 @@ internal sealed class JoinedSubSelect
 
         static bool IsSmall(Call call) => OuterTies.IsFixed(call) && (Aggregates.Merging(call) is not null || call.Name is Postgres.PgAggregates.ExactSum);
     }
-
-    /// <summary>Reading the result of an aggregate, or of a sub-select that has run before, cannot fail. So only their arguments are left.</summary>
-    private Expression WithAnswers(Expression value) => value.Replace(part =>
-        part is Call call && ((call.Detail is SubSelect { IsForEachRow: false } sub && !MayGiveTooMany(sub)) || Aggregates.Is(call))
-            ? Of("COALESCE", [new Field(call.At, 0, 0, "", null), .. call.Arguments.Select(WithAnswers)]) : null);
-
-    private static bool MayGiveTooMany(SubSelect sub) =>
-        sub is { Query.Kind: SubQueryKind.Value, Rows: not SelectSource { Select: { IsGrouped: true, Keys: [] } or { Limit: 1 } } };
 
     private (BoundTable Table, double Rows) TableOf(List<Expression> grouping)
     {

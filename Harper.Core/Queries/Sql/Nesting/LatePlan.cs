@@ -61,6 +61,7 @@ internal sealed class LatePlan
         var early = SubSelects.FindAll(sub => !sub.IsForEachRow && !unread.Contains(sub));
         foreach (var sub in early) await sub.PrepareAsync().ConfigureAwait(false);
         if (_matching?.IsDue() == true && await _matching.PlanAsync(select => Plan(select, [])).ConfigureAwait(false) is { } matched) return matched;
+        foreach (var risks in MayJoin ? new SubSelectJoins(_written, _first).WorthTrying() : []) await risks.TryAsync().ConfigureAwait(false);
         var isSame = unread.Count > 0 || (early.Count == 0 && !_written.UsesOuter);
         return _last = _state.WithValues(() => Joined(isSame ? _first : Plan(Narrowed(_lifted), []), unread, Narrowed));
     }

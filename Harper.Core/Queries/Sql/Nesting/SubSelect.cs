@@ -50,6 +50,9 @@ internal sealed class SubSelect : ILateValue
     /// <summary>It takes values from the row. Otherwise it runs before its SELECT is planned.</summary>
     public bool IsForEachRow { get; }
 
+    /// <summary>The outcome of <see cref="SubSelectRisks.TryAsync"/>; null: it has not run.</summary>
+    public bool? HasPassedTrial { get; set; }
+
     public SubQuery Query { get; }
 
     public RowSource Rows => _rows;

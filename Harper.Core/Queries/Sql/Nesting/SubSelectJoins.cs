@@ -42,6 +42,18 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
             select sub).Take(MostJoins),
     ];
 
+    /// <summary>The sub-selects that could be joins after a trial, and whose runs would cost more than that.</summary>
+    public List<SubSelectRisks> WorthTrying() =>
+    [
+        .. (from call in Conditions.Split(@select.Where).Concat(@select.Shown).SelectMany(value => value.Parts()).OfType<Call>()
+            let sub = call.Detail as SubSelect
+            where sub is { IsForEachRow: true, Query.Kind: not SubQueryKind.List }
+            let joined = JoinedSubSelect.Of(call, isNegated: false, 0, @select.Binder)
+            where joined is { Risks.CanBeTried: true } && Pays(joined, sub.Rows.Records)
+            where joined.Searched is null || Math.Min(OuterRows, Wanted ?? OuterRows) * JoinCosts.Run > sub.Rows.Records
+            select joined.Risks).Take(MostJoins),
+    ];
+
     /// <summary>Null: no sub-select gains from being a join.</summary>
     /// <param name="sets">Those of <see cref="LargeSets"/>, which have not run.</param>
     public (BoundSelect Select, IEnumerable<SubSelect> Joined)? Rewritten(List<SubSelect> sets)
@@ -104,14 +116,14 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
         var sub = (SubSelect)call.Detail!;
         if (!isDue && (!sub.IsForEachRow || _joins.Count >= MostJoins)) return null;
         if (JoinedSubSelect.Of(call, isNegated, select.Binder.Tables.Length + _joins.Count, select.Binder) is not { } joined) return null;
-        if (!isDue && (joined.MayFail || (joined.ReadsQueries && (isGuarded || _filtersLate)) || !Pays(joined, sub.Rows.Records))) return null;
+        if (!isDue && (joined.Risks.MayFail || (joined.Risks.ReadsQueries && (isGuarded || _filtersLate)) || !Pays(joined, sub.Rows.Records))) return null;
         var (table, value, innerRows) = joined.Plan();
         var asking = Math.Min(OuterRows, ManyPartners * Wanted ?? OuterRows);
         var isLeftFirst = (asking < innerRows / 2) == (Threshold.JoinsPassedOver.Detours(1) == 0);
         _joins.Add(table with
         {
             Kind = kind,
-            Method = isLeftFirst || joined.ReadsQueries ? JoinMethod.LeftFirst : JoinMethod.RightFirst,
+            Method = isLeftFirst || joined.Risks.ReadsQueries ? JoinMethod.LeftFirst : JoinMethod.RightFirst,
             FirstGathered = (isDue ? null : Wanted) + JoinMethods.LeastGathered ?? double.PositiveInfinity,
             KeepsOrder = !select.TakesAnyOrder,
             ReadingCost = innerRows * JoinCosts.Hold,

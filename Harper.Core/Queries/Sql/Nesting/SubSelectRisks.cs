@@ -1,0 +1,65 @@
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Nesting;
+
+/// <summary>What could fail if a sub-select became a join. That computes also rows which nobody asks for, and no filter of keys keeps them all away.</summary>
+/// <param name="computed">The expressions of the inner SELECT that the join would compute.</param>
+internal sealed class SubSelectRisks(Call call, BoundSelect inner, Expression[] computed)
+{
+    private static readonly Field Harmless = new(0, 0, 0, "", null);
+
+    private readonly SubSelect _sub = (SubSelect)call.Detail!;
+
+    public bool MayFail => !IsSafe(_sub.HasPassedTrial is true ? [] : null);
+
+    /// <summary>It reads queries that are the same for all outer rows. These may fail, and so must not run before a row asks.</summary>
+    public bool ReadsQueries => inner.Binder.SubSelects.Count > 0 || Array.Exists(inner.Binder.Tables, table => table.Rows is not null);
+
+    /// <summary>All that may fail depends on one table alone, which is whole in this node's snapshot.</summary>
+    public bool CanBeTried => _sub.HasPassedTrial is null && inner.Binder.Tables is [{ Rows: null } only] && only.Definition.Allows(TableFeature.IndexAlone)
+        && MayFail && IsSafe([]);
+
+    /// <summary>Computes what may fail for every record. If nothing fails here, nothing does in any plan.</summary>
+    public async ValueTask TryAsync()
+    {
+        var (state, tried) = (inner.Binder.Scope.State, new List<Expression>());
+        if (!CanBeTried || !IsSafe(tried)) return;
+        var counts = tried.ConvertAll(value => new SelectItem(new Call(value.At, "COUNT", [value]), ""));
+        var select = new BoundSelect(inner.Binder, counts, null) { Names = [.. counts.Select(item => item.Name)], IsGrouped = true, SkipsAttributes = true };
+        try
+        {
+            await state.ReadAsync(new SelectSource(new SelectPlanner(select, state.Run).Plan(), [], state.Run), _ => true).ConfigureAwait(false);
+            _sub.HasPassedTrial = true;
+        }
+        catch (OperationError error) when (error.Status is 400 or 413)
+        {
+            _sub.HasPassedTrial = false;
+        }
+    }
+
+    /// <param name="tried">Takes the parts for which a trial must answer; null: there is no trial.</param>
+    private bool IsSafe(List<Expression>? tried) =>
+        Array.TrueForAll(call.Arguments, Alternatives.NeverFails) && Array.TrueForAll(computed, value => Alternatives.NeverFails(Doubtful(value, tried)));
+
+    /// <summary>The expression without the parts that are tried, and without results that it only reads.</summary>
+    private static Expression Doubtful(Expression value, List<Expression>? tried) => value.Replace(part =>
+    {
+        if (part is not Call own) return part;
+        if (IsResult(own)) return new Call(own.At, "COALESCE", [Harmless, .. own.Arguments.Select(argument => Doubtful(argument, tried))]);
+        if (tried is null || !IsOfRecord(own)) return null;
+        if (Alternatives.NeverFails(own)) return own;
+        tried.Add(own);
+        return Harmless;
+    });
+
+    private static bool IsOfRecord(Call value) =>
+        value.Parts().OfType<Call>().All(part => part.Detail is null && !Aggregates.Is(part) && !Formulas.IsRandom(part));
+
+    /// <summary>A sub-select that stands for one value fails where it is read, if it has several rows.</summary>
+    private static bool IsResult(Call part) => Aggregates.Is(part) || part.Detail is SubSelect { IsForEachRow: false }
+        and ({ Query.Kind: not SubQueryKind.Value } or { Rows: SelectSource { Select: { IsGrouped: true, Keys: [] } or { Limit: 1 } } });
+}
