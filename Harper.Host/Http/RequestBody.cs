@@ -98,20 +98,33 @@ internal sealed class RequestBody : IDisposable
         while (true)
         {
             var read = await reader.ReadAsync(cancellation).ConfigureAwait(false);
-            var total = (_file?.Position ?? _length) + read.Buffer.Length;
-            if (total > _most) throw TooLarge(_most);
-            if (_file is null && (total > MemoryBytes || !TryReserve(total, Math.Min(claimed, MemoryBytes))))
-                await MakeRoomAsync(folder, _length > 0 ? Bytes : read.Buffer.First, total, claimed, cancellation).ConfigureAwait(false);
-            if (_file is { } file) await WriteAsync(file, read.Buffer, cancellation).ConfigureAwait(false);
-            else
+            try
             {
-                read.Buffer.CopyTo(_buffer.AsSpan(_length));
-                _length = (int)total;
+                await AppendAsync(read.Buffer, claimed, folder, cancellation).ConfigureAwait(false);
             }
-            reader.AdvanceTo(read.Buffer.End);
+            finally
+            {
+                // Kestrel breaks a connection whose read is left open, and the client's next request with it.
+                reader.AdvanceTo(read.Buffer.End);
+            }
+
             if (!read.IsCompleted) continue;
             if (_file is not null) _mapped = new MappedBody(_file);
             return;
+        }
+    }
+
+    private async ValueTask AppendAsync(ReadOnlySequence<byte> bytes, long claimed, string folder, CancellationToken cancellation)
+    {
+        var total = (_file?.Position ?? _length) + bytes.Length;
+        if (total > _most) throw TooLarge(_most);
+        if (_file is null && (total > MemoryBytes || !TryReserve(total, Math.Min(claimed, MemoryBytes))))
+            await MakeRoomAsync(folder, _length > 0 ? Bytes : bytes.First, total, claimed, cancellation).ConfigureAwait(false);
+        if (_file is { } file) await WriteAsync(file, bytes, cancellation).ConfigureAwait(false);
+        else
+        {
+            bytes.CopyTo(_buffer.AsSpan(_length));
+            _length = (int)total;
         }
     }
 
