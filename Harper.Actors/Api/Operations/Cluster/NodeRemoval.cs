@@ -154,11 +154,17 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
     {
         var known = membership.View.Current;
         if (known.Plan.Find(name) is not { } peer || !MayHold(peer)) return false;
+
+        // Without gossip no other node hears of the removal, so that of a node which was never met only deletes a route.
+        if (!known.Settings.Databases.Gossips && !WasMet(name)) return false;
         var (own, links) = (known.Records.Find(known.Settings.Self), peer.Links.Values);
         return known.Settings is not { IsLeaf: false, Databases: { Listed: null, Sharded.IsEmpty: true } } || Drains.Life.Facts.IsCopying
             || own is { Replicates.IsDirectional: true } || own?.TermsWith(name) is { Subscriptions: not null } or { Flow.IsDirectional: true }
             || spread.All.Any(table => table.IsAttached) || !links.All(link => link.Sends.And(link.Receives).Includes(TableFilter.All));
     }
+
+    private bool WasMet(NodeName name) => spread.Peers.KnowsDraining(name) is not null || Drains.Life.Parts.Databases.All
+        .Select(database => database.Engine.Positions).Any(positions => positions.Through.ContainsKey(name) || positions.Confirmed.ContainsKey(name));
 
     /// <summary>The holders of each table that a peer shares with other nodes; null: it does not answer.</summary>
     private async Task<List<(string Table, NodeName Holder)>?> SharesKnownToAsync(PeerPlan peer, CancellationToken cancellation)
