@@ -56,9 +56,23 @@ public sealed class JoiningSpecs : IAsyncDisposable
         await _cluster.StartAsync();
         await MixedCluster.IntroduceAsync(third, ours);
         await _cluster.UntilMeshedAsync("system");
+        await UntilOriginalsStreamAsync(original, third);
         await WritesCrossAsync();
         await MembersAreEqualAsync();
-        Assert.NotNull(original);
+    }
+
+    /// <summary>One original never gets a row that another writes during their first copy. So each writes until one of its rows has crossed.</summary>
+    private async Task UntilOriginalsStreamAsync(TestNode one, TestNode other)
+    {
+        foreach (var (from, to, table) in new[] { (one, other, "forth"), (other, one, "back") })
+        {
+            await _cluster.Nodes[0].CallAsync(new { operation = "create_table", database = "data", table, primary_key = "id" });
+            await _cluster.UntilAsync("the originals stream to each other", async () =>
+            {
+                await from.RunAsync(new { operation = "insert", database = "data", table, records = new[] { new { id = Guid.NewGuid() } } });
+                return await MixedCluster.CountAsync(to, "data", table) > 0;
+            });
+        }
     }
 
     /// <summary>A row written on each node is read on each.</summary>
