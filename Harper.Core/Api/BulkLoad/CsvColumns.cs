@@ -83,10 +83,19 @@ public sealed class CsvColumns
             var attribute = table?.Find(name);
             if (table is not null && attribute is null && table.Attributes.FirstOrDefault(known => known.Name != table.PrimaryKey && Letters(known.Name) == Letters(name)) is { } like && !written.Contains(like.Name))
                 notes.Add($"Column '{name}' is a new attribute, beside the table's '{like.Name}': if they are one, say 'columns': {{\"{cell}\": \"{like.Name}\"}}");
-            var found = table is { SchemaDefined: false } && attribute is { Born: 0, Assigned: AssignedTime.None } ? KindOf(attribute.Type) : ColumnKind.Any;
-            columns.Add(new CsvColumn(name, found == ColumnKind.Any ? attribute?.Type : null) { Written = cell, Found = found });
+            columns.Add(new CsvColumn(name, attribute?.Type) { Written = cell });
         }
         return new CsvColumns(columns.DrainToImmutable(), notes.DrainToImmutable()) { SecondLine = unnamed.SecondLine };
+    }
+
+    /// <summary>Marks the types that an import has declared. Only a load that surveys its file heeds <see cref="CsvColumn.Found"/>.</summary>
+    internal CsvColumns WithFoundTypes(TableDefinition? table)
+    {
+        return table is { SchemaDefined: false } ? new CsvColumns([.. All.Select(Marked)], Notes) { SecondLine = SecondLine } : this;
+
+        CsvColumn Marked(CsvColumn column) =>
+            KindOf(column.Type) is not ColumnKind.Any and var kind && table.Find(column.Name!) is { Born: 0, Assigned: AssignedTime.None }
+                ? column with { Type = null, Found = kind } : column;
     }
 
     /// <summary>The columns with the types that the caller named.</summary>
