@@ -55,7 +55,8 @@ internal sealed class PostgresComposition(HarperConfig config)
 
     private HttpListenerOptions Listener(ConfigKey key, ListenAddress address, ConnectionDelegate serve) =>
         new(key.Path,
-            address) { Protocol = serve, MaxConnections = config.Get<long>(ConfigCatalogue.PostgresConnections), OwnThreads = 0, UnreadBytes = 64 << 10 };
+            address)
+        { Protocol = serve, MaxConnections = config.Get<long>(ConfigCatalogue.PostgresConnections), OwnThreads = 0, UnreadBytes = 64 << 10 };
 
     private async Task ServeAsync(ConnectionContext connection, bool isPrivate, Func<Task>? secure)
     {

@@ -88,7 +88,8 @@ internal sealed class OurReceivingEnd(SimulatedSession session, SimulatedNode no
         switch (effect)
         {
             case ReceivingEffect.Send send: session.ToSender.Enqueue(ControlFrameCodec.Encode(send.Frame)); break;
-            case ReceivingEffect.Apply apply: _waiting.Enqueue(apply);
+            case ReceivingEffect.Apply apply:
+                _waiting.Enqueue(apply);
                 Commit(); break;
             case ReceivingEffect.AskTurn ask:
                 var isFirst = ask.Copy

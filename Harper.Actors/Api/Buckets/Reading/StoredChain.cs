@@ -33,7 +33,8 @@ internal sealed class StoredChain(SealedBucket bucket, ChainHead newest)
             try
             {
                 return new StoredChain(
-                    bucket, Segment.Read(await bucket.ReadAsync(ObjectNames.Segment(id, number), cancellation).ConfigureAwait(false)).Head) { Damage = damage };
+                    bucket, Segment.Read(await bucket.ReadAsync(ObjectNames.Segment(id, number), cancellation).ConfigureAwait(false)).Head)
+                { Damage = damage };
             }
             catch (InvalidDataException broken)
             {

@@ -52,8 +52,11 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
         if (naming.Url is not null) await ProbeAsync(naming, cancellation).ConfigureAwait(false);
         await bucket.NameAsync(naming).ConfigureAwait(false);
         var answers = await Task.WhenAll(Parts.Others.Deciding.Select(async peer =>
-            new { Node = peer.Value,
-                Reason = await bucket.Peers.CallAsync(peer, bucket.Word, bucket.Offer, cancellation).ConfigureAwait(false) })).ConfigureAwait(false);
+            new
+            {
+                Node = peer.Value,
+                Reason = await bucket.Peers.CallAsync(peer, bucket.Word, bucket.Offer, cancellation).ConfigureAwait(false)
+            })).ConfigureAwait(false);
         var left = Array.FindAll(answers, answer => answer.Reason is not null);
         var incomplete = left.Length == 0 ? null : string.Join("; ", left.Select(answer => $"{answer.Node} has not followed: {answer.Reason}"));
         var nodes = $"{answers.Length + 1 - left.Length} of {answers.Length + 1} nodes";

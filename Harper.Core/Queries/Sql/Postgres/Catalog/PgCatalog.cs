@@ -108,8 +108,11 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         : name.Among(DefinitionsOf(schema), table => table.Name.Value) is [var only] ? TableOf(schema, only) : null;
 
     private IEnumerable<TableDefinition> DefinitionsOf(string schema) =>
-        from catalog in Seen where catalog.Database.Value == schema from table in catalog.Tables.Values where Sight.Sees(
-            catalog.Database, table.Name) select table;
+        from catalog in Seen
+        where catalog.Database.Value == schema
+        from table in catalog.Tables.Values
+        where Sight.Sees(catalog.Database, table.Name)
+        select table;
 
     private PgTable TableOf(string schema, TableDefinition table) =>
         _tables.GetOrAdd((new DatabaseName(schema), table.Name), key => new PgTable(key.Item1, table, host));

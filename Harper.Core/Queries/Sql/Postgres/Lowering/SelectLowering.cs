@@ -36,7 +36,11 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select)
         var keys = select.Groups.Select(term => ofGroups.Lower(term, "GROUP BY")).SelectMany(key => key.Fields ?? [key]).ToList();
         Check(order.ConvertAll(term => term.Value), on, keys, terms);
         var query = Lowered.Of(outputs, from, where)
-            .Query with { Having = having, GroupBy = [.. keys.Select(terms.Engine), .. keys.SelectMany(key => key.Dependents)] };
+            .Query with
+        {
+            Having = having,
+            GroupBy = [.. keys.Select(terms.Engine), .. keys.SelectMany(key => key.Dependents)],
+        };
 
         // The engine computes a term of the order apart from its column, which chance would show.
         if (_lists.Count > 0 || order.Exists(term => term.Value.IsVolatile && terms.PlaceOf(term.Value) > 0))
