@@ -193,6 +193,59 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Equal("error 22000; ready I", await probe.AskAsync("SELECT sum(m) FROM far"));
     }
 
+    [Theory]
+    [InlineData("grouped", "SELECT count(*) FROM grouped GROUP BY n")]
+    [InlineData("sorted", "SELECT id FROM sorted WHERE id > 1000 ORDER BY n")]
+    [InlineData("joined", "SELECT count(b.n) FROM dog a LEFT JOIN joined b ON b.id = a.id + 1049 WHERE a.id = 1")]
+    [InlineData("beside", "SELECT count(n) FROM beside, generate_series(id, id) g WHERE id > 1000")]
+    [InlineData("deleted", "DELETE FROM deleted WHERE n IS NOT NULL")]
+    public async Task A_misfit_that_a_spread_table_takes_after_its_check_should_be_an_error_at_once(string table, string sql)
+    {
+        await _node.CallAsync(new { operation = "create_table", table, primary_key = "id", residency = new { replicateTo = 0 } });
+        await _node.CallAsync(new { operation = "insert", table, records = Enumerable.Range(1, 1100).Select(id => new { id, n = id }) });
+        using var probe = await LogInAsync(_node.Address);
+        Assert.Equal("7", await RowsAsync(probe, $"SELECT id FROM {table} WHERE n = 7"));
+        Assert.Equal("7|0", await RowsAsync(probe, $"SELECT count(*), count(n) FROM dog a LEFT JOIN {table} b ON b.n = -a.id WHERE a.id < 8"));
+        await OverHttpAsync($"UPDATE {table} SET n = @[700] WHERE id = 1050");
+        Assert.Equal("error 22000; ready I", await probe.AskAsync(sql));
+    }
+
+    [Fact]
+    public async Task A_misfit_from_a_node_with_an_older_schema_should_be_an_error_at_once()
+    {
+        var prefix = Loopback.TakePrefix();
+        await using LocalNode newer = new(prefix + ".1", ("POSTGRES_PORT", "5432")), older = new(prefix + ".2");
+        await Task.WhenAll(StartAsync(newer, "Int"), StartAsync(older, "Float"));
+        var authorization = new { username = "admin", password = SecuredNode.Password };
+        await newer.CallAsync(new { operation = "add_node", url = $"ws://{older.Address}:9933", authorization });
+        using var probe = await LogInAsync(newer.Address);
+        await probe.AskAsync("INSERT INTO late SELECT g, g, g, g FROM generate_series(1, 1100) g");
+        Assert.Equal("7", await RowsAsync(probe, "SELECT id FROM late WHERE a = 7 AND b = 7 AND c = 7"));
+        await older.CallAsync(new { operation = "insert", table = "late", records = new[] { new { id = 2000, a = 7.5, b = 7.5, c = 7.5 } } });
+        await Wait.UntilAsync(async () => await RowsAsync(probe, "SELECT id FROM late WHERE id = 2000") == "2000", "the record has crossed");
+        foreach (var sql in (string[])["id FROM late WHERE a BETWEEN 7 AND 8", "id FROM late ORDER BY b LIMIT 9", "count(*) FROM late GROUP BY c"])
+            Assert.Equal((sql, "error 22000; ready I"), (sql, await probe.AskAsync("SELECT " + sql)));
+
+        static async Task StartAsync(LocalNode node, string type) => await (await node.StartAndWaitAsync()).CallAsync(Writing.WritingNode
+            .Declaring($"type late @table {{ id: Long @primaryKey  a: {type} @indexed  b: {type} @indexed  c: {type} }}").Deployment("late"));
+    }
+
+    [LongRunFact]
+    public async Task An_old_fraction_in_a_large_index_should_be_an_error_where_its_record_is_taken()
+    {
+        await DeclareAsync("Float");
+        using var probe = await LogInAsync(_node.Address);
+        for (var from = 0; from <= 200_000; from += 5000) await probe.AskAsync($"INSERT INTO vast SELECT g, g FROM generate_series({from}, {from + 4999}) g");
+        await probe.AskAsync("UPDATE vast SET n = 7000.5 WHERE id = 7000");
+        await DeclareAsync("Int");
+        Assert.Equal("7", await RowsAsync(probe, "SELECT id FROM vast WHERE n = 7"));
+        foreach (var rest in (string[])["WHERE n BETWEEN 6999 AND 7001", "GROUP BY n"])
+            Assert.Equal("error 22000; ready I", await probe.AskAsync("SELECT count(*) FROM vast " + rest));
+
+        Task DeclareAsync(string type) =>
+            _node.CallAsync(Writing.WritingNode.Declaring($"type vast @table {{ id: Long @primaryKey  n: {type} @indexed }}").Deployment("vast"));
+    }
+
     [Fact]
     public async Task A_table_as_an_import_makes_it_should_have_days_and_whole_numbers_and_no_misspelt_column()
     {
@@ -239,6 +292,9 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         using var probe = await LogInAsync(_node.Address);
         await probe.AskAsync("INSERT INTO event SELECT g, g, 'w' || g, to_timestamp(g) FROM generate_series(1, 2000) g");
         Assert.Equal("2000", await RowsAsync(probe, "SELECT id FROM event ORDER BY n DESC LIMIT 1"));
+
+        // After a commit the column has a guard, which must leave it its index.
+        await probe.AskAsync("UPDATE event SET word = 'last' WHERE id = 2000");
         foreach (var clause in (string[])
         [
             "WHERE id = '5'", "WHERE id = ANY ('{1,2}')", "WHERE n < 2.5", "WHERE word LIKE 'w123%'", "WHERE at > now() - interval '1 day'",

@@ -16,7 +16,7 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
     /// <summary>No index shows a fraction, and a search by an index must not wait for the scan of more records.</summary>
     private const int MostRecordsForFractions = 200_000;
 
-    private static readonly TimeSpan LifeWhenSpread = TimeSpan.FromMinutes(1), PauseAfterDeadline = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan LifeWhenSpread = TimeSpan.FromMinutes(1), PauseAfterDeadline = TimeSpan.FromMinutes(10), Rest = TimeSpan.FromMinutes(1);
     private static readonly ConditionalWeakTable<TableDefinition, ConcurrentDictionary<string, Finding>> Findings = [];
 
     private readonly ConcurrentDictionary<string, Finding> _findings = Findings.GetOrCreateValue(table.Definition);
@@ -26,14 +26,65 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
     public async ValueTask JudgeAsync(PgStatement statement)
     {
         var tested = TestedBy(statement).Select(name => name.Value).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var summary = SummaryIn(statement, tested);
+        var showsEnds = summary is { Where: null, Having: null, Groups: [], From: PgFrom.Table } && summary.Items.TrueForAll(item =>
+            item.Value is PgTerm.Function { Name: "min" or "max", Arguments: [PgTerm.Named], Filter: null, Over: null });
         foreach (var column in table.Columns.Where(column => !column.IsGenerated && !column.Attribute.IsPrimaryKey && column.Fits(Sorts.None)))
         {
-            var found = _findings.TryGetValue(column.Name, out var known) && Holds(known, column) ? known
-                : tested.Contains(column.Name) && table.MayRead(column) ? await FindAsync(column).ConfigureAwait(false) : null;
+            var isTested = tested.Contains(column.Name) && table.MayRead(column);
+            var found = _findings.TryGetValue(column.Name, out var known) && Holds(known, column) ? known : null;
+            var isCertain = IsCertain(found);
+            if (isTested && !isCertain && (found is null || (found.Sorts is not null && (summary is not null || HasRested(found, column)))))
+            {
+                var skipsFractions = summary is null ? table.Records > MostRecordsForFractions : showsEnds;
+                found = await FindAsync(column, skipsFractions).ConfigureAwait(false);
+                isCertain = summary is null ? IsCertain(found) : found.Sorts is not null;
+            }
 
             // If the holders could not tell, a scan in place of their index would fail too.
-            column.IsDoubted = found?.Sorts is { } sorts ? !column.Fits(sorts) : found is null || !column.Attribute.Indexed;
+            var mayFit = found?.Sorts is { } sorts ? column.Fits(sorts) : found is not null && column.Attribute.Indexed;
+            column.IsDoubted = !mayFit || !(isCertain || isTested);
+            column.Guard = column.IsDoubted || isCertain ? null : value => Check(column, value);
         }
+    }
+
+    private static bool IsAggregate(PgTerm term) => term is PgTerm.Function call
+        && (AggregateLowering.Takes(call) || call.Arguments.OfType<PgTerm.Function>().Any(AggregateLowering.Takes));
+
+    /// <summary>A SELECT that sums up the whole table. Asking again costs it less than a guard, which neither blocks nor holders can run.</summary>
+    private PgQuery.Select? SummaryIn(PgStatement statement, HashSet<string> tested) => statement switch
+    {
+        PgStatement.Explain explain => SummaryIn(explain.Inner, tested),
+        PgStatement.Read { Query: PgQuery.Select { With: [], From: PgFrom.Table or PgFrom.Join } select }
+            when (select is not { Groups: [], Distinct: null } || select.Items.Exists(item => IsAggregate(item.Value)))
+                && (select.Where is null || (statement.Tables.Count == 1 && !tested.Overlaps(Searchable()))) => select,
+        _ => null,
+    };
+
+    private IEnumerable<string> Searchable() => table.Indexes.Select(index => index.Columns[0].Name);
+
+    private bool IsCertain(Finding? found) => found is { Sorts: not null, Commits: not null, IsPartial: false } && found.Commits == _commits;
+
+    /// <summary>Whether statements have seen no commit for a while, so that a new finding is likely to last.</summary>
+    private bool HasRested(Finding found, PgColumn column)
+    {
+        if (found.Commits == _commits) return false;
+        if (found.LastSeen == _commits) return _now >= found.Until;
+        _findings.TryUpdate(column.Name, found with { LastSeen = _commits, Until = _now + Rest }, found);
+        return false;
+    }
+
+    private void Check(PgColumn column, object value)
+    {
+        var sort = value switch
+        {
+            string => Sorts.Text,
+            double number => (long)number == number ? Sorts.Whole : Sorts.Fraction,
+            _ => ValueSample.SortOf(SqlCodec.Encode(value)),
+        };
+        if (column.Fits(sort)) return;
+        _findings.TryRemove(column.Name, out _);
+        throw column.Misfit(value);
     }
 
     /// <summary>The names that gain from indexes and blocks. Checking costs little where a value is only shown, or its record is found by its key.</summary>
@@ -57,16 +108,17 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
         _ => false,
     };
 
-    /// <summary>Writes keep to a declared type, so a column that has fitted it once goes on fitting.</summary>
+    /// <summary>This node's writes keep to a declared type, so a column that has fitted it once is likely to fit still.</summary>
     private bool Holds(Finding found, PgColumn column) => found.Sorts is not { } sorts ? _now < found.Until
         : (!column.IsUndeclared && column.Fits(sorts)) || (_commits is null ? _now < found.Until : found.Commits == _commits);
 
-    private async Task<Finding> FindAsync(PgColumn column)
+    private async Task<Finding> FindAsync(PgColumn column, bool skipsFractions)
     {
         var (use, sorts, isIndexed) = (new TableUse(table, asking), Sorts.None, column.Attribute.Indexed && _commits is not null);
         var value = use.Stored(column.Name);
         List<Expression> ends = [new Call(0, "MIN", [value]), new Call(0, "MAX", [value])];
-        if (column.Type.Form == PgForm.Whole && !(isIndexed && table.Records > MostRecordsForFractions))
+        var isPartial = column.Type.Form == PgForm.Whole && isIndexed && skipsFractions;
+        if (column.Type.Form == PgForm.Whole && !isPartial)
             ends.Add(new Call(0, "MAX", [new Call(0, "ABS", [new Call(0, "%", [value, new Literal(0, 1d)])])]));
         try
         {
@@ -88,9 +140,11 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
             throw;
         }
 
-        return _findings[column.Name] = new Finding(sorts, _commits, _now + LifeWhenSpread);
+        return _findings[column.Name] = new Finding(sorts, _commits, _now + LifeWhenSpread, isPartial);
     }
 
     /// <param name="Sorts">Null: the query has not come to its end.</param>
-    private sealed record Finding(Sorts? Sorts, long? Commits, DateTimeOffset Until);
+    /// <param name="IsPartial">It has not looked for fractions.</param>
+    /// <param name="LastSeen">The commits at the latest statement that found it outdated.</param>
+    private sealed record Finding(Sorts? Sorts, long? Commits, DateTimeOffset Until, bool IsPartial = false, long? LastSeen = null);
 }

@@ -61,6 +61,9 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
     /// <summary>A value beyond the sample may not fit.</summary>
     public bool IsDoubted { get; set; }
 
+    /// <summary>Set where the values are likely to fit. They stay bare, so that indexes serve, and this throws for a misfit in a row that is taken.</summary>
+    public Action<object>? Guard { get; set; }
+
     public bool IsUndeclared => attribute.Type is null or "Any";
 
     /// <summary>Neither a declaration nor an index tells of the values beyond the sample.</summary>
@@ -94,7 +97,7 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
         (PgForm.Float, double or BigInteger) => PgValue.Float(stored),
         (PgForm.Truth, bool) or (PgForm.Whole, BigInteger) or (PgForm.Time, SqlDate or double) => stored,
         (PgForm.Time, string) when DateFunctions.AsTime(stored) is double time => time,
-        _ => throw PgValue.Misfit(stored, $"of type {Type}, as the column \"{Name}\" is"),
+        _ => throw Misfit(stored),
     };
 
     public object? Stored(object? value, PgType type, PgContext context) => value is null ? IsRequired ? throw Missing() : null : type.Form switch
@@ -123,6 +126,8 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
             && PgValue.Text(old) == text => old,
         _ => now,
     };
+
+    public OperationError Misfit(object stored) => PgValue.Misfit(stored, $"of type {Type}, as the column \"{Name}\" is");
 
     public OperationError Missing() => PgError.Of("23502", $"null value in column \"{Name}\" violates not-null constraint");
 

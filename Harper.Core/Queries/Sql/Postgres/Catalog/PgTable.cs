@@ -55,7 +55,7 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
     /// <summary>Those that the statement's snapshot has; null: other nodes hold records too.</summary>
     public long? Commits => definition.Allows(TableFeature.IndexAlone) ? host.Scope.View(database).StoreOf(definition)?.Commits : null;
 
-    public bool IsWhollySampled => _sample is { IsWhole: true } && _sample.Commits == Commits;
+    public bool IsWhollySampled => _sample is { IsWhole: true, Commits: not null } && _sample.Commits == Commits;
 
     /// <summary>It has no schema and only its key, so its first write names its columns.</summary>
     public bool IsBare => !definition.SchemaDefined && definition.Attributes.All(one => one.IsPrimaryKey || one.Assigned != AssignedTime.None);

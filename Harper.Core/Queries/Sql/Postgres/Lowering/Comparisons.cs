@@ -48,13 +48,14 @@ internal sealed class Comparisons(PgScope scope)
     }
 
     /// <summary>A numeric as the engine compares it with stored numbers; null: that could give another answer.</summary>
-    private static Typed? AsStored(Typed side) => side.Value switch
+    private Typed? AsStored(Typed side) => side.Value switch
     {
         _ when side.Type.IsInteger => side,
         Literal { Value: null } => side,
         Literal { Value: PgNumeric { Scale: 0 } whole } when whole.Digits.GetBitLength() < 900 => Of(side.At, SqlValue.Whole(whole.Digits), PgType.Int8),
         Literal { Value: PgNumeric { Scale: < 20 } number } when number.Digits.GetBitLength() < 49 => Of(side.At, number.ToDouble(), PgType.Float8),
-        Call { Arguments: [Column column] } when side is { Type.Form: PgForm.Numeric, Origin.Column.IsComparable: true } => new Typed(column, PgType.Int8),
+        Call { Arguments: [Column column] } when side is { Type.Form: PgForm.Numeric, Origin.Column: { IsComparable: true } stored }
+            && (stored.Guard is null || _statement.Guards.ContainsKey(column.Table[0])) => new Typed(column, PgType.Int8),
         _ => null,
     };
 

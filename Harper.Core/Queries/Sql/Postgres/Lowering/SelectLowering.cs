@@ -35,7 +35,7 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select)
         var (order, on) = (terms.Order(select.Order), select.Distinct?.ConvertAll(term => terms.Lower(term, "DISTINCT ON")) ?? []);
         var keys = select.Groups.Select(term => ofGroups.Lower(term, "GROUP BY")).SelectMany(key => key.Fields ?? [key]).ToList();
         Check(order.ConvertAll(term => term.Value), on, keys, terms);
-        var query = Lowered.Of(outputs, from, where)
+        var query = Lowered.Of(outputs, from, outer.Statement.Guarded(from, where))
             .Query with
         {
             Having = having,
