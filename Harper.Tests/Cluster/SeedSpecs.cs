@@ -97,6 +97,7 @@ public sealed class SeedSpecs
         {
             await third.CallAsync(new { operation = "remove_node", hostname = node.Address, force });
             await UntilAsync(node, "removed");
+            await node.DrainAsync();
             await node.StopAsync();
             await node.StartAgainAsync();
             await UntilAsync(node, state);

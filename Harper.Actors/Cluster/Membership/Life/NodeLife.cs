@@ -15,6 +15,7 @@ internal sealed class NodeLife
     private const int MostProbers = 64;
 
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(50), Later = TimeSpan.FromMilliseconds(250), Rarely = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LastStep = TimeSpan.FromSeconds(6);
 
     private readonly LifeParts _parts;
     private readonly RemovalNews _news;
@@ -133,6 +134,10 @@ internal sealed class NodeLife
         lock (_lock) _isStopping = true;
         Refresh();
         await NodeStop.DrainAsync(_parts, MoveClientsAsync(), isBalanced: _noticeMs > 0).ConfigureAwait(false);
+        if (!_facts.IsDeleted) return;
+
+        // A drain deletes the record before it stores its mark. Without the mark the next start would not rejoin, so that step may end first.
+        await InTurnAsync(static () => Task.CompletedTask, CancellationToken.None).WaitAsync(LastStep).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <returns>When the next step is due; null: not until something changes.</returns>
