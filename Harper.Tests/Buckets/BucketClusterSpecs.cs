@@ -173,8 +173,15 @@ public sealed class BucketClusterSpecs : BucketNodes
         Assert.Contains(restricted.Address, $"{(await a.CallAsync(Bucket.Naming)).Member("incomplete")}", StringComparison.Ordinal);
         await UntilFollowingAsync(nodes);
 
-        var undo = new { operation = "undo_table", database = "local", table = "dog", until = await MomentAsync() };
-        Assert.Contains("this node's own", $"{(await JobAsync(b, undo, "ERROR")).Member("message")}", StringComparison.Ordinal);
+        // A moment right after the naming may be refused as not whole.
+        var refusal = "";
+        await Wait.UntilAsync(
+            async () =>
+            {
+                var undo = new { operation = "undo_table", database = "local", table = "dog", until = await MomentAsync() };
+                return (refusal = $"{(await JobAsync(b, undo, "ERROR")).Member("message")}").Contains("this node's own", StringComparison.Ordinal);
+            },
+            "the undo is refused for a table of this node alone", seen: () => refusal);
         Assert.Contains("does not replicate", $"{(await StatusAsync(b)).Member("alarms")}", StringComparison.Ordinal);
         Assert.Equal("none", $"{(await StatusAsync(restricted)).Member("state")}");
         await b.CallAsync(new TestBucket(Bucket.Url, "another key", "and its secret").Naming);

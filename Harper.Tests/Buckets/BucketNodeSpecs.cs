@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Harper.Actors.Buckets;
 using Harper.Core.Buckets;
 using Harper.Core.Commit;
@@ -129,7 +130,12 @@ public sealed class BucketNodeSpecs : BucketNodes
         await node.StartAgainAsync();
         await UntilFollowingAsync(node);
         Directory.Move(Path.Combine(Objects, chain), Folder.Below("taken"));
-        await Wait.UntilAsync(async () => $"{(await StatusAsync(node)).Member("chain")}" != chain, "a new chain");
+        var emptied = await MomentAsync();
+
+        // With so short a retention, new bases may replace the lost ones before the node misses them.
+        await Wait.UntilAsync(
+            async () => (await StatusAsync(node)).Member("since") is { ValueKind: JsonValueKind.Number } since && since.GetDouble() > emptied,
+            "no lost moment is offered any more");
         await UntilFollowingAsync(node);
         await node.StopAsync();
         Assert.Equal("2:Bello", await RestoredAsync(null, Dogs));
