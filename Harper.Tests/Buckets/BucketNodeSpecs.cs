@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Harper.Actors.Buckets;
 using Harper.Core.Buckets;
 using Harper.Core.Commit;
@@ -130,12 +129,10 @@ public sealed class BucketNodeSpecs : BucketNodes
         await node.StartAgainAsync();
         await UntilFollowingAsync(node);
         Directory.Move(Path.Combine(Objects, chain), Folder.Below("taken"));
-        var emptied = await MomentAsync();
 
-        // With so short a retention, new bases may replace the lost ones before the node misses them.
-        await Wait.UntilAsync(
-            async () => (await StatusAsync(node)).Member("since") is { ValueKind: JsonValueKind.Number } since && since.GetDouble() > emptied,
-            "no lost moment is offered any more");
+        // With so short a retention new bases may replace the lost ones unnoticed, but the entry of the chain is always missed.
+        File.Delete(Path.Combine(Objects, ObjectNames.Chains + chain));
+        await Wait.UntilAsync(async () => $"{(await StatusAsync(node)).Member("chain")}" != chain, "a new chain");
         await UntilFollowingAsync(node);
         await node.StopAsync();
         Assert.Equal("2:Bello", await RestoredAsync(null, Dogs));
