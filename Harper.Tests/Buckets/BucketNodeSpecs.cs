@@ -133,6 +133,9 @@ public sealed class BucketNodeSpecs : BucketNodes
         // With so short a retention new bases may replace the lost ones unnoticed, but the entry of the chain is always missed.
         File.Delete(Path.Combine(Objects, ObjectNames.Chains + chain));
         await Wait.UntilAsync(async () => $"{(await StatusAsync(node)).Member("chain")}" != chain, "a new chain");
+
+        // A restore is refused for the segments that the old chain has written after its gap, until they are removed too.
+        if (Directory.Exists(Path.Combine(Objects, chain))) Directory.Move(Path.Combine(Objects, chain), Folder.Below("rest"));
         await UntilFollowingAsync(node);
         await node.StopAsync();
         Assert.Equal("2:Bello", await RestoredAsync(null, Dogs));
