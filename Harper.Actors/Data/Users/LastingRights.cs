@@ -22,7 +22,7 @@ internal sealed class LastingRights
     }
 
     public static Func<bool> Of(IUserStore users, ISessions sessions, Caller caller) =>
-        caller.User is null ? static () => true : new LastingRights(users, sessions, caller).Hold;
+        caller.Pass is { } pass ? pass.Holds : caller.User is null ? static () => true : new LastingRights(users, sessions, caller).Hold;
 
     public static OperationError Lost() => new(401, "The log-in no longer holds, or its rights have changed: subscribe again");
 

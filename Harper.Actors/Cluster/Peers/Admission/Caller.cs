@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Harper.Core.Identity;
 using Harper.Core.Permissions;
 
@@ -23,6 +24,12 @@ public sealed record Caller(string? User, bool SuperUser, string? Node = null)
 
     /// <summary>The address from which a caller with a token has come.</summary>
     internal System.Net.IPAddress? JoinsFrom { get; init; }
+
+    /// <summary>Null: the caller is a stored user, a node or the node's own code.</summary>
+    internal Pass? Pass { get; init; }
+
+    /// <summary>The claims of the caller's token or key, as an object; null: it has none. Two callers of one name may have different claims.</summary>
+    internal JsonElement? Claims { get; init; }
 
     /// <summary>True: the caller acts for another user or role.</summary>
     public bool Acting { get; init; }
