@@ -81,6 +81,9 @@ internal sealed partial class HarperHost : IAsyncDisposable
     /// <summary>The bucket, once the node serves.</summary>
     public Actors.Buckets.BucketFeature Bucket => _bucket!;
 
+    /// <summary>The state of the started node in its cluster.</summary>
+    public Actors.Membership.NodeLife Life => _started!.Cluster.Life;
+
     /// <summary>Loads and changes the components, once the node serves.</summary>
     public Components.Deployments Deployments => _components!.Deployments;
 
@@ -123,7 +126,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
     public Task<bool> AnswersWithinAsync(TimeSpan deadline) => _started!.Running.AnswersWithinAsync(deadline);
 
     /// <summary>Lets clients move to other nodes, and peers take the last writes. Comes before a stop that is no emergency.</summary>
-    public Task DrainAsync() => _started!.Cluster.Life.StopAsync();
+    public Task DrainAsync() => Life.StopAsync();
 
     /// <summary>Stops the parts in reverse order. No acknowledged write is lost.</summary>
     public async ValueTask DisposeAsync()

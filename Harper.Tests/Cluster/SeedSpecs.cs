@@ -51,6 +51,36 @@ public sealed class SeedSpecs
     }
 
     [Fact]
+    public async Task A_drain_should_store_its_mark_before_any_member_deletes_its_record()
+    {
+        var prefix = Loopback.TakePrefix();
+        await using LocalNode member = new($"{prefix}.1"), node = new($"{prefix}.2");
+        await Task.WhenAll(member.StartAgainAsync(), node.StartAgainAsync());
+        await Buckets.TestBucket.JoinAsync(node, member);
+        await member.StopAsync();
+        var life = node.Running.Life;
+        await LeaveAsync();
+        await life.StayAsync(default);
+        Assert.Null(life.Parts.ReadMark());
+
+        // The node ends before it hears that its record is deleted.
+        await LeaveAsync();
+        await node.StopAsync();
+        await member.StartAgainAsync();
+        await member.Running.Life.Parts.Membership.DeleteAsync(life.Parts.Self, default);
+        await node.StartAgainAsync();
+        await Wait.UntilAsync(() => node.Running.Life.Parts.View.Current.Records.IsRemoved(life.Parts.Self), "the node learns of its removal");
+        Assert.Equal("Drained", node.Running.Life.Parts.ReadMark());
+
+        async Task LeaveAsync()
+        {
+            await life.LeaveAsync(default);
+            await Wait.UntilAsync(() => life.Awaited is ["no member that stays can be reached to remove it"], "only the record is left");
+            Assert.Equal("Drained", life.Parts.ReadMark());
+        }
+    }
+
+    [Fact]
     public async Task Two_of_three_with_new_disks_should_wait_for_the_third_and_get_its_records_and_users()
     {
         var prefix = Loopback.TakePrefix();
@@ -97,7 +127,6 @@ public sealed class SeedSpecs
         {
             await third.CallAsync(new { operation = "remove_node", hostname = node.Address, force });
             await UntilAsync(node, "removed");
-            await node.DrainAsync();
             await node.StopAsync();
             await node.StartAgainAsync();
             await UntilAsync(node, state);

@@ -19,7 +19,9 @@ internal sealed class LocalNode : TestNode
 
     public override bool IsRunning => _host is { IsFaulted: false };
 
-    public IDatabaseDirectory Databases => _host!.Result.Databases!;
+    public HarperHost Running => _host!.Result;
+
+    public IDatabaseDirectory Databases => Running.Databases!;
 
     protected override bool IsReady => _host is { IsCompletedSuccessfully: true };
 

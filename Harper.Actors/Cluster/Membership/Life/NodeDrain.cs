@@ -9,7 +9,8 @@ namespace Harper.Actors.Membership;
 /// Takes a node out of its cluster once its fence is closed: first its writes go, then its rows and its vote, and last its record. Each step looks at
 /// everything anew, so a drain that a kill has cut short just begins again. One step runs at a time.
 /// </summary>
-internal sealed class NodeDrain(LifeParts parts)
+/// <param name="markDrained">Stores that the cluster has all that this node had.</param>
+internal sealed class NodeDrain(LifeParts parts, Func<Task> markDrained)
 {
     public const string ClientsMove = "its clients are moving to other nodes";
 
@@ -99,6 +100,9 @@ internal sealed class NodeDrain(LifeParts parts)
         if (_records is { AgeMs: < YoungMs, Awaited: { } records }) return [records];
         if (parts.Rows.Awaited.ToArray() is [_, ..] rows) return rows;
         if (await parts.Consensus.HandOverVoteAsync(cancellation).ConfigureAwait(false) is { } vote) return [vote];
+
+        // The mark comes before any deletion of the record, because a node that is killed without it would not rejoin through its seeds.
+        await markDrained().ConfigureAwait(false);
         if (!await SignOffAsync(parts, cancellation).ConfigureAwait(false)) return ["no member that stays can be reached to remove it"];
         await parts.Membership.DeleteAsync(parts.Self, cancellation).ConfigureAwait(false);
         parts.Log.LogInformation("This node has handed everything over, and has left its cluster");

@@ -15,7 +15,6 @@ internal sealed class NodeLife
     private const int MostProbers = 64;
 
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(50), Later = TimeSpan.FromMilliseconds(250), Rarely = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LastStep = TimeSpan.FromSeconds(6);
 
     private readonly LifeParts _parts;
     private readonly RemovalNews _news;
@@ -59,7 +58,7 @@ internal sealed class NodeLife
     /// <summary>Some member says that it has removed this node.</summary>
     public bool IsToldOfRemoval => _facts.IsDisowned || _news.IsTold;
 
-    /// <summary>The node has left at the end of a drain, so the cluster has all that it had.</summary>
+    /// <summary>The node has reached the end of a drain, so the cluster has all that it had.</summary>
     public bool HasDrained => _mark == Drained;
 
     /// <summary>What keeps the node in its state.</summary>
@@ -116,8 +115,15 @@ internal sealed class NodeLife
         cancellation);
 
     public Task StayAsync(CancellationToken cancellation) => InTurnAsync(
-        () => _facts is not { IsLeaving: true, State: NodeState.Draining } ? Task.CompletedTask
-            : _parts.Membership.WriteAsync(_parts.Self, [NodeField.Null(NodeRecord.Leaving), NodeField.Null(NodeRecord.Drained)], CancellationToken.None),
+        async () =>
+        {
+            if (_facts is not { IsLeaving: true, State: NodeState.Draining }) return;
+
+            // The mark goes before the fence opens, since the cluster may lack the next write.
+            await MarkAsync(null).ConfigureAwait(false);
+            await _parts.Membership.WriteAsync(_parts.Self, [NodeField.Null(NodeRecord.Leaving), NodeField.Null(NodeRecord.Drained)], CancellationToken.None)
+                .ConfigureAwait(false);
+        },
         cancellation);
 
     public Task RunAloneAsync(CancellationToken cancellation) => InTurnAsync(
@@ -134,10 +140,6 @@ internal sealed class NodeLife
         lock (_lock) _isStopping = true;
         Refresh();
         await NodeStop.DrainAsync(_parts, MoveClientsAsync(), isBalanced: _noticeMs > 0).ConfigureAwait(false);
-        if (!_facts.IsDeleted) return;
-
-        // A drain deletes the record before it stores its mark. Without the mark the next start would not rejoin, so that step may end first.
-        await InTurnAsync(static () => Task.CompletedTask, CancellationToken.None).WaitAsync(LastStep).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <returns>When the next step is due; null: not until something changes.</returns>
@@ -163,7 +165,7 @@ internal sealed class NodeLife
             // A node that joins a cluster has to catch up again, unless a load balancer already counts on it.
             if (hasPeers && (before.State == NodeState.Removed || (!_hadPeers && (!_saidReady || before.IsDeleted)))) _readiness = NewReadiness();
             (_hadPeers, _backlog) = (hasPeers, _readiness.Awaited());
-            _drain = own is { IsLeaving: true } ? _drain ?? new NodeDrain(_parts) : null;
+            _drain = own is { IsLeaving: true } ? _drain ?? new NodeDrain(_parts, () => MarkAsync(Drained)) : null;
             _facts = new LifeFacts(_parts.Self)
             {
                 IsDeleted = wasDeleted || known.Records.IsRemoved(_parts.Self),
@@ -210,22 +212,20 @@ internal sealed class NodeLife
     private async Task FollowAsync(CancellationToken stopping)
     {
         Refresh();
+        var isDisowned = _facts.IsDisowned;
         if (!_facts.IsDeleted)
         {
-            var isDisowned = await _news.JudgeAsync(_facts.IsDisowned, stopping).ConfigureAwait(false) ?? _facts.IsDisowned;
-            await MarkAsync(isDisowned ? Disowned : null).ConfigureAwait(false);
+            isDisowned = await _news.JudgeAsync(isDisowned, stopping).ConfigureAwait(false) ?? isDisowned;
+            var staysDrained = HasDrained && _facts is { IsLeaving: true } or { IsDeleted: true };
+            if (!staysDrained) await MarkAsync(isDisowned ? Disowned : null).ConfigureAwait(false);
         }
         else if (_mark is null) await MarkAsync(Deleted).ConfigureAwait(false);
 
         if (_facts.SendsClientsAway) _ = MoveClientsAsync();
 
         // The members have let the leaving node go, and it has not heard their answer.
-        if (_facts is { IsLeaving: true, IsDisowned: true }) await _parts.Membership.DeleteAsync(_parts.Self, stopping).ConfigureAwait(false);
-        else if (_facts.HasMovedClients && _drain is { } drain)
-        {
-            await drain.StepAsync(stopping).ConfigureAwait(false);
-            if (drain.Awaited is []) await MarkAsync(Drained).ConfigureAwait(false);
-        }
+        if (_facts.IsLeaving && isDisowned) await _parts.Membership.DeleteAsync(_parts.Self, stopping).ConfigureAwait(false);
+        else if (_facts.HasMovedClients && _drain is { } drain) await drain.StepAsync(stopping).ConfigureAwait(false);
     }
 
     private Task MoveClientsAsync()
