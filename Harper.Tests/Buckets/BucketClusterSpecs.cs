@@ -1,3 +1,4 @@
+using Harper.Core.Buckets;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Records;
@@ -23,6 +24,7 @@ public sealed class BucketClusterSpecs : BucketNodes
         await MoveAsync();
 
         var joiner = Node();
+        await ReachAsync(nodes);
         await Bucket.RestoreAsync(joiner, joins: true);
         await MoveAsync();
         await JoinAsync(await joiner.StartAndWaitAsync(), nodes[0]);
@@ -45,7 +47,7 @@ public sealed class BucketClusterSpecs : BucketNodes
         }
 
         var faults = await bank.AuditAsync(nodes[0], until, until);
-        await Task.WhenAll(nodes.Select(node => node.StopAsync()));
+        await StopAsync(nodes);
         foreach (var moment in moments.Skip(1))
         {
             var restored = Node();
@@ -76,6 +78,7 @@ public sealed class BucketClusterSpecs : BucketNodes
         await UntilAsync(b, Dogs, "1:0 2:0");
         await a.CallAsync(Bucket.Naming);
         await UntilFollowingAsync(nodes);
+        await Wait.UntilAsync(() => HeadOf(b).Known.Contains(HeadOf(a).Chain), "the chains know each other");
         await a.CallAsync(new { operation = "pause_link", hostname = b.Address });
 
         // With so many additions a row no longer lists them all.
@@ -89,7 +92,7 @@ public sealed class BucketClusterSpecs : BucketNodes
         var until = await MomentAsync();
         await a.CallAsync(new { operation = "resume_link", hostname = b.Address });
         await WriteAsync(b, "INSERT INTO data.dog (id, walks) VALUES (3, 0)");
-        await a.StopAsync();
+        await StopAsync(a);
         await UntilFollowingAsync(b);
         Assert.Equal("1:1034", await RestoredAsync(counted, Dogs));
 
@@ -117,25 +120,21 @@ public sealed class BucketClusterSpecs : BucketNodes
         await WriteAsync(a, "INSERT INTO data.dog (id, walks) VALUES (1, 4), (2, 5)");
         await UntilAsync(b, Dogs, "1:4 2:5");
         if (routes == "true") await UntilPlacedAsync(nodes);
-        await UntilReleasedAsync(b);
+        await UntilHoldsAsync(b, 0);
         await a.CallAsync(Bucket.Naming);
         await UntilFollowingAsync(nodes);
         await a.CallAsync(new { operation = "set_residency", table = "dog", residency = new { nodes = new[] { b.Address } } });
-        await UntilReleasedAsync(a);
+        await UntilHoldsAsync(a, 0);
         var moved = Now;
         await a.Databases.Find(DatabaseName.Data)!.CommitAsync(new CommitRequest.KeepJournal(null));
         await Wait.UntilAsync(async () => (await StatusAsync(a)).TryGetProperty("since", out var since) && since.GetDouble() > moved, "a new base");
         var (until, chain) = (await MomentAsync(), $"{(await StatusAsync(b)).Member("chain")}");
-        await Task.WhenAll(nodes.Select(node => node.StopAsync()));
+        await StopAsync(nodes);
 
         Assert.Equal("1:4 2:5", await RestoredAsync(until, Dogs));
         Directory.Delete(Path.Combine(Objects, chain), recursive: true);
         await RefusesAsync(chain, Bucket.RestoreAsync(Node(), until));
         Assert.Contains("lay only on", await Bucket.RestoreAsync(Node(), until, wish => wish with { AcceptsLoss = true }), StringComparison.Ordinal);
-
-        static Task UntilReleasedAsync(TestNode node) => Wait.UntilAsync(
-            async () => $"{(await node.CallAsync(new { operation = "residency_status", exact_count = true })).Member("tables")[0].Member("held")}" == "0",
-            "the records have left");
     }
 
     [Fact]
@@ -146,7 +145,7 @@ public sealed class BucketClusterSpecs : BucketNodes
         await WriteAsync(inside, "INSERT INTO data.dog (id, walks) VALUES (1, 4)");
         await inside.CallAsync(Bucket.Naming);
         await Wait.UntilAsync(async () => $"{(await StatusAsync(inside)).Member("alarms")}".Contains("storage.bucket.inPlace"), "an alarm");
-        await inside.StopAsync();
+        await StopAsync(inside);
         await RefusesAsync("storage.bucket.inPlace", Bucket.RestoreAsync(Node(), wish: wish => wish with { Shard = 1 }));
 
         inside.Start("--STORAGE_BUCKET_INPLACE", "true");
@@ -154,11 +153,112 @@ public sealed class BucketClusterSpecs : BucketNodes
         await Wait.UntilAsync(async () => $"{(await StatusAsync(inside)).Member("alarms")}".Contains("is strict"), "the former bucket is still refused");
         await inside.CallAsync(Bucket.Naming);
         await UntilFollowingAsync(inside);
-        await inside.StopAsync();
+        await StopAsync(inside);
         await RefusesAsync("strict table", Bucket.RestoreAsync(Node()));
         var restored = Node(("REPLICATION_SHARD", "1"));
         await Bucket.RestoreAsync(restored, wish: wish => wish with { Shard = 1 });
         await UntilAsync(await restored.StartAndWaitAsync(), Dogs, "1:4");
+    }
+
+    [LongRunFact]
+    public async Task The_buckets_of_two_places_should_come_back_together_or_one_after_the_other()
+    {
+        var other = new TestBucket("file://" + Directory.CreateDirectory(Folder.Below("other")).FullName);
+        var (eu, us) = (await In(1).StartAndWaitAsync(), await In(2).StartAndWaitAsync());
+        await JoinAsync(us, eu);
+        await CreateAsync(eu, "dog", new { strict = true, by = "region", places = new[] { new { value = "eu", shard = 1 }, new { value = "us", shard = 2 } } });
+        await UntilPlacedAsync(eu, us);
+        await WriteAsync(eu, "INSERT INTO data.dog (id, walks, region) VALUES (1, 4, 'eu')");
+        await WriteAsync(us, "INSERT INTO data.dog (id, walks, region) VALUES (2, 5, 'us')");
+        await Task.WhenAll(eu.CallAsync(Bucket.Naming), us.CallAsync(other.Naming));
+        await UntilFollowingAsync(eu, us);
+        await WriteAsync(eu, "INSERT INTO data.dog (id, walks, region) VALUES (3, 6, 'us')");
+        var (until, cluster) = (await MomentAsync(), HeadOf(us).Chain);
+        await StopAsync(eu, us);
+
+        await RefusesAsync($"lay only on {us.Address}", Bucket.RestoreAsync(Node(), until, wish => wish with { Shard = 1, CrossesBorders = true }));
+        foreach (var isTogether in new[] { true, false })
+        {
+            var (first, next, both) = (In(1), In(2), new TestBucket(Bucket.Url) { Others = [other.Url] });
+            await both.RestoreAsync(first, until, wish => wish with { Shard = 1, CrossesBorders = isTogether });
+            await UntilAsync(await first.StartAndWaitAsync(), Dogs, isTogether ? "1:4 2:5 3:6" : "1:4");
+            await JoinAsync(await next.StartAndWaitAsync(), first);
+            await UntilPlacedAsync(first, next);
+            if (!isTogether)
+            {
+                await next.CallAsync(other.Naming);
+                await JobAsync(next, new { operation = "undo_table", table = "dog", until, cluster, delete_newer = true });
+            }
+
+            await UntilAsync(first, Dogs, "1:4 2:5 3:6");
+            await Task.WhenAll(UntilHoldsAsync(first, 1), UntilHoldsAsync(next, 2));
+            await Task.WhenAll(first.StopAsync(), next.StopAsync());
+        }
+
+        LocalNode In(int shard) => Node(("REPLICATION_SHARD", $"{shard}"), ("STORAGE_BUCKET_INPLACE", "true"));
+    }
+
+    [Fact]
+    public async Task An_undo_should_read_the_chain_of_a_member_that_no_segment_names_yet()
+    {
+        // With so long an interval, no round tells the nodes of each other.
+        (string, string)[] keys = [("STORAGE_BUCKET_INTERVAL", "60000"), ("REPLICATION_DATABASES", "[\"data\"]")];
+        var (a, b) = (await Node(keys).StartAndWaitAsync(), await Node(keys).StartAndWaitAsync());
+        await CreateAsync(a, "dog", database: "local");
+        await Task.WhenAll(a.CallAsync(Bucket.Naming), b.CallAsync(Bucket.Naming));
+        await UntilFollowingAsync(a, b);
+        var undo = new { operation = "undo_table", database = "local", table = "dog", until = await MomentAsync() };
+        await ReachAsync(a, b);
+        await JoinAsync(b, a);
+
+        await RefusesAsOwnAsync(b, undo);
+    }
+
+    [LongRunFact]
+    public async Task A_cluster_should_be_restored_after_one_of_its_nodes_has_lost_a_segment()
+    {
+        var nodes = await StartAsync(2, ("STORAGE_BUCKET_RETENTION", "4s"));
+        await CreateAsync(nodes[0], "dog", new { nodes = new[] { nodes[1].Address } });
+        await UntilPlacedAsync(nodes);
+        await WriteAsync(nodes[0], "INSERT INTO data.dog (id, walks) VALUES (1, 4)");
+        await nodes[0].CallAsync(Bucket.Naming);
+        await UntilFollowingAsync(nodes);
+        var chain = HeadOf(nodes[1]).Chain;
+        await Wait.UntilAsync(
+            () =>
+            {
+                File.Delete(Path.Combine(Objects, ObjectNames.Segment(chain, HeadOf(nodes[1]).Number - 1)));
+                return HeadOf(nodes[1]).Chain != chain;
+            },
+            "a new chain");
+        await WriteAsync(nodes[0], "INSERT INTO data.dog (id, walks) VALUES (2, 5)");
+        await UntilFollowingAsync(nodes);
+        await StopAsync(nodes);
+
+        Assert.Equal("1:4 2:5", await RestoredAsync(null, Dogs));
+    }
+
+    [Fact]
+    public async Task An_undo_should_wait_for_a_member_that_is_briefly_out_of_reach()
+    {
+        var nodes = await StartAsync(2);
+        var (a, b) = (nodes[0], nodes[1]);
+        await CreateAsync(b, "dog");
+        await WriteAsync(b, "INSERT INTO data.dog (id, walks) VALUES (1, 4)");
+        await UntilAsync(a, Dogs, "1:4");
+        await a.CallAsync(Bucket.Naming);
+        await UntilFollowingAsync(nodes);
+        await Wait.UntilAsync(() => HeadOf(b).Peers.GetValueOrDefault(a.Address) is { Chain: not null, IsAway: false }, "a segment names the member");
+        await a.Running.Bucket.StopAsync();
+        var until = await MomentAsync();
+        await WriteAsync(b, "DELETE FROM data.dog");
+        await ReachAsync(b);
+        await a.StopAsync();
+
+        var undo = JobAsync(b, new { operation = "undo_table", table = "dog", until });
+        await Wait.PassAsync(TimeSpan.FromSeconds(1), undo);
+        await Task.WhenAll(undo, a.StartAgainAsync());
+        Assert.Equal("1:4", await SqlAsync(b, Dogs));
     }
 
     [Fact]
@@ -173,15 +273,8 @@ public sealed class BucketClusterSpecs : BucketNodes
         Assert.Contains(restricted.Address, $"{(await a.CallAsync(Bucket.Naming)).Member("incomplete")}", StringComparison.Ordinal);
         await UntilFollowingAsync(nodes);
 
-        // A moment right after the naming may be refused as not whole.
-        var refusal = "";
-        await Wait.UntilAsync(
-            async () =>
-            {
-                var undo = new { operation = "undo_table", database = "local", table = "dog", until = await MomentAsync() };
-                return (refusal = $"{(await JobAsync(b, undo, "ERROR")).Member("message")}").Contains("this node's own", StringComparison.Ordinal);
-            },
-            "the undo is refused for a table of this node alone", seen: () => refusal);
+        var undo = new { operation = "undo_table", database = "local", table = "dog", until = await MomentAsync() };
+        await RefusesAsOwnAsync(b, undo);
         Assert.Contains("does not replicate", $"{(await StatusAsync(b)).Member("alarms")}", StringComparison.Ordinal);
         Assert.Equal("none", $"{(await StatusAsync(restricted)).Member("state")}");
         await b.CallAsync(new TestBucket(Bucket.Url, "another key", "and its secret").Naming);
@@ -206,9 +299,19 @@ public sealed class BucketClusterSpecs : BucketNodes
         await original.CallAsync(new { operation = "update", table = "dog", records = new[] { new { id = 1, walks = 5 } } });
         await original.CallAsync(new { operation = "delete", table = "dog", ids = (int[])[2] });
         foreach (var node in new[] { a, b }) await UntilAsync(node, Dogs, "1:5");
-        await Task.WhenAll(a.StopAsync(), b.StopAsync());
+        await StopAsync(a, b);
         Assert.Equal("1:5", await RestoredAsync(null, Dogs));
     }
+
+    private static async Task RefusesAsOwnAsync(TestNode node, object undo)
+    {
+        var said = $"{(await JobAsync(node, undo, "ERROR")).Member("message")}";
+        Assert.True(said.Contains("this node's own", StringComparison.Ordinal), $"{said}\n{node.Output}");
+    }
+
+    private static Task UntilHoldsAsync(TestNode node, int count) => Wait.UntilAsync(
+        async () => $"{(await node.CallAsync(new { operation = "residency_status", exact_count = true })).Member("tables")[0].Member("held")}" == $"{count}",
+        $"{node.Address} holds {count} records");
 
     private async Task<List<LocalNode>> StartAsync(int count, params (string, string)[] keys)
     {

@@ -23,6 +23,8 @@ public sealed class BucketNodeSpecs : BucketNodes
         await node.CallAsync(new Application { ["schema.graphql"] = "type Cat @table { id: ID @primaryKey }" }.Deployment("cats", replicated: false));
         await WriteAsync(node, "UPDATE data.dog SET name = 'Max' WHERE id = 1");
         await JobAsync(node, new { operation = "check_bucket" });
+        var version = node.Running.Bucket.Parts.Applications.Version;
+        await Wait.UntilAsync(() => HeadOf(node).Bases.Exists(each => each.Run == version), "the bucket has the application");
         var updated = await MomentAsync();
         await node.CallAsync(new { operation = "drop_table", table = "dog" });
         var dropped = await MomentAsync();
@@ -30,7 +32,7 @@ public sealed class BucketNodeSpecs : BucketNodes
         await WriteAsync(node, "INSERT INTO data.dog (id, name) VALUES (7, 'Thinned')");
         await JobAsync(node, new { operation = "delete_records_before", table = "dog", date = MomentPlan.Text(await MomentAsync()) });
         await WriteAsync(node, "INSERT INTO data.dog (id, name) VALUES (8, 'Last')");
-        await node.StopAsync();
+        await StopAsync(node);
 
         Assert.Contains("does not exist", await RestoredAsync(dropped, Dogs), StringComparison.Ordinal);
         Assert.Equal("8:Last", await RestoredAsync(null, Dogs));
@@ -59,7 +61,7 @@ public sealed class BucketNodeSpecs : BucketNodes
 
         Assert.DoesNotContain(
             Passphrase, $"{await node.CallAsync(new { operation = "get_configuration" })}{await StatusAsync(node)}", StringComparison.Ordinal);
-        await node.StopAsync();
+        await StopAsync(node);
         var files = Directory.GetFiles(Objects, "*", SearchOption.AllDirectories).Order().ToList();
         Assert.All(files, file => Assert.Equal(-1, File.ReadAllBytes(file).AsSpan().IndexOf("Confidential"u8)));
         Assert.Contains("Database 'data': 1 tables, 5 records", await Bucket.RestoreAsync(node, checks: true), StringComparison.Ordinal);
@@ -91,6 +93,7 @@ public sealed class BucketNodeSpecs : BucketNodes
     {
         var node = await StartAsync();
         var chain = $"{(await StatusAsync(node)).Member("chain")}";
+        await ReachAsync(node);
         Directory.Move(Objects, Objects + "-gone");
         await WriteAsync(node, "INSERT INTO data.dog (id, name) VALUES (3, 'Waits')");
         await Wait.UntilAsync(async () => $"{(await node.CallAsync(new { operation = "cluster_status" })).Member("alarms")}".Contains("s behind"), "an alarm");
@@ -122,7 +125,7 @@ public sealed class BucketNodeSpecs : BucketNodes
         await UntilFollowingAsync(node);
         var segments = Directory.GetFiles(Path.Combine(Objects, chain, "log"));
         await Wait.UntilAsync(() => !segments.Any(File.Exists), "the old segments are removed");
-        await node.StopAsync();
+        await StopAsync(node);
         await Bucket.RestoreAsync(node, checks: true);
         await RefusesAsync("cannot be restored", Bucket.RestoreAsync(Node(), old));
 
@@ -133,12 +136,56 @@ public sealed class BucketNodeSpecs : BucketNodes
         // With so short a retention new bases may replace the lost ones unnoticed, but the entry of the chain is always missed.
         File.Delete(Path.Combine(Objects, ObjectNames.Chains + chain));
         await Wait.UntilAsync(async () => $"{(await StatusAsync(node)).Member("chain")}" != chain, "a new chain");
-
-        // A restore is refused for the segments that the old chain has written after its gap, until they are removed too.
-        if (Directory.Exists(Path.Combine(Objects, chain))) Directory.Move(Path.Combine(Objects, chain), Folder.Below("rest"));
         await UntilFollowingAsync(node);
-        await node.StopAsync();
+        await StopAsync(node);
         Assert.Equal("2:Bello", await RestoredAsync(null, Dogs));
+    }
+
+    [Fact]
+    public async Task A_broken_chain_should_spoil_no_moment_of_the_next_one()
+    {
+        var node = await StartAsync();
+        var old = await MomentAsync();
+        await ReachAsync(node);
+        var head = HeadOf(node);
+        await node.StopAsync();
+        var (entry, segments) = (Path.Combine(Objects, ObjectNames.Chains + head.Chain), Directory.GetFiles(Path.Combine(Objects, head.Chain, "log")).Order());
+        File.Move(entry, Folder.Below("entry"));
+        foreach (var segment in segments.SkipLast(1)) File.Delete(segment);
+        await node.StartAgainAsync();
+        await WriteAsync(node, "DELETE FROM data.dog WHERE id = 1");
+        await UntilFollowingAsync(node);
+        await StopAsync(node);
+
+        Assert.Equal("2:Bello", await RestoredAsync(null, Dogs));
+        await RefusesAsync($"{head.Chain}/log/", Bucket.RestoreAsync(Node(), old, wish => wish with { AcceptsLoss = true }));
+        Assert.Matches($"restores up to .* earlier moments may be lost.*{head.Chain}/log/", await Bucket.RestoreAsync(node, checks: true));
+
+        File.Move(Folder.Below("entry"), entry);
+        await File.AppendAllTextAsync(segments.Last(), "more");
+        Assert.Matches($"restores up to .* earlier moments may be lost.*{head.Chain}/log/", await Bucket.RestoreAsync(node, checks: true));
+    }
+
+    [Fact]
+    public async Task The_upkeep_should_miss_each_object_of_a_kept_moment_also_behind_a_newer_base()
+    {
+        var chain = ObjectNames.NewChain("one", Guid.NewGuid());
+        var head = new ChainHead(chain, "one", 0) { First = 2, Number = 5, Bases = [BaseAt(2), BaseAt(4)] };
+        using var bucket = Bucket.Open();
+        var blobs = BaseAt(3).Bundle;
+        string[] names = [.. StoredChain.Names(chain, 2, 5), .. head.Bases.Select(each => each.Bundle).Append(blobs).SelectMany(ObjectNames.Parts)];
+        foreach (var name in names.Append(ObjectNames.Chains + chain)) await bucket.PutAsync(name, new byte[1], default);
+        var upkeep = new ChainUpkeep(bucket, head, [blobs], new ChainRetention(1000));
+
+        Assert.Null((await upkeep.RunAsync(default)).Missing);
+        foreach (var name in names)
+        {
+            await bucket.Objects.DeleteAsync(name, default);
+            Assert.Equal(name, (await upkeep.RunAsync(default)).Missing);
+            await bucket.PutAsync(name, new byte[1], default);
+        }
+
+        ChainBase BaseAt(long segment) => new("data", default, segment, segment, 0, new Bundle(ObjectNames.NewBundle(chain, segment, Guid.NewGuid()), 1, 1));
     }
 
     [Fact]
@@ -195,6 +242,27 @@ public sealed class BucketNodeSpecs : BucketNodes
 
     [LongRunFact]
     [StartsProcesses]
+    public async Task The_role_of_a_container_should_write_and_be_renewed_and_a_web_identity_should_restore()
+    {
+        using var server = new RoleServer($"{Prefix}.99", Objects);
+        await using var node = server.InContainer($"{Prefix}.50");
+        await node.StartAgainAsync();
+        await node.CallAsync(new TestBucket(server.BucketUrl).Naming);
+        await FillAsync(node);
+        server.Renew();
+        await WriteAsync(node, "DELETE FROM data.dog WHERE id = 1");
+        await UntilFollowingAsync(node);
+
+        var restored = Node();
+        await using var command = server.WithWebIdentity(restored);
+        command.Start("restore", "--from", server.BucketUrl);
+        Assert.True(await command.EndAsync(seconds: 300) == 0, command.Output);
+        Assert.Equal("2:Bello", await SqlAsync(await restored.StartAndWaitAsync(), Dogs));
+        Assert.DoesNotContain(RoleServer.Secret, $"{node.Output}{command.Output}{await StatusAsync(node)}", StringComparison.Ordinal);
+    }
+
+    [LongRunFact]
+    [StartsProcesses]
     public async Task A_real_server_should_give_up_old_objects_and_still_restore()
     {
         await using var server = new RealObjectServer($"{Prefix}.99");
@@ -207,11 +275,11 @@ public sealed class BucketNodeSpecs : BucketNodes
         using var opened = server.Bucket.Open();
         var first = ObjectNames.Segment($"{(await StatusAsync(node)).Member("chain")}", 1);
         await Wait.UntilAsync(async () => await opened.Objects.GetAsync(first, default) is null, "the first segment is removed");
-        await node.StopAsync();
+        await StopAsync(node);
         Assert.Contains("1 tables, 2 records", await server.Bucket.RestoreAsync(node, checks: true), StringComparison.Ordinal);
     }
 
-    private static async Task FillAsync(LocalNode node)
+    private static async Task FillAsync(TestNode node)
     {
         await CreateAsync(node, "dog");
         await WriteAsync(node, "INSERT INTO data.dog (id, name) VALUES (1, 'Rex'), (2, 'Bello')");

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Core.Buckets;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -41,6 +42,21 @@ public abstract class BucketNodes : IAsyncDisposable
 
     private protected static async Task RefusesAsync(string words, Task restore) =>
         Assert.Contains(words, (await Assert.ThrowsAnyAsync<Exception>(() => restore)).Message, StringComparison.Ordinal);
+
+    /// <summary>Waits until the bucket has the present moment of these nodes.</summary>
+    private protected static Task ReachAsync(params IEnumerable<LocalNode> nodes) =>
+        Task.WhenAll(nodes.Select(node => node.Running.Bucket.ReachAsync(TestBucket.Now, TestContext.Current.CancellationToken))).WaitAsync(Wait.Deadline);
+
+    /// <summary>A stop by itself waits only briefly for the bucket, which a busy machine may miss.</summary>
+    private protected static async Task StopAsync(params IReadOnlyList<LocalNode> nodes)
+    {
+        await Wait.UntilAsync(
+            () => nodes.All(node => nodes.All(other => other == node || HeadOf(node).Known.Contains(HeadOf(other).Chain))), "the chains know each other");
+        await ReachAsync(nodes);
+        await Task.WhenAll(nodes.Select(node => node.StopAsync()));
+    }
+
+    private protected static ChainHead HeadOf(LocalNode node) => node.Running.Bucket.Writer!.Sent!;
 
     private protected LocalNode Node(params (string, string)[] keys) => NodeAt($"{Prefix}.{_nodes.Count + 2}", keys);
 

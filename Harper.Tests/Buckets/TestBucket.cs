@@ -21,6 +21,9 @@ internal sealed class TestBucket(string url, string? keyId = null, string? secre
 
     public string Url => url;
 
+    /// <summary>The buckets of other places, which a restore reads too.</summary>
+    public string[] Others { get; init; } = [];
+
     /// <summary>With keys of their own, nodes never ask the machine for credentials.</summary>
     public (string, string)[] Secrets =>
     [
@@ -82,7 +85,7 @@ internal sealed class TestBucket(string url, string? keyId = null, string? secre
         using var stores = new RocksStoreFactory(RocksSettings.Default);
         var (output, usual) = (new StringWriter(), new RestoreWish(new NodeName(into.Address), null) { Until = until });
         var tools = new RebuildTools(stores, BucketComposition.OpenReplica, progress ?? ((_, _, _) => { }));
-        var restore = new BucketRestore(config, tools, [url], wish?.Invoke(usual) ?? usual, joins, output);
+        var restore = new BucketRestore(config, tools, [url, .. Others], wish?.Invoke(usual) ?? usual, joins, output);
         await (checks ? restore.CheckAsync(default) : restore.RunAsync(default));
         return output.ToString();
     }

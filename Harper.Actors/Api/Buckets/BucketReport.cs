@@ -34,7 +34,7 @@ internal sealed record BucketReport(string Url, string State, double LagMs, stri
         var bases = head?.Databases.Select(each => head.Bases.Find(taken => taken.Database == each.Key && taken.Run == each.Value.Run)?.Time).ToList();
         var isNew = parts.Node.Databases.All.Any(one => writer?.IsWritten(one.Name) == true
             && head?.Databases.GetValueOrDefault(one.Name.Value)?.Run is var run && (run is null || run != one.Engine.Journal?.Run));
-        var since = isNew || bases is null || bases.Contains(null) ? null : bases.Append(head!.Began).Max();
+        var since = isNew || bases is null || !bases.TrueForAll(time => time <= head!.Mark) ? null : bases.Append(head!.Began).Max();
         var isStill = age > Math.Max(StillRounds * parts.Interval.TotalMilliseconds, bucket.Failure is null ? 30_000 : 0)
             || (head is null && bucket.Failure is not null);
         List<string> alarms = [.. (writer?.Troubles ?? []).Concat(Gaps(bucket)).Select(trouble => $"Bucket {url}: {trouble}")];

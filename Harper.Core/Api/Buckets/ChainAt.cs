@@ -12,6 +12,12 @@ internal sealed record ChainAt(ChainHead Newest, ChainHead Head, ChainHead? Befo
 {
     public string Node => Head.Node;
 
+    /// <summary>Why the chain cannot be read around the moment, so that only its newest head is known; null: it can.</summary>
+    public string? Damage { get; private init; }
+
+    public static ChainAt Damaged(ChainHead newest, string damage) =>
+        new(newest, newest, null, Array.Empty<StoredTable>().ToLookup(_ => "")) { Damage = damage };
+
     /// <summary>The tables as a later segment has them, but without rules that were set after the moment.</summary>
     public static ILookup<string, StoredTable> TablesAt(double moment, ILookup<string, StoredTable> later, ILookup<string, StoredTable> earlier) => (
         from database in later

@@ -18,6 +18,7 @@ internal sealed class MomentPlan
     private readonly RestoreWish _wish;
     private readonly List<ChainAt> _chains, _reaching;
 
+    /// <exception cref="InvalidDataException">A chain that the moment needs is damaged.</exception>
     public MomentPlan(IReadOnlyList<ChainAt> cluster, double moment, RestoreWish wish)
     {
         (Moment, _wish) = (moment, wish);
@@ -25,8 +26,10 @@ internal sealed class MomentPlan
         Names = [.. cluster.SelectMany(chain => chain.Newest.Peers.Keys.Append(chain.Node))];
         var current = cluster.OrderBy(chain => chain.Head.Began).GroupBy(chain => chain.Node)
             .Select(lives => lives.LastOrDefault(chain => chain.Head.Began <= moment) ?? lives.First()).ToList();
-        var removed = current.Where(Reaches).SelectMany(chain => chain.Head.Removed.Intersect((chain.Before ?? chain.Head).Removed)).ToHashSet();
+        var removed = current.Where(chain => chain.Damage is null && Reaches(chain))
+            .SelectMany(chain => chain.Head.Removed.Intersect((chain.Before ?? chain.Head).Removed)).ToHashSet();
         _chains = current.FindAll(chain => !removed.Contains(chain.Node));
+        if (_chains.Find(chain => chain.Damage is not null) is { } damaged) throw new InvalidDataException(damaged.Damage);
         _reaching = _chains.FindAll(Reaches);
         if (wish.Node is { } node && !_chains.Exists(chain => chain.Node == node)) Problems.Add($"the bucket has nothing of a member {node}");
         if (_reaching.Count == 0) Problems.Add("no node has written that time to the bucket");
@@ -52,6 +55,9 @@ internal sealed class MomentPlan
     /// <summary>Why the moment is not whole.</summary>
     public List<string> Problems { get; } = [];
 
+    /// <summary>The nodes whose marks have yet to reach the moment.</summary>
+    public List<string> Late { get; } = [];
+
     /// <summary>What the operator should know about a moment that is whole.</summary>
     public List<string> Notes { get; } = [];
 
@@ -64,6 +70,10 @@ internal sealed class MomentPlan
     /// <summary>Chains belong to one cluster if either has ever heard of the other. So a restored cluster is another one.</summary>
     public static List<List<ChainHead>> Clusters(IEnumerable<ChainHead> newest) =>
         Connected(newest.OrderBy(head => head.Began), (one, other) => one.Known.Contains(other.Chain));
+
+    /// <summary>Whether a chain serves only earlier moments, because its node has begun another or was removed.</summary>
+    public static bool IsFormer(ChainHead head, IEnumerable<ChainHead> newest) =>
+        newest.Any(other => other.Node == head.Node ? other.Began > head.Began : other.Mark > head.Mark && other.Removed.Contains(head.Node));
 
     private static List<List<T>> Connected<T>(IEnumerable<T> all, Func<T, T, bool> names)
     {
@@ -83,8 +93,9 @@ internal sealed class MomentPlan
 
     private void Plan(IReadOnlyList<ChainAt> cluster)
     {
+        // The peers of a node that has begun anew name its former chain until they hear of the new one.
         foreach (var (node, peer) in _reaching.SelectMany(chain => chain.Head.Peers).DistinctBy(peer => peer.Value.Chain))
-            if (peer is { Chain: { } id, IsElsewhere: false } && cluster.All(chain => chain.Head.Chain != id))
+            if (peer is { Chain: { } id, IsElsewhere: false } && cluster.All(chain => chain.Head.Chain != id && !(chain.Node == node && Reaches(chain))))
                 Problems.Add($"the objects of {node} below {id}/ are missing, or have another passphrase");
         foreach (var ended in _chains.Where(chain => chain.Head.Mark < Moment)) JudgeEnd(ended);
         foreach (var chain in _reaching)
@@ -111,7 +122,11 @@ internal sealed class MomentPlan
         var isTorn = last > mark && Moment - (hasShares ? last : mark) < PatienceMs;
         if (_reaching.Exists(chain => chain.Head.Peers.GetValueOrDefault(node) is { IsElsewhere: true, Chain: var now } && now != ended.Head.Chain))
             Notes.Add($"{node} has not written to this bucket after {Text(mark)}");
-        else if (!IsAway(node) || isTorn) Problems.Add($"the bucket has {node} only up to {Text(mark)}");
+        else if (!IsAway(node) || isTorn)
+        {
+            Late.Add(node);
+            Problems.Add($"the bucket has {node} only up to {Text(mark)}");
+        }
         else Notes.Add($"{node} was away. Of its writes after {Text(mark)} there is what had reached the other nodes");
     }
 

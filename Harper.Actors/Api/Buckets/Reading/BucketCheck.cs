@@ -11,18 +11,22 @@ internal static class BucketCheck
 
     /// <param name="scratch">A folder that is made and removed here.</param>
     /// <returns>What was found, in sentences.</returns>
-    /// <exception cref="InvalidDataException">It does not restore, or objects are damaged.</exception>
+    /// <exception cref="InvalidDataException">It does not restore, or objects of a present chain are damaged.</exception>
     public static async Task<List<string>> RunAsync(StoredCluster cluster, RestoreWish wish, RebuildTools tools, string scratch, CancellationToken cancellation)
     {
-        var (faults, count) = (cluster.Chains.Select(chain => chain.Damage).OfType<string>().ToList(), 0L);
-        foreach (var chain in cluster.Chains) count += await ReadAllAsync(chain, faults, tools.Progress, cancellation).ConfigureAwait(false);
-        if (faults.Count > 0)
-            throw new InvalidDataException(
-                string.Join("; ", faults.Take(MostNamed)) + (faults.Count > MostNamed ? $"; and {faults.Count - MostNamed} more" : "")
-                + ". A running cluster writes all anew when it gets another prefix");
+        var (faults, former, count) = (new List<string>(), cluster.Unreadable.ToList(), 0L);
+        foreach (var chain in cluster.Chains)
+        {
+            var found = MomentPlan.IsFormer(chain.Newest, cluster.Chains.Select(each => each.Newest)) ? former : faults;
+            if (chain.Damage is { } damage) found.Add(damage);
+            count += await ReadAllAsync(chain, found, tools.Progress, cancellation).ConfigureAwait(false);
+        }
+
+        if (faults.Count > 0) throw new InvalidDataException($"{Named(faults)}. A running cluster writes all anew when it gets another prefix");
 
         var plan = await cluster.PlanAsync(wish, cancellation).ConfigureAwait(false);
-        List<string> said = [$"The bucket restores up to {MomentPlan.Text(plan.Moment)}, and all {count} objects are whole"];
+        var rest = former.Count == 0 ? $"and all {count} objects are whole" : $"but earlier moments may be lost: {Named(former)}";
+        List<string> said = [$"The bucket restores up to {MomentPlan.Text(plan.Moment)}, {rest}"];
         try
         {
             foreach (var database in plan.Databases)
@@ -46,6 +50,9 @@ internal static class BucketCheck
 
     public static string Summary(IDatabaseEngine database) =>
         $"Database '{database.Name}': {database.Counts.Rows.Count} tables, {database.Counts.Rows.Values.Sum()} records";
+
+    private static string Named(List<string> faults) =>
+        string.Join("; ", faults.Take(MostNamed)) + (faults.Count > MostNamed ? $"; and {faults.Count - MostNamed} more" : "");
 
     private static IEnumerable<string> GapsOf(ChainHead head) =>
         from bases in head.Bases.Where(each => each.Database != ChainBase.Applications).GroupBy(each => each.Database)

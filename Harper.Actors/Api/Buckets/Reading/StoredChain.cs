@@ -53,7 +53,21 @@ internal sealed class StoredChain(SealedBucket bucket, ChainHead newest)
     public IAsyncEnumerable<Segment> ReadAsync(long first, long last, CancellationToken cancellation) =>
         bucket.ReadAsync(Names(newest.Chain, first, last), cancellation).Select(bytes => Segment.Read(bytes));
 
-    public async Task<ChainAt> AtAsync(double moment, CancellationToken cancellation)
+    /// <summary>Damage is only told, because the plan decides whether the moment needs this chain.</summary>
+    /// <param name="until">The moment that was asked for; null: the last one, which a damaged end may hold.</param>
+    public async Task<ChainAt> AtAsync(double moment, double? until, CancellationToken cancellation)
+    {
+        try
+        {
+            return Damage is null || until <= newest.Mark ? await AroundAsync(moment, cancellation).ConfigureAwait(false) : ChainAt.Damaged(newest, Damage);
+        }
+        catch (InvalidDataException broken)
+        {
+            return ChainAt.Damaged(newest, broken.Message);
+        }
+    }
+
+    private async Task<ChainAt> AroundAsync(double moment, CancellationToken cancellation)
     {
         var number = newest.Mark < moment ? newest.Number : await FindAsync(moment, cancellation).ConfigureAwait(false);
         var head = (await HeadAsync(number, cancellation).ConfigureAwait(false)).Head;

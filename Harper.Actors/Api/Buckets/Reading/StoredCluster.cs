@@ -1,20 +1,24 @@
+using System.Text;
 using Harper.Core.Buckets;
 
 namespace Harper.Actors.Buckets;
 
 /// <summary>The chains of one cluster. What stands in the way of a restore is an <see cref="InvalidDataException"/>.</summary>
-internal sealed class StoredCluster(List<StoredChain> chains, List<string> unread)
+internal sealed class StoredCluster(List<StoredChain> chains, List<StoredCluster.Unread> unread)
 {
     /// <summary>A restore leaves out more than this only when its moment is named.</summary>
     private const int MostSkippedMs = 60_000, MostSkippedSegments = 15;
 
     public IReadOnlyList<StoredChain> Chains => chains;
 
+    /// <summary>What is wrong with the former chains of which no head can be read.</summary>
+    public IEnumerable<string> Unreadable => unread.Where(each => each.Node is not null).Select(each => each.Damage);
+
     public StoredChain this[string id] => chains.First(chain => chain.Newest.Chain == id);
 
     public static async Task<StoredCluster> FindAsync(IEnumerable<SealedBucket> buckets, RestoreWish wish, CancellationToken cancellation)
     {
-        var (found, unread) = (new Dictionary<string, StoredChain>(), new List<string>());
+        var (found, unread) = (new Dictionary<string, StoredChain>(), new List<Unread>());
         foreach (var bucket in buckets)
         {
             var listed = await bucket.Objects.ListAsync(ObjectNames.Chains, cancellation).Select(ObjectNames.ChainOf).ToListAsync(cancellation)
@@ -27,14 +31,14 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<string> unrea
                     if (await StoredChain.OpenAsync(bucket, ids[i], cancellation).ConfigureAwait(false) is { } chain && found.TryAdd(ids[i], chain))
                         ids.AddRange([.. chain.Newest.Known.Except(ids)]);
                 }
-                catch (InvalidDataException)
+                catch (InvalidDataException broken)
                 {
-                    if (await OpensAsync(bucket, ids[i], cancellation).ConfigureAwait(false)) throw;
-                    unread.Add(ids[i]);
+                    unread.Add(new Unread(ids[i], await NodeOfAsync(bucket, ids[i], cancellation).ConfigureAwait(false), broken.Message));
                 }
             }
         }
 
+        if (unread.Find(each => each.Node is not null && !found.Values.Any(each.IsFollowedBy)) is { } needed) throw new InvalidDataException(needed.Damage);
         if (found.Count == 0)
             throw new InvalidDataException(unread.Count > 0 ? "the passphrase does not open this bucket" : "no node has written to this bucket");
         return new StoredCluster(Choose(MomentPlan.Clusters(found.Values.Select(chain => chain.Newest)), wish).ConvertAll(head => found[head.Chain]), unread);
@@ -43,32 +47,31 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<string> unrea
     /// <summary>Plans the moment that is wished for, or the last whole one.</summary>
     public async Task<MomentPlan> PlanAsync(RestoreWish wish, CancellationToken cancellation)
     {
-        if (chains.Find(chain => chain.Damage is not null && !(wish.Until <= chain.Newest.Mark)) is { } damaged)
-            throw new InvalidDataException(damaged.Damage);
         var plan = wish.Until is { } until ? await AtAsync(until, wish, cancellation).ConfigureAwait(false)
             : await LatestAsync(wish, cancellation).ConfigureAwait(false);
-        plan.Notes.AddRange(unread.Select(id => $"The objects below {id}/ have another passphrase, and are left out"));
+        plan.Notes.AddRange(unread.Where(each => each.Node is null).Select(each => $"The objects below {each.Chain}/ have another passphrase, and are left out"));
         if (plan.Problems.Count == 0 || (wish.AcceptsLoss && plan.Databases.Count > 0)) return plan;
 
         var first = chains.SelectMany(chain => chain.Newest.Bases).Where(each => each.Database == (wish.Database ?? each.Database))
             .Min(each => (double?)each.Time);
-        if (plan.Moment < first)
-            throw new InvalidDataException($"{MomentPlan.Text(plan.Moment)} cannot be restored: the oldest base is of {MomentPlan.Text(first.Value + 1)}");
-        var last = await LatestAsync(wish with { AcceptsLoss = false, Until = plan.Moment }, cancellation).ConfigureAwait(false);
-        throw new InvalidDataException($"{MomentPlan.Text(plan.Moment)} cannot be restored: {string.Join("; ", plan.Problems)}"
-            + (last.Problems.Count == 0 ? $". The last whole moment is {MomentPlan.Text(last.Moment)}, which --until can name" : ""));
+        var why = plan.Moment < first ? $"the oldest base is of {MomentPlan.Text(first.Value + 1)}"
+            : string.Join("; ", plan.Problems) + await HintAsync(wish with { AcceptsLoss = false, Until = plan.Moment }, cancellation).ConfigureAwait(false);
+        throw new InvalidDataException($"{MomentPlan.Text(plan.Moment)} cannot be restored: {string.Join("; ", Unreadable.Append(why))}");
     }
 
-    private static async Task<bool> OpensAsync(SealedBucket bucket, string id, CancellationToken cancellation)
+    /// <summary>Plans a moment, whether or not it is whole.</summary>
+    public async Task<MomentPlan> AtAsync(double moment, RestoreWish wish, CancellationToken cancellation) =>
+        new(await Task.WhenAll(chains.Select(chain => chain.AtAsync(moment, wish.Until, cancellation))).ConfigureAwait(false), moment, wish);
+
+    private static async Task<string?> NodeOfAsync(SealedBucket bucket, string id, CancellationToken cancellation)
     {
         try
         {
-            await bucket.ReadAsync(ObjectNames.Chains + id, cancellation).ConfigureAwait(false);
-            return true;
+            return Encoding.UTF8.GetString(await bucket.ReadAsync(ObjectNames.Chains + id, cancellation).ConfigureAwait(false));
         }
         catch (InvalidDataException)
         {
-            return false;
+            return null;
         }
     }
 
@@ -103,6 +106,23 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<string> unrea
         return newest!;
     }
 
-    private async Task<MomentPlan> AtAsync(double moment, RestoreWish wish, CancellationToken cancellation) =>
-        new(await Task.WhenAll(chains.Select(chain => chain.AtAsync(moment, cancellation))).ConfigureAwait(false), moment, wish);
+    private async Task<string> HintAsync(RestoreWish wish, CancellationToken cancellation)
+    {
+        try
+        {
+            var last = await LatestAsync(wish, cancellation).ConfigureAwait(false);
+            return last.Problems.Count == 0 ? $". The last whole moment is {MomentPlan.Text(last.Moment)}, which --until can name" : "";
+        }
+        catch (InvalidDataException broken)
+        {
+            return $". For other moments, {broken.Message}";
+        }
+    }
+
+    /// <summary>A chain of which no head can be read.</summary>
+    /// <param name="Node">Null: the passphrase does not open its entry either.</param>
+    internal sealed record Unread(string Chain, string? Node, string Damage)
+    {
+        public bool IsFollowedBy(StoredChain next) => next.Newest.Node == Node && next.Newest.Known.Contains(Chain);
+    }
 }

@@ -104,7 +104,7 @@ internal sealed class BucketPeers(BucketParts parts)
         }
         catch (PeerCallException failure)
         {
-            if (!failure.Answered) return $"{failure.Message}. It gets the bucket when it is back";
+            if (!failure.Answered || failure.AsksForAnotherTry) return $"{failure.Message}. It gets the bucket when it is back";
             _heard[peer] = new BucketWord(null, null, 0, 0, false) { Refusal = failure.Message };
             _told[peer] = (connection, word);
             return failure.Message;
@@ -117,6 +117,9 @@ internal sealed class BucketPeers(BucketParts parts)
         var heard = _heard[peer];
         if ((told.Word.Chain, told.Word.Named) != (own.Chain, own.Named) || (heard.Refusal is null && heard.Named < offer?.Changed && SharesAll(peer)))
             return true;
+
+        // A late answer from before the peer's first segment may have replaced the news of its chain.
+        if (heard is { Url: not null, Chain: null }) return true;
 
         // A peer that has written since renews its mark anyway.
         return heard.Chain is not null && Math.Max(heard.Mark, told.Word.Wanted) < own.Wanted

@@ -2,16 +2,16 @@ using Harper.Core.Buckets;
 
 namespace Harper.Actors.Buckets;
 
-/// <summary>Looks whether the bucket still has what the present needs, and removes what no kept moment needs.</summary>
+/// <summary>Looks whether the bucket still has what the kept moments need, and removes the rest.</summary>
 /// <param name="head">A head that the bucket has, so that no reader finds an offer of what is removed.</param>
-internal sealed class ChainUpkeep(SealedBucket bucket, ChainHead head, ChainRetention retention)
+/// <param name="blobs">The bundles to which its segments refer.</param>
+internal sealed class ChainUpkeep(SealedBucket bucket, ChainHead head, IReadOnlyList<Bundle> blobs, ChainRetention retention)
 {
     public async Task<Outcome> RunAsync(CancellationToken cancellation)
     {
         var listed = await ObjectsAsync(head.Chain, cancellation).ConfigureAwait(false);
-        var newest = head.Bases.Where(each => each.Ended is null).Reverse().DistinctBy(each => each.Database).ToList();
-        var first = newest.Where(each => each.Database != ChainBase.Applications).Select(each => each.Segment).Append(head.Number + 1).Min();
-        var needed = newest.SelectMany(each => ObjectNames.Parts(each.Bundle)).Concat(StoredChain.Names(head.Chain, first, head.Number));
+        var needed = head.Bases.Select(each => each.Bundle).Concat(blobs).SelectMany(ObjectNames.Parts)
+            .Concat(StoredChain.Names(head.Chain, head.First, head.Number));
         foreach (var name in needed.Append(ObjectNames.Chains + head.Chain).Except(listed))
             if (await bucket.Objects.GetAsync(name, cancellation).ConfigureAwait(false) is null) return new Outcome(name, []);
 

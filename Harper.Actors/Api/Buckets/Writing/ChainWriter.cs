@@ -19,6 +19,9 @@ internal sealed class ChainWriter
     private readonly ChainFiles _files;
     private readonly DatabaseFollower _follower;
     private readonly BaseTaking _bases;
+
+    /// <summary>The bundles of blobs since this writer began, which no head names.</summary>
+    private readonly List<Bundle> _blobs = [];
     private ChainHead? _head;
     private List<DatabaseCatalog> _catalogs = [];
     private Task<ChainUpkeep.Outcome>? _upkeep;
@@ -63,10 +66,10 @@ internal sealed class ChainWriter
         // A survivor that has joined a restored cluster must not tie the two together.
         if (_head.Era != _parts.Era) _head = await _files.BeginAsync(_head, cancellation).ConfigureAwait(false);
 
-        var (before, now) = (_head, _parts.Now);
+        // The time is taken last, so that the mark reaches the bases which the head offers.
+        var (before, based, now) = (_head, await _bases.CollectAsync(_head).ConfigureAwait(false), _parts.Now);
         var databases = _parts.Node.Databases.All.Where(database => IsWritten(database.Name)).ToList();
-        var (head, changes, reached) = await ReadAsync(_peers.Describe(await _bases.CollectAsync(before).ConfigureAwait(false)), databases, now, cancellation)
-            .ConfigureAwait(false);
+        var (head, changes, reached) = await ReadAsync(_peers.Describe(based), databases, now, cancellation).ConfigureAwait(false);
         var catalogs = databases.ConvertAll(database => database.Engine.Catalog);
         var hasSchema = _bases.Begin(head, WritesAll, cancellation) || before.Number == 0
             || !catalogs.SequenceEqual(_catalogs, ReferenceEqualityComparer.Instance);
@@ -79,6 +82,7 @@ internal sealed class ChainWriter
             _catalogs = [];
             await _files.KeepAsync(new Segment(head, schema, changes), cancellation).ConfigureAwait(false);
             (_head, _catalogs) = (head, catalogs);
+            _blobs.AddRange(changes.Select(part => part.Blobs).OfType<Bundle>());
             await SendAsync(cancellation).ConfigureAwait(false);
         }
 
@@ -166,6 +170,8 @@ internal sealed class ChainWriter
             (_upkeep, _tidiedAt) = (null, _parts.Now);
         }
 
-        if (_upkeep is null && _parts.Now - _tidiedAt >= UpkeepEveryMs) _upkeep = new ChainUpkeep(Bucket, _head!, _parts.Retention).RunAsync(cancellation);
+        if (_upkeep is not null || _parts.Now - _tidiedAt < UpkeepEveryMs) return;
+        _blobs.RemoveAll(bundle => ObjectNames.ChainOf(bundle.Name) != _head!.Chain || ChainRetention.IsSpare(_head, bundle.Name));
+        _upkeep = new ChainUpkeep(Bucket, _head!, [.. _blobs], _parts.Retention).RunAsync(cancellation);
     }
 }

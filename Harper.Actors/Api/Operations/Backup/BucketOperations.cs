@@ -15,7 +15,7 @@ namespace Harper.Actors.Operations.Backup;
 /// <param name="data">With the deadline of a job.</param>
 internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAccess data) : IOperationFamily
 {
-    private static readonly TimeSpan ProbeDeadline = TimeSpan.FromSeconds(20), LookAgain = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan ProbeDeadline = TimeSpan.FromSeconds(20);
 
     public IEnumerable<OperationEntry> Entries =>
     [
@@ -143,10 +143,9 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
             var scratch = Path.Combine(Parts.Scratch, $"bucket-{progress.JobId}");
             try
             {
-                await CatchUpAsync(wish.Until ?? Parts.Now, ends).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                using var own = bucket.Writer?.Naming.IsSame(naming) == true ? null : Parts.Open(naming);
-                wish = wish with { Cluster = wish.Cluster ?? bucket.Word.Chain };
-                var cluster = await StoredCluster.FindAsync([own ?? bucket.Writer!.Bucket], wish, ends).ConfigureAwait(false);
+                var writer = bucket.Writer;
+                using var own = writer?.Naming.IsSame(naming) == true ? null : Parts.Open(naming);
+                var cluster = await new BucketCatchUp(bucket, wish).FindAsync(own ?? writer!.Bucket, ends).ConfigureAwait(false);
                 var tools = new RebuildTools(Parts.Node.Stores, Parts.OpenReplica, (what, done, all) =>
                 {
                     progress.Report($"{what}: {done} of {all} objects");
@@ -163,19 +162,6 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
                 Parts.Node.Stores.Remove(scratch);
             }
         }).ConfigureAwait(false);
-    }
-
-    /// <summary>Gives all nodes some time to bring their marks up to a moment. The plan names those that have not.</summary>
-    private async Task CatchUpAsync(double moment, CancellationToken cancellation)
-    {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(ProbeDeadline + Parts.Interval);
-        await Task.WhenAll(bucket.Peers.Present.Select(async peer =>
-        {
-            while (await bucket.Peers.CallAsync(peer, bucket.Word with { Wanted = moment }, null, deadline.Token).ConfigureAwait(false) is null
-                && bucket.Peers.Heard.Any(each => each.Key == peer && each.Value.Mark < moment))
-                await Task.Delay(LookAgain, deadline.Token).ConfigureAwait(false);
-        }).Append(bucket.ReachAsync(moment, deadline.Token))).ConfigureAwait(false);
     }
 
     private sealed record Reading(StoredCluster Cluster, RestoreWish Wish, RebuildTools Tools, string Scratch, IJobProgress Progress);
