@@ -86,7 +86,7 @@ public sealed class DataAccess(
             throw;
         }
 
-        return Writes.CommitAsync(database, list, caller.User, wish, cancellation);
+        return Writes.CommitAsync(database, list.HeldTo(caller.Rules, database.Engine.Catalog), caller.User, wish, cancellation);
     }
 
     /// <summary>A program that puts a node together can name the spread tables only here, and its writes need them too.</summary>

@@ -33,6 +33,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     private readonly IComputedValues? _computed;
     private ReadSlices? _ticks;
     private CancellationToken _reading;
+    private Dictionary<DatabaseName, RuledView>? _ruledViews;
     private readonly Dictionary<DatabaseName, IReadView> _views = [];
     private readonly Dictionary<DatabaseName, (WriteList Writes, IDatabaseHandle Database)> _writes = [];
 
@@ -64,7 +65,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         if (_roles.Check(Caller, AccessDemand.Of(database, table, needed, attributes)) is { } refused) throw refused;
         var handle = _databases.Require(database, 404);
-        return new TableAccess(handle, handle.Require(table, 404), Caller.On(database, table));
+        return new TableAccess(handle, handle.Require(table, 404), Caller);
     }
 
     /// <summary>One record; null: there is none. Its memory is valid as long as the session.</summary>
@@ -72,15 +73,17 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         cancellation.ThrowIfCancellationRequested();
         (_ticks, _reading) = (null, cancellation);
-        var view = ViewOf(table);
-        if (view is SpreadView spread) return table.CountedAsync(spread.FindAsync(DefinitionOf(table), key, cancellation));
-        if (!view.TryRead(DefinitionOf(table), key, out var record)) return default;
+        var (view, definition) = (ViewOf(table), DefinitionOf(table));
+        var rule = Caller.Rules?.On(table.DatabaseName, definition)?.Shown;
+        if (view is SpreadView spread) return table.CountedAsync(IfShownAsync(spread.FindAsync(definition, key, cancellation), rule));
+        if (!view.TryRead(definition, key, out var record) || rule?.Passes(record.Record) == false) return default;
         table.Counts?.Read(record.Record);
         return ValueTask.FromResult<VisibleRecord?>(record);
     }
 
     /// <summary>The records of a spread table under these keys, fetched in batches; null: the table is not spread.</summary>
-    internal IFetchingCursor? FindSpread(TableAccess table, List<KeyName> keys) => (ViewOf(table) as SpreadView)?.Fetching(DefinitionOf(table), keys);
+    internal FetchedKeys? FindSpread(TableAccess table, List<KeyName> keys) =>
+        (ViewOf(table) as SpreadView)?.Fetching(DefinitionOf(table), keys) is { } records ? new(records, RuleOf(table)) : null;
 
     /// <summary>The records that match a query, in its order, read as the caller asks for them.</summary>
     /// <exception cref="OperationError">403: the query uses attributes that the caller may not read. The answer would reveal their values.</exception>
@@ -117,11 +120,12 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     /// <summary>How many records a table has, exactly. No value is fetched for that where this node has a row for each.</summary>
     internal ValueTask<long> CountAllAsync(TableAccess table) =>
-        RoutedOf(table) is null ? new(ViewOf(table).Count(table.Definition, exact: true)) : CountAsync(table, new SearchQuery(null));
+        RoutedOf(table) is null && RuleOf(table) is null ? new(ViewOf(table).Count(table.Definition, exact: true)) : CountAsync(table, new SearchQuery(null));
 
     /// <summary>How many records a table has, without reading them. Where the holders of a routed table cannot tell, their last word counts.</summary>
     internal async ValueTask<(long Count, bool IsOfHolders)> EstimateAsync(TableAccess table, CancellationToken cancellation) =>
-        RoutedOf(table) is { } routed && await RoutedTally.SizeAsync(routed.Reader, cancellation).ConfigureAwait(false) is { } size
+        RuleOf(table) is not null ? (await CountAsync(table, new SearchQuery(null), cancellation).ConfigureAwait(false), true)
+        : RoutedOf(table) is { } routed && await RoutedTally.SizeAsync(routed.Reader, cancellation).ConfigureAwait(false) is { } size
             ? (size, true) : (ViewOf(table).Count(DefinitionOf(table), exact: false), false);
 
     /// <inheritdoc cref="RoutedTally.RunAsync"/>
@@ -129,6 +133,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         if (RoutedOf(table) is not { } routed) return Task.FromResult<long?>(null);
         var counting = Allowed(table, SearchQuery.Counting(query.Condition));
+        if (RuledSearch.IsRuled(counting) && !RuledSearch.Travels(counting.Condition!)) return Task.FromResult<long?>(null);
         var plan = RoutedTally.Plan(ViewOf(table), DefinitionOf(table), counting);
         return RoutedTally.RunAsync(routed.Reader, plan, groups, Slices(cancellation).CheckDeadline, cancellation);
     }
@@ -302,7 +307,9 @@ public sealed class DataSession : IDisposable, IQueryScope
     internal WatchedQuery? Statement { get; set; }
 
     /// <summary>The view to read long texts from, which are stored beside their records; null: the database has none.</summary>
-    internal IReadView? TextsOf(TableAccess table) => ViewOf(table) is { HasBlobs: true } view ? view : null;
+    internal IReadView? TextsOf(TableAccess table) => ViewOf(table) is { HasBlobs: true } ? ((IQueryScope)this).View(table.DatabaseName) : null;
+
+    bool IQueryScope.HidesRows => _ruledViews is not null;
 
     TableDefinition IQueryScope.Table(DatabaseName database, TableName table) => Table(database, table, Grants.Read).Definition;
 
@@ -317,7 +324,14 @@ public sealed class DataSession : IDisposable, IQueryScope
         if (!((IQueryScope)this).MayRead(database, table, attribute)) throw Hidden(database, table.Name, [attribute]);
     }
 
-    IReadView IQueryScope.View(DatabaseName database) => ViewOf(_databases.Require(database, 404));
+    IReadView IQueryScope.View(DatabaseName database)
+    {
+        var whole = ViewOf(_databases.Require(database, 404));
+        if (Caller.Rules is not { } rules || !rules.MayLimit(whole.Catalog)) return whole;
+        return (_ruledViews ??= []).GetValueOrDefault(database) ?? (_ruledViews[database] = new RuledView(whole, rules, ((IQueryScope)this).Tick));
+    }
+
+    IReadView IQueryScope.ViewWithHiddenRows(DatabaseName database) => ViewOf(_databases.Require(database, 404));
 
     void IQueryScope.Tick()
     {
@@ -330,9 +344,23 @@ public sealed class DataSession : IDisposable, IQueryScope
         return _computed is null ? default : _computed.Compute(table, attribute, record);
     }
 
+    private static ValueTask<VisibleRecord?> IfShownAsync(ValueTask<VisibleRecord?> finding, RowTest? rule)
+    {
+        return rule is null ? finding : TestAsync(finding, rule);
+
+        static async ValueTask<VisibleRecord?> TestAsync(ValueTask<VisibleRecord?> finding, RowTest rule) =>
+            await finding.ConfigureAwait(false) is { } found && rule.Passes(found.Record) ? found : null;
+    }
+
+    private RowTest? RuleOf(TableAccess table) => Caller.Rules?.On(table.DatabaseName, DefinitionOf(table))?.Shown;
+
     private RoutedView? RoutedOf(TableAccess table) => (ViewOf(table) as SpreadView)?.Routed(DefinitionOf(table));
 
-    private SearchQuery Allowed(TableAccess table, SearchQuery query)
+    /// <summary>The rule is added last, because it may name attributes that the caller cannot read.</summary>
+    private SearchQuery Allowed(TableAccess table, SearchQuery query) =>
+        RuleOf(table) is { } rule ? RuledSearch.Of(Readable(table, query), rule, DefinitionOf(table)) : Readable(table, query);
+
+    private SearchQuery Readable(TableAccess table, SearchQuery query)
     {
         if (Caller.SuperUser && !table.DatabaseName.IsSystem) return query;
         var attributes = (query.Condition?.Attributes ?? []).Concat(query.Sort.Select(term => term.Path[0])).ToList();
@@ -356,5 +384,6 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         foreach (var view in _views.Values) view.Dispose();
         _views.Clear();
+        _ruledViews = null;
     }
 }

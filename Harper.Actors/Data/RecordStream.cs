@@ -69,12 +69,12 @@ public sealed class RecordStream : IDisposable
     public long Looked { get; private set; }
 
     /// <summary>How the records are found, and how many were looked at until now.</summary>
-    public string Describe() => $"{PlanWords}, {Looked} {(_ended ? "" : "or more ")}records read";
+    public string Describe() => $"{PlanWords}, {(IsRuled ? Shown : Looked)} {(_ended ? "" : "or more ")}records read";
 
     /// <summary>Valid while the session is open.</summary>
-    internal SearchReport Report => new(
+    internal SearchReport Report => IsRuled ? new(PlanWords, Shown, Shown, 0, Shown) : new(
         PlanWords, (long)Math.Ceiling(_chosen.Estimate ?? SearchEstimates.Of(_view, _chosen.Table, _query.Condition)), Looked,
-        _entries + ((_cursor as IPacedCursor)?.Entries ?? 0), _query.IsCounted ? Counted : _returned);
+        _entries + ((_cursor as IPacedCursor)?.Entries ?? 0), Shown);
 
     /// <summary>What a search that only counts has found, once it has ended. It skips all its records.</summary>
     internal long Counted => long.MaxValue - _skip;
@@ -96,7 +96,12 @@ public sealed class RecordStream : IDisposable
         init => Ticks!.Query = _slices.Query = value;
     }
 
-    private string PlanWords => _givenUp + PlanText.Of(_chosen);
+    private string PlanWords => IsRuled ? RuledSearch.PlanOf(_query, _chosen.Table) : _givenUp + PlanText.Of(_chosen);
+
+    /// <summary>Blocks and the figures of a report have hidden rows too, so such a search gives neither.</summary>
+    private bool IsRuled => RuledSearch.IsRuled(_query);
+
+    private long Shown => _query.IsCounted ? Counted : _returned;
 
     /// <summary>False: there are no more records. Nearly always completes at once.</summary>
     /// <exception cref="OperationError">504: the search took too long. 413: too much would have to be sorted.</exception>
@@ -123,7 +128,7 @@ public sealed class RecordStream : IDisposable
 
     /// <summary>Some attributes of the records that the search would give, and of others, in its order; null: searching is quicker.</summary>
     internal IBlockCursor? InBlocks(string[] attributes) =>
-        _spread is null && BlockChoice.Of(_view, _chosen, _query) is var (store, rows) ? _scans?.Open(store, rows, attributes, Counts) : null;
+        _spread is null && !IsRuled && BlockChoice.Of(_view, _chosen, _query) is var (store, rows) ? _scans?.Open(store, rows, attributes, Counts) : null;
 
     public void Dispose()
     {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Actors.Databases;
+using Harper.Actors.Operations;
 using Harper.Core.Identity;
 using Harper.Core.Permissions;
 using Harper.Core.Reading;
@@ -11,11 +12,15 @@ namespace Harper.Actors.Data;
 /// <summary>A table as one caller may use it. <see cref="DataSession.Table"/> returns it after asking the caller's role.</summary>
 public sealed class TableAccess
 {
-    internal TableAccess(IDatabaseHandle database, TableDefinition definition, TablePermission permission)
+    internal TableAccess(IDatabaseHandle database, TableDefinition definition, Caller caller)
+        : this(database, definition, caller.On(database.Name, definition.Name), caller.Rules?.On(database.Name, definition)?.Shown) { }
+
+    private TableAccess(IDatabaseHandle database, TableDefinition definition, TablePermission permission, RowTest? rule)
     {
         Database = database;
         Definition = definition;
         Permission = permission;
+        Rule = rule;
     }
 
     public DatabaseName DatabaseName => Database.Name;
@@ -25,6 +30,9 @@ public sealed class TableAccess
     public TablePermission Permission { get; }
 
     internal IDatabaseHandle Database { get; }
+
+    /// <summary>The rows that exist for the caller; null: all.</summary>
+    internal RowTest? Rule { get; }
 
     /// <summary>The attributes that the caller may read; null: all attributes of a record.</summary>
     public ImmutableArray<string>? Readable => Permission.Attributes is null && !SecretAttributes.HasAny(DatabaseName, Definition.Name)
@@ -38,7 +46,7 @@ public sealed class TableAccess
         IsUnchecked = true,
         Attributes = [.. Definition.Attributes.Select(attribute =>
             attribute.IsPrimaryKey || attribute.Assigned != AssignedTime.None ? attribute : attribute with { Type = null, Elements = null, Nullable = true })],
-    }, Permission);
+    }, Permission, Rule);
 
     /// <summary>Counts a record as read once it has been fetched.</summary>
     internal async ValueTask<VisibleRecord?> CountedAsync(ValueTask<VisibleRecord?> fetching)
@@ -47,6 +55,8 @@ public sealed class TableAccess
         Counts?.Read(record.Record);
         return record;
     }
+
+    internal bool Shows(in VisibleRecord record) => Rule?.Passes(record.Record) != false;
 
     public bool MayRead(string attribute) =>
         Permission.MayRead(attribute, attribute == Definition.PrimaryKey) && !SecretAttributes.IsSecret(DatabaseName, Definition.Name, attribute);

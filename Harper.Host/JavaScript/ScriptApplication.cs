@@ -24,11 +24,16 @@ internal sealed class ScriptApplication : IRunningApplication
         (_services, Component, Tables) = (services, source.Component, source.Tables);
         _client = new HttpClient(FetchCalls.Tune(GuardedFetch.HandlerFor(services.Settings.Hosts.Addresses))) { Timeout = Timeout.InfiniteTimeSpan };
         _pool = new IsolatePool(services.Settings, log, isolate =>
-        [
-            new NodeCalls(source, services, _values, log, isolate.Index), new FileCalls(source.Folder, services.Settings), new ByteCalls(services.Settings),
-            new FetchCalls(_client, services.Settings), new SchemaCalls(source.Tables, services, _values), new RecordCalls(services, _values, isolate), new EventCalls(services, _values),
-            new NeighbourCalls(source.Component, services, _values), new CurveCalls(),
-        ]);
+        {
+            var asker = new AskerCalls(services);
+            return
+            [
+                asker, new NodeCalls(source, services, _values, log, isolate.Index, asker), new FileCalls(source.Folder, services.Settings),
+                new ByteCalls(services.Settings), new FetchCalls(_client, services.Settings), new SchemaCalls(source.Tables, services, _values),
+                new RecordCalls(services, _values, isolate, asker), new EventCalls(services, _values, asker),
+                new NeighbourCalls(source.Component, services, _values), new CurveCalls(),
+            ];
+        });
     }
 
     public string Component { get; }

@@ -47,8 +47,8 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
         ?? request.Data.Subscribers.RunAsync(request.Data.Caller, $"/{Path}", subscriber => ConnectAsync(request, subscriber.Ended), cancellation);
 
     /// <summary>Calls a static method for the code of another application. Question and answer are JSON.</summary>
-    public async Task<ReadOnlyMemory<byte>> AnswerNeighbourAsync(ReadOnlyMemory<byte> question) =>
-        values.FromScript((string)(await pool.RunAsync(new ScriptCall("neighbour", Path, values.ToScript(question.Span))).ConfigureAwait(false)).Body!);
+    public async Task<ReadOnlyMemory<byte>> AnswerNeighbourAsync(ReadOnlyMemory<byte> question, string? asker) =>
+        values.FromScript((string)(await pool.RunAsync(new ScriptCall("neighbour", Path, values.ToScript(question.Span), asker)).ConfigureAwait(false)).Body!);
 
     private async IAsyncEnumerable<ResourceEvent> ConnectAsync(ResourceRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -92,7 +92,8 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
         var head = new StringBuilder(256).Append(method).Append('\n').Append(target.Rest is null ? "" : "/").Append(target.Rest)
             .Append(target.Query.Length == 0 ? "" : "?").Append(target.Query).Append('\n').Append(request.Address);
         foreach (var (name, value) in request.Headers) head.Append('\n').Append(name).Append('\n').Append(value.ToString());
-        return new ScriptCall("request", Path, head.ToString(), caller.User, caller.SuperUser, body) { Request = request };
+        return new ScriptCall(
+            "request", Path, head.ToString(), caller.User, caller.SuperUser, body, Calls.AskerCalls.AskerOf(caller, services)) { Request = request };
     }
 
     /// <summary>JSON as text, for the content types that hold values; otherwise the bytes.</summary>

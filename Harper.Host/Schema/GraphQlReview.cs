@@ -11,7 +11,7 @@ namespace Harper.Host.Schema;
 /// </summary>
 internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLocation, string> problem)
 {
-    private static readonly string[] OfTypes = ["table", "export", "sealed", "replicate", "residency", "index", "splitSegments"];
+    private static readonly string[] OfTypes = ["table", "export", "sealed", "replicate", "residency", "index", "rows", "splitSegments"];
     private static readonly string[] OfFields =
         ["primaryKey", "indexed", "unique", "createdTime", "updatedTime", "expiresAt", "relationship", "computed", "enumerable", "allow"];
     private static readonly string[] OfTable =

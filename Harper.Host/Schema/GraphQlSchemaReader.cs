@@ -38,6 +38,9 @@ public sealed class GraphQlSchemaReader : IGraphQlSchemaReader
             if (GraphQlDirectives.Find(type, "table") is not { } table) continue;
             if (GraphQlTable.Read(type, table, document, problems) is { } declared)
             {
+                // A slip must not open a table that was meant to have a rule.
+                if (GraphQlRows.AddTo(ref declared, type) is { } fault)
+                    return Refused(text.AsSpan(0, type.Location.Start).Count('\n') + 1, $"type {type.Name.StringValue}: @rows: {fault}");
                 if (tables.Exists(other => other.Database == declared.Database && other.Spec.Name == declared.Spec.Name))
                     problems.Add($"type {type.Name.StringValue}: table '{declared.Database}.{declared.Spec.Name}' is declared twice");
                 else tables.Add(declared);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Harper.Actors.Users;
 using Harper.Core.Json;
+using Harper.Core.Permissions;
 using Harper.Core.Reading;
 using Harper.Core.Values;
 using static Harper.Core.Json.JsonMembers;
@@ -34,7 +35,7 @@ internal static class UserRows
         record.SetText("id", role.Id);
         record.SetText("role", role.Name);
         var permission = new RecordBuffer();
-        JsonValueReader.Read(role.Permission, permission);
+        JsonValueReader.Read(SealedRole.Seal(role.Permission), permission);
         record.Set("permission", permission.EndRecord().Span);
         record.SetNumber(Created, role.CreatedTime > 0 ? role.CreatedTime : now);
         record.SetNumber(Updated, now);
@@ -55,7 +56,8 @@ internal static class UserRows
     {
         var row = RecordJson.Read(record.Record);
         return Text(row, "id") is { } id
-            ? new UserRole(id, Text(row, "role") ?? id, row.TryGetProperty("permission", out var permission) ? permission : default, Number(row, Created), Number(row, Updated))
+            ? new UserRole(id, Text(row, "role") ?? id, row.TryGetProperty("permission", out var permission) ? SealedRole.Open(permission) : default,
+                Number(row, Created), Number(row, Updated))
             : null;
     }
 

@@ -26,6 +26,9 @@ internal sealed class Dice(int seed)
     /// <summary>Writes may have a time of expiry of their own.</summary>
     public bool Expires { get; set; }
 
+    /// <summary>Null: nobody has a rule by row.</summary>
+    public Tenant? Tenant { get; set; }
+
     public int Below(int bound) => _random.Next(bound);
 
     public bool OneIn(int odds) => Below(odds) == 0;

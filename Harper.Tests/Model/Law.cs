@@ -24,6 +24,9 @@ internal enum Law
     WritesCountOnce,
     RolesLearnNothing,
 
+    /// <summary>A user with a rule by row is answered as by a cluster that holds only its rows, and changes no other.</summary>
+    UsersHaveOnlyTheirRows,
+
     /// <summary>A node has no row of a strict table that belongs to another place.</summary>
     StrictRecordsStayInside,
 

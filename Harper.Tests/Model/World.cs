@@ -57,12 +57,14 @@ internal sealed class World(RealCluster real, int patience)
         {
             foreach (var step in steps.Append(new Heal()).Where(step => step.Applies(world)))
             {
-                if (step is not (Question or Lower or SlowActors or Subscribe or SubscriberMoves) && world.Expected.IsWhole) await real.UntilRoutedAsync(Shop.Tables);
+                var plain = (step as AsTenant)?.Step ?? step;
+                if (plain is not (Question or Lower or SlowActors or Subscribe or SubscriberMoves) && world.Expected.IsWhole)
+                    await real.UntilRoutedAsync(Shop.Tables);
                 if (step.AsksLeaderFrom is not { } asker) await step.RunAsync(world);
                 else if (world.Expected.HasMajority(asker) && !await world.TryAgreedAsync(asker, () => step.RunAsync(world))) return null;
                 await world.ReplicateAsync();
                 if (world.Expected.IsWhole) await world.AuditBorderAsync();
-                costs.Charge(step.GetType().Name);
+                costs.Charge(plain.GetType().Name);
             }
             await world.AuditAsync();
             costs.Charge("the audit");
@@ -89,7 +91,7 @@ internal sealed class World(RealCluster real, int patience)
         return difference;
     }
 
-    public Road By(Via via, char node) => via.To(real[node], Start);
+    public Road By(Via via, char node) => via.To(real[node].As(Expected.Asker?.Name), Start);
 
     /// <summary>Whether the node learns what there is under a key before it writes there. Where a key may be anywhere, that takes more than holders.</summary>
     public bool FindsHolders(char node, Table table, string? key)

@@ -85,7 +85,7 @@ internal sealed class SpreadRelations(DataSession session, TableAccess table, Im
             var (found, lacking) = Look(new RelatedTable(step.Relationship, owner, step.Other, session) { OwnerDatabase = database }, owners);
             if (lacking.Count > 0)
             {
-                using var cursor = ((SpreadView)((IQueryScope)session).View(step.Relationship.Database)).Over(step.Other, lacking);
+                using var cursor = ((SpreadView)((IQueryScope)session).ViewWithHiddenRows(step.Relationship.Database)).Over(step.Other, lacking);
                 try
                 {
                     for (var bytes = 0L; bytes < SpreadTable.BatchBytes && await cursor.NextAsync(cancellation).ConfigureAwait(false) is { } record;)

@@ -1,5 +1,6 @@
 using Harper.Core.Messages;
 using Harper.Core.Operations;
+using Harper.Core.Permissions;
 using Harper.Core.Rest;
 using Harper.Core.Routing.Following;
 using Harper.Core.TransactionLog;
@@ -21,6 +22,7 @@ internal static class EarlierEvents
     {
         Check(count);
         var (engine, began) = (query.Table.Database.Engine, query.Definition.Began);
+        var rule = query.RuleUnder(query.Definition);
         var place = LogPlace.AtEnd(engine.Positions);
         var before = Math.BitIncrement(place.Position);
         for (var bytes = 0L; count > 0 && before > 0 && bytes < MaxBytes; cancellation.ThrowIfCancellationRequested())
@@ -47,7 +49,8 @@ internal static class EarlierEvents
         return place;
 
         bool Counts(LoggedChange logged) =>
-            query.Concerns(logged.Change) && (logged.IsPublished || (withChanges && logged.IsApplied));
+            query.Concerns(logged.Change) && (logged.IsPublished || (withChanges && logged.IsApplied))
+            && rule?.Passes(RowRights.RecordOf(Message.Of(logged.Change.Value), logged.Change.Key, query.Definition)) != false;
     }
 
     private static LogPlace Before(LogPlace place, LoggedTransaction entry)

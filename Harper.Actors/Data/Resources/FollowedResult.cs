@@ -2,7 +2,10 @@ using System.Diagnostics;
 using System.Text.Json;
 using Harper.Actors.Subscribers;
 using Harper.Actors.TransactionLog;
+using Harper.Core.Keys;
 using Harper.Core.Messages;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
 using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Residency;
@@ -27,6 +30,7 @@ internal sealed class FollowedResult : IDisposable
     private readonly ResultWatch? _watch;
     private readonly RecordEvents _events;
     private readonly double _basis;
+    private readonly RowTest? _rule;
     private readonly ChangeSource _source;
     private TableDefinition _definition;
     private long _toldAt = Environment.TickCount64, _toldGaps;
@@ -37,7 +41,8 @@ internal sealed class FollowedResult : IDisposable
         using var reading = query.Open();
         var watched = query.IsWindow ? reading.Related().Add(query.Table) : reading.Related();
         _watch = watched.IsEmpty ? null : new ResultWatch(query.Reader, watched);
-        _events = new RecordEvents(subscriber, compares: _watch is not null, query.HasCondition);
+        _rule = query.RuleUnder(_definition);
+        _events = new RecordEvents(subscriber, compares: _watch is not null, query.HasCondition, isRuled: _rule is not null);
         _source = ChangeSource.Open(query, subscriber);
         _basis = query.BasisOf(_definition) + _source.Rank;
     }
@@ -77,7 +82,8 @@ internal sealed class FollowedResult : IDisposable
     }
 
     /// <summary>The place before so many of the last events.</summary>
-    public Task<LogPlace> EarlierAsync(int count) => _source.EarlierAsync(count);
+    public Task<LogPlace> EarlierAsync(int count) => _rule is null ? _source.EarlierAsync(count)
+        : throw OperationError.Forbidden("The log does not say whose a row was, so previousCount cannot apply the rule for the rows: subscribe without it");
 
     /// <summary>The id of a place in this log, for a reader that holds no records.</summary>
     public EventId IdOf(LogPlace place) => place.Seen with { Marks = new(place.Log, place.Position, _source.Gaps, 0, 0, _basis), Loose = place.Loose };
@@ -106,13 +112,14 @@ internal sealed class FollowedResult : IDisposable
         var expires = ExpiryRule.Of(_definition) is { LifeMs: not null } or { Field: not null };
         if (!isCompared && !_source.StillReaches(place)) WhyAnew = ChangeSource.LogIsShort;
         else if (marks is { Due: > 0 } && marks.Due <= reading.View.Now) WhyAnew = "Records have expired since the last event that was seen";
+        else if (_rule is not null && _watch is null) await FindHeldAsync(reading, marks).ConfigureAwait(false);
         else if (_watch is not null || (marks is null ? expires : marks.Due > 0))
         {
             await foreach (var (record, _) in RunAsync(reading).ConfigureAwait(false)) _events.Note(reading.Writer, record);
             if (isCompared && Held.Digest != marks!.Digest) WhyAnew = "The result has changed since the last event that was seen";
         }
 
-        Held.MayHoldMore = !isCompared;
+        Held.MayHoldMore = !isCompared && _rule is null;
         return isCompared;
     }
 
@@ -173,11 +180,28 @@ internal sealed class FollowedResult : IDisposable
         return _query.Open(_watch?.Expiry);
     }
 
+    /// <summary>
+    /// The log does not say whose a deleted row was. So a reader under a rule goes on only if it holds the present records, perhaps without some of the newest.
+    /// </summary>
+    private async Task FindHeldAsync(SubscribedQuery.Reading reading, EventMarks? marks)
+    {
+        var newest = new PriorityQueue<RecordKey, double>();
+        await foreach (var (record, _) in RunAsync(reading).ConfigureAwait(false))
+        {
+            _events.Note(reading.Writer, record);
+            newest.Enqueue(record.Key, record.Version);
+            if (newest.Count > HeldRecords.MostCandidates) newest.Dequeue();
+        }
+        if (marks is not null && !Held.TryReduceTo(marks.Digest, [.. newest.UnorderedItems.Select(each => each.Element)]))
+            WhyAnew = "The result has changed since the last event that was seen";
+    }
+
     private string? WhyChangesFail()
     {
         var (before, now) = (_definition, _definition = _query.Definition);
         if (!Feed.IsWhole()) return ChangeSource.LogIsShort;
-        if (!ReferenceEquals(before, now) && !ShowsAlike(before, now)) return "The schema of the table has changed";
+        if (!ReferenceEquals(before, now) && (!ShowsAlike(before, now) || RowRights.HashOf(_query.RuleUnder(now)) != RowRights.HashOf(_rule)))
+            return "The schema of the table has changed";
         var why = _source.WhyEnded(now, out var placeHolds);
         if (why is not null && placeHolds) GoesOnAfter = Place();
         return why;
@@ -205,7 +229,7 @@ internal sealed class FollowedResult : IDisposable
         while (Held.Next is var (due, key) && due <= reading.View.Now)
         {
             // A record that was renewed is told with its change.
-            if (await _source.RenewalOfAsync(reading, key).ConfigureAwait(false) is (true, var expiresAt)) Held.Put(key, 0, expiresAt);
+            if (await _source.RenewalOfAsync(reading, key).ConfigureAwait(false) is (true, var expiresAt)) _events.Keep(key, expiresAt);
             else yield return Tell(_events.Delete(key, due, Feed.Position));
         }
     }
@@ -252,7 +276,9 @@ internal sealed class FollowedResult : IDisposable
         if (fed.IsStub && (isPassing || row is null || !FedChange.IsIn(row, fed.Stamp))) return null;
         var record = fed.Found is null || _watch is not null ? await reading.ReadAsync(change.Key, _cancellation).ConfigureAwait(false)
             : new VisibleRecords(reading.View.Now).TrySee(reading.Definition, change.Key, fed.Found, out var seen) ? seen : null;
-        if (isPassing && !Referral.Is(change.Value))
+
+        // Under a rule a patch shows no values of its own, because the row may have been another's then.
+        if (isPassing && !Referral.Is(change.Value) && (_rule is null || change.Kind != ChangeKind.Patch))
         {
             if (change.Kind == ChangeKind.Delete) record = null;
             else if (change.Kind == ChangeKind.Put) record = new VisibleRecord(change.Key, Placement.Hide(change.Value), 0, null);

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Harper.Core.Json;
-using Harper.Core.Keys;
 using Harper.Core.Messages;
+using Harper.Core.Permissions;
 using Harper.Core.Reading;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
@@ -23,22 +23,13 @@ internal static class MessageEvents
         var record = new VisibleRecord(change.Key, message.IsBare ? EncodedRecord.Empty : message.Payload, version, null);
         if (reading.LooksInside)
         {
-            if (await reading.IfFoundAsync(WithKey(record, reading.Definition.PrimaryKey), cancellation).ConfigureAwait(false) is not { } found) return null;
+            var keyed = record with { Record = RowRights.RecordOf(message, change.Key, reading.Definition) };
+            if (await reading.IfFoundAsync(keyed, cancellation).ConfigureAwait(false) is not { } found) return null;
             if (reading.Selects) return RecordEvents.Of("message", change.Key, version, position, json => reading.Writer.Write(found, json));
         }
 
         if (reading.View.HasBlobs && !message.IsBare) message = message with { Payload = reading.View.WithTexts(record).Record };
         var shown = readable is { } names ? new JsonSelection(names, absentAsNull: false) : null;
         return RecordEvents.Of("message", change.Key, version, position, json => message.WriteJson(json, shown));
-    }
-
-    /// <summary>A payload need not name its topic, but conditions on the key mean that.</summary>
-    private static VisibleRecord WithKey(in VisibleRecord record, string name)
-    {
-        var (key, builder) = (new RecordBuffer(record.Key.Length + 16), new RecordBuilder(new ShapeCache(1)));
-        KeyCodec.ToValue(record.Key.Span, key);
-        builder.AddAll(record.Record);
-        builder.Set(name, key.Written);
-        return record with { Record = builder.Build() };
     }
 }

@@ -13,14 +13,15 @@ namespace Harper.Actors.Resources;
 
 /// <summary>Makes the events that put and delete a subscriber's records, and remembers what the subscriber then holds.</summary>
 /// <param name="compares">The query is run again, and its result compared with what was sent.</param>
-internal sealed class RecordEvents(Subscriber subscriber, bool compares, bool hasCondition)
+/// <param name="isRuled">The reader must not hear of a key that it never had, so none of its keys is forgotten.</param>
+internal sealed class RecordEvents(Subscriber subscriber, bool compares, bool hasCondition, bool isRuled)
 {
     /// <summary>A condition alone needs the keys only to leave out deletes of records that the reader never had. That is worth about 100,000 of them.</summary>
     private const long MostOptionalBytes = 12 << 20;
 
     private static readonly JsonWriterOptions Exact = new() { Encoder = ExactValue.Encoder, SkipValidation = true };
 
-    public HeldRecords Held { get; } = new(listsAll: compares || hasCondition);
+    public HeldRecords Held { get; } = new(listsAll: compares || hasCondition || isRuled);
 
     public static ResourceEvent Reset(string why) => new(null, json =>
     {
@@ -32,12 +33,17 @@ internal sealed class RecordEvents(Subscriber subscriber, bool compares, bool ha
     /// <summary>Notes that the reader holds the record. False: it has this value already.</summary>
     public bool Note(SelectionWriter writer, in VisibleRecord record)
     {
-        var isNew = compares ? Held.Put(record.Key, HashOf(writer, record), null) : Held.Put(record.Key, 0, record.ExpiresAt);
-        if (!compares && Held.Bytes > MostOptionalBytes) Held.ForgetLasting();
-        if (subscriber.TryKeep(Held.Bytes) || (!compares && Held.ForgetLasting() && subscriber.TryKeep(Held.Bytes))) return isNew;
+        var isNew = compares ? Held.Put(record.Key, HashOf(writer, record), null) : Keep(record.Key, record.ExpiresAt);
+        var mayForget = !compares && !isRuled;
+        if (mayForget && Held.Bytes > MostOptionalBytes) Held.ForgetLasting();
+        if (subscriber.TryKeep(Held.Bytes) || (mayForget && Held.ForgetLasting() && subscriber.TryKeep(Held.Bytes))) return isNew;
         throw new OperationError(
-            413, "Subscriptions have no more memory for records that expire, or depend on others: subscribe to fewer records, or give the node more memory");
+            413, "Subscriptions have no more memory for records that expire, have a rule or depend on others: "
+            + "subscribe to fewer records, or give the node more memory");
     }
+
+    /// <summary>Under a rule the keys make a digest, by which any node finds out what a reader holds that comes back.</summary>
+    public bool Keep(RecordKey key, double? expiresAt) => Held.Put(key, isRuled ? 1UL : 0, expiresAt);
 
     public static Action<Utf8JsonWriter> Put(SelectionWriter writer, VisibleRecord record, double version, double position) =>
         Of("put", record.Key, version, position, json => writer.Write(record, json));

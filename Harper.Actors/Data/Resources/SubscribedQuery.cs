@@ -53,6 +53,9 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         ? now
         : throw OperationError.NotFound($"Table '{this}' was dropped");
 
+    /// <summary>The rows that exist for the reader while the table is so defined; null: all.</summary>
+    public RowTest? RuleUnder(TableDefinition definition) => reader.Caller.Rules?.On(table.DatabaseName, definition)?.Shown;
+
     /// <summary>The only key that concerns the reader, or the beginning of those that do.</summary>
     public (ReadOnlyMemory<byte> Bytes, bool IsExact) Keys => (_key?.Bytes ?? _prefix?.Stored.Bytes ?? default, _key is not null);
 
@@ -66,7 +69,7 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         var readable = table.Permission.Attributes?.Select(attribute => attribute.Key).Where(table.MayRead).Order(StringComparer.Ordinal).Prepend("only");
         var computed = definition.Derived.Items.Where(each => each.Relationship is null).Select(each => $"{each.Name}={each.Expression}");
         var here = definition.IsThinned || definition.Replicate == false ? $"{table.Database.Engine.Positions.Incarnation:N}" : "";
-        var text = string.Join('\n', (readable ?? []).Concat(computed)) + here;
+        var text = string.Join('\n', (readable ?? []).Concat(computed)) + here + (RuleUnder(definition) is { } rule ? $"{RowRights.HashOf(rule)}" : "");
         return text.Length == 0 ? 0 : EventMarks.Of(StableHash.Of(text));
     }
 
@@ -99,7 +102,7 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
 
         public DataSession Session => session;
 
-        public IReadView View { get; } = ((IQueryScope)session).View(access.DatabaseName);
+        public IReadView View { get; } = ((IQueryScope)session).ViewWithHiddenRows(access.DatabaseName);
 
         public TableDefinition Definition => access.Definition;
 
@@ -108,8 +111,8 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
 
         public bool Selects => select is not null;
 
-        /// <summary>The query has a condition or a selection.</summary>
-        public bool LooksInside => Selects || search.Condition is not null;
+        /// <summary>The query has a condition or a selection, or its reader a rule by row.</summary>
+        public bool LooksInside => Selects || search.Condition is not null || access.Rule is not null;
 
         public SelectionWriter Writer { get; } = new(select, access.DatabaseName, access.Definition, access.Readable, session);
 
@@ -125,7 +128,7 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         /// <summary>The record as <see cref="Writer"/> needs it; null: there is none, or it does not match.</summary>
         public async ValueTask<VisibleRecord?> IfFoundAsync(VisibleRecord? record, CancellationToken cancellation)
         {
-            if (record is not { } present) return null;
+            if (record is not { } present || !access.Shows(present)) return null;
             await PrepareAsync(present, search.Condition, cancellation).ConfigureAwait(false);
             return search.Condition?.Matches(present.Record) == false ? null : session.TextsOf(access)?.WithTexts(present) ?? present;
         }

@@ -11,7 +11,7 @@ public sealed record UserRole(string Id, string Name, JsonElement Permission, do
     public const string ClusterUserId = "cluster_user";
 
     /// <summary>What the role allows.</summary>
-    public RolePermission Allows => IsSuperUser ? RolePermission.Super : RolePermissionReader.Read(Permission);
+    public RolePermission Allows => IsSuperUser ? RolePermission.Super : RolePermissionReader.Read(Permission) with { Id = Id };
 
     public bool IsSuperUser =>
         Permission.ValueKind == JsonValueKind.Object && Permission.TryGetProperty("super_user", out var flag) && flag.ValueKind == JsonValueKind.True;

@@ -8,7 +8,8 @@ internal sealed record ListedQuery(string Id, Caller Caller, string Kind, string
 {
     /// <summary>A caller learns only of the queries that it has made itself, under the rights that it still has.</summary>
     public bool IsShownTo(Caller other) =>
-        other.SuperUser || (Caller is { User: not null, Acting: false, SuperUser: false } && Caller.User == other.User && Caller.Role.IsSameAs(other.Role));
+        other.SuperUser || (Caller is { User: not null, Acting: false, SuperUser: false } && Caller.User == other.User && Caller.Role.IsSameAs(other.Role)
+            && Caller.Claims?.GetRawText() == other.Claims?.GetRawText());
 }
 
 /// <param name="Plan">A line for each step.</param>

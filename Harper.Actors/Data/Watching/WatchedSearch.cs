@@ -27,6 +27,7 @@ internal sealed class WatchedSearch(OperationSettings settings, Caller caller, T
 
     private static string TextOf(SearchCondition condition, int depth) => condition switch
     {
+        { IsRule: true } => "the rule for its rows",
         _ when depth > 3 => "...",
         SearchCondition.Comparison one => $"{string.Join('.', one.Path)} {System.Text.Json.JsonNamingPolicy.SnakeCaseLower.ConvertName($"{one.Comparator}")} ?",
         SearchCondition.And all => Joined(" and ", all.Parts, depth),

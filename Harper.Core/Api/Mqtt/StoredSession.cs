@@ -82,6 +82,9 @@ internal sealed record SessionState
     /// <summary>The ids of the client's publishes of QoS 2 that are stored, and that it has not released.</summary>
     public ImmutableArray<ushort> Received { get; init; } = [];
 
+    /// <summary>The hashes of the topics whose records the client holds under a rule by row; null: there are none.</summary>
+    public byte[]? Shown { get; init; }
+
     public ushort LastId { get; init; }
 }
 

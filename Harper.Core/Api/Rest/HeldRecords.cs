@@ -7,6 +7,9 @@ namespace Harper.Core.Rest;
 /// <param name="listsAll">False: only records that expire are listed.</param>
 internal sealed class HeldRecords(bool listsAll)
 {
+    /// <summary>Each candidate costs one of the 52 bits by which a digest proves anything.</summary>
+    public const int MostCandidates = 16;
+
     private const int EntryBytes = 120, DueBytes = 64;
 
     private readonly Dictionary<RecordKey, (ulong Hash, double? Due, int Round)> _records = [];
@@ -42,6 +45,23 @@ internal sealed class HeldRecords(bool listsAll)
 
     /// <returns>False: the subscriber never had the record.</returns>
     public bool Remove(RecordKey key) => Take(key) is not null || MayHoldMore;
+
+    public bool Has(RecordKey key) => _records.ContainsKey(key);
+
+    /// <summary>Takes out those of the candidates without which the records have the digest. False: no choice of them gives it.</summary>
+    /// <param name="candidates">At most <see cref="MostCandidates"/> of the listed keys.</param>
+    public bool TryReduceTo(double digest, IReadOnlyList<RecordKey> candidates)
+    {
+        // A digest is the XOR of its records' hashes, so Gaussian elimination finds the choice.
+        List<(ulong Hash, int Choice)> basis = [];
+        foreach (var (at, key) in candidates.Index()) basis.Add(Reduced((ulong)EventMarks.Of(DigestOf(key, _records[key].Hash)), 1 << at));
+        if (Reduced((ulong)Digest ^ (ulong)digest, 0) is not (0, var chosen)) return false;
+        foreach (var key in candidates.Where((_, at) => ((chosen >> at) & 1) != 0)) Take(key);
+        return true;
+
+        (ulong Hash, int Choice) Reduced(ulong hash, int choice) => basis.Aggregate(
+            (Hash: hash, Choice: choice), (left, row) => (left.Hash ^ row.Hash) < left.Hash ? (left.Hash ^ row.Hash, left.Choice ^ row.Choice) : left);
+    }
 
     /// <summary>Begins a pass through the whole result. <see cref="Passed"/> then names the records that it has not put.</summary>
     public void BeginPass() => _round++;

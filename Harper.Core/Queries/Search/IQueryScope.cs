@@ -8,6 +8,9 @@ namespace Harper.Core.Search;
 /// <summary>What a query needs beyond the records of its own table, for one caller and as of one moment.</summary>
 public interface IQueryScope
 {
+    /// <summary>The caller has read a database with rules by row, so an estimate might tell it of rows that are not its own.</summary>
+    internal bool HidesRows => false;
+
     /// <summary>A table that is related to the one that is searched.</summary>
     /// <exception cref="Operations.OperationError">403: the caller may not read the table. 404: the table does not exist.</exception>
     TableDefinition Table(DatabaseName database, TableName table);
@@ -24,6 +27,9 @@ public interface IQueryScope
 
     /// <summary>The database as of the moment at which the request first read it.</summary>
     IReadView View(DatabaseName database);
+
+    /// <summary>The same without the caller's rules by row, for stamps and types. No record of it may reach the caller untested.</summary>
+    internal IReadView ViewWithHiddenRows(DatabaseName database) => View(database);
 
     /// <summary>Called for each related record that is read. Throws if the request has taken too long or its client has gone.</summary>
     void Tick();

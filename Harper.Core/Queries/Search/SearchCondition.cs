@@ -21,6 +21,9 @@ public abstract record SearchCondition
     /// <summary>The condition was made from conditions of SQL, and finds exactly their rows.</summary>
     internal bool IsExact { get; init; }
 
+    /// <summary>The condition is the caller's rule by row, which must not change the order of an answer.</summary>
+    internal bool IsRule { get; init; }
+
     /// <summary>
     /// Joins conditions that must all hold. A lower and an upper bound for the same attribute become one range, as with <c>between</c>: in a list, one element
     /// must lie within both bounds.

@@ -99,6 +99,9 @@ public sealed class SearchOperand
     /// <summary>The operand with one more form.</summary>
     internal SearchOperand Or(SearchOperand other) => new(_value) { Others = [.. Others, other.Alone()] };
 
+    /// <summary>An encoded value, in no other form.</summary>
+    internal static SearchOperand Exactly(byte[] value) => new(value);
+
     /// <summary>The operand without its other forms.</summary>
     internal SearchOperand Alone() => new(_value);
 

@@ -20,6 +20,10 @@ public static class SearchPlanner
     public static SearchPlan Plan(TableDefinition table, SearchQuery query)
     {
         var candidate = Choose(table, query.Condition);
+        if (query.Condition is SearchCondition.And { Parts: [{ IsRule: true } rule, ..] } && Choose(table, rule with { IsRule = false }) is var own
+            && own.Rank < candidate.Rank && own.Rank < Rank.WholeIndex
+            && (query.AnyOrder || (RuleOrder.IsByKey(own.Path) && RuleOrder.IsByKey(candidate.Path))))
+            candidate = own;
         // If no path is narrower than a whole index, an index in the wanted order is used. A page of the answer is then found without reading the rest.
         if (query is { MissingLast: true, Sort: [{ Path: [var wanted], Value: null }] } && candidate.Rank >= Rank.WholeIndex && candidate.OrderedBy != wanted
             && table.Find(wanted) is { Indexed: true, IsPrimaryKey: false } attribute)
@@ -48,6 +52,7 @@ public static class SearchPlanner
 
     private static Candidate Choose(TableDefinition table, SearchCondition? condition) => condition switch
     {
+        { IsRule: true } => Everything(table),
         SearchCondition.Comparison comparison => OfComparison(table, comparison),
         SearchCondition.And and => OfAll(table, and),
         SearchCondition.Or or => OfAny(table, or),

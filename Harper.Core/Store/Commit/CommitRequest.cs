@@ -38,6 +38,11 @@ public abstract record CommitRequest
         /// <summary>Null: the client cannot repeat the writes.</summary>
         internal Agreement.WriteName? Name { get; init; }
 
+        /// <summary>The rules by row of the caller, for the tables that have some; null: none has.</summary>
+        internal Dictionary<TableName, Permissions.RowRights>? Rights { get; init; }
+
+        internal Permissions.RowRights? RightsOn(TableName table) => Rights?.GetValueOrDefault(table);
+
         /// <summary>In a draft: the filter of the edge that proposes the writes; null: no edge does.</summary>
         internal Edges.RowFilter? Rows { get; init; }
     }

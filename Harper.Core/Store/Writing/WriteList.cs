@@ -5,6 +5,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Memory;
+using Harper.Core.Permissions;
 using Harper.Core.Residency;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
@@ -71,6 +72,9 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     /// <summary>Records of several strict places may be written place by place, because the caller has not asked for one transaction.</summary>
     internal bool MaySplit { get; set; }
 
+    /// <inheritdoc cref="CommitRequest.Local.Rights"/>
+    internal Dictionary<TableName, RowRights>? Rights { get; set; }
+
     internal bool HasConditions { get; private set; }
 
     internal bool HasCountedKeys => (_keyOrigins & ~(1 << (int)KeyOrigin.Given)) != 0;
@@ -102,10 +106,24 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
         Count++;
     }
 
+    /// <summary>Has the writer hold the writes to the rules by row of their caller. Called when the last one was added.</summary>
+    internal WriteList HeldTo(RuleBinding? rules, Schema.DatabaseCatalog catalog)
+    {
+        if (rules is null || !rules.MayLimit(catalog)) return this;
+        var last = default(TableName);
+        for (var at = 0; at < Count; at++)
+        {
+            if (this[at].Table == last) continue;
+            var rights = catalog.Find(last = this[at].Table) is { } table ? rules.On(catalog.Database, table) : new(RowTest.Never, RowTest.Never);
+            if (rights is not null) (Rights ??= [])[last] = rights;
+        }
+        return this;
+    }
+
     /// <summary>Some of the writes, as a transaction of their own. Their memory stays counted here.</summary>
     internal WriteList Part(List<int> writes)
     {
-        var part = new WriteList(maxRecords, maxBytes) { Name = Name, Holders = Holders, MaySplit = MaySplit };
+        var part = new WriteList(maxRecords, maxBytes) { Name = Name, Holders = Holders, MaySplit = MaySplit, Rights = Rights };
         foreach (var index in writes) part.Add(this[index], _sentKeys?.GetValueOrDefault(index) ?? default);
         return part;
     }
@@ -180,7 +198,7 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
             _writes = ImmutableCollectionsMarshal.AsImmutableArray(all);
         }
 
-        return new CommitRequest.Local(_writes, user) { Bytes = Bytes, SentKeys = _sentKeys, Holders = Holders, Lent = Lent, Steps = Steps, Name = Name };
+        return new(_writes, user) { Bytes = Bytes, SentKeys = _sentKeys, Holders = Holders, Lent = Lent, Steps = Steps, Name = Name, Rights = Rights };
     }
 
     /// <summary>Returns the transaction's memory to the budget, once the transaction was committed, refused or given up.</summary>

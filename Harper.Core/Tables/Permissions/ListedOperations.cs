@@ -34,6 +34,28 @@ internal static class ListedOperations
             ? refusal : Refuse(operation, $"reaches all attributes of '{database}.{named}', so it needs a role without 'attribute_permissions' there");
     }
 
+    /// <summary>
+    /// These operations read logs, files and whole tables, where no rule by row applies. One that is not named here is closed to a caller with rules.
+    /// </summary>
+    /// <param name="ruled">The tables of which the caller may use only some rows.</param>
+    public static AccessRefusal? DecideForRows(
+        string operation, OperationFields fields, IEnumerable<(DatabaseName Database, TableName Table, RowRights Rights)> ruled)
+    {
+        var named = ruled.Where(
+            each => fields.Text("table") is not { } table || (each.Table.Value, each.Database.Value) == (table, fields.Text("database") ?? "data"));
+        var reached = operation switch
+        {
+            "cluster_status" or "get_status" or "set_status" or "clear_status" or "list_users" or "list_roles" => [],
+            "read_audit_log" or "read_transaction_log" or "get_conflicts" or "restore_conflict" or "table_digest" or "locate_records" =>
+                named.Where(each => each.Rights.Shown is not null),
+            "clear_conflicts" or "delete_records_before" or "csv_url_load" or "import_from_s3" => named,
+            _ => ruled,
+        };
+        return reached.Select(
+            each => Refuse(operation, $"cannot apply the rule for the rows of '{each.Database}.{each.Table}': use a role that has all of them"))
+            .FirstOrDefault();
+    }
+
     /// <summary>An operation that is not named here needs everything, so that a new one is closed until somebody has thought about it.</summary>
     private static (Grants Needed, bool IsWhole) NeededOnTable(string operation, OperationFields fields) => operation switch
     {

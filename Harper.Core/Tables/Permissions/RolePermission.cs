@@ -36,10 +36,16 @@ public sealed record RolePermission
     public FrozenDictionary<(string Database, string Table), TablePermission> Tables { get; init; } =
         FrozenDictionary<(string, string), TablePermission>.Empty;
 
+    /// <summary>The role as rules by row name it; null: it is no stored one.</summary>
+    internal string? Id { get; init; }
+
+    internal FrozenDictionary<(string Database, string Table), TableRule> Rows { get; init; } = FrozenDictionary<(string, string), TableRule>.Empty;
+
     /// <summary>Whether another role's permissions allow the same.</summary>
     public bool IsSameAs(RolePermission other) =>
         (SuperUser, ClusterUser, StructureUser) == (other.SuperUser, other.ClusterUser, other.StructureUser) && StructureDatabases.SetEquals(other.StructureDatabases)
         && (Operations is null ? other.Operations is null : other.Operations is { } listed && Operations.SetEquals(listed))
+        && Id == other.Id && Rows.Count == other.Rows.Count && Rows.All(rule => TableRule.AreSame(rule.Value, other.Rows.GetValueOrDefault(rule.Key)))
         && Tables.Count == other.Tables.Count && Tables.All(table => other.Tables.TryGetValue(table.Key, out var same) && same.IsSameAs(table.Value));
 
     public bool MayStructure(DatabaseName database) => !database.IsSystem && (StructureUser || StructureDatabases.Contains(database.Value));

@@ -10,7 +10,7 @@ public static class RolePermissionReader
     public static RolePermission Read(JsonElement permission)
     {
         if (permission.ValueKind != JsonValueKind.Object) return RolePermission.None;
-        var tables = new Dictionary<(string, string), TablePermission>();
+        var tables = new Dictionary<(string, string), JsonElement>();
         foreach (var database in permission.EnumerateObject())
             if (!RoleFlags.Names.Contains(database.Name)) AddTables(database, tables);
         return new RolePermission
@@ -22,16 +22,18 @@ public static class RolePermissionReader
             Operations = permission.TryGetProperty(RoleFlags.Operations, out _)
                 ? OperationGroups.Resolve(Names(permission, RoleFlags.Operations) ?? [])
                 : null,
-            Tables = tables.ToFrozenDictionary(),
+            Tables = tables.ToFrozenDictionary(table => table.Key, table => ReadTable(table.Value)),
+            Rows = tables.Select(table => (table.Key, Rule: TableRule.In(table.Value))).Where(table => table.Rule is not null)
+                .ToFrozenDictionary(table => table.Key, table => table.Rule!),
         };
     }
 
-    private static void AddTables(JsonProperty database, Dictionary<(string, string), TablePermission> tables)
+    private static void AddTables(JsonProperty database, Dictionary<(string, string), JsonElement> tables)
     {
         if (database.Value.ValueKind != JsonValueKind.Object || !database.Value.TryGetProperty("tables", out var list)) return;
         if (list.ValueKind != JsonValueKind.Object) return;
         foreach (var table in list.EnumerateObject())
-            if (table.Value.ValueKind == JsonValueKind.Object) tables[(database.Name, table.Name)] = ReadTable(table.Value);
+            if (table.Value.ValueKind == JsonValueKind.Object) tables[(database.Name, table.Name)] = table.Value;
     }
 
     private static TablePermission ReadTable(JsonElement table)

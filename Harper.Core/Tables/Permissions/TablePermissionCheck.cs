@@ -13,7 +13,7 @@ internal static class TablePermissionCheck
         var problems = new List<string>();
         if (permission.ValueKind != JsonValueKind.Object) return ["Table permissions must be an object"];
         foreach (var property in permission.EnumerateObject())
-            if (property.Name != Attributes && property.Name != "describe" && !GrantNames.Each.Any(grant => GrantNames.Of(grant) == property.Name))
+            if (property.Name is not (Attributes or "describe" or TableRule.Field) && !GrantNames.Each.Any(grant => GrantNames.Of(grant) == property.Name))
                 problems.Add($"Invalid table permission key value '{property.Name}'");
         foreach (var grant in GrantNames.Each)
         {
@@ -24,6 +24,7 @@ internal static class TablePermissionCheck
         if (!permission.TryGetProperty(Attributes, out var attributes)) problems.Add($"Missing '{Attributes}' array");
         else if (attributes.ValueKind == JsonValueKind.Array) AddAttributes(permission, attributes, table, name, problems);
         else if (attributes.ValueKind != JsonValueKind.Null) problems.Add($"Value for '{Attributes}' must be an array");
+        if (TableRule.In(permission)?.ProblemWith(table.Attributes, table.SchemaDefined) is { } problem) problems.Add($"Invalid 'rows': {problem}");
         return problems;
     }
 

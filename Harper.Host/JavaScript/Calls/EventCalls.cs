@@ -14,7 +14,7 @@ using Microsoft.ClearScript.V8.FastProxy;
 namespace Harper.Host.JavaScript.Calls;
 
 /// <summary>Subscriptions of code to tables. They read the log as those of REST do, one event ahead of the code.</summary>
-internal sealed class EventCalls(ScriptServices services, ScriptValues values) : IHostCalls, IDisposable
+internal sealed class EventCalls(ScriptServices services, ScriptValues values, AskerCalls asker) : IHostCalls, IDisposable
 {
     private const int MaxOpen = 10_000;
 
@@ -42,7 +42,7 @@ internal sealed class EventCalls(ScriptServices services, ScriptValues values) :
         if (_open.Count >= MaxOpen) throw new OperationError(503, $"{MaxOpen} subscriptions are open already: end() those that are no longer needed");
         var previous = (int)Math.Min(a.GetDouble(6), int.MaxValue);
         EarlierEvents.Check(previous);
-        var session = services.Data.Open(a.TextOrNull(2) is { } user ? services.CallerOf(user) : ScriptServices.Code);
+        var session = services.Data.Open((a.TextOrNull(2) is { } user ? services.CallerOf(user) : ScriptServices.Code).HeldTo(asker.Rules));
         var table = session.Table(new DatabaseName(a.GetString(0)), new TableName(a.GetString(1)), Grants.Read);
         var query = new SubscribedQuery(session, table, JsonQueryReader.Read(JsonElement.Parse(values.FromScript(a.GetString(4)).Span)), new ResourceTarget(a.GetString(3), ""));
         var after = a.IsTruthy(5) ? new Core.Rest.EventId(services.Databases.Find(table.DatabaseName)!.Engine.Positions.Through).ToString() : null;

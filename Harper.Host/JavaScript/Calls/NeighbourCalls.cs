@@ -14,12 +14,12 @@ internal sealed class NeighbourCalls(string component, ScriptServices services, 
     public void AddTo(Dictionary<string, HostCall> host)
     {
         host["neighbours"] = (in _) => JsonSerializer.Serialize(Classes.Select(resource => resource.Export), JsonSerializerOptions.Web);
-        host["askNeighbour"] = (in a) => AskAsync(a.GetString(0), a.GetString(1));
+        host["askNeighbour"] = (in a) => AskAsync(a.GetString(0), a.GetString(1), a.TextOrNull(2));
     }
 
-    private async Task<object?> AskAsync(string path, string question)
+    private async Task<object?> AskAsync(string path, string question, string? asker)
     {
         var asked = Classes.FirstOrDefault(resource => resource.Path == path) ?? throw OperationError.NotFound($"/{path} is no longer served");
-        return values.ToScript((await asked.AnswerNeighbourAsync(values.FromScript(question)).ConfigureAwait(false)).Span);
+        return values.ToScript((await asked.AnswerNeighbourAsync(values.FromScript(question), asker).ConfigureAwait(false)).Span);
     }
 }

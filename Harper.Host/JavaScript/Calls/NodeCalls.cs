@@ -12,7 +12,8 @@ using Microsoft.ClearScript.V8.FastProxy;
 namespace Harper.Host.JavaScript.Calls;
 
 /// <summary>What code asks of the node besides records: its own settings, the log, users, operations and analytics.</summary>
-internal sealed class NodeCalls(ApplicationSource source, ScriptServices services, ScriptValues values, ScriptLog log, int isolate) : IHostCalls
+internal sealed class NodeCalls(ApplicationSource source, ScriptServices services, ScriptValues values, ScriptLog log, int isolate, AskerCalls asker)
+    : IHostCalls
 {
     /// <summary>The operations that code may run. The others reach files, the network, users or the configuration, which would undo its bounds.</summary>
     private static readonly FrozenSet<string> Operations = FrozenSet.Create(
@@ -38,7 +39,8 @@ internal sealed class NodeCalls(ApplicationSource source, ScriptServices service
         host["record"] = Record;
         host["user"] = (in a) => User(a.GetString(0));
         host["verify"] = (in a) => VerifyAsync(a.GetString(0), a.GetString(1));
-        host["operation"] = (in a) => RunAsync(a.GetString(0), a.TextOrNull(1) is { } user ? services.CallerOf(user) : ScriptServices.Code);
+        host["operation"] = (in a) =>
+            RunAsync(a.GetString(0), (a.TextOrNull(1) is { } user ? services.CallerOf(user) : ScriptServices.Code).HeldTo(asker.Rules));
     }
 
     private object? Log(in V8FastArgs a)

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Harper.Actors.Data;
+using Harper.Actors.Operations;
 using Harper.Actors.Residency;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
@@ -28,12 +29,13 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     private readonly ScriptServices _services;
     private readonly ScriptValues _values;
     private readonly Isolate _isolate;
+    private readonly AskerCalls _asker;
     private readonly Dictionary<long, ScriptTransaction> _transactions = [];
     private readonly Dictionary<long, ScriptSearch> _searches = [];
 
-    public RecordCalls(ScriptServices services, ScriptValues values, Isolate isolate)
+    public RecordCalls(ScriptServices services, ScriptValues values, Isolate isolate, AskerCalls asker)
     {
-        (_services, _values, _isolate) = (services, values, isolate);
+        (_services, _values, _isolate, _asker) = (services, values, isolate, asker);
         isolate.Ending += (id, keep) =>
         {
             // Nobody waits for the searches of a request that has failed, or whose client has gone.
@@ -43,6 +45,8 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     }
 
     public static OperationError SystemIsReadOnly => new(403, "Applications may read databases.system, but not write to it or name it in operations");
+
+    private Caller Code => ScriptServices.Code.HeldTo(_asker.Rules);
 
     public void AddTo(Dictionary<string, HostCall> host)
     {
@@ -55,7 +59,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         host["wish"] = Wish;
         host["noteReads"] = (in a) =>
         {
-            TransactionOf(a.GetInt64(0)).Reads = new ScriptReads(_services.Data);
+            TransactionOf(a.GetInt64(0)).Reads = new ScriptReads(_services.Data, Code);
             return null;
         };
         host["commitChecked"] = (in a) => CommitCheckedAsync(End(a.GetInt64(0), keep: a.IsTruthy(1)));
@@ -63,7 +67,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         host["nextRecords"] = (in a) => Next(a.GetInt64(0), a.IsTruthy(1));
         host["closeSearch"] = (in a) => Close(a.GetInt64(0));
         host["closeIdleSearches"] = (in _) => CloseIdle();
-        host["count"] = (in a) => CountAsync(new DatabaseName(a.GetString(0)), new TableName(a.GetString(1)));
+        host["count"] = (in a) => CountAsync(Code, new DatabaseName(a.GetString(0)), new TableName(a.GetString(1)));
         host["blob"] = (in a) => Blob(a.GetString(0));
         host["commit"] = (in a) => CommitAsync(EndAndGoOn(a.GetInt64(0), keep: true, a.IsAbsent(1) ? null : a.GetInt64(1)), a.TextOrNull(2));
         host["abort"] = (in a) => EndAndGoOn(a.GetInt64(0), keep: false, a.IsTruthy(1) ? a.GetInt64(0) : null) is not null;
@@ -217,7 +221,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     private Snapshot Open(in V8FastArgs a, out ScriptTransaction transaction, out TableAccess table, Grants needed = Grants.Read)
     {
         var id = a.GetInt64(0);
-        transaction = id == 0 ? new ScriptTransaction(_services, null) : TransactionOf(id);
+        transaction = id == 0 ? new ScriptTransaction(_services, _asker.Rules, null) : TransactionOf(id);
         using var snapshot = transaction.Hold(a.TextOrNull(3));
         if (id == 0) transaction.Refresh();
         table = snapshot.Session.Table(new DatabaseName(a.GetString(1)), new TableName(a.GetString(2)), needed);
@@ -225,7 +229,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     }
 
     private ScriptTransaction TransactionOf(long id) =>
-        _transactions.GetValueOrDefault(id) ?? (_transactions[id] = new ScriptTransaction(_services, _isolate.Find(id)));
+        _transactions.GetValueOrDefault(id) ?? (_transactions[id] = new ScriptTransaction(_services, _asker.Rules, _isolate.Find(id)));
 
     private ScriptTransaction? End(long id, bool keep)
     {
@@ -239,7 +243,8 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     private ScriptTransaction? EndAndGoOn(long id, bool keep, long? next)
     {
         var ended = End(id, keep);
-        if (next < 0) _transactions[next.Value] = new ScriptTransaction(_services, null, ended?.Request ?? _isolate.Find(id)?.Request) { Reads = ended?.Reads };
+        if (next < 0)
+            _transactions[next.Value] = new(_services, _asker.Rules, null, ended?.Request ?? _isolate.Find(id)?.Request) { Reads = ended?.Reads };
         return ended;
     }
 
@@ -256,9 +261,9 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     private static async Task<object?> CommitCheckedAsync(ScriptTransaction? transaction) =>
         transaction?.Reads is { } reads ? await reads.CommitAsync(transaction.Writes, () => CommitAsync(transaction, null)).ConfigureAwait(false) : null;
 
-    private Task<object?> CountAsync(DatabaseName database, TableName table) => Task.Run<object?>(async () =>
+    private Task<object?> CountAsync(Caller code, DatabaseName database, TableName table) => Task.Run<object?>(async () =>
     {
-        using var session = _services.Data.Open(ScriptServices.Code);
+        using var session = _services.Data.Open(code);
         return await session.CountAllAsync(session.Table(database, table, Grants.Read)).ConfigureAwait(false);
     });
 

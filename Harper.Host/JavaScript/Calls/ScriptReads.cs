@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Harper.Actors.Data;
+using Harper.Actors.Operations;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -11,7 +12,7 @@ namespace Harper.Host.JavaScript.Calls;
 /// <summary>
 /// The records that the code of <c>transaction.checked</c> has read, each with the version that it had first. The commit demands these versions.
 /// </summary>
-internal sealed class ScriptReads(DataAccess data)
+internal sealed class ScriptReads(DataAccess data, Caller code)
 {
     private const int MostRecords = 10_000;
 
@@ -55,7 +56,7 @@ internal sealed class ScriptReads(DataAccess data)
 
     private async Task<string?> FindStaleAsync()
     {
-        using var session = data.Open(ScriptServices.Code);
+        using var session = data.Open(code);
         try
         {
             AddChecks(session);

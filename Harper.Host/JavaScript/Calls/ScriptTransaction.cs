@@ -14,7 +14,7 @@ namespace Harper.Host.JavaScript.Calls;
 /// <summary>The reads and writes of one transaction of code. Reads see a snapshot, with the transaction's own writes laid over it.</summary>
 /// <param name="call">The request whose transaction this is, and whose endpoint commits it; null: the code has begun it.</param>
 /// <param name="continued">The request that goes on in this transaction after an early commit.</param>
-internal sealed class ScriptTransaction(ScriptServices services, ScriptCall? call, ResourceRequest? continued = null)
+internal sealed class ScriptTransaction(ScriptServices services, RuleBinding? ofAsker, ScriptCall? call, ResourceRequest? continued = null)
 {
     private Snapshot? _ofCode, _ofUser;
     private Task _reading = Task.CompletedTask;
@@ -28,10 +28,13 @@ internal sealed class ScriptTransaction(ScriptServices services, ScriptCall? cal
     /// <summary>The request whose conditions the commit judges, and the table that they speak of.</summary>
     public (ScriptCall Call, TableAccess Table)? Guarded { get; set; }
 
-    public DataSession Writes => field ??= call?.Request?.Data ?? continued?.Data.Beside() ?? services.Data.Open(ScriptServices.Code);
+    public DataSession Writes => field ??= call?.Request?.Data ?? continued?.Data.Beside() ?? services.Data.Open(ScriptServices.Code.HeldTo(Rules));
 
     /// <summary>The request in whose user's name the writes are committed.</summary>
     public ResourceRequest? Request => call?.Request ?? continued;
+
+    /// <summary>Code may use every table, but only the rows of the caller that it works for.</summary>
+    private RuleBinding? Rules => Request is { } request ? request.Data.Caller.Rules : ofAsker;
 
     /// <summary>The caller disposes the snapshot.</summary>
     /// <param name="user">The user whose role limits what is read; null: none does.</param>
@@ -44,7 +47,7 @@ internal sealed class ScriptTransaction(ScriptServices services, ScriptCall? cal
     }
 
     private Snapshot SnapshotOf(Actors.Operations.Caller caller) =>
-        new(services.Data.Open(Request?.Data.Seen is { } seen ? caller with { Seen = seen } : caller));
+        new(services.Data.Open((Request?.Data.Seen is { } seen ? caller with { Seen = seen } : caller).HeldTo(Rules)));
 
     /// <summary>Runs reads one after the other, because code may begin many at once and a session serves one thread.</summary>
     public Task<object?> InTurn(Func<Task<object?>> read)
@@ -61,7 +64,7 @@ internal sealed class ScriptTransaction(ScriptServices services, ScriptCall? cal
     public RecordKey Note(TableAccess table)
     {
         var write = Writes.LastWrite(table);
-        (WrittenTo(table) ?? ((_written ??= [])[(table.DatabaseName, table.Definition.Name)] = new OwnWrites(services.Data))).Add(write);
+        (WrittenTo(table) ?? ((_written ??= [])[(table.DatabaseName, table.Definition.Name)] = new OwnWrites(services.Data, Rules))).Add(write);
         return write.Key;
     }
 
@@ -75,7 +78,7 @@ internal sealed class ScriptTransaction(ScriptServices services, ScriptCall? cal
 }
 
 /// <summary>What a transaction has written to one table. The records are worked out only when the transaction reads the table again.</summary>
-internal sealed class OwnWrites(DataAccess data)
+internal sealed class OwnWrites(DataAccess data, RuleBinding? rules)
 {
     private readonly ConcurrentQueue<LocalWrite> _unread = new();
     private readonly HashSet<RecordKey> _deleted = [];
@@ -92,7 +95,7 @@ internal sealed class OwnWrites(DataAccess data)
     /// <summary>The written records by key; null for a deleted one.</summary>
     public async ValueTask<ImmutableSortedDictionary<RecordKey, VisibleRecord?>> RecordsAsync(TableAccess table)
     {
-        using var session = data.Open(ScriptServices.Code);
+        using var session = data.Open(ScriptServices.Code.HeldTo(rules));
         var whole = session.Table(table.DatabaseName, table.Definition.Name, Grants.Read);
         for (; _unread.TryPeek(out var write); _unread.TryDequeue(out _))
         {

@@ -4,6 +4,8 @@
 	const host = {};
 	const loaded = new Map();
 	const unfinished = new Set();
+	// The host holds each call to the rules by row of the asker that it was last told: see AskerCalls.cs.
+	let told;
 
 	function require(name) {
 		let module = loaded.get(name);
@@ -27,6 +29,9 @@
 		host[name] = (...values) => {
 			let result;
 			try {
+				const asker = host.currentAsker?.();
+				if (asker !== told) functions.actFor(asker);
+				told = asker;
 				result = call(...values);
 			} catch (failure) {
 				throw require('harper/errors').fromHost(failure.message);
@@ -45,6 +50,7 @@
 		if (name === 'stopped') {
 			for (const script of unfinished) loaded.delete(script);
 			unfinished.clear();
+			told = NaN;
 		}
 		const result = entries[name](...values);
 		// The host would keep an object until .NET collects its garbage.

@@ -33,7 +33,7 @@ internal sealed class SharingUserStore(IUserStore users, SharedAccountTable tabl
         account);
 
     public Task SaveAsync(UserRole role, CancellationToken cancellation = default) =>
-        table.SaveAsync(Set(AccountKind.Role, role.Id, (SharedAccount.Role, role.Name), (SharedAccount.Permission, role.Permission)), role);
+        table.SaveAsync(Set(AccountKind.Role, role.Id, (SharedAccount.Role, role.Name), (SharedAccount.Permission, SealedRole.Seal(role.Permission))), role);
 
     public async Task<bool> RemoveAsync(string username, CancellationToken cancellation = default) =>
         Find(username) is not null && await DropAsync(AccountKind.User, username).ConfigureAwait(false);

@@ -35,6 +35,19 @@ internal sealed class ExpectedCluster(string names)
     /// <summary>The records that a node wrote while it lacked a change of theirs. Only these can have conflicts.</summary>
     public HashSet<(string Table, string Key)> Crossed { get; } = [];
 
+    /// <summary>Searches and writes are this user's; null: the administrator's.</summary>
+    public Tenant? Asker { get; private set; }
+
+    public IDisposable For(Tenant? tenant)
+    {
+        Asker = tenant;
+        return new Asking(this);
+    }
+
+    /// <summary>The writes that have an effect. For the asker a hidden record is not there to be deleted.</summary>
+    public Write[] Effective(char node, Write[] writes) =>
+        [.. writes.Where(write => write.Verb != Verb.Delete || Get(node, write.Table, write.Key!) is not { } record || Asker?.Reads(record) != false)];
+
     public bool Runs(char node) => _known.ContainsKey(node) && !Stopped.Contains(node);
 
     public IEnumerable<char> ReachedBy(char node) => Connected.Contains(node) ? Connected : [node];
@@ -63,7 +76,7 @@ internal sealed class ExpectedCluster(string names)
     public Dictionary<string, RecordValues> Search(char node, Query query) => (
         from written in Written
         where written.Table == query.Table
-        let record = Get(node, written.Table, written.Key)
+        let record = Shown(node, written.Table, written.Key)
         where record is not null && (query.Filter?.Takes(path => ValueAt(node, record, path)) ?? true)
         select (written.Key, record)).ToDictionary();
 
@@ -72,17 +85,24 @@ internal sealed class ExpectedCluster(string names)
     public bool Takes(char node, Write[] writes, bool deletesMustFind = false)
     {
         var before = _facts.Count;
-        var isTaken = writes.All(write =>
+        var effective = Effective(node, writes);
+        var isTaken = (effective.Length == writes.Length || !deletesMustFind) && KeepsRule(Living) && effective.All(write =>
         {
             var isValid = IsValid(node, write, deletesMustFind);
             if (isValid) Apply(node, write with { Key = write.Key ?? "(generated)" });
             return isValid;
         });
-        var names = Search(node, new Query(Shop.Seat)).Values.Select(seat => seat.Member(Shop.Name.Name).GetString()).OfType<string>().ToList();
+        isTaken = isTaken && KeepsRule(Play, isAfter: true);
+        var names = Written.Where(each => each.Table == Shop.Seat).Select(seat => Get(node, seat.Table, seat.Key)?.Member(Shop.Name.Name).GetString())
+            .OfType<string>().ToList();
         isTaken &= names.Distinct().Count() == names.Count && writes.DistinctBy(write => write.Table == Shop.Seat).Count() == 1;
         _known[node].RemoveWhere(place => place >= before);
         _facts.RemoveRange(before, _facts.Count - before);
         return isTaken;
+
+        bool KeepsRule(Func<char, Table, string, Row?> find, bool isAfter = false) =>
+            Asker is null || effective.Where(write => !isAfter || write.Verb != Verb.Delete)
+            .All(write => find(node, write.Table, write.Key ?? "(generated)") is not { } row || Asker.Writes(row.Values));
     }
 
     /// <summary>The node that takes a write decides what it becomes, and when the record expires (docs/guides/schemas.md).</summary>
@@ -108,6 +128,8 @@ internal sealed class ExpectedCluster(string names)
 
     public static int? TimeInField(Table table, RecordValues values) =>
         table == Shop.Token && values.Member(Shop.Until.Name) is var time && !time.IsNull() ? time.GetInt32() : null;
+
+    private RecordValues? Shown(char node, Table table, string key) => Get(node, table, key) is { } record && Asker?.Reads(record) != false ? record : null;
 
     private bool IsUp(char node) => !Stopped.Contains(node) && !CutOff.Contains(node);
 
@@ -144,7 +166,8 @@ internal sealed class ExpectedCluster(string names)
     private JsonElement ValueAt(char node, RecordValues record, string path) => path.Split('.') switch
     {
         ["twice"] => record.TryGetValue(Shop.Count.Name, out var count) ? Json.Of(2 * count.GetInt32()) : Json.Null,
-        ["team", var name] => record.TryGetValue(Shop.TeamId.Name, out var team) ? Get(node, Shop.Team, team.ToString())?.Member(name) ?? Json.Null : Json.Null,
+        ["team", var name] =>
+            record.TryGetValue(Shop.TeamId.Name, out var team) ? Shown(node, Shop.Team, team.ToString())?.Member(name) ?? Json.Null : Json.Null,
         [var outer, var inner] => record.Member(outer).Member(inner),
         _ => record.Member(path),
     };
@@ -157,6 +180,11 @@ internal sealed class ExpectedCluster(string names)
         if (fact is Change change && unknown.Any(other => other.Table == change.Table && other.Key == change.Key)) Crossed.Add((change.Table.Name, change.Key));
         _known[node].Add(_facts.Count);
         _facts.Add(fact);
+    }
+
+    private sealed class Asking(ExpectedCluster cluster) : IDisposable
+    {
+        public void Dispose() => cluster.Asker = null;
     }
 
     private abstract record Fact;

@@ -65,6 +65,7 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
         if (_nodes.Count == 1) await FurnishAsync(node);
         else await JoinAsync(node);
         await Clerk.HireAsync(node);
+        await AsTenant.HireAsync(node);
     }
 
     /// <summary>Ends a node that was removed, and waits until the others do without it.</summary>

@@ -30,6 +30,7 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
     private static readonly JsonSerializerOptions WithoutNulls =
         new(JsonSerializerOptions.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+    private readonly Dictionary<string, RealNode> _ofUsers = [];
     private HarperHost? _host;
     private HttpClient _http = null!;
 
@@ -38,6 +39,8 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
     public string Address => address;
 
     public TemporaryFolder Folder { get; } = new();
+
+    public string User { get; private set; } = "admin";
 
     public HarperClient Client { get; private set; } = null!;
 
@@ -82,11 +85,26 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
         if (Hubs is not null) environment["REPLICATION_HUBS"] = Hubs;
         _host = await HarperHost.StartAsync(new HarperConfigLoader(environment, []) { Clock = clock }, TextWriter.Null, TextWriter.Null, default);
         _http = new HttpClient(new SocketsHttpHandler { UseCookies = false, UseProxy = false, MaxResponseDrainSize = 0 }) { Timeout = Wait.Deadline };
+        Connect();
+    }
+
+    /// <summary>The same node as another user asks it, until it stops.</summary>
+    public RealNode As(string? user)
+    {
+        if (user is null) return this;
+        if (_ofUsers.TryGetValue(user, out var other)) return other;
+        (other = _ofUsers[user] = (RealNode)MemberwiseClone()).User = user;
+        other.Connect();
+        return other;
+    }
+
+    private void Connect()
+    {
         Client = new(new HarperClientOptions
         {
             Urls = [$"http://{address}:9925"],
             LearnMembers = false,
-            Username = "admin",
+            Username = User,
             Password = SecuredNode.Password,
             Json = WithoutNulls,
         });
@@ -95,13 +113,14 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
     public async Task StopAsync()
     {
         if (_host is null) return;
-        Client.Dispose();
+        foreach (var each in _ofUsers.Values.Append(this)) each.Client.Dispose();
+        _ofUsers.Clear();
         _http.Dispose();
         await _host.DisposeAsync();
         _host = null;
     }
 
-    public async Task<JsonElement> DoAsync(object operation, string user = "admin") =>
+    public async Task<JsonElement> DoAsync(object operation, string? user = null) =>
         JsonElement.Parse(await ReadAsync(Request("POST", 9925, "/", operation, user), CancellationToken.None));
 
     /// <summary>Waits until the node reaches a leader, and has all that was decided.</summary>
@@ -152,12 +171,12 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
         return job.Member("status").ToString() == "COMPLETE" ? job : throw new Refusal(400, Json.Text(operation), job.Member("message").ToString());
     }
 
-    public Task<string> RestAsync(string method, string path, object? body = null, string user = "admin", string accept = "application/json") =>
+    public Task<string> RestAsync(string method, string path, object? body = null, string? user = null, string accept = "application/json") =>
         ReadAsync(Request(method, 9926, path, body, user, ("Accept", accept)), CancellationToken.None);
 
     public async Task<int> CountAsync(string path)
     {
-        using var request = Request("HEAD", 9926, path, null, "admin", ("Prefer", "count=exact"));
+        using var request = Request("HEAD", 9926, path, null, User, ("Prefer", "count=exact"));
         using var answer = await _http.SendAsync(request);
         return answer.IsSuccessStatusCode ? (int)answer.Content.Headers.ContentRange!.Length! : throw new Refusal((int)answer.StatusCode, $"HEAD {path}", "");
     }
@@ -184,11 +203,11 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
         Folder.Dispose();
     }
 
-    private HttpRequestMessage Request(string method, int port, string path, object? body, string user, params (string Name, string? Value)[] headers)
+    private HttpRequestMessage Request(string method, int port, string path, object? body, string? user, params (string Name, string? Value)[] headers)
     {
         var request = new HttpRequestMessage(new HttpMethod(method), new Uri($"http://{address}:{port}{path}", AsWritten));
         if (body is not null) request.Content = new StringContent(Json.Text(body), Encoding.UTF8, "application/json");
-        request.Headers.Authorization = AuthenticationHeaderValue.Parse(SecuredNode.Basic(user));
+        request.Headers.Authorization = AuthenticationHeaderValue.Parse(SecuredNode.Basic(user ?? User));
         foreach (var (header, value) in headers.Where(header => header.Value is not null)) request.Headers.TryAddWithoutValidation(header, value);
         return request;
     }

@@ -40,7 +40,8 @@ internal sealed class ScriptRoad(RealNode node, long start) : Road(node, start)
           writeBack: async ({ table, id }) => tables[table].put(id, { ...(await tables[table].get(id)) }),
         };
         export class Script extends Resource {
-          async post(request) { return { result: await calls[request.call](request) }; }
+          allowCreate(user) { return Boolean(user); }
+            async post(request) { return { result: await calls[request.call](request) }; }
         }
         """;
 

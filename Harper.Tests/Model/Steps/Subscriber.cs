@@ -15,6 +15,10 @@ internal sealed class Subscriber(Via via, Query query, string user = "admin") : 
     private TaskCompletionSource _heard = new();
     private string? _place;
     private Exception? _ended;
+    private string? _leak;
+
+    /// <summary>Null: the user has no rule by row.</summary>
+    public Tenant? Tenant { get; init; }
 
     public char Node { get; private set; }
 
@@ -34,6 +38,7 @@ internal sealed class Subscriber(Via via, Query query, string user = "admin") : 
 
     public async Task CompareAsync(World world)
     {
+        using var asking = world.Expected.For(Tenant);
         var (expected, difference) = (world.Expected.Search(Node, query), (string?)null);
         for (var tries = 0; tries < 3; tries++)
         {
@@ -41,6 +46,7 @@ internal sealed class Subscriber(Via via, Query query, string user = "admin") : 
             if (Listening.IsCompleted) await ConnectAsync(world, Node);
             var road = world.By(via, Node);
             await UntilAsync(() => (difference = World.Compare(road, expected, Records.Values)) is null || Listening.IsCompleted, world.Patience);
+            if (_leak is not null) throw new Difference(Law.UsersHaveOnlyTheirRows, $"the subscriber of {query} has heard {_leak}");
             if (difference is null) return;
             if (!Listening.IsCompleted) break;
         }
@@ -66,12 +72,12 @@ internal sealed class Subscriber(Via via, Query query, string user = "admin") : 
         {
             if (via == Via.Client)
             {
-                await foreach (var change in ((ClientRoad)world.By(via, Node)).Linq(query).SubscribeAsync(_place, cancellation))
+                await foreach (var change in new ClientRoad(world.Real[Node].As(Tenant?.Name), world.Start).Linq(query).SubscribeAsync(_place, cancellation))
                     Apply(change.Kind.ToString().ToLowerInvariant(), change.Key?.ToString(), ClientRoad.JsonOf(change.Record), change.Place);
             }
             else
             {
-                await ReadEventsAsync(await world.Real[Node].EventsAsync(RestRoad.PathOf(query), _place, user, cancellation), cancellation);
+                await ReadEventsAsync(await world.Real[Node].EventsAsync(RestRoad.PathOf(query), _place, Tenant?.Name ?? user, cancellation), cancellation);
             }
         }
         catch (Exception ended) when (ended is OperationCanceledException or IOException or HttpRequestException or HarperException or Refusal or JsonException)
@@ -97,6 +103,8 @@ internal sealed class Subscriber(Via via, Query query, string user = "admin") : 
 
     private void Apply(string type, string? key, JsonElement record, string? place)
     {
+        if (Tenant is not null && (type == "put" ? !Tenant.Reads(record.ToValues()) : type == "delete" && !Records.ContainsKey(key!)))
+            _leak = $"{type} {key} {record}";
         if (type == "put") Records[key!] = record;
         if (type == "delete") Records.TryRemove(key!, out _);
         if (type == "reset") Records.Clear();
@@ -111,7 +119,7 @@ internal sealed record Subscribe(char Node, Via Via, Query Query) : StepAt(Node)
 {
     public override Task RunAsync(World world)
     {
-        world.Subscribers.Add(new Subscriber(Via, Query));
+        world.Subscribers.Add(new Subscriber(Via, Query) { Tenant = world.Expected.Asker });
         return world.Subscribers[^1].ConnectAsync(world, Node);
     }
 

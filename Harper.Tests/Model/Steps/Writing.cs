@@ -35,7 +35,7 @@ internal sealed record Commit(char Node, Via Via, params Write[] Writes) : StepA
                 throw new Difference(Law.GeneratedKeysAreNew, $"{key} was used before");
             world.LastGenerated[table] = key;
         }
-        foreach (var write in writes) expected.Apply(Node, write with { Key = write.Key ?? key });
+        foreach (var write in expected.Effective(Node, writes)) expected.Apply(Node, write with { Key = write.Key ?? key });
     }
 
     public override IEnumerable<Step> Simpler()

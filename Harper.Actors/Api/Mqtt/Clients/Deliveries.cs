@@ -31,6 +31,7 @@ internal sealed class Deliveries
 
     /// <summary>The deliveries of the next publication that are still to be sent. It has several if shared subscriptions match.</summary>
     private readonly Queue<Delivery> _due = new();
+    private RuledTopics? _ruled;
     private Publication? _dueOf;
     private bool _isPartlySent, _hasLetGo;
     private (RetainedWalk? Walk, WalkPlace? From) _beingRead;
@@ -46,6 +47,7 @@ internal sealed class Deliveries
         _window = new(connect.ReceiveMaximum is > 0 and < MqttLimits.InFlight and var most
             ? most : MqttLimits.InFlight, session.State.LastId, session.State.Released);
         (_isBridge, Backlogs) = (Bridges.IsOne(connect), new Backlogs(broker, _client, subscriptions, _window, _sentBefore));
+        if (session.State.Shown is { } shown) _ruled = new RuledTopics(_isDurable, shown);
         foreach (var id in session.State.Released) output.Add(new MqttPubRelPacket { PacketIdentifier = id });
     }
 
@@ -156,6 +158,7 @@ internal sealed class Deliveries
             Sent = [.. sent.Where(each => each.Source!.Walker is null).Select(each => new StoredDelivery(each.Source!.Name, each.Id)), .. _sentBefore],
             Released = [.. _window.Released],
             LastId = _window.LastId,
+            Shown = _ruled?.ToStore(isSettled: sent.Count == 0),
         };
     }
 
@@ -275,15 +278,29 @@ internal sealed class Deliveries
         else Send(publication, delivery, source, formerId ?? 0);
     }
 
-    private void Send(Publication publication, in Delivery delivery, DeliverySource? source, ushort formerId)
+    private RuledTopics.Verdict Judge(Publication publication, RowTest rule, in Delivery delivery)
+    {
+        RuledTopics.Admit(_broker, publication.Table, isShared: delivery.Seat is not null, _isDurable);
+        var verdict = (_ruled ??= new RuledTopics(_isDurable, null)).Judge(publication, rule);
+        MustBeStored |= _isDurable && verdict == RuledTopics.Verdict.NewRecord;
+        return verdict;
+    }
+
+    private void Send(Publication publication, Delivery delivery, DeliverySource? source, ushort formerId)
     {
         var permission = _caller.On(publication.Table.Database, publication.Table.Name);
-        if (!permission.Granted.HasFlag(Grants.Read) || publication.PayloadFor(permission) is not { } payload) return;
-        var isWhole = permission.Attributes is null;
+        if (!permission.Granted.HasFlag(Grants.Read)) return;
+        var rule = RuledTopics.RuleOf(_broker, _caller, publication.Table);
+        var verdict = rule is null ? RuledTopics.Verdict.Record : Judge(publication, rule, delivery);
+        if (verdict == RuledTopics.Verdict.Nothing) return;
+        var hasLeft = verdict == RuledTopics.Verdict.Delete;
+        if ((hasLeft ? publication.PayloadOfDelete : publication.PayloadFor(permission, rule is not null)) is not { } payload) return;
+        var isWhole = permission.Attributes is null && rule is null;
+        if (hasLeft || (rule is not null && publication.ShowsLaterRecord)) delivery = delivery with { HidesProperties = true };
 
         // Another broker would retain the null of a delete, and hand it in as a value.
-        if (_isBridge && publication.IsDelete) (payload, isWhole) = (ReadOnlyMemory<byte>.Empty, false);
-        var secondsLeft = publication.Properties?.MessageExpiryInterval ?? 0;
+        if (_isBridge && (hasLeft || publication.IsDelete)) (payload, isWhole) = (ReadOnlyMemory<byte>.Empty, false);
+        var secondsLeft = hasLeft ? 0 : publication.Properties?.MessageExpiryInterval ?? 0;
         if (secondsLeft > 0)
         {
             var waited = Math.Floor(Math.Max(0, _broker.Clock.NowMs - publication.Version) / 1000);

@@ -8,7 +8,11 @@ namespace Harper.Actors.Mqtt.Clients;
 
 /// <summary>One publish to a client.</summary>
 /// <param name="Seat">The shared subscription that gets it; null: the others do.</param>
-internal readonly record struct Delivery(int Qos, bool Retain, List<uint>? SubscriptionIds, ShareSeat? Seat = null);
+internal readonly record struct Delivery(int Qos, bool Retain, List<uint>? SubscriptionIds, ShareSeat? Seat = null)
+{
+    /// <summary>The publish was made to a row that may have been hidden from the client.</summary>
+    public bool HidesProperties { get; init; }
+}
 
 /// <summary>Encodes publishes for one connection, within what its client has asked for.</summary>
 internal sealed class PublishWriter(PacketOutput output, MqttConnectPacket connect)
@@ -36,7 +40,7 @@ internal sealed class PublishWriter(PacketOutput output, MqttConnectPacket conne
         }
         else
         {
-            var packet = publication.Packet(delivery.Qos, delivery.Retain, payload);
+            var packet = publication.Packet(delivery.Qos, delivery.Retain, payload, !delivery.HidesProperties);
             (packet.Dup, packet.MessageExpiryInterval, packet.SubscriptionIdentifiers) =
                 (isRepeated && delivery.Qos > 0, secondsLeft, delivery.SubscriptionIds);
             (packet.TopicAlias, packet.Topic) = (alias, alias == 0 || isNewAlias ? publication.Topic : "");

@@ -100,6 +100,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         Check(filter);
         foreach (var table in isDurable || filter.IsShared ? broker.Space.TablesOf(filter) : [])
         {
+            if (MayRead(table) && RuledTopics.RuleOf(broker, caller, table) is not null) RuledTopics.Admit(broker, table, filter.IsShared, isDurable);
             if (broker.Refuses(table, TableFeature.StoredKeys) is { } words && NamesKeys(filter, table)) throw new MqttFault(MqttReason.NotAuthorized, words);
         }
 

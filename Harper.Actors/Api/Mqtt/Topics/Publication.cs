@@ -28,6 +28,10 @@ internal sealed class Publication
     private readonly byte[]?[] _heads = new byte[12][];
     private EncodedRecord? _record;
 
+    /// <summary>The record as it was read, if <see cref="_record"/> has the values of a patch laid over it.</summary>
+    private EncodedRecord? _stored;
+    private object? _judged;
+
     /// <summary>The bytes of a JSON object as they were published to the general broker; empty: the record makes the payload.</summary>
     private ReadOnlyMemory<byte> _sent;
     private Task? _reading;
@@ -88,8 +92,18 @@ internal sealed class Publication
     /// <summary>The record was deleted before it could be read, and that delete follows in the log.</summary>
     public bool IsGone { get; private set; }
 
+    /// <summary>The record was read, and may be newer than the publish.</summary>
+    public bool ShowsLaterRecord { get; private set; }
+
     /// <summary>It tells that there is no record. Known after <see cref="ReadAsync"/>.</summary>
     public bool IsDelete => _record is null && _sent.IsEmpty;
+
+    /// <summary>What a rule by row is asked about. Known after <see cref="ReadAsync"/>.</summary>
+    public EncodedRecord Judged => (EncodedRecord)(_judged ??= Transaction is null ? _record!.Value
+        : RowRights.WithKey((_isBare ? null : _stored ?? _record) ?? EncodedRecord.Empty, Transaction.Changes[Index].Change.Key, Table.Definition));
+
+    /// <summary>Clients of a general broker expect the empty payload of the standard, those of a table the original's.</summary>
+    public ReadOnlyMemory<byte> PayloadOfDelete => Table.Path.Length == 0 ? ReadOnlyMemory<byte>.Empty : Null;
 
     public LogPlace Before => field ??= Index == 0 ? _beforeTransaction! : _beforeTransaction!.After(Transaction!, Index - 1);
 
@@ -126,13 +140,13 @@ internal sealed class Publication
     }
 
     /// <summary>The payload for a role; null: the role may read nothing of it.</summary>
-    public ReadOnlyMemory<byte>? PayloadFor(TablePermission permission)
+    /// <param name="isRuled">A patch shows no values of its own, because the row may have been another's then.</param>
+    public ReadOnlyMemory<byte>? PayloadFor(TablePermission permission, bool isRuled)
     {
-        if (!_sent.IsEmpty && permission.Attributes is null) return _sent;
-
-        // Clients of a general broker expect the empty payload of the standard, those of a table the original's.
-        if (_record is not { } record) return Table.Path.Length == 0 ? ReadOnlyMemory<byte>.Empty : Null;
-        if (permission.Attributes is null) return (ReadOnlyMemory<byte>)(_payload ??= Payloads.Of(record, _isBare));
+        if (!_sent.IsEmpty && permission.Attributes is null && !(isRuled && ShowsLaterRecord)) return _sent;
+        if (_record is not { } record) return PayloadOfDelete;
+        if (isRuled && _stored is { } stored) record = stored;
+        else if (permission.Attributes is null) return (ReadOnlyMemory<byte>)(_payload ??= Payloads.Of(record, _isBare));
         if (_isBare) return null;
         var showsBytes = permission.MayRead("data", isKey: false) && Message.TryReadBytes(record, out _, out _);
         return Payloads.Of(showsBytes
@@ -140,9 +154,9 @@ internal sealed class Publication
     }
 
     /// <summary>The publish with packet id 1, and without what depends on the subscriber.</summary>
-    public MqttPublishPacket Packet(int qos, bool retain, ReadOnlyMemory<byte> payload)
+    public MqttPublishPacket Packet(int qos, bool retain, ReadOnlyMemory<byte> payload, bool withProperties = true)
     {
-        var packet = PacketCodec.Forwarded(Properties, Topic);
+        var packet = PacketCodec.Forwarded(withProperties ? Properties : null, Topic);
         (packet.QualityOfServiceLevel, packet.PacketIdentifier) = ((MqttQualityOfServiceLevel)qos, (ushort)Math.Min(qos, 1));
         (packet.Retain, packet.Payload) = (retain, new ReadOnlySequence<byte>(payload));
         return packet;
@@ -177,8 +191,9 @@ internal sealed class Publication
         if (!isOwn && Table.Path.Length == 0) _sent = SentOf((await RetainedNow.ReadAsync(broker, Table, change.Key).ConfigureAwait(false)).Properties);
         _record = found is null || !IsSelfContained(found.Value) ? await FetchAsync(broker, Table, change.Key).ConfigureAwait(false)
             : new VisibleRecords(broker.Clock.NowMs).TrySee(Table.Definition, change.Key, found, out var seen) ? seen.Record : null;
-        IsGone = IsDelete && change.Kind != ChangeKind.Delete;
+        (IsGone, ShowsLaterRecord) = (IsDelete && change.Kind != ChangeKind.Delete, true);
         if (!showsOwn || _record is not { } now) return;
+        _stored = now;
         var patch = Placement.Hide(change.Value, Shapes);
         var plain = RecordBuilder.Only(patch, name => RecordReader.TryFind(patch, name, out var value) && !Counter.TryReadAdd(value, out _), Shapes);
         _record = RecordBuilder.Overlay(now, plain, new ShapeCache());

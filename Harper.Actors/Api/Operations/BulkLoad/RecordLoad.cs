@@ -187,6 +187,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
     {
         var (list, database) = writes.Encode(records, _check.Derived);
         if (_creation?.MayBeIn(records.Items.Span) == true) _creation.Keep(records.Items.Span, list);
+        list.HeldTo(caller.Rules, database.Engine.Catalog);
         return new WriteOutcome(list, await writes.CommitAsync(database, list, caller.User, records.Confirmation, CancellationToken.None).ConfigureAwait(false));
     }
 

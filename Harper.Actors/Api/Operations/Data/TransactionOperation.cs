@@ -59,7 +59,7 @@ public sealed class TransactionOperation(DataAccess data) : IOperationFamily
     private static void AddCheck(TransactionStep step, Caller caller, IDatabaseHandle database, WriteList writes)
     {
         DatabaseLookup.RefuseSystem(database.Name);
-        var table = new TableAccess(database, database.Require(step.Arguments.Table, 400), caller.On(database.Name, step.Arguments.Table));
+        var table = new TableAccess(database, database.Require(step.Arguments.Table, 400), caller);
         var json = new Utf8JsonReader(step.Arguments.Items.Span);
         json.Read();
         try

@@ -51,7 +51,7 @@ public sealed class LogOperations(IDatabaseDirectory databases, IJobs jobs) : IO
             throw OperationError.Forbidden(
                 $"The log of 'system.{arguments.Table}' holds the hashes of passwords, and is not shown: list_users has the present users");
         var keys = arguments.Search == AuditSearch.HashValue ? RecordKeys.ReadNames(call.Fields.Raw("search_values")!.Value, table.KeyType) : [];
-        var readable = !call.Caller.SuperUser && new TableAccess(database, table, call.Caller.On(arguments.Database, arguments.Table)).Readable is { } names
+        var readable = !call.Caller.SuperUser && new TableAccess(database, table, call.Caller).Readable is { } names
             ? new JsonSelection(names, absentAsNull: false) : null;
         var answer = new LogAnswer(database, arguments, keys, table.KeyType, readable) { Routed = Spread?.RoutedOf(database, table.Name) };
         return ValueTask.FromResult(OperationAnswer.Streamed(answer.WriteAsync));

@@ -18,6 +18,14 @@ internal static class Impersonation
     {
         if (!caller.SuperUser || caller.Node is not null) throw OperationError.Forbidden("Only 'super_user' roles may impersonate");
         if (wanted.ValueKind != JsonValueKind.Object) throw OperationError.Bad(Forms);
+        var hasClaims = wanted.TryGetProperty("claims", out var claims);
+        if (hasClaims && claims.ValueKind != JsonValueKind.Object) throw OperationError.Bad("'claims' of 'impersonate' must be an object");
+        var other = Find(caller, wanted, users);
+        return (other with { User = Text(wanted, "user") ?? other.User, Claims = hasClaims ? claims.Clone() : null, Pass = caller.Pass }).HeldTo(caller.Rules);
+    }
+
+    private static Caller Find(Caller caller, JsonElement wanted, IUserStore? users)
+    {
         if (Text(wanted, "username") is { } username)
         {
             var account = users?.Find(username) ?? throw OperationError.NotFound($"User {username} does not exist");

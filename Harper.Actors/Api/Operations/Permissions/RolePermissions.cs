@@ -30,7 +30,8 @@ public sealed class RolePermissions(IDatabaseDirectory databases, IUserStore? us
             return new OperationError(403, DatabaseLookup.SystemIsInternal);
         return caller.SuperUser ? null : entry.Access switch
         {
-            OperationAccess.SuperUser => ListedOperations.Decide(caller.Role, entry.Name, call.Fields, TablesOf)?.ToError(),
+            OperationAccess.SuperUser => (ListedOperations.Decide(caller.Role, entry.Name, call.Fields, TablesOf)
+                ?? ListedOperations.DecideForRows(entry.Name, call.Fields, RuledFor(caller)))?.ToError(),
             OperationAccess.User => _roles.Check(caller, entry.Demand!(call), (entry.Name, entry.Function)),
             _ => null,
         };
@@ -73,6 +74,13 @@ public sealed class RolePermissions(IDatabaseDirectory databases, IUserStore? us
             ? new OperationError(403, $"{problem}, or set {ConfigCatalogue.OperationsFromPeers.Path}: all here")
             : null;
     }
+
+    private IEnumerable<(DatabaseName, TableName, RowRights)> RuledFor(Caller caller) =>
+        from database in databases.All
+        from table in database.Engine.Catalog.Tables.Values
+        let rights = caller.Rules?.On(database.Name, table)
+        where rights is not null && caller.On(database.Name, table.Name).Visible
+        select (database.Name, table.Name, rights);
 
     private IEnumerable<TableName> TablesOf(DatabaseName database) => databases.Find(database)?.Engine.Catalog.Tables.Values.Select(table => table.Name) ?? [];
 }

@@ -9,7 +9,7 @@ using Harper.Core.Reading;
 namespace Harper.Actors.Operations.Prepared;
 
 /// <summary><c>search_by_id</c> for a few keys and a short answer, which need neither a deadline nor a pause.</summary>
-internal sealed class PreparedKeyRead(BoundTable table, JsonSelection? selection, int errorStatus) : PreparedOperation
+internal sealed class PreparedKeyRead(BoundTable table, TableAccess access, JsonSelection? selection, int errorStatus) : PreparedOperation
 {
     private const int MostKeys = 32;
     private const int MostAnswerBytes = 64 << 10;
@@ -42,6 +42,7 @@ internal sealed class PreparedKeyRead(BoundTable table, JsonSelection? selection
 
     private bool TryWrite(in VisibleRecord record, IReadView? texts, Utf8JsonWriter answer)
     {
+        if (!access.Shows(record)) return true;
         table.Database.Meter.Of(table.Definition.Name)?.Read(record.Record);
         RecordOutput.Write(record, texts, selection, answer);
         _isTooLong = Threshold.ShortAnswer.IsExceeded(answer.BytesCommitted + answer.BytesPending, MostAnswerBytes);

@@ -22,7 +22,7 @@ namespace Harper.Actors.Operations.Prepared;
 /// mistake in a request to <see cref="TableResource"/>.
 /// </summary>
 /// <param name="mode">Null: the record is read.</param>
-internal sealed class PreparedRecord(BoundTable table, TableAccess access, WriteMode? mode, TableWrites writing, string? user) : PreparedOperation
+internal sealed class PreparedRecord(BoundTable table, TableAccess access, WriteMode? mode, TableWrites writing, Caller caller) : PreparedOperation
 {
     private const int MostRecordBytes = 32 << 10;
 
@@ -42,11 +42,11 @@ internal sealed class PreparedRecord(BoundTable table, TableAccess access, Write
     {
         WriteMode? mode = method switch { "PUT" => WriteMode.Put, "PATCH" => WriteMode.Upsert, _ => null };
         if (data.Bind(resource.Database, resource.Table.Name) is not { Definition.Derived.Items.IsEmpty: true } table) return null;
-        var access = new TableAccess(table.Database, table.Definition, caller.On(resource.Database, resource.Table.Name));
+        var access = new TableAccess(table.Database, table.Definition, caller);
         var isAllowed = mode is null
             ? access.Permission.Granted.HasFlag(Grants.Read)
             : access.Permission.Granted.HasFlag(Grants.Insert | Grants.Update) && table.Definition.Allows(TableFeature.ShortRestWrite);
-        return isAllowed && access.Readable is null ? new PreparedRecord(table, access, mode, data.Writes, caller.User) : null;
+        return isAllowed && access.Readable is null ? new PreparedRecord(table, access, mode, data.Writes, caller) : null;
     }
 
     public override ValueTask<bool> TryRunAsync(ReadOnlyMemory<byte> list, Utf8JsonWriter answer) =>
@@ -56,11 +56,11 @@ internal sealed class PreparedRecord(BoundTable table, TableAccess access, Write
 
     private bool TryRead(KeyName key, Utf8JsonWriter answer)
     {
-        if (table.Database.TryReadLatest(table.Catalog, table.Definition, key.Key, out var record)) return TryShow(record, answer);
+        if (table.Database.TryReadLatest(table.Catalog, table.Definition, key.Key, out var record) && access.Shows(record)) return TryShow(record, answer);
         using var view = table.Database.OpenView();
         if (view.HasBlobs || !ReferenceEquals(view.Catalog, table.Catalog)) return false;
         Answered = (404, null, null);
-        return !view.TryRead(table.Definition, key, out record) || TryShow(record, answer);
+        return !view.TryRead(table.Definition, key, out record) || !access.Shows(record) || TryShow(record, answer);
     }
 
     private bool TryShow(in VisibleRecord record, Utf8JsonWriter answer)
@@ -88,7 +88,8 @@ internal sealed class PreparedRecord(BoundTable table, TableAccess access, Write
                 return false;
             }
 
-            var result = WriteResult.Of(await writing.Pipeline.CommitForWritersTurnAsync(table.Database, writes, user).ConfigureAwait(false));
+            writes.HeldTo(caller.Rules, table.Catalog);
+            var result = WriteResult.Of(await writing.Pipeline.CommitForWritersTurnAsync(table.Database, writes, caller.User).ConfigureAwait(false));
             if (result.Case == WriteCase.Replan) return false;
             result.OrThrow();
             Answered = (204, null, null);

@@ -40,7 +40,7 @@ internal static class TableDescription
     private static void Write(
         Utf8JsonWriter json, IDatabaseHandle database, IReadView view, TableDefinition table, RolePermission sight, RecordCounts counts, bool computed)
     {
-        var statistics = database.Engine.Statistics;
+        var (statistics, hidesRows) = (database.Engine.Statistics, counts.HidesRows(view, table));
         json.WriteStartObject();
         json.WriteString("schema", database.Name.Value);
         json.WriteString("name", table.Name.Value);
@@ -57,13 +57,18 @@ internal static class TableDescription
             if (attribute.Relationship is null && permission.Knows(attribute.Name, false)) WriteComputed(json, attribute);
         json.WriteEndArray();
         WriteIndexes(json, [.. table.Indexes.Where(index => index.Attributes.All(name => permission.Knows(name, name == table.PrimaryKey)))]);
-        json.WriteNumber("db_size", statistics.Bytes);
+        json.WriteNumber("db_size", hidesRows ? 0 : statistics.Bytes);
         if (table.Replicate is { } replicate) json.WriteBoolean("replicate", replicate);
         if (table.ExpirationSeconds is { } expiration) json.WriteString("expiration", expiration.ToString(CultureInfo.InvariantCulture) + "s");
         if (table.Residency is { } residency && sight.SuperUser)
         {
             json.WritePropertyName("residency");
             json.WriteRawValue(residency.Rule.Json);
+        }
+        if (sight.SuperUser && TableRule.DeclaredIn(table.NestedTypes) is { } rule)
+        {
+            json.WritePropertyName(TableRule.Field);
+            rule.Json.WriteTo(json);
         }
         if (table.IsAgreed) json.WriteString(Consistency.Field, Consistency.Cluster);
         if (table.Sealed) json.WriteBoolean("sealed", true);
@@ -74,8 +79,8 @@ internal static class TableDescription
         }
         var count = counts.Of(view, table);
         json.WriteNumber("record_count", count);
-        json.WriteNumber("table_size", TableBytes(statistics, table.Name));
-        json.WriteNumber("db_audit_size", statistics.LogBytes);
+        json.WriteNumber("table_size", hidesRows ? 0 : TableBytes(statistics, table.Name));
+        json.WriteNumber("db_audit_size", hidesRows ? 0 : statistics.LogBytes);
         if (count > 0 && counts.LastUpdated(view, table, () => LastUpdated(database, view, table)) is { } updated)
             json.WriteNumber("last_updated_record", updated);
         json.WriteEndObject();

@@ -50,10 +50,11 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
     {
         var arguments = SearchArguments.Parse(call.Fields, SearchKind.ById);
         if (arguments.Explain || arguments.WithVersions || data.Bind(arguments.Database, arguments.Table) is not { } table) return null;
-        arguments = ForRole(arguments, new TableAccess(table.Database, table.Definition, call.Caller.On(arguments.Database, arguments.Table)));
+        var access = new TableAccess(table.Database, table.Definition, call.Caller);
+        arguments = ForRole(arguments, access);
         SearchBinding.CheckAttributes(arguments, table.Definition, []);
         return SearchBinding.WantsDerived(arguments, table.Definition)
-            ? null : new PreparedKeyRead(table, SearchBinding.Selection(arguments, table.Definition), arguments.ErrorStatus);
+            ? null : new PreparedKeyRead(table, access, SearchBinding.Selection(arguments, table.Definition), arguments.ErrorStatus);
     }
 
     /// <summary>Finds every mistake in the request before the first byte is written.</summary>

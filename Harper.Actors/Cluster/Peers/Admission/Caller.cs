@@ -7,6 +7,8 @@ namespace Harper.Actors.Operations;
 /// <summary>The caller of an operation. <see cref="Node"/> names a peer that was identified as a node of the cluster; it may run internal operations.</summary>
 public sealed record Caller(string? User, bool SuperUser, string? Node = null)
 {
+    private Kept _kept;
+
     /// <summary>What the user's role allowed when the call came in. For a super_user it is not used.</summary>
     public RolePermission Role { get; init; } = RolePermission.None;
 
@@ -29,7 +31,13 @@ public sealed record Caller(string? User, bool SuperUser, string? Node = null)
     internal Pass? Pass { get; init; }
 
     /// <summary>The claims of the caller's token or key, as an object; null: it has none. Two callers of one name may have different claims.</summary>
-    internal JsonElement? Claims { get; init; }
+    internal JsonElement? Claims { get; init => (field, _kept) = (value, default); }
+
+    /// <summary>Says which rows the caller may use; null: all.</summary>
+    internal RuleBinding? Rules =>
+        RulesOfAsker ?? (SuperUser ? null : _kept.Rules is { } known && known.IsOf(Role, User) ? known : (_kept = new(new(Role, User, Claims))).Rules);
+
+    private RuleBinding? RulesOfAsker { get; init; }
 
     /// <summary>True: the caller acts for another user or role.</summary>
     public bool Acting { get; init; }
@@ -47,4 +55,15 @@ public sealed record Caller(string? User, bool SuperUser, string? Node = null)
 
     /// <summary>Which databases, tables and attributes the caller sees in descriptions.</summary>
     public RolePermission Sight => SuperUser ? RolePermission.Super : Role;
+
+    /// <summary>The same caller while it works for another, whose rules by row then hold for it.</summary>
+    internal Caller HeldTo(RuleBinding? rules) => rules is null ? this : this with { RulesOfAsker = rules };
+
+    /// <summary>Takes no part in the equality of callers.</summary>
+    private readonly record struct Kept(RuleBinding? Rules)
+    {
+        public bool Equals(Kept other) => true;
+
+        public override int GetHashCode() => 0;
+    }
 }

@@ -42,7 +42,7 @@ internal sealed class SpreadWrites(SpreadTables tables) : WritePolicy
     private async Task<CommitRequest.FillValues?> BorrowAsync(IDatabaseHandle database, WriteList writes, CancellationToken cancellation)
     {
         var catalog = database.Engine.Catalog;
-        var needy = Enumerable.Range(0, writes.Count).Where(index => NeedsValues(writes[index], catalog)).ToList();
+        var needy = Enumerable.Range(0, writes.Count).Where(index => NeedsValues(writes[index], writes, catalog)).ToList();
         if (needy.Count == 0) return null;
 
         var partialSums = database.Engine.Statistics.PartialSums;
@@ -63,7 +63,8 @@ internal sealed class SpreadWrites(SpreadTables tables) : WritePolicy
     }
 
     /// <summary>A routed table borrows whole rows for all its writes, on its own way.</summary>
-    private static bool NeedsValues(LocalWrite write, DatabaseCatalog catalog) =>
+    private static bool NeedsValues(LocalWrite write, WriteList writes, DatabaseCatalog catalog) =>
         write.Mode != WriteMode.Publish && catalog.Find(write.Table) is { Residency: not null, IsRouted: false } table
-        && WriteNeeds.HasNeedOfValues(write, table);
+
+        && (WriteNeeds.HasNeedOfValues(write, table) || writes.Rights?.ContainsKey(write.Table) == true);
 }

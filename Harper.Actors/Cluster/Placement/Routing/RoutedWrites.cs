@@ -92,7 +92,9 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
         var (keys, writes) = KeysToBorrow(spread.Routed, table, request);
         if (keys.Count == 0) return loan;
         var areCountedFree = generated.KnowsGreatest(table);
-        bool MayBeBlind(int write) => BlindWrites.MayBeBlind(request.Writes.ItemRef(write), table, areCountedFree);
+        var isRuled = request.RightsOn(table.Name) is not null;
+        bool MayBeBlind(int write) => BlindWrites.MayBeBlind(request.Writes.ItemRef(write), table, areCountedFree)
+            && !(isRuled && request.Writes[write].KeyOrigin == KeyOrigin.Given);
         var options = new LookupOptions { OthersOnly = true, Patience = writes.TrueForAll(MayBeBlind) ? BlindPatience : null, Takes = room.Take };
         var found = await RoutedLookup.FindAsync(spread, keys, options, cancellation).ConfigureAwait(false);
         var rows = new List<(RecordKey Key, Core.Records.Row Row)>();
@@ -102,8 +104,9 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
             if (found[i] is { } row) rows.Add((keys[i], row));
             if (found.IsKnown(i)) continue;
             var write = request.Writes[writes[i]];
-            if (layout.IsScattered && IsKnownByPlace(spread, table, write, keys[i], found, i)) continue;
-            if (!MayBeBlind(writes[i])) throw new OperationError(502, $"{found.Failure!.Message.TrimEnd('.')}. {BlindWrites.Remedy(write)}");
+            if (layout.IsScattered && !isRuled && IsKnownByPlace(spread, table, write, keys[i], found, i)) continue;
+            var remedy = isRuled ? "Nothing was written, because the rule for the rows must be judged on the stored record" : BlindWrites.Remedy(write);
+            if (!MayBeBlind(writes[i])) throw new OperationError(502, $"{found.Failure!.Message.TrimEnd('.')}. {remedy}");
             if (keys[i] == write.Key && write.KeyOrigin == KeyOrigin.Given) (blind ??= []).Add(write.Key);
         }
 

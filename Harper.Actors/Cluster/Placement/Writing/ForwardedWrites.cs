@@ -57,6 +57,7 @@ internal sealed class ForwardedWrites(SpreadTables tables, WritePipeline pipelin
         {
             DatabaseLookup.RefuseSystem(database.Name);
             (writes.Steps, writes.Name, writes.Holders, writes.MaySplit) = (request.Steps, request.Name, request.Holders, passed.MaySplit);
+            writes.Rights = request.Rights;
             for (var at = 0; at < request.Writes.Length; at++)
             {
                 // Only the node that stores a counted key can remember that it has given it.

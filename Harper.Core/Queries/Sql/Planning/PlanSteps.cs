@@ -21,7 +21,8 @@ internal static class PlanSteps
 
     /// <summary>The steps of a plan that has run. Those of its sub-selects have no figures.</summary>
     public static IEnumerable<object?[]> Analyzed(SelectPlan plan, StepNotes notes) =>
-        Reading(plan, notes).Select(step => step.Length < AnalyzedColumns.Length ? [.. step, null, null, null] : step);
+        Reading(plan, notes).Select(step => step.Length < AnalyzedColumns.Length ? [.. step, null, null, null]
+            : plan.Tables is [var any, ..] && any.Run.Host.Scope.HidesRows ? [.. step[..Columns.Length], null, .. step[(Columns.Length + 1)..]] : step);
 
     private static IEnumerable<object?[]> Reading(SelectPlan plan, StepNotes? notes)
     {

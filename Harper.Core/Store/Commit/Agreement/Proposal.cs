@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Permissions;
 using Harper.Core.Schema;
 using Harper.Core.Storage.Layout;
 using Harper.Core.TransactionLog;
@@ -35,6 +36,9 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
 
     /// <summary>An older leader refuses the second, and so cannot pass over the filter of an edge.</summary>
     private const byte Format = 1, FilteredFormat = 2;
+
+    /// <summary>Stands before the format, with the rules by row. An older node refuses it too.</summary>
+    private const byte Ruled = 3;
     private const byte HasAdds = 1, IsPartial = 2, MayDescribeBlobs = 4, HasCondition = 8, HasSentKey = 16;
 
     /// <summary>An older leader takes any proposal without writes for a current read.</summary>
@@ -73,6 +77,11 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
     public ReadOnlyMemory<byte> Write()
     {
         var to = new ByteBuilder((int)Math.Min(Request.Bytes + 256, MaxBytes));
+        if (Request.Rights is { } ruled)
+        {
+            to.Byte(Ruled).Number(ruled.Count);
+            foreach (var (table, rights) in ruled) rights.Write.Write(rights.Read.Write(to.Text(table.Value)));
+        }
         to.Byte(Request.Rows is null ? Format : FilteredFormat).Text(Database.Value).Text(Request.User).Number(Tables.Length);
         foreach (var (name, unique) in Tables) WriteTexts(to.Text(name.Value), unique);
         to.Number(Request.Writes.Length);
@@ -86,6 +95,7 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
     public static Proposal Read(ReadOnlySpan<byte> bytes, ShapeCache shapes)
     {
         var parser = new ByteParser(bytes);
+        var rights = bytes is [Ruled, ..] ? ReadRights(ref parser) : null;
         var format = parser.Byte();
         if (format is not (Format or FilteredFormat))
             throw new Operations.OperationError(503, "The node that leads is older than this one, and cannot read the write");
@@ -103,8 +113,17 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
 
         var (name, steps) = (WriteName.Read(ref parser), WriteSteps.Read(ref parser));
         var request = new CommitRequest.Local(writes.MoveToImmutable(), user) { Bytes = bytes.Length, SentKeys = sentKeys, Steps = steps, Name = name };
+        if (rights is not null) request = request with { Rights = rights };
         if (format == FilteredFormat) request = request with { Rows = Edges.RowFilter.Parse(parser.Name()) };
         return new Proposal(database, tables.MoveToImmutable(), request) { Purpose = parser.Left > 0 ? (ProposalPurpose)parser.Byte() : default };
+    }
+
+    private static Dictionary<TableName, RowRights> ReadRights(ref ByteParser parser)
+    {
+        parser.Byte();
+        var rights = new Dictionary<TableName, RowRights>();
+        for (var left = parser.Count(); left > 0; left--) rights[new TableName(parser.Name())] = new(RowTest.Read(ref parser), RowTest.Read(ref parser));
+        return rights;
     }
 
     private static ImmutableArray<string> UniqueOf(TableDefinition? table) =>

@@ -54,5 +54,6 @@ internal sealed record WriteSplit(CommitRequest.Local? Here, CommitRequest.Local
 
     private static CommitRequest.Local Checks(CommitRequest.Local request, Func<LocalWrite, bool> which) => new(
         [.. request.Writes.Where(which).Select(write => write.Mode == WriteMode.Check ? write : write with { Mode = WriteMode.Check, Condition = null })],
-        request.User);
+        request.User)
+    { Rights = request.Rights };
 }

@@ -32,13 +32,14 @@ internal static class LocalResolution
         var stamp = draft?.StampFor(request) ?? new Stamp(Version(group, request, routed?.Latest ?? 0), group.State.Self);
         var done = ImmutableArray.CreateBuilder<bool>(request.Writes.Length);
         var changes = new TransactionChanges(group, transaction);
+        var ruled = request.Rights is null ? null : new RuledWrites(group, request);
         CommitResult.Rejected? skipped = null;
         foreach (ref readonly var write in request.Writes.AsSpan())
         {
             if (write.Mode == WriteMode.Publish)
             {
-                done.Add(true);
-                changes.AddMessage(new Change(write.Table, write.Key, ChangeKind.Message, write.Value));
+                done.Add(ruled?.LeavesOut(write, followsWrite: done is [.., true]) != true);
+                if (done[^1]) changes.AddMessage(new Change(write.Table, write.Key, ChangeKind.Message, write.Value));
                 continue;
             }
 
@@ -51,7 +52,14 @@ internal static class LocalResolution
                 table.KeyMarks.Note(write.Key);
             }
 
-            if (write.Condition is { } condition && Unmet(group, table.Definition, row, condition) is { } unmet) return unmet;
+            var isHidden = false;
+            var forbidden = ruled?.RefuseBefore(write, row, out isHidden);
+            if (forbidden is not null && !isHidden) return forbidden;
+            if (write.Condition is { } condition && Unmet(group, table.Definition, row, condition, isHidden) is { } unmet) return unmet;
+            if (forbidden is not null) return forbidden;
+
+            // A hidden row is not there for its caller, but its key is taken.
+            if (isHidden) exists = write.Mode == WriteMode.Insert;
             var kind = Kind(write.Mode, exists || (routed?.IsBlind(write) == true && changes.Exists(row) is null));
             if (kind is null && write.Condition is { Refusal: UnmetCondition.Exists }) return new CommitResult.Rejected(CommitRejection.RecordExists, "Record already exists");
             if (kind is null && skipped is null && request.Steps is { } steps && !steps.MaySkip(done.Count))
@@ -92,6 +100,7 @@ internal static class LocalResolution
         changes.FixExpiry(stamp.Version);
         routed?.NoteOwnRows(changes);
         var logged = changes.ApplyAll(stamp, out _);
+        if (ruled?.RefuseAfter(changes) is { } foreign) return foreign;
         if (TooLargeRow(group, changes) is { } grown) return grown;
         if (CounterRange.Refuse(request.Writes, changes) is { } left) return left;
         if (draft is not null) return (CommitResult?)draft.Take(request, changes, stamp) ?? new CommitResult.Written(stamp, done.MoveToImmutable(), added);
@@ -147,10 +156,10 @@ internal static class LocalResolution
         return null;
     }
 
-    private static CommitResult.Rejected? Unmet(CommitGroup group, TableDefinition table, PendingRow row, WriteCondition condition)
+    private static CommitResult.Rejected? Unmet(CommitGroup group, TableDefinition table, PendingRow row, WriteCondition condition, bool isHidden)
     {
         VisibleRecord seen = default;
-        var exists = row.Current is { } current && new VisibleRecords(group.Now).TrySee(table, row.Key, current, out seen);
+        var exists = !isHidden && row.Current is { } current && new VisibleRecords(group.Now).TrySee(table, row.Key, current, out seen);
         if (!exists && !condition.MayCreate) return new(CommitRejection.MayNotCreate, "The record does not exist, and the role of this user may not create it");
         if (exists && condition.ComparesTags && Referral.Is(seen.Record))
             return new(CommitRejection.InvalidValue, $"An original has placed the record on {string.Join(", ", Referral.HoldersOf(seen.Record))}: send a write with conditions there");

@@ -4,7 +4,7 @@ const { logger } = require('harper/logger');
 const { Resource } = require('harper/resource');
 const { Table, STORE } = require('harper/table');
 const { openTransaction, transact } = require('harper/transactions');
-const { when } = require('harper/turns');
+const { currentContext, inContext, when } = require('harper/turns');
 const { encode, encodeAnswer, decode } = require('harper/values');
 const { setTimeout } = require('web/timers');
 
@@ -19,6 +19,10 @@ class Cache {
 	constructor(store, source) {
 		[this.#store, this.#source] = [store, source];
 		if (this.#has('subscribe') && (source.subscribeOnThisThread?.(host.facts.isolate) ?? host.facts.isolate === 0)) this.#follow();
+	}
+
+	get #isRuled() {
+		return host.isRuled(this.#store.database, this.#store.name);
 	}
 
 	#has(method) {
@@ -38,9 +42,12 @@ class Cache {
 			}
 			if (context?.onlyIfCached || wishes.includes('only-if-cached')) throw new HarperError(504, 'Entry is not cached');
 			if (isTarget) context.responseHeaders.append('server-timing', 'miss');
-			return this.#loadOnce(id, entry, context, wishes.includes('no-store')).then(async ({ text, isStored }) => {
+			// All callers share the copy, so it is made without the rules by row of the first, and each reads it under its own.
+			const loading = inContext(currentContext(), () => this.#loadOnce(id, entry, context, wishes.includes('no-store')), null);
+			return loading.then(async ({ text, isStored }) => {
 				openTransaction(context)?.resetReadSnapshot();
 				const stored = isStored && (await this.#store.read(context, id, { isTarget }));
+				if (!stored && this.#isRuled) return undefined;
 				return text && { ...(stored || { record: decode(text)[0], version: Date.now(), text }), isFromSource: true };
 			}, (error) => (entry && wishes.includes('stale-if-error') ? entry : Promise.reject(error)));
 		});
@@ -91,6 +98,7 @@ class Cache {
 		if (context?.cache === this) return undefined;
 		this.#outdate(id);
 		if (!method || !this.#has(method)) return undefined;
+		if (this.#isRuled) throw new HarperError(403, `The source of ${this.#store.name} would take the write before the rule for its rows is judged`);
 		const passed = { cache: this, requestContext: context, transaction: openTransaction(context) };
 		return method === 'delete' ? this.#source.delete(id, passed) : this.#source[method](id, record, passed);
 	}

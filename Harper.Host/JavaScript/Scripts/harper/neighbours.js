@@ -6,7 +6,7 @@ const { classes } = require('harper/paths');
 const { Results } = require('harper/results');
 const { RequestTarget } = require('harper/target');
 const { contextOf, openTransaction, transact, wishesOf } = require('harper/transactions');
-const { beginCall } = require('harper/turns');
+const { beginCall, currentAsker } = require('harper/turns');
 const { encode, encodeAnswer, decode } = require('harper/values');
 const { unreadBlobs } = require('web/blob');
 const { Headers } = require('web/headers');
@@ -18,7 +18,7 @@ async function ask(path, method, given) {
 	const url = given[0] instanceof RequestTarget ? given[0].url : undefined;
 	const values = url === undefined ? given : given.with(0, { ...given[0], parseError: undefined });
 	await Promise.all([values, ...values].map(unreadBlobs));
-	const { result } = decode(await host.askNeighbour(path, encode({ method, url, values, user: context.user, wishes: wishesOf(context) })));
+	const { result } = decode(await host.askNeighbour(path, encode({ method, url, values, user: context.user, wishes: wishesOf(context) }), currentAsker()));
 	openTransaction(context)?.resetReadSnapshot();
 	return result;
 }
@@ -41,8 +41,8 @@ function targetWith(url, fields) {
 	return Object.assign(target, fields);
 }
 
-async function answer(id, path, question) {
-	const call = beginCall(id, `Another application's call of /${path}`);
+async function answer(id, path, question, asker) {
+	const call = beginCall(id, `Another application's call of /${path}`, undefined, asker);
 	try {
 		const { method, url, values, user, wishes } = decode(question);
 		if (url !== undefined) values[0] = targetWith(url, values[0]);

@@ -97,14 +97,14 @@ function run(Class, url, data, context, isSuperUser) {
 }
 
 /** @param body JSON as a text, bytes or null; for a connection, whether its client can send messages */
-async function request(id, path, text, username, isSuperUser, body) {
+async function request(id, path, text, username, isSuperUser, body, asker) {
 	// A deployment changes the tables that exist already only after its code has loaded.
 	if (isFirst) stores.forEach(define);
 	isFirst = false;
 	const head = text.split('\n');
 	const context = new RequestContext(path, head, username, isSuperUser);
 	const transaction = new Transaction(context, id);
-	const call = beginCall(id, `${context.method} /${path}`, context);
+	const call = beginCall(id, `${context.method} /${path}`, context, asker);
 	const undo = () => {
 		transaction.fail();
 		close(id);

@@ -1,7 +1,7 @@
 // Answers that go on after their reply: long lists, and the events of a connection. The host pulls the next piece when its client has the last.
 const { HarperError } = require('harper/errors');
 const { logger } = require('harper/logger');
-const { beginCall, inContext } = require('harper/turns');
+const { beginCall, currentAsker, inContext } = require('harper/turns');
 const { encodeAnswer, decode } = require('harper/values');
 const { setTimeout, clearTimeout } = require('web/timers');
 
@@ -21,7 +21,7 @@ async function elements(iterator) {
 }
 
 async function firstElements(id, iterable, context) {
-	const stream = { context, iterator: iterable[Symbol.asyncIterator]() };
+	const stream = { context, asker: currentAsker(), iterator: iterable[Symbol.asyncIterator]() };
 	streams.set(id, stream);
 	const first = await elements(stream.iterator);
 	if (first.done) streams.delete(id);
@@ -34,7 +34,7 @@ async function firstElements(id, iterable, context) {
 function openConnection(id, context, hasMessages) {
 	const incoming = hasMessages ? new (require('harper/event-queue').EventQueue)() : undefined;
 	context[CONNECTION] = incoming ? [incoming] : [];
-	streams.set(id, { context, incoming, earlyBytes: 0 });
+	streams.set(id, { context, asker: currentAsker(), incoming, earlyBytes: 0 });
 	return incoming;
 }
 
@@ -46,7 +46,7 @@ function eventsOf(id, events) {
 
 async function serve(id, number, action) {
 	const stream = streams.get(number);
-	const call = beginCall(id, `The stream of /${stream?.context.handlerPath}`, stream?.context);
+	const call = beginCall(id, `The stream of /${stream?.context.handlerPath}`, stream?.context, stream?.asker);
 	try {
 		if (!stream) throw new HarperError(504, 'The answer was not read in time');
 		call.reply(200, 0, await action(stream));
@@ -92,7 +92,7 @@ function close(number) {
 	inContext(stream.context, () => {
 		for (const queue of stream.context[CONNECTION] ?? []) Promise.try(() => queue.end());
 		Promise.try(() => stream.iterator?.return?.());
-	});
+	}, stream.asker ?? null);
 }
 
 module.exports = { CONNECTION, firstElements, openConnection, eventsOf, pull, message, close };

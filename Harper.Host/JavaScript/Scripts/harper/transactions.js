@@ -215,6 +215,7 @@ function transaction(given, action) {
 	return context.transaction?.open ? inContext(context, () => action(context.transaction)) : transact(context, action);
 }
 transaction.checked = (action, options) => require('harper/checked').checked(action, options);
+transaction.withAllRows = (action) => inContext(currentContext(), () => transact(inherited(currentContext()), action), null);
 transaction.commit = (given) => contextOf(given).transaction.commit();
 transaction.abort = (given) => contextOf(given).transaction.abort();
 

@@ -1,4 +1,4 @@
-// Knows whose code runs. A scope, { work, context }, follows each await by itself, and each turn that the host begins belongs to one work.
+// Knows whose code runs. A scope, { work, context, asker }, follows each await by itself, and each turn that the host begins belongs to one work.
 const { fromHost } = require('harper/errors');
 
 // V8Library.cs has put it there.
@@ -31,18 +31,22 @@ class Work {
 	}
 }
 
+/** Stands for the caller whose rules by row hold for the running code, if there is one. */
+const currentAsker = () => currentScope()?.asker;
+
 function beginTurn(scope) {
 	running = scope?.work;
 	setScope(scope);
 }
 
 /** Begins the turn of a call. Returns its two endings, of which the host takes the first. */
-function beginCall(id, name, context) {
+function beginCall(id, name, context, asker) {
 	const work = new Work(name);
 	const refuse = (error) => calls.delete(id) && host.refuse(id, error.statusCode, error.name, error.message);
 	calls.set(id, work);
 	work.ifStopped(refuse);
-	beginTurn({ work, context });
+	if (asker) host.currentAsker = currentAsker;
+	beginTurn({ work, context, asker: asker ?? undefined });
 	return {
 		work, refuse,
 		reply(status, form, body, headers) {
@@ -52,10 +56,11 @@ function beginCall(id, name, context) {
 	};
 }
 
-function inContext(context, action) {
+/** @param asker null: the code works for nobody, so no rule by row holds */
+function inContext(context, action, asker = currentAsker()) {
 	const before = currentScope();
-	if (before?.context === context) return action();
-	setScope({ work: before?.work, context });
+	if (before?.context === context && before?.asker === asker) return action();
+	setScope({ work: before?.work, context, asker: asker ?? undefined });
 	try {
 		return action();
 	} finally {
@@ -72,7 +77,7 @@ function settle(ticket, succeeded, value) {
 }
 
 module.exports = {
-	Work, beginTurn, beginCall, currentScope, inContext, settle,
+	Work, beginTurn, beginCall, currentScope, currentAsker, inContext, settle,
 	currentContext: () => currentScope()?.context,
 	promiseOf: (ticket) => new Promise((resolve, reject) => promises.set(ticket, { resolve, reject, scope: currentScope(), place: new Error() })),
 	stopped: (reason) => running?.stop(reason),

@@ -60,7 +60,7 @@ class Timeout {
 		// A timer belongs to its request while that runs. Code that has slept may be waiting for another's write, so it gets a new snapshot.
 		const transaction = timer.#scope?.context?.transaction;
 		transaction?.resetReadSnapshot();
-		beginTurn(transaction?.open ? timer.#scope : { work: new Work('A timer') });
+		beginTurn(transaction?.open ? timer.#scope : { work: new Work('A timer'), asker: timer.#scope?.asker });
 		try {
 			timer.#run();
 		} catch (error) {

@@ -8,8 +8,8 @@ using Harper.Core.Search;
 
 namespace Harper.Actors.Operations.Schema;
 
-/// <summary>The numbers of records for a description. Those of routed tables, and their last writes, are asked of their holders first.</summary>
-internal sealed class RecordCounts(bool isExact, Dictionary<(DatabaseName, TableName), (long Count, double? Updated)> routed)
+/// <summary>The numbers of records for a description. Those of routed tables and under a rule by row, and their last writes, are searched for first.</summary>
+internal sealed class RecordCounts(bool isExact, Caller reader, Dictionary<(DatabaseName, TableName), (long Count, double? Updated)> routed)
 {
     private const int AtOnce = 8;
 
@@ -21,9 +21,10 @@ internal sealed class RecordCounts(bool isExact, Dictionary<(DatabaseName, Table
         DataAccess? data, IEnumerable<IDatabaseHandle> databases, Func<IDatabaseHandle, TableDefinition, bool> isDescribed, bool isExact, Caller caller,
         CancellationToken cancellation)
     {
-        var tables = databases.Where(database => data is not null && database.Engine.Catalog.HasRoutedTables)
+        var tables = databases.Where(database => data is not null && (database.Engine.Catalog.HasRoutedTables || caller.Rules is not null))
             .SelectMany(database => database.Engine.Catalog.Tables.Values.Select(table => (Database: database, Table: table)))
-            .Where(each => each.Table.IsRouted && isDescribed(each.Database, each.Table));
+            .Where(each => (each.Table.IsRouted || caller.Rules?.On(each.Database.Name, each.Table)?.Shown is not null)
+                && isDescribed(each.Database, each.Table));
         var counts = new Dictionary<(DatabaseName, TableName), (long, double?)>();
         foreach (var some in tables.Chunk(AtOnce))
         {
@@ -31,11 +32,11 @@ internal sealed class RecordCounts(bool isExact, Dictionary<(DatabaseName, Table
             foreach (var (each, count) in some.Zip(counted)) counts[(each.Database.Name, each.Table.Name)] = count;
         }
 
-        return new RecordCounts(isExact, counts);
+        return new RecordCounts(isExact, caller, counts);
 
         async Task<(long, double?)> CountAsync(IDatabaseHandle database, TableDefinition table)
         {
-            using var session = data!.Open(Node with { Seen = caller.Seen });
+            using var session = data!.Open(Node.HeldTo(caller.Rules) with { Seen = caller.Seen });
             try
             {
                 var access = session.Table(database.Name, table.Name, Grants.Read);
@@ -50,8 +51,10 @@ internal sealed class RecordCounts(bool isExact, Dictionary<(DatabaseName, Table
         }
     }
 
+    public bool HidesRows(IReadView view, TableDefinition table) => reader.Rules?.On(view.Catalog.Database, table)?.Shown is not null;
+
     public long Of(IReadView view, TableDefinition table) =>
-        routed.TryGetValue((view.Catalog.Database, table.Name), out var asked) ? asked.Count : view.Count(table, isExact);
+        routed.TryGetValue((view.Catalog.Database, table.Name), out var asked) ? asked.Count : HidesRows(view, table) ? 0 : view.Count(table, isExact);
 
     /// <summary>When a table was last written; null: its holders cannot tell.</summary>
     /// <param name="here">Tells it of a table whose rows are all on this node.</param>

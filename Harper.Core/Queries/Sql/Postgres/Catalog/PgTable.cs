@@ -45,7 +45,8 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
     public override IEnumerable<(string Name, PgType Type, bool IsRequired)> Shape => Columns.Select(column => (column.Name, column.Type, column.IsRequired));
 
     /// <summary>An estimate; null: the caller may not know.</summary>
-    public long? Records => IsReadable ? host.Scope.View(database).Count(definition, exact: false) : null;
+    public long? Records =>
+        IsReadable && host.Scope.View(database) is var view && RuledView.RuleOf(view, definition) is null ? view.Count(definition, exact: false) : null;
 
     /// <summary>About what the records take in the files of this node.</summary>
     public long? Bytes =>
@@ -53,7 +54,7 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
             ? stored.Store.ApproximateBytes(rows.Family, rows.From, rows.To) : null;
 
     /// <summary>Those that the statement's snapshot has; null: other nodes hold records too.</summary>
-    public long? Commits => definition.Allows(TableFeature.IndexAlone) ? host.Scope.View(database).StoreOf(definition)?.Commits : null;
+    public long? Commits => definition.Allows(TableFeature.IndexAlone) ? host.Scope.ViewWithHiddenRows(database).StoreOf(definition)?.Commits : null;
 
     public bool IsWhollySampled => _sample is { IsWhole: true, Commits: not null } && _sample.Commits == Commits;
 
@@ -88,5 +89,5 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
         object? Stored(EncodedRecord whole) => RecordReader.TryFind(whole, name, out var found) ? SqlCodec.Decode(found) : null;
     }
 
-    private Sorts SortsOf(AttributeDefinition attribute) => _sample?.Of(attribute, definition, host.Scope.View(database)) ?? Sorts.None;
+    private Sorts SortsOf(AttributeDefinition attribute) => _sample?.Of(attribute, definition, host.Scope.ViewWithHiddenRows(database)) ?? Sorts.None;
 }

@@ -1,0 +1,86 @@
+using Harper.Core.Commit;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Reading;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+
+namespace Harper.Core.Search;
+
+/// <summary>
+/// A database with only the rows of one caller. It gives no entries, columns or stamps of a table with a rule, since those would get past it.
+/// </summary>
+/// <param name="tick">Is called for each hidden row, so that a scan among them meets its deadline.</param>
+internal sealed class RuledView(IReadView whole, RuleBinding rules, Action tick) : IReadView
+{
+    private Dictionary<int, long>? _estimates;
+
+    public DatabaseCatalog Catalog => whole.Catalog;
+
+    public double Now => whole.Now;
+
+    public bool HasBlobs => whole.HasBlobs;
+
+    /// <summary>Null: the view shows every row of the table.</summary>
+    public static RowTest? RuleOf(IReadView view, TableDefinition table) => (view as RuledView)?.RuleOf(table);
+
+    public bool TryRead(TableDefinition table, RecordKey key, out VisibleRecord record)
+    {
+        if (whole.TryRead(table, key, out record) && RuleOf(table)?.Passes(record.Record) != false) return true;
+        record = default;
+        return false;
+    }
+
+    public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) => Sifted(table, whole.Scan(table, after, descending));
+
+    public IRecordCursor Scan(TableDefinition table, RecordKey? after, bool descending, ScanWatch? watch) =>
+        Sifted(table, whole.Scan(table, after, descending, watch));
+
+    public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false) =>
+        Sifted(table, whole.ScanIndex(table, attribute, range, descending));
+
+    public long Count(TableDefinition table, bool exact)
+    {
+        if (RuleOf(table) is not { } rule) return whole.Count(table, exact);
+        if (exact) throw Refusal();
+        return (_estimates ??= []).TryGetValue(table.Id, out var known) ? known
+            : _estimates[table.Id] = (long)Math.Ceiling(SearchEstimates.Of(whole, table, RuledSearch.ConditionOf(rule, table)));
+    }
+
+    public TableStore? StoreOf(TableDefinition table) => RuleOf(table) is null ? whole.StoreOf(table) : null;
+
+    public (Vectors.TableVectors Indexes, long Commit)? VectorsOf(TableDefinition table) => RuleOf(table) is null ? whole.VectorsOf(table) : null;
+
+    public Row? ReadRow(TableDefinition table, RecordKey key) => RuleOf(table) is null ? whole.ReadRow(table, key) : throw Refusal();
+
+    public IRowCursor ScanRows(TableDefinition table, RecordKey? after = null) => RuleOf(table) is null ? whole.ScanRows(table, after) : throw Refusal();
+
+    public HeldStretch ReadHeld(ReadOnlyMemory<byte> after, long maxBytes) => throw Refusal();
+
+    public IEnumerable<BlobPiece> ReadBlobs(Stamp stamp) => throw Refusal();
+
+    public BlobPart? ReadBlob(string file, long offset) => whole.ReadBlob(file, offset);
+
+    public void Dispose() => whole.Dispose();
+
+    private static OperationError Refusal() => OperationError.Forbidden("This way of reading cannot apply a rule by row");
+
+    private RowTest? RuleOf(TableDefinition table) => rules.On(Catalog.Database, Catalog.Find(table.Name) ?? table)?.Shown;
+
+    private IRecordCursor Sifted(TableDefinition table, IRecordCursor records) => RuleOf(table) is { } rule ? new Cursor(records, rule, tick) : records;
+
+    private sealed class Cursor(IRecordCursor records, RowTest rule, Action tick) : IRecordCursor
+    {
+        public VisibleRecord Current => records.Current;
+
+        public bool MoveNext()
+        {
+            for (; records.MoveNext(); tick())
+                if (rule.Passes(records.Current.Record)) return true;
+            return false;
+        }
+
+        public void Dispose() => records.Dispose();
+    }
+}

@@ -1,0 +1,63 @@
+using Harper.Core.Messages;
+using Harper.Core.Permissions;
+using Harper.Core.Reading;
+using Harper.Core.Residency;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>Holds a transaction to the rules by row of its caller: each row as it was before the transaction, and as it is after it (ADR 26).</summary>
+internal sealed class RuledWrites(CommitGroup group, CommitRequest.Local request)
+{
+    /// <summary>A record that is written with a time in the past is judged too, because the log hands it to subscribers.</summary>
+    private readonly VisibleRecords _records = new(double.NegativeInfinity);
+
+    /// <param name="isHidden">The row exists, but not for the caller.</param>
+    public CommitResult.Rejected? RefuseBefore(in LocalWrite write, PendingRow row, out bool isHidden)
+    {
+        isHidden = false;
+        if (request.RightsOn(write.Table) is not { } rights || !row.IsVisible(group.Now)) return null;
+        if (Read(row, out var record) is { } lacking) return lacking;
+        isHidden = !rights.Read.Passes(record);
+        var changesRow = write.Mode is WriteMode.Put or WriteMode.Upsert or WriteMode.Patch
+            || (!isHidden && write.Mode is WriteMode.Update or WriteMode.Delete);
+        return changesRow && (isHidden || !rights.Write.Passes(record)) ? Refusal(row.Table, "record") : null;
+    }
+
+    /// <summary>Called when the changes are applied.</summary>
+    public CommitResult.Rejected? RefuseAfter(TransactionChanges changes)
+    {
+        for (var at = 0; at < changes.Count; at++)
+        {
+            var change = changes[at];
+            if (change.Kind == ChangeKind.Delete || request.RightsOn(change.Table) is not { } rights) continue;
+            var table = group.State.Tables[change.Table];
+            if (changes.Row(at) is { } row)
+            {
+                if (Read(row, out var record) is { } lacking) return lacking;
+                if (!rights.MayWrite(record)) return Refusal(table, "record");
+            }
+            else if (Message.Of(change.Value) is { IsNote: false } message && !rights.MayWrite(RowRights.RecordOf(message, change.Key, table.Definition)))
+                return Refusal(table, "message");
+        }
+        return null;
+    }
+
+    /// <summary>Subscribers of MQTT take a note without its write for a delete, and the row that was skipped may be another's.</summary>
+    public bool LeavesOut(in LocalWrite message, bool followsWrite) =>
+        !followsWrite && request.RightsOn(message.Table) is not null && Message.Of(message.Value).IsNote;
+
+    /// <summary>The words are the same whether the row before or after fails, and name nothing of either.</summary>
+    private static CommitResult.Rejected Refusal(TableState table, string what) =>
+        new(CommitRejection.MayNotCreate, $"The rule for the rows of '{table.Name}' does not let this user write this {what}, so nothing was written");
+
+    private CommitResult.Rejected? Read(PendingRow row, out EncodedRecord record)
+    {
+        record = default;
+        if (row.Current is null || !_records.TrySee(row.Table.Definition, row.Key, row.Current, out var seen) || Referral.Is(seen.Record))
+            return Refusal(row.Table, "record");
+        record = seen.Record;
+        return PartialRow.IsWhole(record) ? null : row.Table.Rules.AdmitComparison(record) ?? Refusal(row.Table, "record");
+    }
+}

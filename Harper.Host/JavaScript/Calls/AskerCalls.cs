@@ -1,0 +1,35 @@
+using Harper.Actors.Operations;
+using Harper.Core.Identity;
+using Harper.Core.Permissions;
+using Harper.Host.JavaScript.Engine;
+
+namespace Harper.Host.JavaScript.Calls;
+
+/// <summary>Knows whose rules by row hold for the code that runs in an isolate now. <c>boot.js</c> tells it before any call that has another asker.</summary>
+internal sealed class AskerCalls(ScriptServices services) : IHostCalls
+{
+    private const int MostKept = 256;
+
+    private readonly Dictionary<string, RuleBinding> _known = new(StringComparer.Ordinal);
+
+    /// <summary>Null: the code works for nobody who has rules.</summary>
+    public RuleBinding? Rules { get; private set; }
+
+    /// <summary>What the code of a request carries along, also beyond its end; null: no rule limits the caller.</summary>
+    public static string? AskerOf(Caller caller, ScriptServices services) =>
+        caller.Rules is { } rules && services.Databases.All.Any(database => rules.MayLimit(database.Engine.Catalog)) ? rules.Text : null;
+
+    public void AddTo(Dictionary<string, HostCall> host)
+    {
+        host["actFor"] = (in a) => (Rules = a.TextOrNull(0) is { } asker ? Find(asker) : null) is not null;
+        host["isRuled"] = (in a) => services.Databases.Find(new DatabaseName(a.GetString(0)))?.Engine.Catalog is { } catalog
+            && catalog.Find(new TableName(a.GetString(1))) is { } table && Rules?.On(catalog.Database, table) is not null;
+    }
+
+    private RuleBinding Find(string asker)
+    {
+        if (_known.TryGetValue(asker, out var rules)) return rules;
+        if (_known.Count == MostKept) _known.Clear();
+        return _known[asker] = RuleBinding.Parse(asker);
+    }
+}

@@ -1,0 +1,59 @@
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Model.Real;
+using Harper.Tests.Support;
+
+namespace Harper.Tests.Model.Steps;
+
+/// <summary>A step that a user with a rule by row takes. The model answers it from that user's rows alone.</summary>
+internal sealed record AsTenant(Tenant Tenant, Step Step) : Step
+{
+    public override char? AsksLeaderFrom => Step.AsksLeaderFrom;
+
+    public static async Task HireAsync(RealNode node)
+    {
+        foreach (var (name, rows, _, _, _) in Tenant.All)
+        {
+            var rights = new { read = true, insert = true, update = true, delete = true, attribute_permissions = Array.Empty<object>(), rows };
+            var tables = Shop.Tables.ToDictionary(table => table.Name, _ => rights);
+            await node.DoAsync(new { operation = "add_role", role = name, permission = new { data = new { tables } } });
+            await node.DoAsync(new { operation = "add_user", username = name, password = SecuredNode.Password, role = name, active = true });
+        }
+    }
+
+    /// <summary>
+    /// Gives the tenant most of the questions, and some of the writes. The first steps stay the administrator's, and make rows of both kinds.
+    /// </summary>
+    public static List<Step> Among(Dice dice, List<Step> steps) =>
+    [
+        .. steps.Select((step, at) => step switch
+        {
+            Question or Subscribe or DeleteFound when !dice.OneIn(5) => new AsTenant(dice.Tenant!, step),
+            Commit { Writes.Length: <= 3 } when at > 1 && dice.OneIn(2) => new AsTenant(dice.Tenant!, step),
+            _ => step,
+        }),
+    ];
+
+    /// <summary>A delete by query that is refused may have committed its first records.</summary>
+    public override bool Applies(World world)
+    {
+        using var asking = world.Expected.For(Tenant);
+        return Step.Applies(world) && (Step is not DeleteFound delete || world.Expected.Search(delete.Node, delete.Query).Values.All(Tenant.Writes));
+    }
+
+    public override async Task RunAsync(World world)
+    {
+        using var asking = world.Expected.For(Tenant);
+        try
+        {
+            await Step.RunAsync(world);
+        }
+        catch (Difference found)
+        {
+            throw new Difference(Law.UsersHaveOnlyTheirRows, found.Message);
+        }
+    }
+
+    public override IEnumerable<Step> Simpler() => Step.Simpler().Select(simpler => this with { Step = simpler });
+
+    public override string ToString() => $"{Step}, as {Tenant}";
+}
