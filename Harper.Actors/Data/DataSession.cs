@@ -233,6 +233,7 @@ public sealed class DataSession : IDisposable, IQueryScope
         foreach (var (name, (writes, database)) in open)
         {
             _writes.Remove(name);
+            writes.Name = WriteName;
             var written = await _access.CommitAsync(Caller, database, writes, confirmation, cancellation).ConfigureAwait(false);
             outcomes[name] = new WriteOutcome(writes, written);
         }
@@ -255,6 +256,9 @@ public sealed class DataSession : IDisposable, IQueryScope
     internal Routing.RoutedTable? RoutedNow(TableAccess table) => _access.RoutedOf(table.Database, table.Definition.Name);
 
     internal Subscribers.SubscriberRoom Subscribers => _access.Subscribers;
+
+    /// <summary>The name that the client has given to the one commit of this session; null: it has none.</summary>
+    internal Core.Agreement.WriteName? WriteName { get; set; }
 
     /// <summary>Learns when the records expire that the session reads. Set before the first read.</summary>
     internal ExpiryWatch? Watch { get; set; }

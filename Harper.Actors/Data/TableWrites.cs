@@ -124,7 +124,7 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
     {
         var encoder = TableEncoder.Of(table.Definition);
         var first = writes.Count;
-        encoder.Read(record, key, mode, _keys.For(table.Database, table.Definition), writes, condition, isText, cleared);
+        encoder.Read(record, key, mode, writes.Keys ?? _keys.For(table.Database, table.Definition), writes, condition, isText, cleared);
         var putsAdditions = writes[first].HasAdds && (mode == WriteMode.Put || cleared is not null);
         if (!writes[first].IsPartial && !putsAdditions) return writes[first].Key;
         try

@@ -335,6 +335,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
             loggers.CreateLogger<RestEndpoint>(), _stopping.Token)
         {
             AdmitSubscriber = node.Cluster.Life.AdmitSubscriber,
+            Repeats = _sessions.Writes,
             GraphQl = new GraphQl.GraphQlEndpoint(front, _components!.Running, Resources!, Data!, RootFolder.SpoolOf(Config)),
         };
         _postgres.Start(node, Data!, authentication, loggers);

@@ -9,7 +9,7 @@ internal static class CommonHeaders
     private static readonly string[] Names =
     [
         HeaderNames.Server, HeaderNames.KeepAlive, HeaderNames.Vary, HeaderNames.AccessControlAllowOrigin, HeaderNames.AccessControlAllowCredentials,
-        HeaderNames.AccessControlExposeHeaders, HeaderNames.Connection,
+        HeaderNames.AccessControlExposeHeaders, HeaderNames.Connection, Callers.RequestSession.OutcomeHeader,
     ];
 
     /// <summary>Forgets an answer that was not sent yet. Without the CORS headers a page could not tell the error that follows from a dead server.</summary>

@@ -38,6 +38,9 @@ public sealed record ResourceRequest
     /// <summary>Set if the client accepts no content type for values. A resource that commits before it answers with a value throws it first.</summary>
     internal Core.Operations.OperationError? RefusalOfValues { get; init; }
 
+    /// <summary>Gives the key of the record that a POST creates, if all attempts of the request must give the same.</summary>
+    internal Core.Operations.Writes.IKeySource? Keys { get; init; }
+
     public RequestConditions Conditions { get; init; } = RequestConditions.None;
 }
 

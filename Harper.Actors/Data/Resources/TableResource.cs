@@ -98,6 +98,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         CheckCollection(request);
         var body = await request.Body.ReadRecordAsync(access.Definition, cancellation).ConfigureAwait(false);
         request.Data.ReadsKeysAfterCommit = true;
+        request.Data.WritesTo(access).Keys = request.Keys;
         request.Data.Write(access, WriteMode.Insert, null, body, WriteCondition.New, request.Body.IsTextOnly);
         // The commit comes before the answer is made, because it may replace a generated key.
         var outcomes = await request.Data.CommitAsync(ConfirmationWish.ParseHeader(request.Header("X-Replicate-To")), cancellation).ConfigureAwait(false);

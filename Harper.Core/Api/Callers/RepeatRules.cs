@@ -28,6 +28,16 @@ internal enum WriteOutcomeKind
     Unknown,
 }
 
+/// <summary>What a client knows of earlier attempts of its write.</summary>
+internal enum Attempt
+{
+    First,
+
+    /// <summary>The client knows of none, but its browser may have sent the request a moment before, on a connection that broke.</summary>
+    PerhapsResent,
+    Repeat,
+}
+
 /// <summary>What is done with a repeat when a member cannot tell whether it has run the write.</summary>
 internal enum DoubtfulRepeat
 {
@@ -88,7 +98,7 @@ internal static class RepeatRules
     private static bool IsPlain(WriteArguments step) => step.Mode == WriteMode.Delete || (step.Mode is not (WriteMode.Publish or WriteMode.Check)
         && AllRecords(step, record => !record.EnumerateObject().Any(attribute => IsAddition(attribute.Value))));
 
-    private static bool IsAddition(JsonElement value) => value.ValueKind == JsonValueKind.Object && value.TryGetProperty("__op__", out _);
+    public static bool IsAddition(JsonElement value) => value.ValueKind == JsonValueKind.Object && value.TryGetProperty("__op__", out _);
 
     private static bool AllRecords(WriteArguments step, Func<JsonElement, bool> holds)
     {

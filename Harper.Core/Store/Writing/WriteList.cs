@@ -63,6 +63,9 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     /// <inheritdoc cref="CommitRequest.Local.Name"/>
     internal Agreement.WriteName? Name { get; set; }
 
+    /// <summary>Gives single records their keys in place of the table's own source.</summary>
+    internal IKeySource? Keys { get; set; }
+
     /// <summary>Null: no value is taken for a computed or related attribute.</summary>
     internal IDerivedValues? Derived { get; set; }
 

@@ -22,8 +22,12 @@ internal sealed record NamedRequest(RequestId? Id, bool IsRepeat, bool IsLate)
     public static NamedRequest? Of(HttpRequest request)
     {
         var isRepeat = request.Path.Value == RepeatPath;
-        if (!request.Headers.TryGetValue(Header, out var name) && !isRepeat) return null;
-        var id = RequestId.Parse(Encoding.UTF8.GetBytes(name.ToString()));
+        return isRepeat || request.Headers.ContainsKey(Header) ? Of(request, isRepeat) : null;
+    }
+
+    public static NamedRequest Of(HttpRequest request, bool isRepeat)
+    {
+        var id = RequestId.Parse(Encoding.UTF8.GetBytes(request.Headers[Header].ToString()));
         return new NamedRequest(id, isRepeat, !isRepeat && id is { } first && !RequestLedger.IsFresh(first));
     }
 
@@ -34,10 +38,16 @@ internal sealed record NamedRequest(RequestId? Id, bool IsRepeat, bool IsLate)
     /// <exception cref="OperationError">400: the name or the operation does not fit. 408: the request is late, or the client's clock differs.</exception>
     public void Check(HttpResponse response, OperationFields fields)
     {
-        if (Id is null)
-            throw OperationError.Bad($"{Header} must hold the time of the first attempt in milliseconds since 1970, a hyphen, and up to 64 letters or digits");
         if (!RepeatRules.Serves(fields.Text("operation"))) throw OperationError.Bad($"Only {RepeatRules.Operations} can be repeated: leave {Header} out");
-        if (!IsLate) return;
+        Admit(response);
+    }
+
+    /// <inheritdoc cref="Check"/>
+    public RequestId Admit(HttpResponse response)
+    {
+        if (Id is not { } id)
+            throw OperationError.Bad($"{Header} must hold the time of the first attempt in milliseconds since 1970, a hyphen, and up to 64 letters or digits");
+        if (!IsLate) return id;
         response.Headers[RequestSession.OutcomeHeader] = TextOf(WriteOutcomeKind.Late);
         throw new OperationError(
             408,

@@ -38,12 +38,17 @@ internal static class EventStreams
         }
     }
 
-    private static async Task SendBlocksAsync(HttpContext context, IAsyncEnumerable<ResourceEvent> events, LogInWatch watch, CancellationToken ended)
+    public static void Begin(HttpResponse response)
     {
-        var response = context.Response;
         response.ContentType = RestType.Events.Name;
         response.Headers.CacheControl = "no-store";
         response.Headers["X-Accel-Buffering"] = "no";
+    }
+
+    private static async Task SendBlocksAsync(HttpContext context, IAsyncEnumerable<ResourceEvent> events, LogInWatch watch, CancellationToken ended)
+    {
+        var response = context.Response;
+        Begin(response);
         var sender = new EventSender((piece, _, cancellation) => response.Body.WriteAsync(piece, cancellation), context.Abort);
         await foreach (var happened in events.WithCancellation(ended).ConfigureAwait(false))
         {

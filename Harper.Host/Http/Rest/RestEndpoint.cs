@@ -62,6 +62,8 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
     /// <inheritdoc cref="Actors.Membership.NodeLife.AdmitSubscriber"/>
     public required Func<CancellationToken> AdmitSubscriber { get; init; }
 
+    public required RepeatedWrites Repeats { get; init; }
+
     /// <summary>Logs a failure, and says what the caller is told.</summary>
     public OperationError ErrorOf(Exception failure, string method, string path)
     {
@@ -77,8 +79,12 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
     private async ValueTask AnswerAsync(HttpContext context, RestWriter writer, long started)
     {
         var (path, query) = Split(context);
-        if (context.Request.Headers.ContainsKey(NamedRequest.Header))
-            throw OperationError.Bad($"Only the operations port can repeat a write: send it there, or leave {NamedRequest.Header} out and use If-Match");
+        var named = NamedRestWrite.Of(context);
+        if (SharedStream.IsAsked(context.Request, path.Span))
+        {
+            await SendSharedAsync(context).ConfigureAwait(false);
+            return;
+        }
         if (SocketRequests.IsWebSocket(context.Request))
         {
             var form = SocketForm.Of(path, RestType.Choose(context.Request.Headers.Accept) ?? RestType.Json, resources);
@@ -133,6 +139,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         }
         var answer = method is "GET" or "HEAD"
             ? await resource.RunAsync(request, context.RequestAborted).ConfigureAwait(false)
+            : named is not null ? await named.RunAsync(Repeats, seen, resource, request, ToItsEnd(resource, writer)).ConfigureAwait(false)
             : await WriteAsync(resource, request, writer, context.RequestAborted).ConfigureAwait(false);
         writer.DemandAccepted(answer);
         // The code of an application may write while it answers a GET.
@@ -195,6 +202,31 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
             session?.Dispose();
         }
     }
+
+    private async Task SendSharedAsync(HttpContext context)
+    {
+        RequestMeter.Of(context)?.Route = SharedStream.Path;
+        var caller = await front.IdentifyAsync(context).ConfigureAwait(false);
+        var watch = front.Watch(context, caller);
+        LiveQuery[] queries;
+        using (var body = await RequestBody.ReadAsync(context.Request, LiveQuery.MostBodyBytes, spoolFolder, context.RequestAborted).ConfigureAwait(false))
+            queries = LiveQuery.Parse(body.Bytes.Span);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping, AdmitSubscriber());
+        using var stream = new SharedStream(context, watch, failure => ErrorOf(failure, "POST", SharedStream.Path), ended.Token);
+        await stream.SendAsync(queries.Select(EventsOfAsync)).ConfigureAwait(false);
+
+        async IAsyncEnumerable<ResourceEvent> EventsOfAsync(LiveQuery asked)
+        {
+            var resource = resources.Find(asked.Path) ?? throw new OperationError(404, $"No resource was found to handle {asked.Path}");
+            using var session = data.Open(caller);
+            var request = RequestOf(context, BaseOf(resource), session, asked.Path.AsMemory(), asked.Query.AsMemory());
+            var events = resource.SubscribeAsync(request with { Method = "GET", Body = GivenBody.Empty }, asked.After, ended.Token);
+            await foreach (var happened in events.ConfigureAwait(false)) yield return happened;
+        }
+    }
+
+    private Func<ResourceRequest, ValueTask<ResourceAnswer>> ToItsEnd(IResource resource, RestWriter writer) =>
+        request => WriteAsync(resource, request, writer, CancellationToken.None);
 
     /// <summary>Runs a request that may write. Its writes are committed before the client gets the answer.</summary>
     private async ValueTask<ResourceAnswer> WriteAsync(IResource resource, ResourceRequest request, RestWriter writer, CancellationToken aborted)

@@ -35,7 +35,7 @@ internal sealed class RecordPreparation(
         RestType.Choose(request.Headers.Accept) != RestType.Json || RestType.WantsProblems(request.Headers.Accept) || CurrentRead.IsAsked(request.Headers)
         || (request.Method != "GET" && RecordBodies.TypeOf(request.ContentType) != RecordBodyType.Json)
         || request.Headers.Keys.Any(name => name.ToLowerInvariant()
-            is ['i', 'f', '-', ..] or "origin" or "expect" or "upgrade" or "content-encoding" or "x-replicate-to" or "x-replicate-from");
+            is ['i', 'f', '-', ..] or "origin" or "expect" or "upgrade" or "content-encoding" or "x-replicate-to" or "x-replicate-from" or "x-harper-attempt");
 
     private async Task WatchAsync(HttpContext context, RepeatedRequests connection, bool isRepeated)
     {

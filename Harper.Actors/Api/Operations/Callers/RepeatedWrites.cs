@@ -43,10 +43,16 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
     }
 
     /// <param name="run">Must not end because its caller leaves, since the repeat needs its answer.</param>
+    public Task<NamedAnswer> RunAsync(
+        RequestId id, bool isRepeat, OperationFields fields, Func<WriteName, Task<OperationAnswer>> run, CancellationToken cancellation) =>
+        RunAsync(id, isRepeat ? Attempt.Repeat : Attempt.First, () => Judge(fields), fields.All.Values.Sum(field => field.Length), run, cancellation);
+
+    /// <param name="judge">Says what may be done if no node can tell whether the write has run.</param>
     public async Task<NamedAnswer> RunAsync(
-        RequestId id, bool isRepeat, OperationFields fields, Func<WriteName, Task<OperationAnswer>> run, CancellationToken cancellation)
+        RequestId id, Attempt attempt, Func<DoubtfulRepeat> judge, int bodyBytes, Func<WriteName, Task<OperationAnswer>> run, CancellationToken cancellation)
     {
-        if (!isRepeat && ledger.TryBegin(id) is { } first) return await RunAsync(first, From(id.Began), null, default).ConfigureAwait(false);
+        var isFirst = attempt == Attempt.First || (attempt == Attempt.PerhapsResent && judge() != DoubtfulRepeat.Refused);
+        if (isFirst && ledger.TryBegin(id) is { } first) return await RunAsync(first, From(id.Began), null, default).ConfigureAwait(false);
         var asker = new object();
         if (ledger.Bar(id, asker, out var entry) is { } earlier)
             return await earlier.WaitAsync(cancellation).ConfigureAwait(false) is { } kept
@@ -54,7 +60,9 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
 
         var doubt = entry.IsInDoubt ? $"{others.Self} {Forgetful}" : others.Ready.IsCompleted ? null : $"{others.Self} is starting";
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        await foreach (var asked in Task.WhenEach(others.All.Select(peer => AskAsync(peer, id, enough.Token)).ToList()).ConfigureAwait(false))
+        // Otherwise no browser could add to a number while any member is away.
+        var members = attempt == Attempt.PerhapsResent ? others.SeenSince(id.Began - RequestLedger.FreshMs) : others.All;
+        await foreach (var asked in Task.WhenEach(members.Select(peer => AskAsync(peer, id, enough.Token)).ToList()).ConfigureAwait(false))
         {
             var (found, why) = await asked.ConfigureAwait(false);
             doubt ??= why;
@@ -63,15 +71,17 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
             return found;
         }
         if (ledger.MayHaveRunOnFormerMember(id)) doubt ??= "a node has left the cluster since";
-        var way = doubt is null ? default : Judge(fields);
+        var way = doubt is null ? default : judge();
         if (doubt is not null && way == DoubtfulRepeat.Refused) return Unknown(doubt);
         return ledger.TryRun(entry, asker)
             ? await RunAsync(entry, From(RequestLedger.Now), doubt, way).ConfigureAwait(false)
             : Untouched("Another repeat of this write is under way");
 
-        Func<WriteName, Task<OperationAnswer>> From(long began) =>
-            name => run(name with { NotAfter = RequestLedger.NotAfter(began, fields.All.Values.Sum(field => field.Length)) });
+        Func<WriteName, Task<OperationAnswer>> From(long began) => name => run(name with { NotAfter = RequestLedger.NotAfter(began, bodyBytes) });
     }
+
+    public static OperationError NotKept(int status) =>
+        new(410, $"The write has run with the status {status}, and its answer was not kept: do not send it anew");
 
     private static string Forgetful => "has restarted or lost a member since, has forgotten the write, or never learned its outcome";
 
@@ -172,8 +182,7 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
     private static NamedAnswer Replay(KeptAnswer kept, SessionToken? elsewhere) => new(
         kept.Json is { } json
             ? OperationAnswer.Json(JsonElement.Parse(json), kept.Status)
-            : OperationAnswer.Error(new OperationError(410,
-                $"The write has run with the status {kept.Status}, and its answer was not kept: do not send it anew")),
+            : OperationAnswer.Error(NotKept(kept.Status)),
         WriteOutcomeKind.Replayed, elsewhere);
 
     private static NamedAnswer Untouched(string reason) =>

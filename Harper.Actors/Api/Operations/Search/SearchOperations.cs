@@ -83,9 +83,8 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
         return OperationAnswer.Streamed(new SearchRead(session, access, search, Selection, derived).WriteAsync) with
         {
             Columns = columns,
-            Events = (after, cancellation) => query is { Limit: null, Offset: 0, Sort: [] }
-                ? new TableEvents(new SubscribedQuery(session, access, query) { TakesMessages = false }, after).ReadAsync(cancellation)
-                : throw OperationError.Bad("A subscription takes no 'sort', 'limit' or 'offset'"),
+            Events = (after, cancellation) =>
+                new TableEvents(new SubscribedQuery(session, access, query) { TakesMessages = false }, after).ReadAsync(cancellation),
         };
 
         // Attributes that were added while the request was on its way are written too.

@@ -8,6 +8,9 @@ namespace Harper.Core.Callers;
 /// <summary>Says which doubtful repeats the leader can settle, because it decides each name once.</summary>
 internal static class DecidedRepeats
 {
+    /// <summary>For a write of one record under a known key. Null: the table is not agreed.</summary>
+    public static DoubtfulRepeat? Judge(TableDefinition table) => table.IsAgreed ? DoubtfulRepeat.Decided : null;
+
     /// <summary>Null: the write names no agreed table.</summary>
     public static DoubtfulRepeat? Judge(OperationFields fields, WriteArguments[] steps, List<TableDefinition> tables)
     {
