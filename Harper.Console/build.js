@@ -14,7 +14,7 @@ const { outputFiles, metafile } = await build({
 
 function notice(folder) {
   const { name, version, license } = JSON.parse(readFileSync(`${folder}/package.json`));
-  return `==== ${name} ${version} (${license}) ====\n\n${readFileSync(`${folder}/LICENSE`, 'utf8').trim()}\n`;
+  return `==== ${name} ${version} (${license}) ====\n\n${readFileSync([`${folder}/LICENSE`, `${folder}/LICENSE.md`].find(existsSync), 'utf8').trim()}\n`;
 }
 
 const libraries = new Set(Object.keys(metafile.inputs).flatMap(path => path.match(/^node_modules\/(?:@[^/]+\/)?[^/]+/) ?? []));

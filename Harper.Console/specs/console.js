@@ -44,7 +44,6 @@ step('a table and a record should be made, and bad input should be named', async
   await press('Create');
   await see('No records');
   await one.call('insert', { ...dogs, records: [{ id: 'fly', name: 'Fly', age: 9 }] });
-  await press('Read again');
   await row('Records', 'Fly').waitFor();
   await page.locator('option', { hasText: 'age' }).waitFor({ state: 'attached' });
   await press('New record');
@@ -97,6 +96,11 @@ step('records should be paged, filtered and sorted, and a script should get the 
   await press('minutes');
   await eventually(async () => assert.deepEqual(await page.locator('button.key').allInnerTexts(), ['0', '1', '2']));
   await see('1–3');
+  // The page follows a record that enters its search, and one that leaves it.
+  for (const [minutes, shown] of [[98.5, ['0', '1', '9', '2']], [91, ['0', '1', '2']]]) {
+    await one.call('update', { ...dogs, table: 'visit', records: [{ id: 9, minutes }] });
+    await eventually(async () => assert.deepEqual(await page.locator('button.key').allInnerTexts(), shown));
+  }
   await press('As a script');
   const command = await page.locator('pre', { hasText: 'search_by_conditions' }).innerText();
   assert.deepEqual(JSON.parse(execSync(`${command} -s --noproxy '*' -u '${admin.username}:${admin.password}'`)).map(record => record.minutes), [100, 99, 98]);

@@ -101,6 +101,7 @@ internal static class HarperCommands
         root.SetAction((_, _) => RunCommand.RunAsync([], Console.Out, Console.Error));
         root.Add(Development.DevelopmentCommands.New());
         root.Add(Development.DevelopmentCommands.Dev());
+        root.Add(Development.TypesCommand.Create());
         root.Add(CompletionCommands.Script());
         root.Add(CompletionCommands.Complete());
         return root;

@@ -9,6 +9,9 @@ internal sealed partial record NewApplication(string Folder, string Language, Se
 {
     private const string Templates = "new/";
 
+    /// <summary>The folder of the templates that holds the package of the TypeScript client.</summary>
+    private const string Client = "bundle";
+
     /// <summary>The ending of templates that this repository's build or git would take for their own files.</summary>
     private const string Disguise = ".txt";
 
@@ -57,10 +60,11 @@ internal sealed partial record NewApplication(string Folder, string Language, Se
         foreach (var resource in assembly.GetManifestResourceNames())
         {
             var parts = resource.Replace('\\', '/').Split('/', 3);
-            if (!resource.StartsWith(Templates, StringComparison.Ordinal) || (parts[1] != "common" && parts[1] != language)) continue;
+            if (!resource.StartsWith(Templates, StringComparison.Ordinal) || (parts[1] is not ("common" or Client) && parts[1] != language)) continue;
             using var reader = new StreamReader(assembly.GetManifestResourceStream(resource)!);
             var path = parts[2].EndsWith(Disguise, StringComparison.Ordinal) ? parts[2][..^Disguise.Length] : parts[2];
-            yield return (path == "gitignore" ? ".gitignore" : path, Placeholder().Replace(reader.ReadToEnd(), found => words[found.Value]));
+            if (parts[1] == Client) yield return ("web/harper/" + path, reader.ReadToEnd());
+            else yield return (path == "gitignore" ? ".gitignore" : path, Placeholder().Replace(reader.ReadToEnd(), found => words[found.Value]));
         }
     }
 

@@ -8,7 +8,8 @@ namespace Harper.Host.Development;
 /// <param name="Asked">The attributes for which the page has a box before any record shows them.</param>
 internal sealed record ServedTable(string Name, string Key, IReadOnlyList<string> Fields, string Asked = "")
 {
-    public static readonly ServedTable Notes = new("Note", "id", ["id: ID @primaryKey", "text: String", "topic: String @indexed"], "text topic");
+    public static readonly ServedTable Notes =
+        new("Note", "id", ["id: ID @primaryKey", "text: String", "topic: String @indexed", "owner: String @indexed"], "text topic owner");
 
     /// <summary>Asks the node that commands call.</summary>
     public static async Task<ServedTable> OfNodeAsync(string table, CancellationToken cancellation)
@@ -31,7 +32,7 @@ internal sealed record ServedTable(string Name, string Key, IReadOnlyList<string
         var (name, key) = (description.GetProperty("name").ToString(), description.GetProperty("primary_key").ToString());
         if (Array.Find(["expiration", "residency", "sealed", "indexes", "replicate", "consistency"], rule => Says(description, rule)) is { } own)
             throw new CommandFailure($"the table {name} has rules of its own ({own}), which a schema without them would change: write its schema by hand");
-        var fields = new List<string>();
+        var (fields, asked) = (new List<string>(), new List<string>());
         foreach (var attribute in description.GetProperty("attributes").EnumerateArray())
         {
             var field = attribute.GetProperty("attribute").ToString();
@@ -47,8 +48,9 @@ internal sealed record ServedTable(string Name, string Key, IReadOnlyList<string
             ];
             var directives = string.Concat(marks.Where(mark => Says(attribute, mark.Member)).Select(mark => $" @{mark.Directive}"));
             fields.Add($"{Checked(field)}: {type ?? "Any"}{(attribute.TryGetProperty("nullable", out _) ? "!" : "")}{directives}");
+            if (field != key && type == "String") asked.Add(field);
         }
-        return new ServedTable(Checked(name), key, fields);
+        return new ServedTable(Checked(name), key, fields, string.Join(' ', asked));
     }
 
     private static bool Says(JsonElement described, string member) => described.TryGetProperty(member, out var value) && value.ToString() != "eventual"

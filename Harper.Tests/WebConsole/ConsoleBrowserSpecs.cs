@@ -14,13 +14,14 @@ public sealed class ConsoleBrowserSpecs
     [Fact]
     public async Task An_operator_should_build_use_and_mend_a_cluster_in_the_browser() => Assert.Matches(@"pass [1-9]\d+\s", await RunAsync("test"));
 
-    private static async Task<string> RunAsync(string script)
+    internal static async Task<string> RunAsync(string script, params (string Key, string Value)[] environment)
     {
         var start = new ProcessStartInfo(Path.Combine(Repository.Root, "Harper.Console", "run.sh"), [script])
         {
             RedirectStandardOutput = true, RedirectStandardError = true,
             Environment = { ["HARPER_DLL"] = typeof(Harper.Host.HostStartException).Assembly.Location, ["NO_COLOR"] = "1" },
         };
+        foreach (var (key, value) in environment) start.Environment[key] = value;
         using var process = Processes.Start(start);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         deadline.CancelAfter(TimeSpan.FromMinutes(15));

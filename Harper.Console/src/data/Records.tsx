@@ -1,5 +1,5 @@
 import { Lock, Pencil, Plus, RefreshCw, SearchX } from 'lucide-preact';
-import { useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { plural } from '../format';
 import { Export } from '../loading/Export';
 import { type Access, mayWrite } from '../node/access';
@@ -23,7 +23,7 @@ export function Records({ table, access, search, onChange }: { table: Descriptio
   const [ticked, setTicked] = useState({ on: '', keys: new Set<string>() });
   const mayRead = !!access.grants?.includes('read');
   // One record more than a page shows whether there is a next page.
-  const found = useLive<Row[]>(mayRead && { ...questionOf(table, search), offset: search.offset, limit: pageSize + 1 });
+  const found = useLive<Row[]>(mayRead && { ...questionOf(table, search), offset: search.offset, limit: pageSize + 1 }, 'changes');
   // The last page stays until the next one is there, so that the focus and the place on the screen do too.
   const last = useRef(found.data);
   if (found.data || found.error) last.current = found.data;
@@ -56,6 +56,12 @@ export function Records({ table, access, search, onChange }: { table: Descriptio
   }
 
   const names = inOrder(table, rows.flatMap(Object.keys));
+  // Other records or attributes on the same page mean that the table's count or its description has changed too.
+  const content = found.data && stringify([names, rows.map(keyOf)]), shown = useRef('');
+  useEffect(() => {
+    if (content && shown.current === stringify(search)) onChange();
+    if (content) shown.current = stringify(search);
+  }, [content]);
   const isFiltered = search.filters.length > 0;
   return (
     <TableCard table={table} view="records" note={names.length > mostColumns ? `${mostColumns} of ${names.length} attributes shown` : undefined} actions={<>

@@ -12,7 +12,7 @@ import { TableCard } from './TableCard';
 
 export function TableView({ database, table, onChange }: { database: string; table: string; onChange(): void }) {
   const { parameters } = useRoute();
-  const description = useLive<Description>({ operation: 'describe_table', database, table, include_computed: true });
+  const description = useLive<Description>({ operation: 'describe_table', database, table, include_computed: true }, parameters.view ? undefined : 15_000);
   const access = useLive<Access>(`admin/access?${new URLSearchParams({ database, table })}`);
   // Each view draws the tabs anew, which would take the focus from a keyboard.
   const { view = 'records' } = parameters, shown = useRef(view);

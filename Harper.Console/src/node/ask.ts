@@ -97,7 +97,7 @@ async function* partsOf(response: Response) {
   }
 }
 
-async function send(question: Question, signal: AbortSignal, accept = 'application/json') {
+export async function send(question: Question, signal: AbortSignal, accept = 'application/json') {
   const token = sessionStorage.getItem(tokenKey);
   const headers = { accept, 'content-type': 'application/json', ...(token && { authorization: `Bearer ${token}` }) };
   const response = await (typeof question === 'string'

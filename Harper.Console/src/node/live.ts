@@ -1,5 +1,6 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ask, type Question } from './ask';
+import { changesOf } from './changes';
 import { stringify } from './json';
 
 /** After a failure the last answer stays, beside the error. */
@@ -8,8 +9,8 @@ export interface Live<T> { data?: T; error?: string; refresh(): void }
 /** The questions behind what is on the screen now. */
 export const openQuestions = new Set<{ question: Question }>();
 
-/** Asks a question, and again after each pause while the tab is visible. `false` asks nothing. */
-export function useLive<T>(question: Question | false, everyMs?: number, deadlineMs?: number): Live<T> {
+/** Asks a question, and again after each pause, or each change of what a search finds, while the tab is visible. `false` asks nothing. */
+export function useLive<T>(question: Question | false, everyMs?: number | 'changes', deadlineMs?: number): Live<T> {
   const key = stringify(question);
   const [state, setState] = useState<{ key: string; data?: T; error?: string }>({ key });
   const [round, setRound] = useState(0);
@@ -26,10 +27,13 @@ export function useLive<T>(question: Question | false, everyMs?: number, deadlin
       setState(last => ({ key, data: last.key === key ? last.data : undefined, ...outcome }));
       // A node that answers slowly rests as long as it worked.
       const restMs = 'data' in outcome ? performance.now() - began : 0;
-      if (everyMs) timer = setTimeout(again, Math.max(everyMs, restMs));
+      if (everyMs && everyMs !== 'changes') timer = setTimeout(again, Math.max(everyMs, restMs));
+    }
+    async function follow() {
+      for await (const _ of changesOf(entry.question, stop.signal)) await once();
     }
     openQuestions.add(entry);
-    void once();
+    void once().then(everyMs === 'changes' ? follow : undefined);
     return () => {
       openQuestions.delete(entry);
       stop.abort();

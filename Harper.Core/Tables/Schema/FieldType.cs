@@ -38,6 +38,14 @@ internal sealed record FieldType(string Name, bool IsRequired)
         return types;
     }
 
+    /// <summary>The type of one attribute.</summary>
+    /// <param name="plain">Its type as GraphQL spells it, if the nested types do not name the attribute.</param>
+    public static FieldType Of(string? nestedTypes, string attribute, string plain)
+    {
+        var (spelled, named) = Read(nestedTypes);
+        return Parse(spelled.GetValueOrDefault(attribute) ?? plain, named, 0);
+    }
+
     /// <summary>The plain type of a field within an attribute, or of its elements. The path passes over lists. Null: none is declared.</summary>
     public static string? NameAt(TableDefinition table, IReadOnlyList<string> path)
     {

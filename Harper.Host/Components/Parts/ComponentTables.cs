@@ -15,7 +15,7 @@ namespace Harper.Host.Components.Parts;
 internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSchemas schemas)
 {
     /// <exception cref="OperationError">400: a file cannot be read.</exception>
-    public List<DeclaredTable> Read(ComponentManifest manifest)
+    public static List<DeclaredTable> Declared(ComponentManifest manifest)
     {
         var files = manifest.Options(ComponentManifest.Schemas).ValueKind == JsonValueKind.Undefined
             ? SchemaFiles.OfComponent(manifest.Folder)
@@ -29,6 +29,13 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
             manifest.Warnings.AddRange(problems);
             tables.AddRange(manifest.ServesRest ? schema.Tables : schema.Tables.Select(table => WithPathOf(null, table)));
         }
+        return tables;
+    }
+
+    /// <summary>The declared tables that fit those of this node.</summary>
+    public List<DeclaredTable> Read(ComponentManifest manifest)
+    {
+        var tables = Declared(manifest);
         foreach (var table in tables.FindAll(HasOtherKey))
         {
             manifest.Warnings.Add($"the table {table.Spec.Name} exists with a key of its own, so its type is left out until it marks that with @primaryKey");

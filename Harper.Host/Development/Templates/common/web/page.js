@@ -1,13 +1,17 @@
-// Shows a table, and follows its changes as server-sent events.
-const TABLE = '/TABLE_NAME/';
+// Shows a table, and follows its changes.
+import { connect } from './harper/index.js';
+import { ProviderLogin } from './harper/provider.js';
+
+const TABLE = 'TABLE_NAME';
 const KEY = 'KEY_NAME';
 const SHOWN = 100;
 
 const find = (selector) => document.querySelector(selector);
-const records = new Map();
+const say = (text) => { find('#state').textContent = text; };
 const fields = new Set('FORM_FIELDS'.split(' ').filter(Boolean));
-let credentials = {};
-let drawing;
+const arrivals = new WeakMap();
+let harper, user, login, drawing;
+let records = [];
 
 function element(tag, properties, ...children) {
   const made = Object.assign(document.createElement(tag), properties);
@@ -15,78 +19,83 @@ function element(tag, properties, ...children) {
   return made;
 }
 
-const ask = (path, options) => fetch(path, { ...options, credentials: 'omit', headers: { ...credentials, ...options?.headers } });
-
-async function write(method, path, record) {
-  const answer = await ask(path, { method, body: JSON.stringify(record), headers: { 'content-type': 'application/json' } }).catch(() => undefined);
-  find('#problem').textContent = answer?.ok ? '' : ((await answer?.text()) ?? 'The node does not answer');
-  return answer?.ok;
+async function report(writing) {
+  find('#problem').textContent = await writing.then(() => '', (error) => error.message);
 }
 
 async function draw() {
   drawing = undefined;
-  for (const record of records.values()) for (const name in record) if (name !== KEY && !name.startsWith('__')) fields.add(name);
+  for (const record of records) for (const name in record) if (name !== KEY && !name.startsWith('__')) fields.add(name);
   for (const name of fields) {
-    if (!find('#add').elements.namedItem(`field ${name}`)) find('#add button').before(element('label', {}, name, element('input', { name: `field ${name}` })));
+    if (find('#add').elements.namedItem(`field ${name}`)) continue;
+    // A rule such as "owner = $user" takes only records with this name.
+    find('#add button').before(element('label', {}, name, element('input', { name: `field ${name}`, defaultValue: (name === 'owner' && user) || '' })));
   }
   const names = [KEY, ...fields];
-  const cell = (value) => element('td', {}, typeof value === 'object' && value ? JSON.stringify(value) : (value ?? ''));
-  const remover = (id) => element('td', {}, element('button', { onclick: () => write('DELETE', TABLE + encodeURIComponent(id)) }, 'Delete'));
+  const textOf = (value) => JSON.stringify(value, (_, part) => (typeof part === 'bigint' ? String(part) : part));
+  const cell = (value) => element('td', {}, typeof value === 'object' && value ? textOf(value) : (value ?? ''));
+  const remover = (key) => element('td', {}, element('button', { onclick: () => report(harper.table(TABLE).delete(key)) }, 'Delete'));
+  const latest = records.toSorted((one, other) => arrivals.get(other) - arrivals.get(one)).slice(0, SHOWN);
   find('thead').replaceChildren(element('tr', {}, ...names.map((name) => element('th', {}, name)), element('td')));
-  const latest = [...records].slice(-SHOWN).reverse();
-  find('tbody').replaceChildren(...latest.map(([id, record]) => element('tr', {}, ...names.map((name) => cell(record[name])), remover(id))));
+  find('tbody').replaceChildren(...latest.map((record) => element('tr', {}, ...names.map((name) => cell(record[name])), remover(record[KEY]))));
 
   // The application's own code answers this path.
-  const summary = await ask('/Summary');
-  find('#summary').textContent = summary.ok ? (await summary.json()).message : '';
+  find('#summary').textContent = await harper.call('GET', '/Summary').then((summary) => summary.message).catch(() => '');
 }
 
-function apply({ type, id, value }) {
-  if (type === 'reset') records.clear();
-  if (type === 'put' || type === 'delete') records.delete(id);
-  if (type === 'put') records.set(id, value);
+// A record that has not changed is the same object as before.
+function show(result) {
+  records = result;
+  for (const record of records) if (!arrivals.has(record)) arrivals.set(record, Date.now());
+  find('main').hidden = false;
+  say('Live');
   drawing ??= setTimeout(draw, 100);
 }
 
-// EventSource cannot send a password, so the events are read from fetch. First come the records that are there, then each change.
-async function follow() {
-  try {
-    const answer = await ask(TABLE, { headers: { accept: 'text/event-stream' } });
-    find('#sign-in').hidden = answer.status !== 401;
-    find('main').hidden = !answer.ok;
-    if (answer.status === 401) {
-      find('#state').textContent = credentials.authorization ? 'That user and password were refused' : 'Sign in as a user of the node';
-      return;
-    }
-    if (!answer.ok) throw new Error(await answer.text());
-    find('#state').textContent = 'Live';
-    apply({ type: 'reset' });
-    const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-    for (let rest = '', piece; !(piece = await reader.read()).done;) {
-      const lines = (rest + piece.value).split('\n');
-      rest = lines.pop();
-      for (const line of lines) if (line.startsWith('data:')) apply(JSON.parse(line.slice('data:'.length)));
-    }
-    find('#state').textContent = 'Connecting again';
-  } catch (error) {
-    find('#state').textContent = `Connecting again: ${error.message}`;
-  }
-  setTimeout(follow, 1000);
+function follow(auth, name) {
+  harper?.close();
+  [harper, user] = [connect({ auth }), name];
+  for (const box of document.querySelectorAll('#add label')) box.remove();
+  find('#person span').textContent = user ?? '';
+  find('#person').hidden = !user;
+  find('#sign-in').hidden = find('#provider').hidden = true;
+  harper.table(TABLE).live({}, show, {
+    onStale: (isStale) => say(isStale ? 'Connecting again' : 'Live'),
+    onError(error) {
+      find('main').hidden = true;
+      find(login ? '#provider' : '#sign-in').hidden = false;
+      say(error.status === 401 && !user ? 'Please sign in' : error.message);
+    },
+  });
 }
+
+find('#provider').onclick = () => login.signIn().catch((error) => say(error.message));
 
 find('#sign-in').onsubmit = (event) => {
   event.preventDefault();
-  const { user, password } = event.target.elements;
-  credentials = { authorization: `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${user.value}:${password.value}`)))}` };
-  follow();
+  const { user: username, password } = Object.fromEntries(new FormData(event.target));
+  follow({ username, password }, username);
 };
 
-find('#add').onsubmit = async (event) => {
+find('#person button').onclick = () => {
+  login?.signOut();
+  location.reload();
+};
+
+find('#add').onsubmit = (event) => {
   event.preventDefault();
-  const holdsNumbers = (name) => [...records.values()].some((record) => typeof record[name] === 'number');
+  const holdsNumbers = (name) => records.some((record) => typeof record[name] === 'number');
   const entries = [...new FormData(event.target)].filter(([, text]) => text !== '').map(([field, text]) => [field.slice('field '.length), text]);
   const record = Object.fromEntries(entries.map(([name, text]) => [name, holdsNumbers(name) && !Number.isNaN(Number(text)) ? Number(text) : text]));
-  if (await write('POST', TABLE, record)) event.target.reset();
+  report(harper.table(TABLE).insert(record).then(() => event.target.reset()));
 };
 
-follow();
+// People sign in at the cluster's provider if it has one, and otherwise as users of the node.
+try {
+  login = await ProviderLogin.of();
+  await login?.resume();
+  follow(login, login?.user);
+} catch (error) {
+  find('#provider').hidden = !login;
+  say(error.message);
+}

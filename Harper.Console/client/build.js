@@ -1,0 +1,31 @@
+// Makes the package from src/, or with --check says where they differ. It is committed among the templates, so that every node can hand it out.
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { build } from 'esbuild';
+
+const [made, committed] = [mkdtempSync(`${tmpdir()}/harper-client-`), '../Harper.Host/Development/Templates/bundle'];
+process.on('exit', () => rmSync(made, { recursive: true }));
+
+execFileSync('tsc', ['-p', 'client', '--outDir', made], { stdio: 'inherit' });
+// No public type leads to these.
+for (const name of ['attempts', 'events', 'json', 'query', 'session']) rmSync(`${made}/${name}.d.ts`);
+await build({
+  entryPoints: ['client/src/index.ts', 'client/src/provider.ts'],
+  banner: { js: '/* The client of Harper for .NET. LICENSE has its licence, and that of the library in provider.js. */' },
+  outdir: made, format: 'esm', target: 'es2022', legalComments: 'none', lineLimit: 400, bundle: true, minify: true,
+});
+cpSync('client/package.json', `${made}/package.json`);
+writeFileSync(`${made}/LICENSE`,
+  `${readFileSync('../LICENSE')}\n==== provider.js holds oauth4webapi ====\n\n${readFileSync('node_modules/oauth4webapi/LICENSE.md')}`);
+
+if (process.argv.includes('--check')) {
+  try {
+    execFileSync('diff', ['-rq', made, committed], { stdio: 'inherit' });
+  } catch {
+    throw new Error('The client differs from its sources: run Harper.Console/run.sh build');
+  }
+} else {
+  rmSync(committed, { recursive: true, force: true });
+  cpSync(made, committed, { recursive: true });
+}

@@ -1,0 +1,210 @@
+// The package, installed from its archive, against the two nodes that TypeScriptSpecs has started. Its own fetch loses answers and cuts streams.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { afterEach, test } from 'node:test';
+import { admin, eventually, folder } from '../../specs/nodes.js';
+import { examples, save, type } from './guide.js';
+
+const [a, b, nobody] = [2, 3, 4].map(last => `http://${process.env.PREFIX}.${last}:9926`);
+const authorization = `Basic ${btoa(`${admin.username}:${admin.password}`)}`;
+
+async function operate(operation, fields, node = a) {
+  const headers = { authorization, 'content-type': 'application/json' };
+  const answer = await fetch(node.replace(':9926', ':9925'), { method: 'POST', headers, body: JSON.stringify({ operation, ...fields }) });
+  return answer.ok ? answer.json() : assert.fail(await answer.text());
+}
+
+save('package.json', '{ "type": "module" }');
+await type(examples('sh')[0]);
+save('orders/schema.graphql', examples('graphql')[1]);
+save('orders/more.graphql', readFileSync('client/specs/more.graphql'));
+save('orders/resources.js', `
+  export class Guarded extends tables.Kept { allowRead(user) { return user?.username === 'admin'; } }
+  export class Ticket extends Resource { async post() { await tables.Kept.patch('sold', { n: { __op__: 'add', value: 1 } }); return { sold: true }; } }`);
+await type(examples('sh')[2]);
+for (const node of [a, b]) await operate('deploy_component', { package: `${folder}/orders` }, node);
+
+const installed = `${folder}/node_modules/@harper-for-dotnet/client/index.js`;
+const { add, connect } = await import(installed);
+globalThis.isSecureContext = true;
+const { connect: connectAsBrowser } = await import(`${installed}?browser`);
+
+const clients = [];
+const open = (options, make = connect) => clients[clients.push(make({ url: [a, b], auth: admin, timeoutMs: 120_000, ...options })) - 1];
+afterEach(() => clients.splice(0).forEach(client => client.close()));
+const harper = open(), things = harper.table('all/things');
+const idsOf = records => records.map(record => record.id);
+const atOther = address => (address.startsWith(a) ? address.replace(a, b) : address.replace(b, a));
+await eventually(async () => assert.deepEqual(await open({ url: b }).table('Seat').put('ready', {}), undefined));
+
+function follow(table, query) {
+  const seen = { results: [], stale: [], shows: expected => eventually(() => assert.deepEqual(seen.error ?? seen.results.at(-1), expected)) };
+  seen.stop = table.live(query, records => seen.results.push(records), { onError: error => seen.error = error, onStale: is => seen.stale.push(is) });
+  return seen;
+}
+
+test('the examples of the guide should compile with the generated types, and print what they say', async () => {
+  const program = examples('ts').join('\n').replace('http://localhost:9926', a);
+  save('main.ts', program);
+  save('typed.ts', readFileSync('client/specs/typed.ts'));
+  const printed = await type('tsc --strict --skipDefaultLibCheck --module nodenext --target es2022 main.ts typed.ts; node main.js');
+  assert.deepEqual(printed.trim().split('\n'), [...program.matchAll(/; \/\/ (.*)/g)].map(found => found[1]));
+});
+
+test('any text should stay a key or a value, and a number should keep its digits', async () => {
+  for (const text of ['a/b/', 'x.json', 'x.n', 'null', 'a*', ')|n=gt=0&(', 'number:3', '1e+5', '50% <ü> 😀?#', '"12345678901234567891\\']) {
+    const record = { id: text, text, any: text, big: 12345678901234567891n };
+    await things.put(text, record);
+    assert.deepEqual([await things.get(text), await things.find({ where: { text, any: { in: [text, 3] } } })], [record, [record]]);
+    await things.delete(text);
+    assert.equal(await things.get(text), undefined);
+  }
+});
+
+test('a slip should be refused, and not reach more records', async () => {
+  await things.put('stays', { n: 1 });
+  for (const key of ['', '.', '..', undefined, null, NaN]) await assert.rejects(things.delete(key), TypeError);
+  for (const query of [{ where: { n: undefined } }, { where: { n: {} } }, { where: { n: { gte: 1 } } }, { n: 1 }, { limit: -1 }])
+    await assert.rejects(things.find(query), TypeError);
+  await assert.rejects(things.patch('stays', { n: NaN }), TypeError);
+  await assert.rejects(things.patch('stays', { n: 'one' }), { status: 400, message: /must be an integer/, mayHaveWritten: false });
+  await assert.rejects(harper.table('Nothing').get('a'), { status: 404 });
+  await assert.rejects(things.find({ where: { nothing: 1 } }), { status: 404, message: /nothing/ });
+  assert.deepEqual([await things.find({ where: { n: { in: [] } } }), await things.count({ $or: [] }), await things.count()], [[], 0, 1]);
+});
+
+test('a write with a condition should not overwrite a change, and a patch should bring no record back', async () => {
+  await things.put('c', { n: 0 }, { ifVersion: null });
+  const { version } = await things.getVersioned('c');
+  await Promise.all([1, 2, 3, 4].map(() => things.modify('c', ({ n }) => ({ n: n + 1 }))));
+  await assert.rejects(things.delete('c', { ifVersion: version }), { status: 412 });
+  await assert.rejects(things.put('c', {}, { ifVersion: null }), { status: 412 });
+  await assert.rejects(things.insert({ id: 'c' }), { status: 409 });
+  await assert.rejects(things.patch('gone', { n: 1 }), { status: 412 });
+  assert.deepEqual([await things.get('c', { select: ['n'] }), await things.get('gone')], [{ n: 4 }, undefined]);
+});
+
+const losses = {
+  'whose answer is lost': [connect, async (address, request) => {
+    const answer = await fetch(address, request);
+    return request.headers['x-harper-attempt'] === 'first' ? new Response('', { status: 502 }) : answer;
+  }],
+  'that a browser sends again unseen': [connectAsBrowser, async (address, request) => {
+    await (await fetch(address, request)).text();
+    return fetch(atOther(address), request);
+  }],
+};
+for (const [loss, [make, lossy]] of Object.entries(losses)) {
+  test(`a write ${loss} should take effect once, in every kind of table and in a class`, async () => {
+    const client = open({ fetch: lossy }, make);
+    for (const name of ['all/things', 'tables', 'Seat', 'Spread']) {
+      const table = client.table(name), key = await table.insert({ n: 100 });
+      await table.patch(key, { n: add(1) });
+      await table.modify(key, ({ n }) => ({ n: n + 10 }));
+      assert.deepEqual(await table.find({ where: { n: { ge: 100 } } }), [{ id: key, n: 111 }], name);
+      await table.delete(key);
+    }
+    await client.table('Guarded').put('sold', { n: 0 });
+    assert.deepEqual([await client.call('POST', '/Ticket/', {}), await client.table('Guarded').get('sold')], [{ sold: true }, { id: 'sold', n: 1 }]);
+  });
+}
+
+test('where no node can tell, an addition should fail and say so, and a put or an insert should go on', async () => {
+  // The nodes were not yet running at the time in such a name.
+  const old = (address, { headers, ...request }) => fetch(address, {
+    ...request, headers: { ...headers, 'x-harper-attempt': 'repeat', 'x-harper-request': headers['x-harper-request'].replace(/^\d+/, '1') },
+  });
+  const table = open({ url: a, fetch: old }).table('all/things');
+  const key = await table.insert({ n: 1 });
+  await table.put(key, { n: 2 });
+  await assert.rejects(table.patch(key, { n: add(1) }), { status: 502, mayHaveWritten: true });
+  assert.equal((await open({ url: a }).table('all/things').get(key)).n, 2);
+});
+
+test('a client with a wrong clock and a dead first node should write, and read all its writes at the other node', async context => {
+  const now = Date.now;
+  context.mock.method(Date, 'now', () => now() - 3_600_000);
+  let turn = 0;
+  const moving = (address, request) => fetch(turn++ % 2 ? atOther(address) : address, request);
+  const table = open({ url: [nobody, a], fetch: moving }, connectAsBrowser).table('all/things');
+  await table.put('sum', { n: 0 });
+  await Promise.all([1, 2, 3, 4].map(() => table.patch('sum', { n: add(1) })));
+  assert.deepEqual([(await table.get('sum')).n, (await table.get('sum')).n], [4, 4]);
+  await assert.rejects(connect({ url: nobody, timeoutMs: 200 }).table('Seat').get('a'), { status: 0, mayHaveWritten: false });
+});
+
+test('live queries should share one connection, go on at the other node, and equal their searches', async () => {
+  const streams = [];
+  const cuttable = (address, request) => {
+    const cut = new AbortController();
+    streams.push({ address, cut, asked: JSON.parse(request.body) });
+    request.signal.addEventListener('abort', () => cut.abort());
+    return fetch(address, { ...request, signal: cut.signal });
+  };
+  const table = open({ fetch: cuttable }).table('all/things'), where = { group: 'live' };
+  const queries = [
+    { where, sort: 'any' }, { where, sort: ['-any', 'n'] }, { where, sort: '-n', limit: 3 }, { where, sort: 'text', offset: 2, limit: 4 },
+    { where: { ...where, n: { gt: 1 } }, sort: '-twice', select: ['id', 'twice'] }, { where: { id: { in: [] } } },
+  ];
+  const all = queries.map(query => follow(table, query));
+  await Promise.all(all.map(seen => seen.shows([])));
+  assert.equal(streams.length, 1);
+
+  const values = [true, false, -1, 2.5, 10, '10', 'B', 'a', '\uFFFD', '😀', null, undefined, 'long'.repeat(20_000)];
+  for (let round = 0, step = 0; round < 4; round++) {
+    if (round > 0) streams.at(-1).cut.abort();
+    for (const any of values) await things.put(`live${step++ * 7 % 17}`, { ...where, any, n: step % 4, text: `${step * 5 % 11}` });
+    await things.delete(`live${round}`);
+    for (const [index, query] of queries.entries()) await all[index].shows(await things.find(query));
+  }
+  assert.deepEqual(streams.slice(0, 2).map(({ address, asked }) => [address.startsWith(a), asked.every(one => one.after)]), [[true, false], [false, true]]);
+  assert.ok(all[2].results.every(records => records.length <= 3));
+
+  const late = follow(table, queries[0]);
+  await late.shows(all[0].results.at(-1));
+  assert.equal(late.results.length, 1, 'a part of the first records was shown');
+  for (const seen of [...all, late]) seen.stop();
+  assert.ok(streams.every(({ cut }) => cut.signal.aborted));
+});
+
+test('a refused query should end alone, a class should keep its guard, and lost rights should end the rest', async () => {
+  const rights = { read: true, insert: false, update: false, delete: false, attribute_permissions: [] };
+  await operate('add_role', { role: 'reader', permission: { data: { tables: { Spread: rights, Kept: rights } } } });
+  await operate('add_user', { username: 'ann', password: 'pä:ss', role: 'reader', active: true });
+  const ann = open({ url: a, auth: { username: 'ann', password: 'pä:ss' } });
+  const [allowed, ...refused] = ['Spread', 'Seat', 'Guarded', 'Nothing'].map(name => follow(ann.table(name), {}));
+  refused.push(follow(open({ auth: undefined }).table('Spread'), {}));
+  await eventually(() => assert.deepEqual(refused.map(seen => seen.error?.status), [403, 403, 404, 401]));
+  assert.deepEqual(refused.flatMap(seen => seen.results), []);
+  await harper.table('Spread').put('s', { n: 1 });
+  await allowed.shows([{ id: 's', n: 1 }]);
+  await harper.table('Guarded').put('g', { n: 7 });
+  await follow(open().table('Guarded'), { where: { n: 7 } }).shows([{ id: 'g', n: 7 }]);
+  await operate('drop_user', { username: 'ann' });
+  await eventually(() => assert.equal(allowed.error?.status, 401));
+});
+
+test('a token should be renewed for reads and live queries, and a gap should be told', async () => {
+  const user = { username: 'tom', password: 'first' };
+  await operate('add_user', { ...user, role: 'super_user', active: true });
+  let isAway = false, fetched = 0;
+  const auth = async () => (isAway ? assert.fail('away') : ++fetched && (await operate('create_authentication_tokens', user)).operation_token);
+  const table = open({ url: a, auth }).table('all/things'), seen = follow(table, { where: { group: 'token' } });
+  await Promise.all([seen.shows([]), table.count(), table.count()]);
+  isAway = true;
+  await operate('alter_user', Object.assign(user, { password: 'second' }));
+  await things.put('t', { group: 'token' });
+  await eventually(() => assert.equal(seen.stale.at(-1), true));
+  isAway = false;
+  await seen.shows([await table.get('t')]);
+  assert.deepEqual([fetched, seen.stale.at(-1), seen.results.map(idsOf).at(-1)], [2, false, ['t']]);
+});
+
+test('the stream should refuse a wrong body, and leave its path to requests of other types', async () => {
+  const ask = async (body, contentType = 'application/vnd.harper.live') =>
+    (await fetch(`${a}/.well-known/harper-live`, { method: 'POST', body, headers: { authorization, 'content-type': contentType } })).status;
+  const one = { path: '/Seat/' };
+  for (const body of [{}, [], [1], [{}], [{ path: 'Seat/' }], [{ path: '/Seat/\n' }], [{ ...one, where: 1 }], [{ ...one, after: 1 }], Array(101).fill(one)])
+    assert.equal(await ask(JSON.stringify(body)), 400);
+  assert.deepEqual([await ask('['), await ask(JSON.stringify([one]), 'application/json')], [400, 404]);
+});

@@ -1,0 +1,42 @@
+// Compiled in the fresh project and never run: what the generated types allow, and what they refuse.
+import { add, connect } from '@harper-for-dotnet/client';
+import { ProviderLogin } from '@harper-for-dotnet/client/provider';
+import type { Tables } from './tables.js';
+
+const harper = connect<Tables>({ auth: await ProviderLogin.of() });
+const [orders, things] = [harper.table('Order'), harper.table('all/things')];
+
+export const key: number = await harper.table('tables').insert({});
+export const placed: string = (await orders.get('a'))!.placed;
+export const city: string | undefined = (await things.get('a', { select: ['*', 'twice'] }))?.home?.next?.city;
+await things.find({ where: { tags: 'a', 'home.city': { startsWith: 'O' }, 'home.next.city': 'x', any: 3, big: { gt: 1n }, text: null }, sort: '-twice' });
+await things.put('a', (await things.get('b'))!);
+await connect().table('Any').patch(1, { a: add(1), b: 'text' });
+export const loose: number = (await connect().table('Any').find({ where: { a: { gt: 1 } }, sort: '-a', select: ['a'] }))[0]!.a;
+
+// @ts-expect-error The table is not exported.
+harper.table('Kept');
+// @ts-expect-error The item is required.
+await orders.insert({ count: 1 });
+// @ts-expect-error It cannot be taken away either.
+await orders.patch('a', { item: null });
+// @ts-expect-error There is no such state.
+await orders.patch('a', { state: 'LOST' });
+// @ts-expect-error Only numbers take additions.
+await orders.patch('a', { item: add(1) });
+// @ts-expect-error A computed attribute is not written.
+await things.patch('a', { twice: 2 });
+// @ts-expect-error The key is a text.
+await orders.get(1);
+// @ts-expect-error The attribute is misspelt.
+await orders.find({ where: { cuont: 1 } });
+// @ts-expect-error So is this one.
+await orders.find({ where: { 'shop.ctiy': 'Oslo' } });
+// @ts-expect-error A number has no parts.
+await orders.find({ where: { count: { contains: '1' } } });
+// @ts-expect-error A list has no order.
+await things.find({ sort: 'tags' });
+// @ts-expect-error The item was not selected.
+orders.live({ select: ['count'] }, found => found[0]!.item);
+// @ts-expect-error Nor was the shop.
+orders.live({}, found => found[0]!.shop);

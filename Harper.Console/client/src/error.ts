@@ -1,0 +1,26 @@
+/** A refusal of a node, or the end of the attempts to reach one. */
+export class HarperError extends Error {
+  override readonly name = 'HarperError';
+
+  /**
+   * @param status That of HTTP, or 0 if no node has answered.
+   * @param mayHaveWritten No node can tell whether the write has taken effect: read the record before you send it anew.
+   */
+  constructor(readonly status: number, message: string, readonly mayHaveWritten: boolean = false) {
+    super(message);
+  }
+}
+
+/** Whether another node, or the same one later, may answer differently. */
+export const isPassing = (status: number): boolean => [0, 408, 429, 502, 503, 504, 507].includes(status);
+
+export function errorOf(failure: unknown): HarperError {
+  if (failure instanceof HarperError) return failure;
+  return Object.assign(new HarperError(0, `No answer: ${failure instanceof Error ? failure.message : failure}`), { cause: failure });
+}
+
+export function refusalOf({ status, headers }: Response, body: string): HarperError {
+  const type = headers.get('content-type') ?? '';
+  const reason = type.includes('problem+json') && body ? JSON.parse(body).detail : !type.includes('html') && body.trim().slice(0, 500);
+  return new HarperError(status, reason || `The answer was ${status}`);
+}

@@ -1,0 +1,16 @@
+// A node keeps all digits of whole numbers. Those that a number would round are read as bigint. Node.js 20 shows a reviver no source, so they travel as texts.
+const mark = `bigint${Math.random().toString(36).slice(2)}:`;
+const tokens = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
+export function parse<T>(text: string): T {
+  if (!/(?<![.\w])\d{16}/.test(text)) return JSON.parse(text);
+  const marked = text.replace(tokens, token => (/^-?\d{16,}$/.test(token) && String(Number(token)) !== token ? `"${mark}${token}"` : token));
+  return JSON.parse(marked, (_, value) => (typeof value === 'string' && value.startsWith(mark) ? BigInt(value.slice(mark.length)) : value));
+}
+
+export function stringify(value: unknown): string {
+  return JSON.stringify(value, (name, part) => {
+    if (typeof part === 'number' && !Number.isFinite(part)) throw new TypeError(`${name} is ${part}, which would be stored as null`);
+    return typeof part === 'bigint' ? mark + part : part;
+  }).replace(new RegExp(`"${mark}(-?\\d+)"`, 'g'), '$1');
+}

@@ -1,0 +1,54 @@
+import { type Auth, type Authorize, authorizeBy } from './auth.js';
+
+export interface Options {
+  /** The data port of a node or of a balancer, or several to take in turn when one fails. By default the origin of the page. */
+  url?: string | readonly string[];
+  auth?: Auth;
+  /** How long a read or a write is tried. By default 30 seconds. */
+  timeoutMs?: number;
+  fetch?: typeof fetch;
+}
+
+/** The addresses of a cluster, and which of them is in use. */
+export class Nodes {
+  readonly #urls: string[];
+  readonly #authorize: Authorize;
+  readonly #fetch: typeof fetch;
+
+  constructor({ url = globalThis.location?.origin ?? [], auth, fetch: own = fetch }: Options) {
+    this.#urls = [url].flat().map(one => one.replace(/\/$/, ''));
+    if (this.#urls.length === 0 || !this.#urls.every(one => /^https?:\/\/[^@?#]+$/.test(one)))
+      throw new TypeError("url must name the data port of a node, such as 'http://localhost:9926'");
+    this.#authorize = authorizeBy(auth);
+    this.#fetch = (address, request) => own(address, request);
+  }
+
+  get current(): string {
+    return this.#urls[0]!;
+  }
+
+  /** Requests that fail together move on only once. */
+  leave(url: string): void {
+    if (url === this.current) this.#urls.push(this.#urls.shift()!);
+  }
+
+  /** Sends a request, and once more if its token was refused and there is a new one. `headers` is called just before each. */
+  async send(address: string, request: RequestInit & { signal: AbortSignal }, headers: () => Record<string, string>): Promise<Response> {
+    // With cookies a browser would answer a 401 with a dialog of its own.
+    const sendAs = (authorization?: string) =>
+      this.#fetch(address, { ...request, credentials: 'omit', headers: { ...headers(), ...(authorization && { authorization }) } });
+    const first = await until(request.signal, this.#authorize());
+    const answer = await sendAs(first);
+    const next = answer.status === 401 && first && await until(request.signal, this.#authorize(first));
+    if (!next || next === first) return answer;
+    await answer.body?.cancel();
+    return sendAs(next);
+  }
+}
+
+function until<T>(stop: AbortSignal, coming: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    stop.addEventListener('abort', () => reject(stop.reason));
+    coming.then(resolve, reject);
+  });
+}

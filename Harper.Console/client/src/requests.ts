@@ -1,0 +1,67 @@
+import { Attempts } from './attempts.js';
+import { errorOf, HarperError, isPassing, refusalOf } from './error.js';
+import { pause, pauseMsAfter } from './events.js';
+import { stringify } from './json.js';
+import type { Nodes } from './nodes.js';
+import { Session } from './session.js';
+
+export interface Answer { headers: Headers; text: string; isMissing: boolean }
+interface Call { method: string; path: string; body?: string; headers: Record<string, string>; attempts?: Attempts }
+interface Failure { error: HarperError; outcome: string | null }
+
+/** A silent node is left after this time, and a second more for each 100 kB sent. By then it may no longer begin the write, which would overtake its repeat. */
+const silenceMs = 10_000;
+
+/** Sends reads and writes until a node has answered them. */
+export class Requests {
+  readonly #session = new Session();
+  readonly #clock = { aheadMs: 0 };
+
+  constructor(private readonly nodes: Nodes, readonly timeoutMs: number) {}
+
+  async send(method: string, path: string, value?: unknown, headers: Record<string, string> = {}): Promise<Answer> {
+    const attempts = method === 'GET' || method === 'HEAD' || method === 'QUERY' ? undefined : new Attempts(this.#clock);
+    const call = { method, path, headers, attempts, body: value === undefined ? undefined : stringify(value) };
+    const late = AbortSignal.timeout(this.timeoutMs);
+    for (let failures = 0; ; failures++) {
+      const url = this.nodes.current;
+      const result = await this.#attempt(url, call, late, failures);
+      if (!('error' in result)) return result;
+      const { error, outcome } = result;
+      const hasRun = outcome === 'ran' || outcome === 'replayed';
+      if (hasRun || outcome === 'unknown' || !isPassing(error.status))
+        throw attempts && (error.status >= 500 || error.status === 410 || (attempts.inDoubt && !hasRun)) ? doubtful(error) : error;
+      attempts?.failed(outcome);
+      this.nodes.leave(url);
+      await pause(pauseMsAfter(Math.min(failures, 4)), late);
+      if (late.aborted) throw attempts?.inDoubt ? doubtful(error) : error;
+    }
+  }
+
+  async #attempt(url: string, { method, path, body, headers, attempts }: Call, late: AbortSignal, failures: number): Promise<Answer | Failure> {
+    const [session, askedAt, silent] = [this.#session.token, performance.now(), new AbortController()];
+    // Later attempts wait longer, so that a search that is only slow gets its answer.
+    const timer = setTimeout(() => silent.abort(new Error(`${url} is silent`)), (failures + 1) * silenceMs + (body?.length ?? 0) / 100);
+    try {
+      const answer = await this.nodes.send(url + path, { method, body, signal: AbortSignal.any([late, silent.signal]), cache: 'no-store' }, () => ({
+        accept: 'application/json, application/problem+json', ...(body && { 'content-type': 'application/json' }),
+        ...(session && { 'x-harper-session': session }), ...attempts?.headers(), ...headers,
+      }));
+      clearTimeout(timer);
+      const [text, outcome, seen] = [await answer.text(), answer.headers.get('x-harper-outcome'), answer.headers.get('x-harper-session')];
+      if (outcome === 'behind') this.#session.lack(askedAt);
+      else if (seen) this.#session.take(session, seen);
+      // A missing record is a 404 without words. A missing table or attribute has some.
+      const isMissing = method === 'GET' && answer.status === 404 && !text;
+      return answer.ok || isMissing ? { headers: answer.headers, text, isMissing } : { error: refusalOf(answer, text), outcome };
+    } catch (failure) {
+      // Only Node.js says that no connection came about.
+      const code = (failure as { cause?: { code?: string } } | undefined)?.cause?.code;
+      return { error: errorOf(failure), outcome: code === 'ECONNREFUSED' || code === 'ENOTFOUND' ? 'untouched' : null };
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}
+
+const doubtful = ({ status, message }: HarperError): HarperError => new HarperError(status, message, true);

@@ -1,0 +1,108 @@
+import { type HarperError, isPassing } from './error.js';
+import { stringify } from './json.js';
+import { type Entry, orderBy } from './order.js';
+
+export interface LiveOptions {
+  /** The query has ended, because it was refused or its person must sign in again. Without this the error is thrown as an uncaught one. */
+  onError?(error: HarperError): void;
+  /** The records have not been followed for two seconds (true), or are followed again (false). */
+  onStale?(isStale: boolean): void;
+}
+
+/** What the stream says of one query. `event` is its place, and `own` what the code of an application has sent. */
+export interface LiveEvent extends Entry { query: number; type?: string; event?: string; own?: LiveEvent | null; status: number; reason: string }
+
+const staleAfterMs = 2000, mostRefusals = 3;
+
+/** The records of one live query. Its listener sees a new beginning only when that is whole. */
+export class LiveResult {
+  /** Where the query goes on, at any node. Undefined: it begins anew. */
+  place?: string;
+  readonly #entries = new Map<string, Entry>();
+  #isWhole = false;
+  #hasChanged = false;
+  #wasServed = false;
+  #refusals = 0;
+  #isStale = false;
+  #staleTimer?: ReturnType<typeof setTimeout>;
+
+  constructor(
+    readonly path: string, private readonly terms: string[], private readonly limit: number | undefined,
+    private readonly listener: (records: any[]) => void, private readonly options: LiveOptions,
+  ) {}
+
+  apply(happened: LiveEvent): void {
+    if (happened.own !== undefined) {
+      // Code gives no places, and does not say where its first records end.
+      if (happened.own) this.#change(happened.own);
+      this.#isWhole = true;
+      return;
+    }
+    this.#change(happened);
+    if (happened.event && happened.event !== this.place) this.#refusals = 0;
+    if (happened.event) [this.place, this.#isWhole] = [happened.event, true];
+  }
+
+  /** Tells the listener what the events since the last call have done. */
+  tell(): void {
+    if (!this.#isWhole) return;
+    this.#wasServed = true;
+    this.#stopTimer();
+    if (this.#isStale) apart(() => this.options.onStale?.(this.#isStale = false));
+    if (!this.#hasChanged) return;
+    this.#hasChanged = false;
+    // A record enters a limited result before the one that it pushes out leaves.
+    const records = [...this.#entries.values()].sort(orderBy(this.terms)).slice(0, this.limit).map(entry => entry.value);
+    apart(() => this.listener(records));
+  }
+
+  /** Notes that no events come for now. */
+  interrupt(): void {
+    if (!this.place) this.#beginAnew();
+    this.#isWhole = false;
+    this.#staleTimer ??= setTimeout(() => this.options.onStale?.(this.#isStale = true), staleAfterMs);
+  }
+
+  /** A query that was served gets further tries, since its token may have ended, or one node may lack a new table or role. */
+  outlasts(error: HarperError): boolean {
+    if (isPassing(error.status)) return true;
+    if (error.status === 401 && this.#isWhole) this.#refusals = 0;
+    return this.#wasServed && ++this.#refusals <= mostRefusals;
+  }
+
+  end(error?: HarperError): void {
+    this.#stopTimer();
+    if (!error) return;
+    apart(() => {
+      if (!this.options.onError) throw error;
+      this.options.onError(error);
+    });
+  }
+
+  #change({ type, id, value }: LiveEvent): void {
+    if (type === 'reset') this.#beginAnew();
+    if (type === 'delete' && this.#entries.delete(stringify([id]))) this.#hasChanged = true;
+    if (type !== 'put') return;
+    this.#entries.set(stringify([id]), { id, value });
+    this.#hasChanged = true;
+  }
+
+  #beginAnew(): void {
+    this.#entries.clear();
+    [this.place, this.#isWhole, this.#hasChanged] = [undefined, false, true];
+  }
+
+  #stopTimer(): void {
+    clearTimeout(this.#staleTimer);
+    this.#staleTimer = undefined;
+  }
+}
+
+/** What one listener throws is an uncaught error, and does not break the stream of the others. */
+function apart(call: () => void): void {
+  try {
+    call();
+  } catch (failure) {
+    queueMicrotask(() => { throw failure; });
+  }
+}

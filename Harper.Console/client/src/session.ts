@@ -1,0 +1,32 @@
+// The token of X-Harper-Session, with which any node shows a client its own writes. It is a form, eight bytes for its node, and marks of sixteen bytes.
+const form = '\x01', headBytes = 9, mostMarks = 100;
+
+/** How long requests wait for changes that no node has, as after the loss of the node that took them. */
+const patienceMs = 5000;
+
+export class Session {
+  token?: string;
+  #lackedSince?: number;
+
+  /** An answer's token covers the one that was sent, but not those of the answers that have come meanwhile. */
+  take(sent: string | undefined, answered: string): void {
+    this.#lackedSince = undefined;
+    this.token = !this.token || this.token === sent || this.token === answered ? answered : merged(this.token, answered);
+  }
+
+  /** Notes that a node has waited in vain since `askedAt`. */
+  lack(askedAt: number): void {
+    if (performance.now() - (this.#lackedSince ??= askedAt) >= patienceMs) this.token = this.#lackedSince = undefined;
+  }
+}
+
+function merged(own: string, answered: string): string {
+  const both = [own, answered].map(token => atob(token.replaceAll('-', '+').replaceAll('_', '/')));
+  if (both.some(bytes => bytes[0] !== form)) return answered;
+  const marks = both.flatMap(bytes => bytes.slice(headBytes).match(/.{16}/gs) ?? []).sort((a, b) => versionOf(a) - versionOf(b));
+  const latest = new Map(marks.map(mark => [mark.slice(0, 8), mark]));
+  const bytes = form.padEnd(headBytes, '\0') + [...latest.values()].slice(-mostMarks).join('');
+  return btoa(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+}
+
+const versionOf = (mark: string): number => Math.abs(new DataView(Uint8Array.from(mark, letter => letter.charCodeAt(0)).buffer).getFloat64(8));

@@ -1,0 +1,15 @@
+/** A refusal of a node, or the end of the attempts to reach one. */
+export declare class HarperError extends Error {
+    readonly status: number;
+    readonly mayHaveWritten: boolean;
+    readonly name = "HarperError";
+    /**
+     * @param status That of HTTP, or 0 if no node has answered.
+     * @param mayHaveWritten No node can tell whether the write has taken effect: read the record before you send it anew.
+     */
+    constructor(status: number, message: string, mayHaveWritten?: boolean);
+}
+/** Whether another node, or the same one later, may answer differently. */
+export declare const isPassing: (status: number) => boolean;
+export declare function errorOf(failure: unknown): HarperError;
+export declare function refusalOf({ status, headers }: Response, body: string): HarperError;

@@ -1,0 +1,21 @@
+import { type Auth } from './auth.js';
+export interface Options {
+    /** The data port of a node or of a balancer, or several to take in turn when one fails. By default the origin of the page. */
+    url?: string | readonly string[];
+    auth?: Auth;
+    /** How long a read or a write is tried. By default 30 seconds. */
+    timeoutMs?: number;
+    fetch?: typeof fetch;
+}
+/** The addresses of a cluster, and which of them is in use. */
+export declare class Nodes {
+    #private;
+    constructor({ url, auth, fetch: own }: Options);
+    get current(): string;
+    /** Requests that fail together move on only once. */
+    leave(url: string): void;
+    /** Sends a request, and once more if its token was refused and there is a new one. `headers` is called just before each. */
+    send(address: string, request: RequestInit & {
+        signal: AbortSignal;
+    }, headers: () => Record<string, string>): Promise<Response>;
+}

@@ -1,0 +1,14 @@
+import type { Nodes } from './nodes.js';
+export interface Answer {
+    headers: Headers;
+    text: string;
+    isMissing: boolean;
+}
+/** Sends reads and writes until a node has answered them. */
+export declare class Requests {
+    #private;
+    private readonly nodes;
+    readonly timeoutMs: number;
+    constructor(nodes: Nodes, timeoutMs: number);
+    send(method: string, path: string, value?: unknown, headers?: Record<string, string>): Promise<Answer>;
+}

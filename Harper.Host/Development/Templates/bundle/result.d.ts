@@ -1,0 +1,37 @@
+import { type HarperError } from './error.js';
+import { type Entry } from './order.js';
+export interface LiveOptions {
+    /** The query has ended, because it was refused or its person must sign in again. Without this the error is thrown as an uncaught one. */
+    onError?(error: HarperError): void;
+    /** The records have not been followed for two seconds (true), or are followed again (false). */
+    onStale?(isStale: boolean): void;
+}
+/** What the stream says of one query. `event` is its place, and `own` what the code of an application has sent. */
+export interface LiveEvent extends Entry {
+    query: number;
+    type?: string;
+    event?: string;
+    own?: LiveEvent | null;
+    status: number;
+    reason: string;
+}
+/** The records of one live query. Its listener sees a new beginning only when that is whole. */
+export declare class LiveResult {
+    #private;
+    readonly path: string;
+    private readonly terms;
+    private readonly limit;
+    private readonly listener;
+    private readonly options;
+    /** Where the query goes on, at any node. Undefined: it begins anew. */
+    place?: string;
+    constructor(path: string, terms: string[], limit: number | undefined, listener: (records: any[]) => void, options: LiveOptions);
+    apply(happened: LiveEvent): void;
+    /** Tells the listener what the events since the last call have done. */
+    tell(): void;
+    /** Notes that no events come for now. */
+    interrupt(): void;
+    /** A query that was served gets further tries, since its token may have ended, or one node may lack a new table or role. */
+    outlasts(error: HarperError): boolean;
+    end(error?: HarperError): void;
+}

@@ -1,0 +1,39 @@
+import type { Requests } from './requests.js';
+import { type LiveOptions } from './result.js';
+import type { LiveStream } from './stream.js';
+import type { Addition, Insert, Key, Patch, Query, Selectable, Selected, TableType, Where } from './types.js';
+export interface WriteOptions {
+    /** The write fails with 412 unless the record has this version. Null: unless there is no record. */
+    ifVersion?: string | null;
+}
+/** In a patch, adds to the stored number. Additions that cross on different nodes all count. */
+export declare const add: (value: number | bigint) => Addition;
+/** The records of an exported table. */
+export declare class Table<T extends TableType> {
+    #private;
+    private readonly path;
+    private readonly requests;
+    private readonly stream;
+    constructor(path: string, requests: Requests, stream: LiveStream);
+    get<S extends Selectable<T> = '*'>(key: Key<T>, { select }?: {
+        select?: readonly S[];
+    }): Promise<Selected<T, S> | undefined>;
+    /** The record with its version, for `ifVersion`. */
+    getVersioned(key: Key<T>): Promise<{
+        record: T['record'];
+        version: string;
+    } | undefined>;
+    find<S extends Selectable<T> = '*'>(query?: Query<T, S>): Promise<Selected<T, S>[]>;
+    count(where?: Where<T>): Promise<number>;
+    /** Calls the listener with the whole result, and again after each change of it. Returns the function that ends this. */
+    live<S extends Selectable<T> = '*'>(query: Query<T, S>, listener: (records: Selected<T, S>[]) => void, options?: LiveOptions): () => void;
+    /** Creates a record, and returns its key. Fails with 409 if the key is taken. */
+    insert(record: Insert<T>): Promise<Key<T>>;
+    /** Creates or replaces a record. */
+    put(key: Key<T>, record: Insert<T>, options?: WriteOptions): Promise<void>;
+    /** Changes some attributes. Fails with 412 if there is no such record, so that a late edit does not bring a deleted one back. */
+    patch(key: Key<T>, changes: Patch<T>, { ifVersion }?: WriteOptions): Promise<void>;
+    delete(key: Key<T>, options?: WriteOptions): Promise<void>;
+    /** Reads a record and patches it, and begins again if somebody has changed it in between. Fails with 404 if there is none. */
+    modify(key: Key<T>, change: (record: T['record']) => Patch<T> | Promise<Patch<T>>): Promise<void>;
+}

@@ -1,0 +1,77 @@
+/** A table as `harper types` describes it. */
+export interface TableType {
+    record: object;
+    key: string;
+    /** The attributes that the node fills in where a write lacks them. */
+    filled: string;
+    /** Computed attributes and relationships. */
+    derived: object;
+}
+/** Any table, for programs without generated types. */
+export interface Untyped {
+    record: Record<string, any>;
+    key: string;
+    filled: never;
+    derived: object;
+}
+type Scalar = string | number | bigint | boolean;
+type Flat<T> = {
+    [K in keyof T]: T[K];
+} & {};
+type Element<V> = NonNullable<V extends readonly (infer E)[] ? E : V>;
+type Readable<T extends TableType> = T['record'] & T['derived'];
+export type Key<T extends TableType> = T['record'][T['key'] & keyof T['record']];
+export type Insert<T extends TableType> = Flat<Omit<T['record'], T['filled'] | keyof T['derived']> & Partial<Pick<T['record'], T['filled'] & keyof T['record']>>>;
+/** What `add` makes. */
+export interface Addition {
+    __op__: 'add';
+    value: number | bigint;
+}
+export type Patch<T extends TableType> = {
+    [K in keyof Insert<T>]?: Insert<T>[K] | (number extends Insert<T>[K] ? Addition : never);
+};
+export type Comparisons<V> = {
+    eq?: V | null;
+    ne?: V | null;
+    lt?: V;
+    le?: V;
+    gt?: V;
+    ge?: V;
+    in?: readonly V[];
+} & ([Extract<V, string>] extends [never] ? unknown : {
+    contains?: string;
+    startsWith?: string;
+    endsWith?: string;
+});
+type Test<V> = V | null | Comparisons<V>;
+type TestOf<V> = unknown extends V ? Test<string | number | boolean | Date> : Test<Element<V> & Scalar>;
+type Below<R> = {
+    [K in keyof R & string]: Element<R[K]> extends Scalar ? never : `${K}.${keyof Element<R[K]> & string}`;
+}[keyof R & string];
+type At<R, P> = P extends `${infer Head}.${infer Rest}` ? At<Element<R[Head & keyof R]>, Rest> : R[P & keyof R];
+/** All members must hold. A list matches if one of its elements does. Paths are checked two names deep. */
+export type Where<T extends TableType> = string extends keyof T['record'] ? Record<string, unknown> : {
+    [P in keyof Readable<T> | Below<Readable<T>>]?: TestOf<At<Readable<T>, P>>;
+} & {
+    [deeper: `${string}.${string}.${string}`]: TestOf<unknown>;
+    $or?: readonly Where<T>[];
+    $and?: readonly Where<T>[];
+};
+type Sortable<R> = {
+    [K in keyof R & string]: unknown extends R[K] ? K : NonNullable<R[K]> extends Scalar ? K : never;
+}[keyof R & string];
+/** An attribute, with a minus for the greatest first. */
+export type Sort<T extends TableType> = `${'' | '-'}${Sortable<Readable<T>>}`;
+export type Selectable<T extends TableType> = (keyof Readable<T> & string) | '*';
+export interface Query<T extends TableType, S extends Selectable<T> = '*'> {
+    where?: Where<T>;
+    sort?: Sort<T> | readonly Sort<T>[];
+    /** `*` is the whole record. Computed attributes and relationships come when they are named. */
+    select?: readonly S[];
+    limit?: number;
+    offset?: number;
+}
+export type Selected<T extends TableType, S> = [
+    S
+] extends ['*'] ? T['record'] : Flat<('*' extends S ? T['record'] : unknown) & Pick<Readable<T>, S & keyof Readable<T>>>;
+export {};

@@ -1,0 +1,40 @@
+using Harper.Host.CommandLine;
+using Harper.Host.Development;
+using Harper.Tests.Components;
+using Harper.Tests.Support;
+using Harper.Tests.WebConsole;
+using Xunit;
+
+namespace Harper.Tests.TypeScript;
+
+/// <summary>Runs the specs in Harper.Console/client/specs, and with them the examples of docs/guides/typescript.md.</summary>
+public sealed class TypeScriptSpecs
+{
+    [Fact]
+    [StartsProcesses]
+    public async Task The_package_should_install_into_a_fresh_project_and_read_write_and_follow_at_any_node()
+    {
+        var prefix = Loopback.TakePrefix();
+        await using LocalNode a = new($"{prefix}.2"), b = new($"{prefix}.3");
+        await Task.WhenAll(a.StartAndWaitAsync(), b.StartAndWaitAsync());
+        await b.CallAsync(new
+        {
+            operation = "add_node",
+            url = $"ws://{a.Address}:9933",
+            authorization = new { username = "admin", password = SecuredNode.Password },
+        });
+
+        Assert.Matches(@"pass [1-9]\d+\s", await ConsoleBrowserSpecs.RunAsync("client-test", ("PREFIX", prefix)));
+    }
+
+    [Theory]
+    [InlineData("type Dog @table { id: ID @primaryKey }", "mark a type with @table @export")]
+    [InlineData("type Dog @table @export {\n id ID }", "schema.graphql: line 2")]
+    public void A_schema_that_gives_no_types_should_be_refused_with_its_reason(string schema, string reason)
+    {
+        using var folder = new TemporaryFolder();
+        new Application { ["schema.graphql"] = schema }.WriteTo(folder.Path);
+
+        Assert.Contains(reason, Assert.Throws<CommandFailure>(() => TypesCommand.TypesOf(folder.Path, TextWriter.Null)).Message);
+    }
+}
