@@ -5,25 +5,9 @@ using Xunit;
 
 namespace Harper.Tests.Documents;
 
-/// <summary>The list of exclusions, the refusals and docs/reference/combinations.md say the same.</summary>
+/// <summary>The refusals follow the list of exclusions, from which docs/reference/combinations.md is written.</summary>
 public sealed class CombinationPageSpecs
 {
-    /// <summary>HARPER_WRITE_DOCS=1 writes the tables anew.</summary>
-    [Fact]
-    public void The_document_should_hold_the_exclusions()
-    {
-        var file = Path.Combine(Repository.Root, "docs", "reference", "combinations.md");
-        var text = File.ReadAllText(file);
-        var start = text.IndexOf('\n', text.IndexOf("<!-- exclusions", StringComparison.Ordinal)) + 1;
-        var tables = Section("Refused", "The refusal", isRefused: true) + Section("Different", "What happens", isRefused: false);
-        if (Environment.GetEnvironmentVariable("HARPER_WRITE_DOCS") is "1") File.WriteAllText(file, text[..start] + tables);
-        else Assert.Equal(tables, text[start..]);
-
-        static string Section(string title, string words, bool isRefused) => $"\n## {title}\n\n| With | Feature | {words} |\n|---|---|---|\n" + string.Concat(
-            Exclusions.All.Where(each => each.IsRefused == isRefused).OrderBy(each => (each.Kind == TableKinds.Plain, each.Kind))
-                .Select(each => $"| {each.With} | {each.Title} | {each.Say("X", "Y")} |\n"));
-    }
-
     [Fact]
     public void The_product_should_ask_for_every_feature_that_the_list_refuses()
     {

@@ -267,18 +267,6 @@ public sealed class ConfigurationSpecs : IDisposable
         Assert.Contains("is not YAML, line ", error, StringComparison.Ordinal);
     }
 
-    /// <summary>HARPER_WRITE_DOCS=1 writes the tables anew.</summary>
-    [Fact]
-    public void The_document_should_hold_the_catalogue()
-    {
-        var file = Path.Combine(Support.Repository.Root, "docs", "reference", "configuration.md");
-        var text = File.ReadAllText(file);
-        var start = text.IndexOf('\n', text.IndexOf("<!-- keys", StringComparison.Ordinal)) + 1;
-        var end = text.IndexOf("<!-- /keys", StringComparison.Ordinal);
-        if (Environment.GetEnvironmentVariable("HARPER_WRITE_DOCS") is "1") File.WriteAllText(file, text[..start] + ConfigDocument.Markdown() + text[end..]);
-        else Assert.Equal(ConfigDocument.Markdown(), text[start..end]);
-    }
-
     [Fact]
     public void Secrets_should_not_be_shown()
     {

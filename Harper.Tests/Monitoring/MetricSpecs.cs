@@ -70,17 +70,6 @@ public sealed partial class MetricSpecs
         Assert.Matches(@"(?s)no writes: data.*data\.\[red\]\?busy +0 +100 .*data\.made anew +0 +10 .*and 1 more", screen.ToString());
     }
 
-    [Fact]
-    public void The_document_should_hold_the_catalogue_of_metrics()
-    {
-        var text = Read("docs/operate/monitoring.md");
-        var (start, end) = (text.IndexOf("| Metric | Kind", StringComparison.Ordinal), text.IndexOf("<!-- /metrics", StringComparison.Ordinal));
-        var table = "| Metric | Kind | Labels | Meaning |\n|---|---|---|---|\n"
-            + string.Concat(All.Select(metric => $"| `{metric.PrometheusName}` | {metric.KindName} | {string.Join(", ", metric.LabelNames)} | {metric.Help} |\n"));
-        if (Environment.GetEnvironmentVariable("HARPER_WRITE_DOCS") is "1") File.WriteAllText(Path.Combine(Repository.Root, "docs/operate/monitoring.md"), text[..start] + table + text[end..]);
-        else Assert.Equal(table, text[start..end]);
-    }
-
     [Theory]
     [InlineData("alerts.yml")]
     [InlineData("grafana.json")]

@@ -8,6 +8,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} does not answer scrapes'
+          runbook: docs/operate/operating.md#a-node-is-down
           description: >-
             Look whether the process runs, and read the end of log/hdb.log. If it runs, the page of targets in Prometheus shows why the
             scrape fails; 401 and 403 mean that its user is missing on this node. The other nodes go on, and this one catches up when it is
@@ -19,6 +20,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} starts again and again'
+          runbook: docs/operate/operating.md#a-node-does-not-start
           description: >-
             Read log/hdb.log before each start. If it ends without a word, the kernel or the container probably killed the node for its
             memory: see dmesg, and raise the limit.
@@ -29,6 +31,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.database }} on {{ $labels.instance }} takes no writes'
+          runbook: docs/operate/operating.md#a-full-or-read-only-disk
           description: >-
             "harper cluster_status" gives the reason in refused_writes or waiting_writes. A full disk needs room, and writes then resume by
             themselves. For damaged files, stop the node and run "harper repair". Send clients to other nodes meanwhile.
@@ -39,6 +42,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A disk of {{ $labels.instance }} has less than 10 % free'
+          runbook: docs/operate/operating.md#a-full-or-read-only-disk
           description: >-
             Remove old backups and the folders named +set-aside, or enlarge the disk. If harper_database_log_size_bytes is large, look for a
             peer that is away, because the log is kept for it, or lower logging.auditRetention.
@@ -49,6 +53,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} gets no changes from {{ $labels.peer }}'
+          runbook: docs/operate/operating.md#a-peer-is-disconnected
           description: >-
             "harper status" shows the last error: the network, a certificate, or a refusal. A peer that still takes its first copy sends
             nothing, which is no fault. Remove a node that is gone for good with remove_node, because logs and tombstones are kept for it.
@@ -59,6 +64,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} and {{ $labels.peer }} are more than a minute apart'
+          runbook: docs/operate/operating.md#replication-lags
           description: >-
             Run "harper top" on both. A backlog that shrinks needs only time. If it grows, the receiving disk or the link is slower than the
             writes: look at the time per batch and the bytes per second, and slow down bulk loads. If it stands still, look for an alarm
@@ -70,6 +76,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The copy of {{ $labels.database }} into {{ $labels.instance }} stands still'
+          runbook: docs/operate/operating.md#a-peer-is-disconnected
           description: >-
             The database is incomplete here, so keep clients away from this node. "harper status" names the source and the last error. The
             copy goes on by itself once a peer can be reached and this disk has room.
@@ -80,6 +87,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} finds too few copies of records of {{ $labels.database }}.{{ $labels.table }}'
+          runbook: docs/operate/sharding.md#when-a-node-is-away
           description: >-
             Stop no further node. "harper residency_status" names the cause and shows how far a repair is. Bring the absent node back, or add
             one if fewer are left than copies are asked for.
@@ -90,6 +98,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} finds no copy of some records of {{ $labels.database }}.{{ $labels.table }}'
+          runbook: docs/operate/sharding.md#when-a-node-is-away
           description: >-
             Reads of these records and searches of the table fail. Start their holders, or restore one from its backup. If they are lost,
             follow the alarm in "harper residency_status".
@@ -100,6 +109,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.database }} on {{ $labels.instance }} has changes that it cannot apply'
+          runbook: docs/operate/operating.md#quarantine
           description: >-
             "harper get_quarantine" lists them with their reasons. Changes from a clock that is ahead are applied when their time has come.
             Write the others again at their origin, then run clear_quarantine.
@@ -110,6 +120,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} found a table that differed from that of a peer'
+          runbook: docs/operate/operating.md#tables-differ-between-nodes
           description: >-
             The comparison merges what differs; "harper verify" shows whether all is equal now, and cluster_status names the table in
             last_difference. Unless a node was restored or repaired lately, check the disks of both nodes.
@@ -120,6 +131,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The clocks of {{ $labels.instance }} and {{ $labels.peer }} differ by more than 5 s'
+          runbook: docs/operate/operating.md#clocks
           description: >-
             Of two concurrent writes the one with the later time wins, so the node that is ahead wins too often, and changes from far ahead
             are held back. Repair NTP on the node that all others name.
@@ -130,6 +142,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The {{ $labels.kind }} {{ $labels.name }} on {{ $labels.instance }} ends within two weeks'
+          runbook: docs/operate/security.md#renewal
           description: >-
             "harper certificates" shows who signed it. The node renews its own certificates; run "harper certificates renew" to see why that
             failed. Replace those that you provided, and remove those that are no longer used with remove_certificate.
@@ -140,6 +153,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'More than 2 % of the requests to {{ $labels.instance }} fail'
+          runbook: docs/operate/operating.md#requests-are-slow-or-refused
           description: >-
             "harper top" shows which requests. 503 means overload, 504 a search or a confirmation that took too long, and 507 a full disk.
             The cause of each 500 is in the log.
@@ -150,6 +164,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.database }} on {{ $labels.instance }} gets more writes than its disk takes'
+          runbook: docs/operate/operating.md#requests-are-slow-or-refused
           description: >-
             Clients get 503 or wait, and nothing that was acknowledged is lost. Slow down bulk loads, declare a schema that indexes fewer
             attributes, or use a faster disk. More nodes do not help while each holds all data.
@@ -160,6 +175,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The heap of {{ $labels.instance }} is nearly full'
+          runbook: docs/operate/sizing.md#how-much-memory-a-node-needs
           description: >-
             Large requests are about to be refused. Give the process more memory, or send smaller transactions, and give sorted searches a
             limit.
@@ -170,6 +186,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} is running out of open files'
+          runbook: docs/operate/sizing.md#open-files
           description: >-
             At the limit no database opens and no client connects. Raise LimitNOFILE of the service, or ulimit -n, and restart. Each
             database needs files, and two sockets for each peer.
@@ -180,6 +197,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The bucket lacks writes of {{ $labels.instance }}'
+          runbook: docs/operate/bucket.md#watch-it
           description: >-
             No later moment of the cluster can be restored. "harper bucket_status" gives the reason, mostly the credentials, the quota or the
             network. The node catches up by itself.
@@ -190,6 +208,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The scheduled backup of {{ $labels.instance }} fails'
+          runbook: docs/operate/backups.md#on-a-schedule
           description: >-
             "harper status" gives the reason, mostly the room or the permissions of storage.backupPath. If the check found damage, test both
             disks, and run "harper repair" on the stopped node. The node tries again every 15 minutes, and keeps its older backups.
@@ -200,6 +219,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The backup of {{ $labels.instance }} is six hours late'
+          runbook: docs/operate/backups.md#take-a-backup
           description: >-
             "harper actors" shows whether one is still being written, as happens on a network disk that hangs. Take one to another place
             now, with "harper backup FOLDER".
@@ -210,6 +230,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} reports a problem'
+          runbook: docs/operate/operating.md#troubleshooting
           description: >-
             The node says in words what is wrong: "harper status" shows alarms, and "harper get_status" shows parts such as components and
             the export to a collector.
