@@ -49,7 +49,7 @@ install() {
   needs 'Harper\.Console' && ! command -v "${CHROMIUM:-chromium}" >/dev/null && missing+=(chromium)
   needs 'curl|rest\.md' && ! command -v curl >/dev/null && missing+=(curl)
   needs '\bgit\b' && ! command -v git >/dev/null && missing+=(git)
-  needs 'npm|OriginalNode|MixedCluster|MixedPair|ObjectServer|(run|lint)\.sh' && ! command -v npm >/dev/null && missing+=(npm)
+  needs 'npm|OriginalNode|MixedCluster|MixedPair|ObjectServer|OidcProvider|(run|lint)\.sh' && ! command -v npm >/dev/null && missing+=(npm)
   needs openssl && ! command -v openssl >/dev/null && missing+=(openssl)
   needs '[Mm]osquitto' && ! PATH=$PATH:/usr/sbin command -v mosquitto >/dev/null && missing+=(mosquitto)
   [ -n "${HARPER_LONG:-}" ] && needs haproxy && ! PATH=$PATH:/usr/sbin command -v haproxy >/dev/null && missing+=(haproxy)
@@ -74,6 +74,7 @@ install() {
   # The original is installed once, into a cache folder. Many specs put it into one cluster with this system. Without it those specs fail and say why.
   Harper.Tests/Original/install.sh >/dev/null || echo "the original could not be installed" >&2
   Harper.Tests/ObjectStore/install.sh >/dev/null || echo "the server for the specs of S3 could not be installed" >&2
+  Harper.Tests/SignIn/Provider/install.sh >/dev/null || echo "the provider for the specs of signing in could not be installed" >&2
   Harper.Console/run.sh >/dev/null || echo "the tools for the specs of the console could not be installed" >&2
 }
 

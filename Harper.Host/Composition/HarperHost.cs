@@ -197,7 +197,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var access = Config.Authentication;
         var tokens = new JwtTokens(keys, access.OperationTokenLife, access.RefreshTokenLife, TimeProvider.System);
         var sessions = new SessionStore(node.Running.Databases, access.EnableSessions, access.SessionLife, node.Running.Services.Clock);
-        var authentication = new Authentication(users, tokens, sessions, access, loggers.CreateLogger<Authentication>());
+        var passes = await SignInComposition.StartAsync(Config, node, users, loggers, _stopping.Token).ConfigureAwait(false);
+        var authentication = new Authentication(users, tokens, sessions, passes, access, loggers.CreateLogger<Authentication>());
         credentials.Use(authentication);
         LogPhase(log, "users read");
 
@@ -206,7 +207,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
         node.Cluster.Life.Ports = _ports = new ClientPorts(node.Cluster.Life, _mqtt, _postgres, _listeners);
         _sessions = new SessionComposition(Config, node, isFirstStart: hashing is not null);
         var (operations, data) = OperationsComposition.Create(
-            Config, loader, node, security, users, tokens, sessions, _sessions, loggers, out var resumable, out var components, out var accounts, out _bucket);
+            Config, loader, node, security, users, tokens, sessions, _sessions, loggers, authentication,
+            out var resumable, out var components, out var accounts, out _bucket);
         Data = data;
         _components = components;
         node.Cluster.AttachConsensus(node.Running, ConsensusFolder.In(Config.RootPath));
@@ -343,11 +345,11 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var meters = node.Monitoring.Meters;
         var data = _ports!.Around(_mqtt.WithWebSockets(
             node.Monitoring.Measure(RequestApi.Rest, new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync)));
-        _rest.Use(meters.Traces is not null ? data
-            : new RecordPreparation(front, Resources!, _components.Running, Data!, new RequestCounts(RequestApi.Rest, meters), rest.ErrorOf, data).HandleAsync);
+        _rest.Use(SignInDocument.Before(front, Config.Authentication.Oidc, meters.Traces is not null ? data
+            : new RecordPreparation(front, Resources!, _components.Running, Data!, new RequestCounts(RequestApi.Rest, meters), rest.ErrorOf, data).HandleAsync));
         var admin = new AdminEndpoint(node.Running.Admin, _stopping.Token);
         var operationsFront = new RequestFront(Config.OperationsApi.Cors, authentication, security.OperationsClients) { Sessions = _sessions.Tokens };
-        _operations.Use(node.Monitoring.Measure(RequestApi.Operations, _ports.Around(new OperationsEndpoint(
+        var measured = node.Monitoring.Measure(RequestApi.Operations, _ports.Around(new OperationsEndpoint(
             operationsFront, Config.Authentication, operations, admin, RootFolder.SpoolOf(Config), node.Running.Databases,
             request => OpenApi.Describe(Resources!.All, Config.Http.UrlFor(request.Host.Host)), loggers.CreateLogger<OperationsEndpoint>())
         {
@@ -355,13 +357,15 @@ internal sealed partial class HarperHost : IAsyncDisposable
             Repeats = _sessions.Writes,
             Life = node.Cluster.Life,
             ServesConsole = Config.Get<bool>(ConfigCatalogue.WebConsole),
+            Provider = Config.Authentication.Oidc?.ClientId is null ? null : authentication.Passes.Provider!.Keys,
             Metrics = new MetricsEndpoint(operations, node.Monitoring.Read),
 
             // The short way makes no spans.
             Preparation = meters.Traces is null
                 ? new RequestPreparation(operationsFront, operations, new RequestCounts(RequestApi.Operations, meters), _sessions.Writes.Ledger)
                 : null,
-        }.HandleAsync)));
+        }.HandleAsync));
+        _operations.Use(SignInDocument.Before(operationsFront, Config.Authentication.Oidc, measured));
     }
 
     /// <summary>A first start hashes the administrator's password, which is slow by design, while the databases open.</summary>

@@ -75,7 +75,8 @@ internal sealed class MqttComposition(HarperConfig config)
         }
 
         Caller? CallerOf(StoredSession session) =>
-            session.User.Length > 0 ? authentication.Find(session.User)
+            session.Will?.Claims is { } claims ? authentication.Passes.FindAgain(session.User, claims)
+            : session.User.Length > 0 ? authentication.Find(session.User)
             : session.IsLocal && config.Authentication.AuthorizeLocal ? Authentication.Local
             : isOpen ? Anonymous().Caller : null;
     }

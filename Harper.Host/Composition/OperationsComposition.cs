@@ -25,6 +25,7 @@ using Harper.Host.Configuration;
 using Harper.Host.Schema;
 using Harper.Host.Security;
 using Harper.Host.Security.Sharing;
+using Harper.Host.Security.SignIn;
 using Harper.Host.Sql;
 using Microsoft.Extensions.Logging;
 
@@ -38,9 +39,8 @@ internal static class OperationsComposition
 
     public static (OperationDispatcher Operations, DataAccess Data) Create(
         HarperConfig config, HarperConfigLoader loader, NodeComposition node, SecurityComposition security, UserStore users, ITokenIssuer tokens,
-        ISessions sessions, SessionComposition moving, ILoggerFactory loggers, out ResumableJobs resumable, out ComponentsComposition components,
-        out AccountSharing sharing,
-        out BucketFeature bucket)
+        ISessions sessions, SessionComposition moving, ILoggerFactory loggers, Authentication authentication, out ResumableJobs resumable,
+        out ComponentsComposition components, out AccountSharing sharing, out BucketFeature bucket)
     {
         var databases = node.Running.Databases;
         var self = new NodeName(config.NodeName);
@@ -74,6 +74,8 @@ internal static class OperationsComposition
             IsDefault = config.Get<bool>(ConfigCatalogue.ReplicateUsers),
         };
         bucket = BucketComposition.Create(config, node, components.Store, nodeParts, loggers);
+        var signIn = new SignInOperations(authentication, users);
+        node.Cluster.AddAlarms(signIn.Alarms);
         var catalog = composed = new OperationCatalog(
         [
             .. DataFamilies.Create(databases, data),
@@ -82,6 +84,8 @@ internal static class OperationsComposition
                 writer => node.Cluster.WriteStatus(databases, writer), transfers, nodeParts, config.Get<bool>(ConfigCatalogue.OriginalSysInfo))
                 .Select(sharing.Around),
             sharing,
+            sharing.Around(new ApiKeyOperations(users, parts.Changes, node.Running.Services.Clock)),
+            signIn,
             new UploadOperations(new Uploads(RootFolder.SpoolOf(config), TimeProvider.System), new Workbooks(), new CsvHelperReader(),
                 databases, writes, node.Running.Jobs),
             new SqlOperation(data, sql),

@@ -205,6 +205,8 @@ public sealed record AuthenticationConfig
     public ImmutableArray<string> CookieDomains { get; init; } = [];
 
     public bool HashWithArgon2 { get; init; }
+
+    internal OidcConfig? Oidc { get; init; }
 }
 
 /// <summary>The section <c>logging</c>.</summary>

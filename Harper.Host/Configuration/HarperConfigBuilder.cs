@@ -40,7 +40,7 @@ internal static class HarperConfigBuilder
             Http = Http(values, Listen(HttpPort), Listen(HttpSecurePort), errors, warnings),
             Postgres = (Listen(PostgresPort), Listen(PostgresSecurePort)),
             Mqtt = MqttConfig.Read(values, Listen(MqttPort), Listen(MqttSecurePort), errors, warnings),
-            Authentication = Authentication(values),
+            Authentication = Authentication(values) with { Oidc = OidcConfig.Read(values, errors) },
             Logging = Logging(values),
             Storage = new StorageConfig
             {

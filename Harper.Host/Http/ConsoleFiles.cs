@@ -12,41 +12,42 @@ namespace Harper.Host.Http;
 /// </summary>
 internal static class ConsoleFiles
 {
-    /// <summary>The page runs only its own files, talks only to this node, and cannot turn text into markup or be framed.</summary>
+    /// <summary>The page runs only its own files, talks only to this node and its provider, and cannot turn text into markup or be framed.</summary>
     private const string Policy =
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; font-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; "
-        + "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; font-src 'self'; base-uri 'none'; form-action 'none'; "
+        + "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'; connect-src 'self'";
 
     private const string Page = "console/index.html";
 
     private static readonly ConcurrentDictionary<string, Content> Loaded = new();
 
     /// <summary>Answers a GET or HEAD; false if it asks for something else than the console.</summary>
-    public static async Task<bool> TryAnswerAsync(HttpContext context)
+    /// <param name="provider">The origins that the page calls to sign in; null: none.</param>
+    public static async Task<bool> TryAnswerAsync(HttpContext context, string? provider)
     {
         var (request, response) = (context.Request, context.Response);
         switch (request.Path.Value)
         {
             case "/" or "" when request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase):
                 response.Headers.Append(HeaderNames.Vary, HeaderNames.Accept);
-                return await TrySendAsync(context, Page).ConfigureAwait(false);
+                return await TrySendAsync(context, Page, provider).ConfigureAwait(false);
             case "/console" or "/console/" or "/" + Page:
                 // A relative address also holds behind a proxy that adds a prefix.
                 response.Redirect(request.Path.Value == "/console" ? "./" : "../");
                 return true;
             case { } path when path.StartsWith("/console/", StringComparison.Ordinal):
-                return await TrySendAsync(context, path[1..]).ConfigureAwait(false);
+                return await TrySendAsync(context, path[1..], null).ConfigureAwait(false);
             default:
                 return false;
         }
     }
 
-    private static async Task<bool> TrySendAsync(HttpContext context, string name)
+    private static async Task<bool> TrySendAsync(HttpContext context, string name, string? provider)
     {
         if (!typeof(ConsoleFiles).Assembly.GetManifestResourceNames().Contains(name)) return false;
         var content = Loaded.GetOrAdd(name, Load);
         var (response, headers) = (context.Response, context.Response.Headers);
-        headers.ContentSecurityPolicy = Policy;
+        headers.ContentSecurityPolicy = provider is null ? Policy : $"{Policy} {provider}";
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "no-referrer";
         // Browsers ask every time, so that a node of a new version shows its own console at once.

@@ -40,6 +40,9 @@ internal sealed partial class OperationsEndpoint(
 
     public bool ServesConsole { get; init; }
 
+    /// <summary>The provider by which the console signs in; null: it has none.</summary>
+    public Security.SignIn.ProviderKeys? Provider { get; init; }
+
     /// <summary>Null: the port has no <c>/metrics</c>.</summary>
     public MetricsEndpoint? Metrics { get; init; }
 
@@ -52,7 +55,7 @@ internal sealed partial class OperationsEndpoint(
         var request = context.Request;
         try
         {
-            if (ServesConsole && IsRead(request) && await ConsoleFiles.TryAnswerAsync(context).ConfigureAwait(false)) return;
+            if (ServesConsole && IsRead(request) && await ConsoleFiles.TryAnswerAsync(context, Provider?.Origins).ConfigureAwait(false)) return;
             if (request.Path.Value is "/" or "") await RootAsync(context, started).ConfigureAwait(false);
             else if (request.Path.Value == NamedRequest.RepeatPath && HttpMethods.IsPost(request.Method))
                 await OperationAsync(context, started).ConfigureAwait(false);

@@ -13,6 +13,9 @@ namespace Harper.Host.Http;
 /// <summary>Does what the operations port and the data port have in common: checks pages of other origins, and finds out who calls.</summary>
 internal sealed class RequestFront(CorsConfig cors, Authentication authentication, ClientCertificates? clients)
 {
+    /// <summary>Browsers can give a WebSocket no header, so its token may follow this as a subprotocol.</summary>
+    private const string BearerProtocol = "harper.bearer.";
+
     public required SessionTokens Sessions { get; init; }
 
     /// <inheritdoc cref="RequestSession.EnterAsync"/>
@@ -23,7 +26,18 @@ internal sealed class RequestFront(CorsConfig cors, Authentication authenticatio
     {
         started = Stopwatch.GetTimestamp();
         context.Response.Headers.Server = "Harper";
+        if (context.Request.Headers is { SecWebSocketProtocol.Count: > 0 } headers) TakeBearer(headers);
         return Cors.Answer(context, cors);
+    }
+
+    private static void TakeBearer(IHeaderDictionary headers)
+    {
+        var offered = headers.GetCommaSeparatedValues("Sec-WebSocket-Protocol");
+        if (Array.Find(offered, name => name.StartsWith(BearerProtocol, StringComparison.Ordinal)) is not { } bearer) return;
+        headers.Authorization = $"Bearer {bearer[BearerProtocol.Length..]}";
+
+        // A browser wants one of its protocols back, so the token stays if it is the only one.
+        if (offered.Length > 1) headers.SecWebSocketProtocol = string.Join(", ", offered.Where(name => name != bearer));
     }
 
     /// <summary>

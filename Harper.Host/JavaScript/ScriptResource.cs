@@ -87,13 +87,13 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
 
     private ScriptCall CallOf(string method, ResourceRequest request, object? body)
     {
-        var (caller, target) = (request.Data.Caller, request.Target);
+        var (caller, user, target) = (request.Data.Caller, services.Passes.NameOf(request.Data.Caller), request.Target);
         // One text crosses into the isolate much faster than many. HTTP allows no line break in any of its parts.
         var head = new StringBuilder(256).Append(method).Append('\n').Append(target.Rest is null ? "" : "/").Append(target.Rest)
             .Append(target.Query.Length == 0 ? "" : "?").Append(target.Query).Append('\n').Append(request.Address);
         foreach (var (name, value) in request.Headers) head.Append('\n').Append(name).Append('\n').Append(value.ToString());
         return new ScriptCall(
-            "request", Path, head.ToString(), caller.User, caller.SuperUser, body, Calls.AskerCalls.AskerOf(caller, services)) { Request = request };
+            "request", Path, head.ToString(), user, caller.SuperUser, body, Calls.AskerCalls.AskerOf(caller, services)) { Request = request };
     }
 
     /// <summary>JSON as text, for the content types that hold values; otherwise the bytes.</summary>

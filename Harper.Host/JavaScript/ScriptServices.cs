@@ -15,7 +15,12 @@ internal sealed record ScriptServices(
     /// <summary>The code itself, which may use every table: it decides what its callers may do.</summary>
     public static readonly Caller Code = new(null, SuperUser: true);
 
+    public PassNames Passes { get; } = new();
+
     /// <summary>A user with the rights that its role has now; nobody if it is unknown or inactive.</summary>
+    /// <exception cref="Core.Operations.OperationError">401: the name is that of a pass which no longer holds.</exception>
     public Caller CallerOf(string user) =>
-        user.Length > 0 && Users.Find(user) is { Active: true } account && Users.FindRole(account.Role) is { } role ? new Caller(user, role.IsSuperUser) { Role = role.Allows } : Caller.Nobody;
+        Passes.Find(user) is { } caller ? caller.Pass!.Holds() ? caller : throw LastingRights.Lost()
+        : user.Length > 0 && Users.Find(user) is { Active: true, IsKey: false } account && Users.FindRole(account.Role) is { } role
+            ? new Caller(user, role.IsSuperUser) { Role = role.Allows } : Caller.Nobody;
 }

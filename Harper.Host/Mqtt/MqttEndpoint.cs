@@ -5,6 +5,7 @@ using System.Text;
 using Harper.Actors.Mqtt;
 using Harper.Actors.Operations;
 using Harper.Core.Operations;
+using Harper.Core.SignIn;
 using Harper.Host.Http;
 using Harper.Host.Http.Sockets;
 using Harper.Host.Security;
@@ -77,17 +78,34 @@ internal sealed class MqttEndpoint(
 
     private static string[] Offered(HttpRequest request) => request.Headers.GetCommaSeparatedValues("Sec-WebSocket-Protocol");
 
+    /// <summary>A token or a key may stand as the password, beside any name. A user's password may have that form too.</summary>
+    private static async ValueTask<(Caller, string? Header)> FirstAcceptedAsync(string? user, byte[] password, Func<string?, ValueTask<Caller>> identify)
+    {
+        var basic = string.IsNullOrEmpty(user) ? null : $"Basic {Convert.ToBase64String([.. Encoding.UTF8.GetBytes($"{user}:"), .. password])}";
+        if (Encoding.UTF8.GetString(password) is var token && !Authentication.IsToken(token)) return await WithAsync(basic).ConfigureAwait(false);
+        try
+        {
+            return await WithAsync($"Bearer {token}").ConfigureAwait(false);
+        }
+        catch (OperationError refusal) when (basic is not null && refusal.Message == TokenRefusal.Invalid)
+        {
+            return await WithAsync(basic).ConfigureAwait(false);
+        }
+
+        async ValueTask<(Caller, string?)> WithAsync(string? header) => (await identify(header).ConfigureAwait(false), header);
+    }
+
     /// <param name="identify">Takes the name and the password as a header of HTTP, or null.</param>
     /// <param name="isChecked">The connection has shown a token or a certificate, which may end before it does.</param>
     private async ValueTask<MqttLogIn> LogInAsync(string? user, byte[]? password, Func<string?, ValueTask<Caller>> identify, bool isChecked)
     {
-        var header = string.IsNullOrEmpty(user) ? null : $"Basic {Convert.ToBase64String([.. Encoding.UTF8.GetBytes($"{user}:"), .. password ?? []])}";
-        var caller = await identify(header).ConfigureAwait(false);
+        var (caller, header) = await FirstAcceptedAsync(user, password ?? [], identify).ConfigureAwait(false);
         if (caller.IsNobody) return anonymous?.Invoke() ?? throw new OperationError(401, "Must login");
         var hasRights = authentication.RightsOf(caller);
 
         // The password may have changed while it was verified, and the rights above are watched only from now on.
         if (!await HoldsAsync().ConfigureAwait(false)) throw new OperationError(401, "Login failed");
+        isChecked |= caller.Pass is null && Authentication.TokenOf(header ?? "") is not null;
         return new MqttLogIn(caller, hasRights, isChecked ? HoldsAsync : null);
 
         async ValueTask<bool> HoldsAsync()

@@ -5,8 +5,10 @@ using Harper.Actors.Peers;
 using Harper.Actors.Users;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
+using Harper.Core.SignIn;
 using Harper.Host.Configuration;
 using Harper.Host.Logging;
+using Harper.Host.Security.SignIn;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Host.Security;
@@ -16,15 +18,17 @@ namespace Harper.Host.Security;
 /// 401. For passwords and tokens they have the original's texts, which do not say whether a user exists.
 /// </summary>
 internal sealed class Authentication(
-    UserStore users, ITokenIssuer tokens, ISessions sessions, AuthenticationConfig config, ILogger<Authentication> log) : IPeerCredentials
+    UserStore users, ITokenIssuer tokens, ISessions sessions, Passes passes, AuthenticationConfig config, ILogger<Authentication> log) : IPeerCredentials
 {
-    private const int MaxHeaderChars = 16 * 1024;
+    public const int MaxHeaderChars = 16 * 1024;
     private const int MaxLoggedChars = 250;
 
     /// <summary>The caller who is super_user without a name: on the domain socket, and from this machine if the operator allows it.</summary>
     public static readonly Caller Local = new(null, SuperUser: true);
 
     private readonly RecentLogIns _recent = new(config.CacheTtl);
+
+    public Passes Passes => passes;
 
     /// <summary>Identifies an HTTP caller.</summary>
     /// <param name="remote">Null for the domain socket, whose callers are super_user.</param>
@@ -48,7 +52,7 @@ internal sealed class Authentication(
     }
 
     /// <summary>A user with the rights that it has now; null: it is gone, or not active.</summary>
-    public Caller? Find(string username) => users.Find(username) is { Active: true } account ? CallerOf(account) : null;
+    public Caller? Find(string username) => users.Find(username) is { Active: true, IsKey: false } account ? CallerOf(account) : null;
 
     /// <inheritdoc cref="LastingRights"/>
     public Func<bool> RightsOf(Caller caller) => LastingRights.Of(users, sessions, caller);
@@ -61,7 +65,8 @@ internal sealed class Authentication(
     {
         try
         {
-            return await FromHeaderAsync(authorization, cancellation).ConfigureAwait(false);
+            // Such a socket would outlast a pass.
+            return await FromHeaderAsync(authorization, cancellation).ConfigureAwait(false) is { Pass: null } user ? user : null;
         }
         catch (OperationError refused) when (refused.Status is 401 or 403)
         {
@@ -80,10 +85,14 @@ internal sealed class Authentication(
             : null;
     }
 
+    /// <summary>Whether a password has the form of a token or a key.</summary>
+    public static bool IsToken(string password) => (TokenOf(password) == password && password.AsSpan().Count('.') == 2) || ApiKey.UserOf(password) is not null;
+
     private async ValueTask<Caller> FromHeaderAsync(string header, CancellationToken cancellation)
     {
         if (header.Length > MaxHeaderChars) throw new OperationError(401, "Login failed");
-        if (TokenOf(header) is { } token) return await FromTokenAsync(header, token).ConfigureAwait(false);
+        if (TokenOf(header) is { } token)
+            return await FromPassAsync(header, token, cancellation).ConfigureAwait(false) ?? await FromTokenAsync(header, token).ConfigureAwait(false);
         if (header.Trim().Equals("Bearer", StringComparison.OrdinalIgnoreCase)) throw new OperationError(401, "invalid token");
         if (!header.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)) throw new OperationError(401, "Must login");
         var (username, password) = ReadBasic(header.AsSpan("Basic ".Length).Trim());
@@ -97,6 +106,27 @@ internal sealed class Authentication(
         if (config.LogSuccessful) log.Log(LogLevel.Information, LogSeverity.Notify, "User {Username} logged in", username);
         else _recent.Add(header, caller, () => users.IsAt(version));
         return caller;
+    }
+
+    /// <summary>Null: the token is neither a provider's nor a key.</summary>
+    private async ValueTask<Caller?> FromPassAsync(string header, string token, CancellationToken cancellation)
+    {
+        try
+        {
+            if (passes.Recall(token) is not { } caller)
+            {
+                if (tokens.IsStillValid(token) || await passes.ReadAsync(token, cancellation).ConfigureAwait(false) is not { } read) return null;
+                caller = read;
+                if (config.LogSuccessful) log.Log(LogLevel.Information, LogSeverity.Notify, "User {Username} logged in", caller.User);
+            }
+            _recent.Add(header, caller, caller.Pass!.Holds);
+            return caller;
+        }
+        catch (TokenRefusal refusal)
+        {
+            if (passes.Refused.Note(passes.NameIn(token), refusal.Message) is { Name: { } name } noted) Refused(name, noted.Reason);
+            throw refusal.Answer;
+        }
     }
 
     /// <summary>A token is valid while its user exists, is active, and has the password for which the token was issued.</summary>
@@ -119,7 +149,8 @@ internal sealed class Authentication(
 
     private Caller FromCertificate(string username)
     {
-        if (users.Find(username) is not { } account) throw Refused(username, $"The client certificate stands for '{username}', who is no user of this node");
+        if (users.Find(username) is not { IsKey: false } account)
+            throw Refused(username, $"The client certificate stands for '{username}', who is no user of this node");
         if (!account.Active) throw Refused(username, "Cannot complete request: User is inactive");
         return CallerOf(account);
     }

@@ -7,14 +7,14 @@ namespace Harper.Host.Security;
 /// <summary>The log-in of a connection that has only a name and a password, where a token may stand as the password. Both are judged as over HTTP.</summary>
 internal sealed class PasswordLogIn(Authentication authentication, string user, string password)
 {
-    private readonly bool _isToken = Authentication.TokenOf(password) == password && password.AsSpan().Count('.') == 2;
+    private readonly bool _isToken = Authentication.IsToken(password);
     private (Caller Caller, Func<bool> HasRights)? _known;
 
     /// <inheritdoc cref="Actors.Postgres.PgLogIn"/>
     public async ValueTask<Caller> CallerAsync()
     {
         if (_known is not var (caller, hasRights) || !hasRights()) hasRights = authentication.RightsOf(caller = await IdentifyAsync().ConfigureAwait(false));
-        else if (!_isToken) return caller;
+        else if (!_isToken || caller.Pass is not null) return caller;
 
         // A token may have ended. A password may have changed while it was verified, and the rights are watched only from then on.
         await IdentifyAsync().ConfigureAwait(false);

@@ -48,7 +48,7 @@ internal sealed class SeedProof(IUserStore users, PasswordAlgorithm algorithm, F
     {
         var query = context.Request.Query;
         var (name, nonce, proof) = ($"{query["user"]}", $"{query["nonce"]}", $"{query["proof"]}");
-        var hash = users.Find(name) is { Active: true } user && users.FindRole(user.Role) is { IsSuperUser: true } ? user.PasswordHash
+        var hash = users.Find(name) is { Active: true, IsKey: false } user && users.FindRole(user.Role) is { IsSuperUser: true } ? user.PasswordHash
             : PasswordHasher.Recipe(algorithm, Convert.FromHexString(Sign(_decoy.Value, name))) + _decoy.Value;
         if (proof.Length == 0)
         {

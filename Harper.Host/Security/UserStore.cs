@@ -81,7 +81,7 @@ internal sealed class UserStore(IDatabaseDirectory databases, PasswordVerifier v
 
     public async ValueTask<bool> VerifyAsync(UserAccount? account, string password, CancellationToken cancellation = default)
     {
-        if (!await verifier.VerifyAsync(account?.PasswordHash, password, cancellation).ConfigureAwait(false)) return false;
+        if (!await verifier.VerifyAsync(account is { IsKey: false } ? account.PasswordHash : null, password, cancellation).ConfigureAwait(false)) return false;
         if (verifier.IsOutdated(account!.PasswordHash)) await UpgradeAsync(account, password, cancellation).ConfigureAwait(false);
         return true;
     }

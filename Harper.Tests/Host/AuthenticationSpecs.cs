@@ -147,7 +147,7 @@ public sealed class AuthenticationSpecs : IDisposable
 
     private Authentication Create(bool authorizeLocal) => new(
         _users, new JwtTokens(_keys, TimeSpan.FromDays(1), TimeSpan.FromDays(30), TimeProvider.System),
-        new SessionStore(_databases, enabled: true, TimeSpan.FromDays(1), new FixedClock()),
+        new SessionStore(_databases, enabled: true, TimeSpan.FromDays(1), new FixedClock()), new(_users, provider: null, new FixedClock()),
         new AuthenticationConfig { AuthorizeLocal = authorizeLocal, CacheTtl = TimeSpan.FromSeconds(30), LogFailed = false, LogSuccessful = false },
         NullLogger<Authentication>.Instance);
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Harper.Actors.Databases;
+using Harper.Core.Time;
 using Harper.Host.Composition;
 using Harper.Host.Configuration;
 
@@ -17,6 +18,8 @@ internal sealed class LocalNode : TestNode
     public LocalNode(string address, params (string Key, string Value)[] environment)
         : base(address) => _environment = HostProcess.EnvironmentOf(this, environment);
 
+    public IClock Clock { get; init; } = new SystemClock();
+
     public override bool IsRunning => _host is { IsFaulted: false };
 
     public HarperHost Running => _host!.Result;
@@ -33,7 +36,7 @@ internal sealed class LocalNode : TestNode
             var output = TextWriter.Synchronized(new Lines(Keep));
             try
             {
-                return await HarperHost.StartAsync(new HarperConfigLoader(_environment, arguments), output, output, default);
+                return await HarperHost.StartAsync(new HarperConfigLoader(_environment, arguments) { Clock = Clock }, output, output, default);
             }
             catch (Exception failure)
             {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Harper.Core.SignIn;
 
 namespace Harper.Actors.Users;
 
@@ -18,6 +19,9 @@ public sealed record UserAccount(
     /// under (R-OPS-12). It is made from the salted hash, so it does not help to guess the password.
     /// </summary>
     public string Credential => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(PasswordHash)).AsSpan(0, 8));
+
+    /// <summary>The account is a program's key, and has no password.</summary>
+    internal bool IsKey => ApiKey.IsStored(PasswordHash) && Username.StartsWith(ApiKey.UserPrefix, StringComparison.Ordinal);
 
     /// <summary>The form in which a refresh token is stored.</summary>
     public static string HashToken(string token) => Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(token)));

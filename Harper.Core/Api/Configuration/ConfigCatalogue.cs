@@ -137,6 +137,52 @@ public static class ConfigCatalogue
     public static readonly ConfigKey HashFunction = Add(new("authentication.hashFunction", Choice) { Default = "sha256", Choices = ["sha256", "argon2id", "md5"], Says = "How new passwords are kept. No new one is kept with `md5`: it means `sha256`" });
     public static readonly ConfigKey CookieDomains = Add(new("authentication.cookie.domains", Texts) { Says = "Domains whose pages share a session's cookie" });
     public static readonly ConfigKey CookieExpires = Add(new("authentication.cookie.expires", Duration) { Default = "30d", Says = "How long a session holds" });
+    internal static readonly ConfigKey OidcIssuer = Add(new("authentication.oidc.issuer", Text)
+    {
+        Says = "The URL of the provider whose tokens this node takes: [sign-in.md](../guides/sign-in.md). Not in the original",
+    });
+    internal static readonly ConfigKey OidcAudience = Add(new("authentication.oidc.audience", Text)
+    {
+        Says = "What the provider's tokens must have as `aud`",
+    });
+    internal static readonly ConfigKey OidcRoles = Add(new("authentication.oidc.roles", Anything)
+    {
+        Says = "A list of `{value, role}`. The first value that the claim has gives the role, and a token without any is refused",
+    });
+    internal static readonly ConfigKey OidcRoleClaim = Add(new("authentication.oidc.roleClaim", Texts)
+    {
+        Default = "[roles]",
+        Says = "The claim that decides the role: its name, a path with dots, or the names that lead to it",
+    });
+    internal static readonly ConfigKey OidcUserClaim = Add(new("authentication.oidc.userClaim", Text)
+    {
+        Default = "sub",
+        Says = "The claim that names the user. People must not be able to choose it",
+    });
+    internal static readonly ConfigKey OidcAlgorithms = Add(new("authentication.oidc.algorithms", Texts)
+    {
+        Says = "The only algorithms of signatures that count. Without it: RS, PS and ES, each with 256, 384 or 512",
+    });
+    internal static readonly ConfigKey OidcRefreshInterval = Add(new("authentication.oidc.refreshInterval", Milliseconds)
+    {
+        Default = "60000",
+        Min = 1000,
+        Max = Day,
+        Says = "How often the provider's keys are fetched, and so how long a withdrawn one still counts",
+    });
+    internal static readonly ConfigKey OidcClientId = Add(new("authentication.oidc.clientId", Text)
+    {
+        Says = "The public client as which the console and other pages send people to the provider",
+    });
+    internal static readonly ConfigKey OidcScope = Add(new("authentication.oidc.scope", Text)
+    {
+        Default = "openid profile offline_access",
+        Says = "The scopes that such pages ask for",
+    });
+    internal static readonly ConfigKey OidcParameters = Add(new("authentication.oidc.parameters", Anything)
+    {
+        Says = "What else such pages send to the provider, such as `{audience: shop}`",
+    });
 
     public static readonly ConfigKey LoggingLevel = Add(new("logging.level", Choice) { Default = "warn", Choices = ["trace", "debug", "info", "warn", "error", "fatal", "notify"], SetByNodes = true, Says = "What is logged: this level and those after it" });
     internal static readonly ConfigKey ApplicationLevel = Add(new("logging.applicationLevel", Choice)

@@ -63,7 +63,8 @@ internal sealed record StoredSession(string Client, string Node, string User, do
 internal sealed record SentWill(string Topic, double Version, string Place);
 
 /// <param name="Packet">The will as a PUBLISH of MQTT 5.</param>
-internal sealed record StoredWill(byte[] Packet, uint DelaySeconds);
+/// <param name="Claims">Those of the client's token or key, as JSON; null: it is a stored user, or did not log in.</param>
+internal sealed record StoredWill(byte[] Packet, uint DelaySeconds, string? Claims = null);
 
 /// <summary>What a session keeps between its connections. It holds no message: those are read from the log.</summary>
 internal sealed record SessionState

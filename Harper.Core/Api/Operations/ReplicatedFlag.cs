@@ -43,5 +43,9 @@ internal static class ReplicatedFlag
         (ChangesAccounts(operation) || operation is "drop_database" or "drop_table" or "drop_attribute" or "create_index" or "drop_index")
         && !fields.Flag(Name);
 
-    public static bool ChangesAccounts(string operation) => operation is "add_user" or "alter_user" or "drop_user" or "add_role" or "alter_role" or "drop_role";
+    public static bool ChangesAccounts(string operation) =>
+        ChangesKeys(operation) || operation is "add_user" or "alter_user" or "drop_user" or "add_role" or "alter_role" or "drop_role";
+
+    /// <summary>These are for all nodes unless the call says otherwise.</summary>
+    public static bool ChangesKeys(string operation) => operation is "create_api_key" or "drop_api_key";
 }

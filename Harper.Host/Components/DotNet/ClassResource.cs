@@ -79,7 +79,10 @@ internal sealed class ClassResource : IResource
         var current = scope.ServiceProvider.GetRequiredService<CallScope>();
         current.Caller = _declared.AsSuperUser ? caller with { SuperUser = true } : caller;
         // After its deadline the request's connection may carry the headers of another request.
-        var call = current.Call = new ResourceCall(caller.User, caller.SuperUser, name => cancellation.IsCancellationRequested ? null : request.Header(name));
+        var call = current.Call = new ResourceCall(caller.User, caller.SuperUser, name => cancellation.IsCancellationRequested ? null : request.Header(name))
+        {
+            Claims = caller.Claims,
+        };
         var answer = await method.CallAsync(scope.ServiceProvider.GetRequiredService(_type), arguments).ConfigureAwait(false) switch
         {
             null => method.HasResult ? ResourceAnswer.Missing : ResourceAnswer.Done,

@@ -19,6 +19,7 @@ internal sealed class LogInWatch(Caller caller, Func<bool> hasRights, Func<Value
     public ValueTask CheckAsync()
     {
         if (!hasRights()) throw LastingRights.Lost();
+        if (caller.Pass is not null) return default;
         return isToken || Environment.TickCount64 >= _identifyAt ? IdentifyAsync() : default;
     }
 

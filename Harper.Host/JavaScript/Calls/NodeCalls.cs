@@ -56,9 +56,13 @@ internal sealed class NodeCalls(ApplicationSource source, ScriptServices service
         return null;
     }
 
-    private string? User(string name) => services.Users.Find(name) is { } account && services.Users.FindRole(account.Role) is { } role
-        ? JsonSerializer.Serialize(new { username = account.Username, active = account.Active, role = new { id = role.Id, role = role.Name, permission = role.Permission } })
-        : null;
+    private string? User(string name) => services.Passes.Find(name) is { User: { } username } caller && RoleOf(caller.Pass!.Role) is { } given
+        ? JsonSerializer.Serialize(new { username, active = true, role = given, claims = caller.Claims, pass = name[..^username.Length] })
+        : services.Users.Find(name) is { IsKey: false } account && RoleOf(account.Role) is { } role
+            ? JsonSerializer.Serialize(new { username = account.Username, active = account.Active, role })
+            : null;
+
+    private object? RoleOf(string id) => services.Users.FindRole(id) is { } role ? new { id = role.Id, role = role.Name, permission = role.Permission } : null;
 
     private async Task<object?> VerifyAsync(string name, string password)
     {

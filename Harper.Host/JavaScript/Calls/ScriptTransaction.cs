@@ -41,9 +41,10 @@ internal sealed class ScriptTransaction(ScriptServices services, RuleBinding? of
     public Snapshot Hold(string? user)
     {
         if (user is null) return (_ofCode ??= SnapshotOf(ScriptServices.Code)).Hold();
-        if (_ofUser?.Session.Caller.User == user) return _ofUser.Hold();
+        if (_ofUser is not null && services.Passes.NameOf(_ofUser.Session.Caller) == user) return _ofUser.Hold();
+        var caller = services.CallerOf(user);
         _ofUser?.Dispose();
-        return (_ofUser = SnapshotOf(services.CallerOf(user))).Hold();
+        return (_ofUser = SnapshotOf(caller)).Hold();
     }
 
     private Snapshot SnapshotOf(Actors.Operations.Caller caller) =>

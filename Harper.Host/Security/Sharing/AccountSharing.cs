@@ -63,16 +63,16 @@ internal sealed class AccountSharing : IOperationFamily
 
     /// <summary>Returns any other family as it is.</summary>
     public IOperationFamily Around(IOperationFamily family) =>
-        family is UserOperations or RoleOperations ? new Family([.. family.Entries.Select(Around)]) : family;
+        family is UserOperations or RoleOperations or ApiKeyOperations ? new Family([.. family.Entries.Select(Around)]) : family;
 
     private OperationEntry Around(OperationEntry entry) => !ReplicatedFlag.ChangesAccounts(entry.Name) ? entry : entry with
     {
         ReadsReplicated = true,
-        Run = (call, cancellation) => IsForAll(call.Fields) ? RunOnAllAsync(call, cancellation) : entry.Run(call, cancellation),
+        Run = (call, cancellation) => IsForAll(call.Operation, call.Fields) ? RunOnAllAsync(call, cancellation) : entry.Run(call, cancellation),
     };
 
-    private bool IsForAll(OperationFields fields) =>
-        fields.Has(ReplicatedFlag.Name) && !fields.IsNull(ReplicatedFlag.Name) ? fields.Flag(ReplicatedFlag.Name) : IsDefault;
+    private bool IsForAll(string operation, OperationFields fields) => fields.Has(ReplicatedFlag.Name) && !fields.IsNull(ReplicatedFlag.Name)
+        ? fields.Flag(ReplicatedFlag.Name) : IsDefault || ReplicatedFlag.ChangesKeys(operation);
 
     private async ValueTask<OperationAnswer> AnswerAsync(OperationCall call, CancellationToken cancellation)
     {
@@ -96,6 +96,7 @@ internal sealed class AccountSharing : IOperationFamily
     }
 
     private IEnumerable<OperationEntry> EntriesOver(IUserStore store) => new UserOperations(store, _parts.Changes).Entries
+        .Concat(new ApiKeyOperations(store, _parts.Changes, _node.Running.Services.Clock).Entries)
         .Concat(new RoleOperations(store, _parts.Changes, _node.Running.Databases, _parts.IsOperation).Entries);
 
     /// <summary>The actor has a timer, so a node starts it only when it has something to offer.</summary>

@@ -14,6 +14,8 @@ internal sealed class SharingUserStore(IUserStore users, SharedAccountTable tabl
     /// <summary>Null: the call has changed nothing.</summary>
     public SharedAccount? Changed { get; private set; }
 
+    private bool Adds => call.Operation is "add_user" or "add_role" or "create_api_key";
+
     public UserAccount? Find(string username) => users.Find(username);
 
     public IReadOnlyList<UserAccount> List() => users.List();
@@ -50,8 +52,8 @@ internal sealed class SharingUserStore(IUserStore users, SharedAccountTable tabl
     /// <summary>Only the fields that the call names are for all nodes, so that locking a user out does not give it this node's password everywhere.</summary>
     private SharedAccount Set(AccountKind kind, string name, params (string Name, object Value)[] fields) => Change(kind, name, (change, stamp) => change with
     {
-        Added = call.Operation is "add_user" or "add_role" ? stamp : default,
-        Fields = change.Fields.AddRange(fields.Where(field => call.Fields.Has(field.Name) && !call.Fields.IsNull(field.Name))
+        Added = Adds ? stamp : default,
+        Fields = change.Fields.AddRange(fields.Where(field => Adds || (call.Fields.Has(field.Name) && !call.Fields.IsNull(field.Name)))
             .Select(field => KeyValuePair.Create(field.Name, new SharedField(stamp, JsonSerializer.SerializeToElement(field.Value))))),
     });
 

@@ -93,13 +93,14 @@ internal static class ClientConnection
         // A will that would be refused later is refused now, while the client can hear it.
         if (will is not null && await RefusalOfAsync(broker, logIn, client, will).ConfigureAwait(false) is { } refusal)
             will = refusal.IsLasting && Bridges.IsNotice(will.Topic) ? null : throw refusal;
+        var claims = logIn.Caller.Pass is null ? null : logIn.Caller.Claims?.GetRawText() ?? "{}";
         return new StoredSession(client, broker.Self.Value, logIn.Caller.User ?? "", broker.Clock.NowMs)
         {
             IsConnected = true,
             BeganClean = connect.CleanSession,
             IsLocal = logIn.Caller is { User: null, SuperUser: true },
             ExpirySeconds = Math.Min(expiry, broker.Limits.SessionExpiry),
-            Will = will is null ? null : new StoredWill(PacketCodec.Store(will), connect.WillDelayInterval),
+            Will = will is null ? null : new StoredWill(PacketCodec.Store(will), connect.WillDelayInterval, claims),
         };
     }
 

@@ -27,7 +27,8 @@ internal static class SessionOpening
     public static async Task<(SessionKeeper Keeper, bool IsResumed)> OpenAsync(MqttBroker broker, StoredSession session, bool isAssigned)
     {
         if (!isAssigned) await SettleAsync(broker, session).ConfigureAwait(false);
-        var presence = new Presence(session.Client, session.User) { WillBytes = session.Will is { } will ? will.Packet.Length + WillOverhead : 0 };
+        var willBytes = session.Will is { } will ? will.Packet.Length + (2 * (will.Claims?.Length ?? 0)) + WillOverhead : 0;
+        var presence = new Presence(session.Client, session.User) { WillBytes = willBytes };
         var before = broker.Claim(presence);
         var keeper = new SessionKeeper(broker, presence);
         try

@@ -48,8 +48,10 @@ public sealed class RoleOperations(IUserStore users, UserChanges changes, IDatab
         return await changes.RunAsync(async () =>
         {
             var role = users.FindRole(id) ?? throw OperationError.NotFound("Role not found");
-            if (users.List().Any(account => account.Role == id))
+            if (users.List().Any(account => account.Role == id && !account.IsKey))
                 throw new OperationError(409, $"Cannot drop role {role.Name} as it has active user(s) tied to this role");
+            if (users.List().FirstOrDefault(account => account.Role == id) is { } key)
+                throw new OperationError(409, $"Cannot drop role {role.Name} as {key.Username} has it: see drop_api_key");
             await users.RemoveRoleAsync(id, cancellation).ConfigureAwait(false);
             return OperationAnswer.Message($"{role.Name} successfully deleted");
         }, cancellation).ConfigureAwait(false);

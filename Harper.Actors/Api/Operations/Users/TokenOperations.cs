@@ -94,13 +94,15 @@ public sealed class TokenOperations(IUserStore users, UserChanges changes, IToke
     private UserAccount OfCaller(Caller caller)
     {
         if (caller.Acting) throw OperationError.Forbidden("Who acts for another user cannot get tokens");
+        if (caller.Pass is not null) throw OperationError.Forbidden("A key or a provider's token is not exchanged for other tokens: send it with each call");
         var account = caller.User is { } user ? users.Find(user) : caller is { SuperUser: true, Node: null } ? FirstAdministrator() : null;
         return account is { Active: true } ? account : throw new OperationError(401, "Must login");
     }
 
     /// <summary>Stands for the super_user without a name, who calls from the node's own machine.</summary>
     private UserAccount? FirstAdministrator() =>
-        users.List().Where(account => account.Active && users.FindRole(account.Role)?.IsSuperUser is true).MinBy(account => account.CreatedTime);
+        users.List().Where(account => account is { Active: true, IsKey: false } && users.FindRole(account.Role)?.IsSuperUser is true)
+            .MinBy(account => account.CreatedTime);
 
     private static OperationError Invalid() => new(401, "invalid token");
 }

@@ -33,7 +33,7 @@ public sealed class UserChanges : IDisposable
     /// <exception cref="OperationError">409: no other active super_user would be left.</exception>
     public void RequireAnotherSuperUser(IUserStore users, Func<UserAccount, bool> leaves, string what)
     {
-        bool IsSuperUser(UserAccount account) => account.Active && users.FindRole(account.Role)?.IsSuperUser is true;
+        bool IsSuperUser(UserAccount account) => account is { Active: true, IsKey: false } && users.FindRole(account.Role)?.IsSuperUser is true;
         var supers = users.List().Where(IsSuperUser).ToList();
         if (supers.Any(leaves) && supers.All(leaves))
             throw new OperationError(409, $"Cannot {what}: no active user with a 'super_user' role would be left. Add another one first");

@@ -8,16 +8,34 @@ internal static class UserJson
 {
     public static void Write(Utf8JsonWriter writer, UserAccount account, UserRole? role)
     {
+        Begin(writer, account.Username, account.Active, role);
+        WriteTimes(writer, account.CreatedTime, account.UpdatedTime);
+        writer.WriteEndObject();
+    }
+
+    /// <summary>Writes a caller who has a <see cref="Pass"/>.</summary>
+    public static void Write(Utf8JsonWriter writer, Caller caller, UserRole? role)
+    {
+        Begin(writer, caller.User, true, role);
+        if (caller.Pass!.Ends is { } ends) writer.WriteNumber("expires", ends.ToUnixTimeMilliseconds());
+        if (caller.Claims is { } claims)
+        {
+            writer.WritePropertyName("claims");
+            claims.WriteTo(writer);
+        }
+        writer.WriteEndObject();
+    }
+
+    private static void Begin(Utf8JsonWriter writer, string? username, bool isActive, UserRole? role)
+    {
         writer.WriteStartObject();
-        writer.WriteString("username", account.Username);
-        writer.WriteBoolean("active", account.Active);
+        writer.WriteString("username", username);
+        writer.WriteBoolean("active", isActive);
         if (role is not null)
         {
             writer.WritePropertyName("role");
             Write(writer, role);
         }
-        WriteTimes(writer, account.CreatedTime, account.UpdatedTime);
-        writer.WriteEndObject();
     }
 
     public static void Write(Utf8JsonWriter writer, UserRole role)

@@ -13,7 +13,7 @@ public sealed class UserOperations(IUserStore users, UserChanges changes) : IOpe
         OperationEntry.Of("alter_user", OperationAccess.SuperUser, AlterUserArguments.Parse, AlterAsync),
         OperationEntry.Of("drop_user", OperationAccess.SuperUser, ParseUsername, DropAsync),
         OperationEntry.Of("list_users", OperationAccess.SuperUser, _ => 0, (_, _, _) => List()),
-        OperationEntry.Of("user_info", OperationAccess.Anyone, call => call.Caller.User, (user, _, _) => Info(user)),
+        OperationEntry.Of("user_info", OperationAccess.Anyone, call => call.Caller, (caller, _, _) => Info(caller)),
     ];
 
     private static string ParseUsername(OperationCall call) =>
@@ -46,6 +46,7 @@ public sealed class UserOperations(IUserStore users, UserChanges changes) : IOpe
             var role = arguments.Role is null ? null : users.FindRole(arguments.Role);
             if (arguments.Role is not null && role is null) throw OperationError.NotFound($"Update failed.  Requested '{arguments.Role}' role not found.");
             if (users.Find(arguments.Username) is not { } account) return Updated(arguments.Username, false);
+            if (account.IsKey && hash is not null) throw OperationError.Bad("A key has no password: drop it, and create another");
             if (arguments.Active is false || role is { IsSuperUser: false })
                 changes.RequireAnotherSuperUser(users, other => other.Username == account.Username, $"change {account.Username}");
             await users.SaveAsync(account with
@@ -72,13 +73,15 @@ public sealed class UserOperations(IUserStore users, UserChanges changes) : IOpe
     private ValueTask<OperationAnswer> List() => ValueTask.FromResult(new OperationAnswer(200, writer =>
     {
         writer.WriteStartArray();
-        foreach (var account in users.List()) UserJson.Write(writer, account, users.FindRole(account.Role));
+        foreach (var account in users.List().Where(account => !account.IsKey)) UserJson.Write(writer, account, users.FindRole(account.Role));
         writer.WriteEndArray();
     }));
 
-    private ValueTask<OperationAnswer> Info(string? username)
+    private ValueTask<OperationAnswer> Info(Caller caller)
     {
-        if (username is null || users.Find(username) is not { } account) throw OperationError.NotFound("user not found");
+        if (caller.Pass is { } pass && !(caller.Acting && users.Find(caller.User!) is not null))
+            return ValueTask.FromResult(new OperationAnswer(200, writer => UserJson.Write(writer, caller, users.FindRole(pass.Role))));
+        if (caller.User is not { } username || users.Find(username) is not { } account) throw OperationError.NotFound("user not found");
         return ValueTask.FromResult(new OperationAnswer(200, writer => UserJson.Write(writer, account, users.FindRole(account.Role))));
     }
 

@@ -46,6 +46,25 @@ internal static class NodePages
           + replicated
           > {"id": "builder"}
         list_roles: Lists the roles.
+        create_api_key: Makes a key for a program, and shows it this once.
+          name! text letters, digits, dots, hyphens and underscores
+          role! text the role that limits it
+          expires_in any how long it holds: seconds, or a text such as 90d; without it, until it is dropped
+          claims object what rules by row find under $claims
+          replicated boolean false: on this node alone
+          > {"name": "billing", "role": "super_user", "expires_in": "90d"}
+        list_api_keys: Lists the keys of programs, without their secrets.
+        drop_api_key: Withdraws the key of a program.
+          + key
+          replicated boolean false: on this node alone
+          > {"name": "billing"}
+        explain_token: Says whom a token or a key lets in, or why it is refused.
+          token! text the token or the key
+          > {"token": "..."}
+        sign_in_status: Shows the provider's keys, and the tokens that were refused last.
+          refresh boolean true: fetches the keys first, so that a withdrawn one stops now
+          + replicated
+          > {"refresh": true}
         create_authentication_tokens: Gives a token for calls, and one to refresh it.
           + login
           expires_in any how long the token holds: seconds, or a text such as 1d

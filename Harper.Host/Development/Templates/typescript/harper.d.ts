@@ -6,6 +6,8 @@ declare module 'harper' {
   export interface User {
     username: string;
     role: { id: string; role: string; permission: Attributes };
+    /** Those of the token from the provider, or of the API key. */
+    claims?: Attributes | null;
   }
 
   export interface Condition {

@@ -14,6 +14,8 @@ const CHECK = Symbol('check');
 const ADMITTED = Symbol('admitted');
 
 const isSuperUser = (user) => user?.role?.permission?.super_user === true;
+/** The name by which the host knows a user: see PassNames.cs. */
+const nameOf = (user) => (user?.claims === undefined ? '' : (user.pass ?? '')) + (user?.username ?? '');
 const isNewForm = (instance) => instance.constructor.loadAsInstance === false;
 
 class Resource {
@@ -119,4 +121,4 @@ function changeWith(Class, method, [first, second, third]) {
 	return change(Class, method, method === 'post' ? {} : (first[Class.primaryKey] ?? {}), second, [first]);
 }
 
-module.exports = { Resource, LOAD, CHECK, ADMITTED, isSuperUser, isNewForm, missingMethod };
+module.exports = { Resource, LOAD, CHECK, ADMITTED, isSuperUser, nameOf, isNewForm, missingMethod };

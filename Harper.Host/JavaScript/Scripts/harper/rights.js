@@ -1,5 +1,5 @@
 // What a role allows on a table. The numbers are those of Grants.cs.
-const { ADMITTED, isSuperUser } = require('harper/resource');
+const { ADMITTED, isSuperUser, nameOf } = require('harper/resource');
 
 const [READ, INSERT, UPDATE, DELETE] = [1, 2, 4, 8];
 
@@ -9,13 +9,13 @@ const grantsOf = (store, username) => JSON.parse(host.grants(store.database, sto
 function allows(instance, store, user, right, data) {
 	if (isSuperUser(user)) return true;
 	if (!user?.username) return false;
-	const { table, attributes } = grantsOf(store, user.username);
+	const { table, attributes } = grantsOf(store, nameOf(user));
 	if (!(table & right)) return false;
 	// A message that is no object has no attributes that could be allowed.
 	if (attributes && instance.getContext()?.method === 'PUBLISH' && (!data || typeof data !== 'object' || Array.isArray(data))) return false;
 	if (attributes && Object.keys(data ?? {}).some((name) => name !== store.primaryKey && !(attributes[name] & right))) return false;
 	const admitted = instance.getContext()?.[ADMITTED];
-	if (admitted?.instance === instance) Object.assign(admitted, { reader: table & READ ? user.username : undefined, attributes });
+	if (admitted?.instance === instance) Object.assign(admitted, { reader: table & READ ? nameOf(user) : undefined, attributes });
 	return true;
 }
 
@@ -38,7 +38,7 @@ function reachesForbidden(store, context, { select, conditions, sort, property }
 	const reaches = ({ derived }) => derived.some(({ name, database, table }) => {
 		if (!table || !names.has(name) || seen.has(`${database}/${table}`)) return false;
 		seen.add(`${database}/${table}`);
-		const grants = grantsOf({ database, name: table }, context.user?.username ?? '');
+		const grants = grantsOf({ database, name: table }, nameOf(context.user));
 		return !(grants.table & READ) || grants.attributes !== null || reaches(JSON.parse(host.table(database, table) ?? '{"derived":[]}'));
 	});
 	return reaches(store);

@@ -34,7 +34,7 @@ const server = {
 	async operation(body, given, authorize) {
 		const context = contextOf(given);
 		const wished = WRITES.includes(body?.operation) && wishesOf(context) ? { ...wishesOf(context), ...body } : body;
-		const [status, answer] = decode(await host.operation(encodeOperation(wished), authorize ? (context.user?.username ?? '') : undefined));
+		const [status, answer] = decode(await host.operation(encodeOperation(wished), authorize ? require('harper/resource').nameOf(context.user) : undefined));
 		context.transaction?.resetReadSnapshot();
 		if (status >= 400) throw new HarperError(status, String(answer.error));
 		return answer;

@@ -1,0 +1,66 @@
+using System.Collections.Immutable;
+using Harper.Core.Configuration;
+using Harper.Core.Outside;
+using Harper.Core.SignIn;
+using static Harper.Core.Configuration.ConfigCatalogue;
+
+namespace Harper.Host.Configuration;
+
+/// <summary>The section <c>authentication.oidc</c>: the provider whose tokens this node takes.</summary>
+internal sealed record OidcConfig(string Issuer, string Audience, ClaimRules Rules, ImmutableArray<string> Algorithms, TimeSpan RefreshInterval)
+{
+    private static readonly ImmutableArray<string> Asymmetric = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
+
+    public string? ClientId { get; init; }
+
+    public required string Scope { get; init; }
+
+    /// <summary>What pages add when they send people to the provider.</summary>
+    public required Dictionary<string, string> Parameters { get; init; }
+
+    /// <summary>Null: no provider is named.</summary>
+    public static OidcConfig? Read(ConfigValues values, List<string> errors)
+    {
+        var (issuer, audience, roles) = (values.Get<string>(OidcIssuer), values.Get<string>(OidcAudience), NodeOf(OidcRoles));
+        if (issuer is null && audience is null && roles is null && !values.IsSet(OidcClientId)) return null;
+        var (algorithms, claim) = (values.Get<ImmutableArray<string>?>(OidcAlgorithms) ?? Asymmetric, values.Get<ImmutableArray<string>>(OidcRoleClaim));
+        var rules = new ClaimRules(values.Get<string>(OidcUserClaim)!, claim, roles is ConfigNode.List list ? [.. list.Items.Select(RoleOf)] : []);
+        var parameters = (NodeOf(OidcParameters) ?? ConfigNode.Map.Empty) as ConfigNode.Map;
+        Demand(OidcIssuer, issuer is not null && IsSafe(issuer) && !issuer.AsSpan().ContainsAny('?', '#') && !issuer.Contains("/.well-known/"),
+            "the https: URL that the provider's tokens have as 'iss'; http: only on this machine");
+        Demand(OidcAudience, !string.IsNullOrEmpty(audience), "what tokens for this cluster have as 'aud'");
+        Demand(OidcRoles, !rules.Roles.IsEmpty && !rules.Roles.Contains(default), "a list such as [{value: staff, role: reader}]");
+        Demand(OidcRoleClaim, !claim.IsEmpty, "the name of a claim, or the names that lead to it");
+        Demand(OidcAlgorithms, !algorithms.IsEmpty && algorithms.All(Asymmetric.Contains), $"a list out of {string.Join(", ", Asymmetric)}");
+        Demand(OidcParameters, parameters?.Entries.All(entry => entry.Value is ConfigNode.Scalar) == true, "names with texts, such as {audience: shop}");
+        return new OidcConfig(issuer ?? "", audience ?? "", rules, algorithms, values.Get<TimeSpan>(OidcRefreshInterval))
+        {
+            ClientId = values.Get<string>(OidcClientId),
+            Scope = values.Get<string>(OidcScope)!,
+            Parameters = (parameters?.Entries ?? []).ToDictionary(entry => entry.Key, entry => TextOf(entry.Value) ?? ""),
+        };
+
+        ConfigNode? NodeOf(ConfigKey key) => values.NodeOf(key) switch
+        {
+            ConfigNode.Scalar { Text: ['[' or '{', ..] quoted } => YamlText.ParseValue(quoted),
+            { IsNullScalar: false } node => node,
+            _ => null,
+        };
+
+        void Demand(ConfigKey key, bool holds, string allowed)
+        {
+            if (holds) return;
+            var found = NodeOf(key) is { } node ? $"'{node.Display()}' ({values.SourceOf(key)})" : "missing";
+            errors.Add($"{key.Path} is {found}; allowed is {allowed}");
+        }
+    }
+
+    /// <summary>Whoever can answer for such a URL can sign in as anybody.</summary>
+    public static bool IsSafe(string url) => OutboundPolicy.ProblemOf(url) is null && new Uri(url) is { Scheme: "https" } or { IsLoopback: true };
+
+    private static (string Value, string Role) RoleOf(ConfigNode item) =>
+        item is ConfigNode.Map { Entries.Length: 2 } map && (TextOf(map.Find("value")), TextOf(map.Find("role"))) is ({ } value, { } role)
+            ? (value, role) : default;
+
+    private static string? TextOf(ConfigNode? node) => node is ConfigNode.Scalar { IsNull: false, Text: { Length: > 0 } text } ? text : null;
+}
