@@ -28,6 +28,10 @@ public sealed class LargeJoinSpecs
             ("shop p WHERE NOT EXISTS (SELECT * FROM sale s WHERE s.shop = p.id AND s.id < 90)", 10),
             ("shop p WHERE NOT EXISTS (SELECT * FROM sale s WHERE s.shop = p.id AND CAST(s.id AS INT) < 90)", 10),
             ("shop p WHERE (SELECT COUNT(*) FROM sale s WHERE s.shop = p.id AND s.id < 90) = 0", 10),
+            ("shop p WHERE (SELECT COUNT(*) FROM sale s WHERE s.shop = p.id AND s.id < 90 GROUP BY s.shop) IS NULL", 10),
+            ("shop p WHERE (SELECT MAX(s.id) - s.shop FROM sale s WHERE s.shop = p.id AND s.id < 230 GROUP BY s.shop HAVING COUNT(*) = 2) = 100", 70),
+            ("shop p WHERE EXISTS (SELECT 1 FROM sale s WHERE s.shop = p.id AND s.id < 130 GROUP BY s.shop HAVING COUNT(*) > 1)", 30),
+            ("shop p WHERE NOT EXISTS (SELECT SUM(n) FROM sale s WHERE s.shop = p.id AND s.id < 90 GROUP BY s.shop HAVING SUM(n) = 1)", 70),
         ])
         {
             var steps = (await sql.CallAsync($"EXPLAIN ANALYZE SELECT COUNT(*) FROM {from}")).Body!.AsArray();

@@ -76,8 +76,9 @@ internal sealed class StatementDice(int seed)
     {
         var (from, own) = From([], 0);
         var (rows, not) = ($"{from} WHERE {Tie(own, outer)}{(OneIn(6) ? $" AND {Asking(own)}" : "")}", Any("", "NOT "));
-        return _random.Next(6) switch
+        return _random.Next(7) switch
         {
+            6 => $"{not}EXISTS {OneGroup(from, own, outer)}",
             0 or 1 => $"{not}EXISTS (SELECT * {rows})",
             2 => $"{Column(outer)} {not}IN (SELECT {Column(own)} {Any(rows, $"{from} WHERE {Condition(own, 0)}")})",
             3 => $"(+{Column(outer)}, +{Column(outer)}) {not}IN (SELECT {Column(own)}, {Column(own)} {rows})",
@@ -88,12 +89,19 @@ internal sealed class StatementDice(int seed)
     private string Looked(string[] outer)
     {
         var (from, own) = From([], 0);
-        return _random.Next(4) switch
+        return _random.Next(5) switch
         {
+            4 => OneGroup(from, own, outer),
             0 => $"(SELECT COALESCE(k.y, 7) FROM {Any(Tables)} k WHERE k.id = {Column(outer)})",
             1 => $"(SELECT {Column(own)} {from} WHERE {Tie(own, outer)} ORDER BY {Column(own)} DESC, 1 LIMIT 1)",
             _ => $"(SELECT {Aggregate(own, 0)}{Any("", $" + {Column(outer)}")} {from} WHERE {Tie(own, outer)})",
         };
+    }
+
+    private string OneGroup(string from, string[] own, string[] outer)
+    {
+        var (key, having) = (Column(own), Any("", " HAVING COUNT(*) > 1", $" HAVING {Aggregate(own, 0)} < {Any("3", Column(outer))}"));
+        return $"(SELECT {Any(key, Aggregate(own, 0))} {from} WHERE {key} = {Column(outer)}{Any("", $" AND ({Tie(own, outer)})")} GROUP BY {key}{having})";
     }
 
     private string With()

@@ -17,6 +17,8 @@ internal static class SqlNesting
             3 => $"id NOT IN (SELECT id FROM {table} EXCEPT SELECT id FROM ({Keys()} UNION ALL {Keys()}) twice)",
             4 => $"id = ANY (SELECT id FROM (SELECT id, COUNT(*) FILTER (WHERE {condition()}) OVER (PARTITION BY id) AS hits FROM {table}) t WHERE hits = 1)",
             5 => $"id IN (WITH RECURSIVE found AS ({Keys()} UNION SELECT id FROM found JOIN {table} USING (id)) SELECT id FROM found)",
+            6 when query.Spelling % 2 == 1 =>
+                $"(SELECT COUNT(*) FROM {table} same WHERE same.id = {table}.id AND {condition()} GROUP BY same.id HAVING COUNT(*) < 2) = 1",
             6 => $"(SELECT COUNT(*) FROM {table} same WHERE same.id = {table}.id AND {condition()}) = 1",
             _ => condition(),
         };

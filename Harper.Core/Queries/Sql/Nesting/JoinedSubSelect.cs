@@ -34,7 +34,7 @@ internal sealed class JoinedSubSelect
     private Expression[] Computed =>
     [
         .. Conditions.Split(_inner.Where), .. _inner.Binder.Tables.Select(table => table.On).OfType<Expression>(),
-        .. _inner.Order.Select(term => term.Value), .. InnerAggregates.Select(call => call.Arguments[0]),
+        .. _inner.Order.Select(term => term.Value), .. InnerAggregates.Select(call => call.Arguments[0]), .. Conditions.Split(_inner.Having),
 
         // A single value is computed where the sub-select stood. But the constants that it compares for no rows are computed with the plan.
         .. _sub.Query.Kind != SubQueryKind.Value ? Values : Values.SelectMany(value => value.Parts()).Where(part => part is Call { IsComparison: true }),
@@ -44,10 +44,13 @@ internal sealed class JoinedSubSelect
 
     private IEnumerable<Expression> Values => _sub.Query.Kind == SubQueryKind.Exists ? [] : _inner.Items.Select(item => item.Value);
 
-    private IEnumerable<Call> InnerAggregates => Values.SelectMany(value => value.Parts()).OfType<Call>().Where(Aggregates.Is);
+    private IEnumerable<Call> InnerAggregates =>
+        Values.Concat(Conditions.Split(_inner.Having)).SelectMany(value => value.Parts()).OfType<Call>().Where(Aggregates.Is);
 
     /// <summary>The compared values are a part of the key.</summary>
     private bool IsIn => !_isNegated && _sub.Query is { Kind: SubQueryKind.Any, Sign: "=" } && Values.All(OuterTies.IsFixed);
+
+    private bool AlwaysHasRow => _inner is { IsGrouped: true, Keys: [] };
 
     private bool IsUnique => _inner.Binder.Tables is [{ Rows: null } only]
         && _ties.Equal.Exists(pair => pair.Inner is Field inner && inner.Name == only.Definition.PrimaryKey);
@@ -57,7 +60,7 @@ internal sealed class JoinedSubSelect
     /// <param name="number">Its place among the tables of the outer SELECT.</param>
     public static JoinedSubSelect? Of(Call call, bool isNegated, int number, ColumnBinder outer) =>
         call.Detail is SubSelect { ComparesPlainly: true, Rows: SelectSource { Select: { } inner } }
-        && inner is { Binder.Tables.Length: > 0, JoinsUseOuter: false, HasWindows: false, Keys: [], Having: null, Offset: 0 }
+        && inner is { Binder.Tables.Length: > 0, JoinsUseOuter: false, HasWindows: false, Offset: 0 }
         && new JoinedSubSelect(call, inner, isNegated, number, outer) is var joined && joined.IsPossible() ? joined : null;
 
     /// <returns>The join, what stands in place of the sub-select, and how many rows it has for all keys.</returns>
@@ -98,15 +101,24 @@ internal sealed class JoinedSubSelect
         if (outside.Any(part => part is Call { Detail: not (null or OuterValue) } || Formulas.IsRandom(part))) return false;
         if (_inner.Shown.SelectMany(value => value.Parts()).Any(part => part is Call { Detail: SubSelect })) return false;
         if (_ties.Equal.Count == 0 && !IsIn) return false;
+        if (_inner is not { Keys: [], Having: null }) return HasOneGroup() && InnerAggregates.All(IsSmall) && ComparesNoColumn();
         if (_sub.Query.Kind != SubQueryKind.Value) return !_inner.IsGrouped && (_inner.Limit is null || _sub.Query.Kind == SubQueryKind.Exists);
         if (_inner.IsGrouped) return _ties.Varying.Count == 0 && InnerAggregates.All(IsSmall);
 
-        // A constant takes the type of a column, which the slot of a join does not have.
-        return _inner.Items[0].Value.Parts().All(part => part is not Call { IsComparison: true } test || !test.Arguments.Any(side => side is Field))
+        return ComparesNoColumn()
             && (IsUnique || (_inner is { Limit: 1, Distinct: false } && _inner.Order.TrueForAll(term => OuterTies.IsFixed(term.Value))));
 
         static bool IsSmall(Call call) => OuterTies.IsFixed(call) && (Aggregates.Merging(call) is not null || call.Name is Postgres.PgAggregates.ExactSum);
     }
+
+    /// <summary>It is grouped by what must equal the outer row, so its group is one of those that the join makes anyway.</summary>
+    private bool HasOneGroup() => _sub.Query.Kind != SubQueryKind.Any && _ties.Varying.Count == 0 && _inner is { Keys: [_, ..], Order: [] }
+        && _inner.Keys.TrueForAll(key => key is Field && _ties.Equal.Exists(pair => pair.Inner.IsSameAs(key)))
+        && Conditions.Split(_inner.Having).All(OuterTies.IsFixed);
+
+    /// <summary>A constant takes the type of a column, which the slot of a join does not have.</summary>
+    private bool ComparesNoColumn() =>
+        Values.SelectMany(value => value.Parts()).All(part => part is not Call { IsComparison: true } test || !test.Arguments.Any(side => side is Field));
 
     private (BoundTable Table, double Rows) TableOf(List<Expression> grouping)
     {
@@ -115,6 +127,7 @@ internal sealed class JoinedSubSelect
         {
             Names = [.. _columns.Select(column => column.Outer.Name)],
             Keys = grouping,
+            Having = _inner.Having,
             IsGrouped = grouping.Count > 0,
             Order = isOrdered ? _inner.Order : [],
             IgnoresOrder = !isOrdered,
@@ -128,7 +141,7 @@ internal sealed class JoinedSubSelect
     }
 
     /// <summary>The value for an outer row without a partner. COUNT is 0 then, for example, and not null.</summary>
-    private Expression OfNoRows() => !_inner.IsGrouped ? new Literal(_call.At, null) : Outside(_inner.Items[0].Value.Replace(part => part switch
+    private Expression OfNoRows() => !AlwaysHasRow ? new Literal(_call.At, null) : Outside(_inner.Items[0].Value.Replace(part => part switch
     {
         Call call when Aggregates.Is(call) => new Literal(call.At, Aggregates.Of(call, Run)().Result()) { Time = call.Time },
         Field => new Literal(part.At, null),
