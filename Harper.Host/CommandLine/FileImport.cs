@@ -113,7 +113,7 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
         Say(Terminal.Printable($"{name}: {Terminal.Counted(Count(found, "records"), "record")} in {found.Member("format")}{sheets}"));
         var preview = found.GetProperty("preview").EnumerateArray().ToList();
         var declared = (!IsUntyped && found.TryGetProperty("attributes", out var attributes) ? attributes.EnumerateArray().ToList() : [])
-            .ToDictionary(attribute => attribute.Member("name").Text()!, attribute => attribute.Member("type").Text());
+            .ToDictionary(attribute => attribute.Member("name").Text()!, attribute => attribute.Member(Core.Schema.UncheckedTypes.Field).Text());
         TextTable.Write([.. found.GetProperty("columns").EnumerateArray().Select(column => RowOf(column, preview, declared))], output, null);
         foreach (var note in found.Member("notes").Texts()) Say("note: " + Terminal.Printable(WithFlags(note)));
     }

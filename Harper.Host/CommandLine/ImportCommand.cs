@@ -20,7 +20,7 @@ internal static class ImportCommand
         var database = new Option<string?>("--database") { Description = TableChoice.DatabaseMeaning };
         var key = new Option<string?>("--key") { Description = "The key of a new table; without it, a column id or the first, if its values differ" };
         var dry = new Option<bool>("--dry-run") { Description = "Only show what the file holds" };
-        var untyped = new Option<bool>("--no-types") { Description = "A new table declares no types, and so takes any value in any column" };
+        var untyped = new Option<bool>("--no-types") { Description = "A new table declares no types" };
         var command = new Command("import", "Load a file of this machine into a table of any node.") { file, table, database, key, dry, untyped };
         foreach (var field in Fields)
         {

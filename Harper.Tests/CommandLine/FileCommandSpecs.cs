@@ -26,18 +26,23 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
     public async Task A_new_table_should_declare_the_types_that_were_found_and_take_further_files(bool isUntyped, string types)
     {
         var table = $"found_{isUntyped}";
-        foreach (var text in (string[])["id,zip,n,ok,list\n1,01067,1.5,true,[1]\n2,10001,N/A,false,[]\n", "id,zip,n,more\n3,25988,N/A,x\n4,25989,2,y\n"])
+        foreach (var text in (string[])["id,zip,n,ok,list\n1,01067,1.5,true,[1]\n2,10001,N/A,false,[]\n", "id,zip,n,more\n3,25988,N/A,x\n4,25989,many,y\n"])
         {
             var (code, said) = await fixture.RunAsync((node, output) => new FileImport(node, output, new ProgressLine(null)) { IsUntyped = isUntyped }
                 .RunAsync(fixture.Write("found.csv", text), TableChoice.Of(table, null), null, [], default));
             Assert.True(code == 0, said);
             if (said.Contains("Made table")) Assert.Matches($"id +│ {(isUntyped ? "Float" : "Long")} ", said);
+            else Assert.Equal(isUntyped ? "" : "zip n", string.Join(' ', Regex.Matches(said, @"(?<=')\w+(?=' is read as)")));
         }
 
         var described = await fixture.Node.DoAsync($$"""{"operation": "describe_table", "table": "{{table}}"}""");
         Assert.Equal(types.Split(' ').Order(),
-            described["attributes"]!.AsArray().Select(one => $"{one!["attribute"]}:{one["type"]}").Where(one => one[0] != '_').Order());
-        Assert.Equal($$"""[{"zip":{{(isUntyped ? "25988" : "\"25988\"")}},"n":null}]""", await fixture.SelectAsync($"SELECT zip, n FROM {table} WHERE id = 3"));
+            described["attributes"]!.AsArray().Select(one => $"{one!["attribute"]}:{one["unchecked_type"]}").Where(one => one[0] != '_').Order());
+
+        // The types refuse and convert nothing, so a script that imports and then writes stores what it always did.
+        await fixture.Node.DoAsync($$"""{"operation": "insert", "table": "{{table}}", "records": [{"id": "x", "zip": 1, "n": "2"}]}""");
+        Assert.Equal("""[{"zip":"10001","n":null},{"zip":25989,"n":"many"},{"zip":1,"n":"2"}]""",
+            await fixture.SelectAsync($"SELECT zip, n FROM {table} WHERE id IN (2, 4, 'x') ORDER BY id"));
     }
 
     [Theory]
@@ -138,8 +143,7 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
         await ImportAsync(path);
         var again = await fixture.SelectAsync("SELECT id, version, part, word, land, n FROM parts_again");
         Assert.Equal(Records, Regex.Unescape(again));
-        await fixture.Node.DoAsync("""{"operation": "drop_table", "table": "parts_again"}""");
-        await ImportAsync(path, options: new() { ["quotes"] = "any" });
+        await ImportAsync(path, options: new() { ["action"] = "upsert", ["quotes"] = "any" });
         Assert.Equal("""[{"part":-12},{"part":-12}]""", await fixture.SelectAsync("SELECT part FROM parts_again"));
     }
 

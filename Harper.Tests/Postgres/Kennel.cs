@@ -37,8 +37,10 @@ public sealed class Kennel : IAsyncLifetime
             indexed = one[^1] == '*',
             unique = one[^1] == '=',
         });
-        return node.CallAsync(
-            $$"""{"operation": "create_table", "table": "{{table}}", "primary_key": "id", {{more}} "attributes": {{JsonSerializer.Serialize(declared)}}}""");
+
+        // A dynamic table gets its types as from an import.
+        var list = JsonSerializer.Serialize(declared).Replace("\"type\"", more.Contains("dynamic") ? "\"unchecked_type\"" : "\"type\"");
+        return node.CallAsync($$"""{"operation": "create_table", "table": "{{table}}", "primary_key": "id", {{more}} "attributes": {{list}}}""");
     }
 
     internal static async Task CreateAsync(TestNode node, string more)

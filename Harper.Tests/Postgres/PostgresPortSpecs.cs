@@ -16,10 +16,20 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     private readonly LocalNode _node = kennel.Node;
 
     [Fact]
-    public async Task Npgsql_with_Dapper_should_list_read_and_write_inside_TLS()
+    public Task Npgsql_with_Dapper_should_list_read_and_write_inside_TLS() => UseDapperAsync(_node);
+
+    [LongRunFact]
+    [StartsProcesses]
+    public async Task Npgsql_with_Dapper_should_do_the_same_with_a_process()
     {
-        await Kennel.CreateAsync(_node, "Visit", "id:ID dogName:String cost:Float at:Date scan:Bytes notes:[String] total:BigInt");
-        await using var db = await Kennel.OpenAsync(_node.Address, "Port=5433;SSL Mode=Require");
+        await using var node = new HostProcess(Loopback.TakePrefix() + ".1", ("POSTGRES_SECUREPORT", "5433"));
+        await UseDapperAsync(await node.StartAndWaitAsync());
+    }
+
+    private static async Task UseDapperAsync(TestNode node)
+    {
+        await Kennel.CreateAsync(node, "Visit", "id:ID dogName:String cost:Float at:Date scan:Bytes notes:[String] total:BigInt");
+        await using var db = await Kennel.OpenAsync(node.Address, "Port=5433;SSL Mode=Require");
         Assert.Single((await db.GetSchemaAsync("Tables")).Select("table_name = 'Visit'"));
         Assert.Equal(7, (await db.GetSchemaAsync("Columns", [null, null, "Visit"])).Rows.Count);
         var at = DateTime.UnixEpoch.AddMilliseconds(5);
@@ -37,8 +47,8 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
             await copy.CompleteAsync();
         }
 
-        Assert.Equal("""[{"n":3.25}]""", await OverHttpAsync("SELECT SUM(cost) AS n FROM Visit"));
-        Assert.Equal("""[{"data_type":"bytea"}]""", await OverHttpAsync("SELECT data_type FROM information_schema.columns WHERE column_name = 'scan'"));
+        Assert.Equal("""[{"n":3.25}]""", await OverHttpAsync(node, "SELECT SUM(cost) AS n FROM Visit"));
+        Assert.Equal("""[{"data_type":"bytea"}]""", await OverHttpAsync(node, "SELECT data_type FROM information_schema.columns WHERE column_name = 'scan'"));
     }
 
     [Fact]
@@ -195,6 +205,9 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
 
     [Theory]
     [InlineData("grouped", "SELECT count(*) FROM grouped GROUP BY n")]
+    [InlineData("kept", "SELECT count(*) FROM kept GROUP BY n HAVING count(*) > 1")]
+    [InlineData("once", "SELECT DISTINCT n FROM once ORDER BY n LIMIT 1")]
+    [InlineData("running", "SELECT count(n) OVER () FROM running")]
     [InlineData("sorted", "SELECT id FROM sorted WHERE id > 1000 ORDER BY n")]
     [InlineData("joined", "SELECT count(b.n) FROM dog a LEFT JOIN joined b ON b.id = a.id + 1049 WHERE a.id = 1")]
     [InlineData("beside", "SELECT count(n) FROM beside, generate_series(id, id) g WHERE id > 1000")]
@@ -208,6 +221,43 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Equal("7|0", await RowsAsync(probe, $"SELECT count(*), count(n) FROM dog a LEFT JOIN {table} b ON b.n = -a.id WHERE a.id < 8"));
         await OverHttpAsync($"UPDATE {table} SET n = @[700] WHERE id = 1050");
         Assert.Equal("error 22000; ready I", await probe.AskAsync(sql));
+    }
+
+    [Fact]
+    public async Task A_summary_should_find_the_misfits_that_its_condition_leaves_out_and_run_on_the_holders()
+    {
+        var prefix = Loopback.TakePrefix();
+        await using LocalNode asked = new(prefix + ".1", ("POSTGRES_PORT", "5432")), other = new(prefix + ".2");
+        await Task.WhenAll(StartAsync(asked, "Int"), StartAsync(other, "Any"));
+        var authorization = new { username = "admin", password = SecuredNode.Password };
+        await asked.CallAsync(new { operation = "add_node", url = $"ws://{other.Address}:9933", authorization });
+        await asked.CallAsync(new { operation = "set_residency", table = "t", replicateTo = 1 });
+        await Wait.UntilAsync(() => TableOf(asked, "t")!.IsRouted && TableOf(other, "t")!.IsRouted, "the table is routed");
+        using var probe = await LogInAsync(asked.Address);
+        await other.CallAsync(new { operation = "insert", table = "t", records = Enumerable.Range(1, 100).Select(id => new { id, n = id % 10 }) });
+        await Wait.UntilAsync(async () => await RowsAsync(probe, "SELECT count(*) FROM t") == "100", "the holders have the records");
+        const string Sum = "SELECT sum(n) FROM t WHERE n < 3";
+        Assert.Contains("grouped on the replicas", await RowsAsync(probe, "EXPLAIN SELECT sum(a.n) FROM t a JOIN (VALUES (1)) b (n) USING (n)"));
+        foreach (var misfit in (object[])[true, 4.5, "1"])
+        {
+            await SetAsync(1, "30; SELECT 1");
+            await SetAsync(misfit, "error 22000");
+        }
+
+        await Kennel.CreateAsync(asked, "found", "id:Long n:Date", "\"dynamic\": true,");
+        await Wait.UntilAsync(() => TableOf(other, "found")?.Find("n") is { Type: null, ShownType: "Date" }, "the peer has the unchecked type");
+
+        async Task SetAsync(object n, string answer)
+        {
+            await other.CallAsync(new { operation = "upsert", table = "t", records = new[] { new { id = 1, n } } });
+            await Wait.UntilAsync(
+                async () => await probe.AskAsync(Sum) is var now && !now.Contains("29") ? now.Contains(answer) : throw new InvalidOperationException(now),
+                $"{n} gives {answer}", seen: () => probe.Complaint);
+        }
+
+        static Harper.Core.Schema.TableDefinition? TableOf(LocalNode node, string name) => node.Databases.Find(new("data"))!.Engine.Catalog.Find(new(name));
+
+        static async Task StartAsync(LocalNode node, string type) => await Kennel.CreateAsync(await node.StartAndWaitAsync(), "t", $"id:Int n:{type}");
     }
 
     [Fact]
@@ -264,6 +314,12 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         })
             Assert.Equal((sql, $"error {state}; ready I"), (sql, await probe.AskAsync(sql)));
         Assert.Contains("column \"qty\" must appear in the GROUP BY clause", probe.Complaint);
+        await Kennel.CreateAsync(_node, "land", "id:String qty:Float*", "\"dynamic\": true,");
+        Assert.Equal("INSERT 0 1; error 23502; ready I", await probe.AskAsync("INSERT INTO sale (qty) VALUES (1); INSERT INTO land (qty) VALUES (1)"));
+        await OverHttpAsync("INSERT INTO sale (id, qty) VALUES (4, 'many')");
+        Assert.Equal("error 22000; ready I", await probe.AskAsync("SELECT sum(qty) FROM sale"));
+        await _node.CallAsync(Writing.WritingNode.Declaring("type sale @table { id: Long @primaryKey  qty: String }").Deployment("sale"));
+        Assert.Equal("3; 1.5; 1; many", await RowsAsync(probe, "SELECT qty FROM sale ORDER BY id"));
     }
 
     [Theory]
@@ -382,5 +438,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         (await probe.AskAsync(sql)).Split("; ") is [_, .. var rows, _, _] ? string.Join("; ", rows)
             : throw new InvalidOperationException($"{sql}: {probe.Complaint}");
 
-    private async Task<string> OverHttpAsync(string sql) => (await _node.CallAsync(new { operation = "sql", sql })).GetRawText();
+    private Task<string> OverHttpAsync(string sql) => OverHttpAsync(_node, sql);
+
+    private static async Task<string> OverHttpAsync(TestNode node, string sql) => (await node.CallAsync(new { operation = "sql", sql })).GetRawText();
 }

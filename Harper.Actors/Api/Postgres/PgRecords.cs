@@ -111,6 +111,11 @@ internal sealed class PgRecords(
         data.Write(access, WriteMode.Insert, null, JsonOf(plan.Inserted!.Zip(row).Where(pair => pair.Second is not null || pair.First.Name != _key)),
             WriteCondition.New);
         var writes = data.WritesTo(access);
+
+        // Without a checked type a generated key is a large number, which would not fit these columns.
+        if (writes[^1].KeyOrigin != KeyOrigin.Given
+            && _table.Find(_key) is { Attribute.Unchecked: UncheckedType.String or UncheckedType.Int or UncheckedType.Boolean or UncheckedType.Date } key)
+            throw key.Missing();
         return (writes[^1], writes.NameOf(writes.Count - 1).Sent, plan.Change is null ? [] : Held(row));
     }
 

@@ -79,7 +79,6 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
     public CellRules Typed(CellRules rules, FrozenSet<string> textNulls)
     {
         if (Column.Type is not (null or "Any") || Column.IsTold || (Values == 0 && !HasMissing)) return rules;
-        if (Column.Found != ColumnKind.Any) return rules with { Kind = Column.Found, Nulls = Column.Found == ColumnKind.String ? textNulls : rules.Nulls };
         if (IsNumeric && Unclear(rules).Count == 0 && _colliding.Count == 0) return rules with { Kind = ColumnKind.Float };
         // Beside a few booleans or lists, words such as None are more likely names than missing values.
         var isMostlyValues = Values > _missing.Count;

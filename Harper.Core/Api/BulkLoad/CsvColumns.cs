@@ -15,9 +15,6 @@ public readonly record struct CsvColumn(string? Name, string? Type, bool IsLeftO
 
     /// <summary>The caller named the type, so the load checks the cells itself.</summary>
     internal bool IsTold { get; init; }
-
-    /// <summary>The type that an import has found and declared. The cells are read as they were then, with the same words for missing values.</summary>
-    internal ColumnKind Found { get; init; }
 }
 
 /// <summary>The columns of a CSV file, read from its header. Names are checked, and a repeated name gets a number.</summary>
@@ -88,16 +85,6 @@ public sealed class CsvColumns
         return new CsvColumns(columns.DrainToImmutable(), notes.DrainToImmutable()) { SecondLine = unnamed.SecondLine };
     }
 
-    /// <summary>Marks the types that an import has declared. Only a load that surveys its file heeds <see cref="CsvColumn.Found"/>.</summary>
-    internal CsvColumns WithFoundTypes(TableDefinition? table)
-    {
-        return table is { SchemaDefined: false } ? new CsvColumns([.. All.Select(Marked)], Notes) { SecondLine = SecondLine } : this;
-
-        CsvColumn Marked(CsvColumn column) =>
-            KindOf(column.Type) is not ColumnKind.Any and var kind && table.Find(column.Name!) is { Born: 0, Assigned: AssignedTime.None }
-                ? column with { Type = null, Found = kind } : column;
-    }
-
     /// <summary>The columns with the types that the caller named.</summary>
     /// <exception cref="OperationError">400: a name is no column, or a type contradicts the declared one.</exception>
     internal CsvColumns WithTypes(LoadOptions options)
@@ -153,9 +140,6 @@ public sealed class CsvColumns
         if (other.Length > 0 && (one.EndsWith(other, StringComparison.Ordinal) || one.StartsWith(other, StringComparison.Ordinal))) return 1;
         return other.Length > 3 && one.Length == other.Length && one.Zip(other).Count(pair => pair.First != pair.Second) == 1 ? 2 : 3;
     }
-
-    private static ColumnKind KindOf(string? type) =>
-        type switch { "String" => ColumnKind.String, "Float" or "Long" => ColumnKind.Float, "Boolean" => ColumnKind.Boolean, _ => ColumnKind.Any };
 
     private static string Letters(string name) => string.Concat(name.Where(char.IsLetterOrDigit)).ToUpperInvariant();
 

@@ -25,6 +25,6 @@ public sealed record CsvHeader(CsvLayout Layout, CsvRow Row, CsvColumns Columns,
         var unnamed = Array.Exists(names, string.IsNullOrWhiteSpace)
             ? UnnamedColumns.Of(names, [.. search.Rows(sample, isWhole, layout).Skip(layout.RowsAbove + 1)])
             : UnnamedColumns.None;
-        return new CsvHeader(layout, rows[^1], CsvColumns.Read(names, table, options, unnamed).WithFoundTypes(table), [.. above]);
+        return new CsvHeader(layout, rows[^1], CsvColumns.Read(names, table, options, unnamed), [.. above]);
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 
 namespace Harper.Core.BulkLoad;
 
@@ -45,7 +46,8 @@ internal sealed class FileColumns(string? key)
     /// <param name="read">The type with which the column is loaded.</param>
     public string? Declared(string name, string read, bool isKey) => (read, _columns.GetValueOrDefault(name)) switch
     {
-        ("ID" or "Int" or "Long" or "BigInt" or "Date" or "Bytes", _) => read,
+        ("Int" or "Long" or "BigInt" or "Date", _) => read,
+        ("ID", _) => "String",
         ("String" or "Boolean" or "Float", { HasLongNumbers: false } column) when column.Type == read =>
             isKey && column is { Type: "Float", HasFractions: false } ? "Long" : read,
         _ => null,
@@ -66,6 +68,15 @@ internal sealed class FileColumns(string? key)
         where column.Value.Repeated > 0 && (column.Key == chosen || CsvColumns.AreAlike(column.Key, "id"))
         select $"In {column.Value.Repeated} of {Records} records '{column.Key}' repeats an earlier value, so "
             + (column.Key == chosen ? "only one record of each such key is kept" : "it is not the key");
+
+    /// <summary>Names the columns whose values a table takes although it declares another type for them.</summary>
+    public IEnumerable<string> NotesOnTypes(TableDefinition? table, Func<string, string> typeOf) =>
+        from column in _columns
+        let declared = table?.Find(column.Key)?.Unchecked.Name()
+        let read = typeOf(column.Key)
+        where declared is not null && column.Value.Type is not null && !ToldTypes.Suits(read, declared)
+        select $"Column '{column.Key}' is read as {read}, but the table declares {declared}, which PostgreSQL's clients expect: "
+            + $"say 'types': {{\"{column.Key}\": \"{declared}\"}} to load only such values";
 
     private Column Find(ref Utf8JsonReader json)
     {

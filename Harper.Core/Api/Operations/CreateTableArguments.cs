@@ -70,7 +70,7 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
             if (Attribute(item, attributes.Count, check) is { } attribute)
             {
                 if (attributes.Exists(other => other.Name == attribute.Name)) check.Problem($"attribute '{attribute.Name}' is declared twice");
-                else attributes.Add(WithVectors(attribute, item, check, vectors));
+                else attributes.Add(WithVectors(WithUnchecked(attribute, item, check), item, check, vectors));
             }
         return attributes;
     }
@@ -95,6 +95,15 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
             0, name, type, isUnique || (Set(item, "indexed") ?? false), Set(item, "is_primary_key") ?? Set(item, "isPrimaryKey") ?? false,
             Set(item, "nullable") ?? true, Times(item, name), elements)
         { IsUnique = isUnique };
+    }
+
+    private static AttributeDefinition WithUnchecked(AttributeDefinition attribute, JsonElement item, FieldCheck check)
+    {
+        if (Find(item, UncheckedTypes.Field) is not { ValueKind: not JsonValueKind.Null } given) return attribute;
+        var type = UncheckedTypes.Of(given.ToString());
+        if (type == UncheckedType.None || attribute.Type is not null)
+            check.Problem($"'{UncheckedTypes.Field}' of '{attribute.Name}' stands in place of 'type', and is one of {string.Join(", ", UncheckedTypes.Names)}");
+        return attribute with { Unchecked = type };
     }
 
     /// <summary>An index of vectors takes the place of the ordered one.</summary>

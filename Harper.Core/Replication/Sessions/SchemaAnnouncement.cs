@@ -51,7 +51,7 @@ public static class SchemaAnnouncement
         [
             .. table.Attributes.Select(attribute => new AnnouncedAttribute(
                 attribute.Name, attribute.Type, attribute.IsPrimaryKey, attribute.Indexed, attribute.Nullable, (int)attribute.Assigned, attribute.Elements)
-            { Born = attribute.Born, HasLeft = attribute.HasLeft, IsUnique = attribute.IsUnique }),
+            { Born = attribute.Born, HasLeft = attribute.HasLeft, IsUnique = attribute.IsUnique, Unchecked = attribute.Unchecked.Name() }),
         ],
         withOptions
             ? new AnnouncedOptions(
@@ -104,7 +104,7 @@ public static class SchemaAnnouncement
             // Tables that get their attributes by writing have every attribute indexed. Of a declared table, originals do not say which attributes are.
             attribute.Indexed ?? (!table.SchemaDefined && !attribute.IsPrimaryKey), attribute.IsPrimaryKey, attribute.Nullable ?? true,
             AssignedTo(attribute, table.Options is not null), attribute.Elements)
-        { Born = attribute.Born, HasLeft = attribute.HasLeft, IsUnique = attribute.IsUnique });
+        { Born = attribute.Born, HasLeft = attribute.HasLeft, IsUnique = attribute.IsUnique, Unchecked = UncheckedTypes.Of(attribute.Unchecked) });
         var spec = new TableSpec(table.Table, key, [.. attributes]) { SchemaDefined = table.SchemaDefined };
         return table.Options is not { } options
             ? spec

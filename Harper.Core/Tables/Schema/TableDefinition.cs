@@ -23,6 +23,12 @@ public sealed record AttributeDefinition(
 
     /// <summary>No two records may have the same value. Only an agreed table can keep that promise.</summary>
     internal bool IsUnique { get; init; }
+
+    /// <summary>Stands in place of <see cref="Type"/> for readers that need one. No write is refused or converted for it.</summary>
+    internal UncheckedType Unchecked { get; init; }
+
+    /// <summary>The type of its column in SQL's catalog, whether writes are checked against it or not.</summary>
+    internal string? ShownType => Type ?? Unchecked.Name();
 }
 
 /// <summary>A table as of one commit. It is immutable: requests are encoded against it, and only the committer makes the next one.</summary>

@@ -81,7 +81,8 @@ internal sealed class UploadSurvey(ICsvReader csv, TableWrites writes, LoadInput
         string TypeOf(string name) => types.GetValueOrDefault(name) is { } type and not "Any" ? type : table?.Find(name)?.Type ?? columns.TypeOf(name);
         var names = types.Keys.Union(columns.Names).ToList();
         var chosen = table?.PrimaryKey ?? key ?? (options.GenerateKeys ? null : columns.ProposeKey(TypeOf));
-        var notes = input.Notes.Concat(file.Notes).Prepend(input.File?.Note).Concat(columns.NotesOnKeys(chosen)).OfType<string>().Take(PreviewRecords);
+        var notes = input.Notes.Concat(file.Notes).Prepend(input.File?.Note).Concat(columns.NotesOnKeys(chosen))
+            .Concat(columns.NotesOnTypes(table, TypeOf)).OfType<string>().Take(PreviewRecords);
         found["encoding"] = input.File?.Encoding.WebName;
         found["records"] = columns.Records + account.Refused;
         found["columns"] = JsonSerializer.SerializeToNode(names.Select(name => new { name, type = TypeOf(name) }));
@@ -94,7 +95,7 @@ internal sealed class UploadSurvey(ICsvReader csv, TableWrites writes, LoadInput
                 name.StartsWith("__", StringComparison.Ordinal) || (name == own && options.GenerateKeys) ? null
                 : columns.Declared(name, TypeOf(name), name == own);
             var all = CreateTableArguments.Dynamic(own).Select(attribute => attribute.Name).Union(columns.Names);
-            found["attributes"] = JsonSerializer.SerializeToNode(all.Select(name => new { name, type = Declared(name), indexed = true }));
+            found["attributes"] = JsonSerializer.SerializeToNode(all.Select(name => new { name, unchecked_type = Declared(name), indexed = true }));
         }
 
         found["table_exists"] = table is not null;

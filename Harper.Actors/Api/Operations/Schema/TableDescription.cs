@@ -92,6 +92,7 @@ internal static class TableDescription
         json.WriteStartObject();
         json.WriteString("attribute", attribute.Name);
         if (attribute.Type is { } type) json.WriteString("type", type);
+        if (attribute.Unchecked.Name() is { } expected) json.WriteString(UncheckedTypes.Field, expected);
         if (attribute.Elements is { } elements) json.WriteString("elements", elements);
         if (attribute.IsPrimaryKey) json.WriteBoolean("is_primary_key", true);
         else VectorDeclarations.Describe(table, attribute, json);

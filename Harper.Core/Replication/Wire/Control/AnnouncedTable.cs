@@ -24,6 +24,9 @@ public sealed record AnnouncedAttribute(
 
     /// <inheritdoc cref="Schema.AttributeDefinition.IsUnique"/>
     internal bool IsUnique { get; init; }
+
+    /// <inheritdoc cref="Schema.AttributeDefinition.Unchecked"/>
+    internal string? Unchecked { get; init; }
 }
 
 /// <summary>Table options between our nodes.</summary>

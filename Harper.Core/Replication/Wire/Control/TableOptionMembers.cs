@@ -12,7 +12,7 @@ internal static class TableOptionMembers
 
     public static AnnouncedAttribute? ReadAttribute(ref ControlReader reader)
     {
-        string? name = null, type = null, elements = null;
+        string? name = null, type = null, elements = null, uncheckedType = null;
         var (isPrimaryKey, hasLeft, isUnique, assigned) = (false, false, false, 0);
         bool? indexed = null, nullable = null;
         var born = 0.0;
@@ -39,6 +39,7 @@ internal static class TableOptionMembers
                             case Born: born = reader.Time(option); break;
                             case "left": hasLeft = reader.Boolean(option); break;
                             case "unique": isUnique = reader.Boolean(option); break;
+                            case "unchecked": uncheckedType = reader.Text(option); break;
                             default: reader.Skip(); break;
                         }
                     }
@@ -47,7 +48,8 @@ internal static class TableOptionMembers
             }
         }
         return name is null ? null
-            : new AnnouncedAttribute(name, type, isPrimaryKey, indexed, nullable, assigned, elements) { Born = born, HasLeft = hasLeft, IsUnique = isUnique };
+            : new AnnouncedAttribute(name, type, isPrimaryKey, indexed, nullable, assigned, elements)
+            { Born = born, HasLeft = hasLeft, IsUnique = isUnique, Unchecked = uncheckedType };
     }
 
     public static AnnouncedOptions ReadOptions(ref ControlReader reader)
@@ -89,7 +91,8 @@ internal static class TableOptionMembers
     public static void Write(ControlWriter to, AnnouncedAttribute attribute)
     {
         var ours = (attribute.Indexed is null ? 0 : 1) + (attribute.Nullable is null ? 0 : 1) + (attribute.Assigned == 0 ? 0 : 1) +
-            (attribute.Elements is null ? 0 : 1) + (attribute.Born > 0 ? 1 : 0) + (attribute.HasLeft ? 1 : 0) + (attribute.IsUnique ? 1 : 0);
+            (attribute.Elements is null ? 0 : 1) + (attribute.Born > 0 ? 1 : 0) + (attribute.HasLeft ? 1 : 0) + (attribute.IsUnique ? 1 : 0) +
+            (attribute.Unchecked is null ? 0 : 1);
         to.Map(1 + (attribute.Type is null ? 0 : 1) + (attribute.IsPrimaryKey ? 1 : 0) + (ours == 0 ? 0 : 1));
         to.Member("name", attribute.Name);
         if (attribute.Type is not null) to.Member("type", attribute.Type);
@@ -104,6 +107,7 @@ internal static class TableOptionMembers
         if (attribute.Born > 0) to.Member(Born, attribute.Born);
         if (attribute.HasLeft) to.Member("left", true);
         if (attribute.IsUnique) to.Member("unique", true);
+        if (attribute.Unchecked is not null) to.Member("unchecked", attribute.Unchecked);
     }
 
     public static void Write(ControlWriter to, AnnouncedOptions options)

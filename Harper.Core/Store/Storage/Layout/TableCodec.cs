@@ -33,7 +33,7 @@ internal sealed record DroppedAttribute(string Name, DroppedLife Life);
 internal static class TableCodec
 {
     private const byte SchemaDefined = 1, Sealed = 2, Audit = 4, Exported = 8, Declared = 16, Thinned = 32, NoTopics = 64, DroppedAlone = 128;
-    private const byte Indexed = 1, PrimaryKey = 2, Nullable = 4, HasLeft = 8, Unique = 16;
+    private const byte Indexed = 1, PrimaryKey = 2, Nullable = 4, HasLeft = 8, Unique = 16, UncheckedShift = 5;
     private const byte FromSchema = 1, Lifts = 2;
 
     /// <summary>Stands among the dropped attributes for <see cref="TableDefinition.DroppedUpTo"/>, where earlier versions keep it without effect.</summary>
@@ -197,7 +197,7 @@ internal static class TableCodec
     {
         to.Number(attribute.Id).Text(attribute.Name).Text(attribute.Type).Text(attribute.Elements);
         to.Byte((byte)((attribute.Indexed ? Indexed : 0) | (attribute.IsPrimaryKey ? PrimaryKey : 0) | (attribute.Nullable ? Nullable : 0)
-            | (attribute.HasLeft ? HasLeft : 0) | (attribute.IsUnique ? Unique : 0)));
+            | (attribute.HasLeft ? HasLeft : 0) | (attribute.IsUnique ? Unique : 0) | ((int)attribute.Unchecked << UncheckedShift)));
         to.Byte((byte)attribute.Assigned);
     }
 
@@ -210,7 +210,7 @@ internal static class TableCodec
         var flags = parser.Byte();
         return new AttributeDefinition(id, name, type, (flags & Indexed) != 0, (flags & PrimaryKey) != 0, (flags & Nullable) != 0,
             (AssignedTime)parser.Byte(), elements)
-        { HasLeft = (flags & HasLeft) != 0, IsUnique = (flags & Unique) != 0 };
+        { HasLeft = (flags & HasLeft) != 0, IsUnique = (flags & Unique) != 0, Unchecked = (UncheckedType)(flags >> UncheckedShift) };
     }
 
     private static void Optional(ByteBuilder to, double? value)

@@ -34,24 +34,24 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
             var isTested = tested.Contains(column.Name) && table.MayRead(column);
             var found = _findings.TryGetValue(column.Name, out var known) && Holds(known, column) ? known : null;
             var isCertain = IsCertain(found);
-            if (isTested && !isCertain && (found is null || (found.Sorts is not null && (summary is not null || HasRested(found, column)))))
+            if (isTested && !isCertain && (found is null || (found.Sorts is not null && (AsksAgain(summary, column) || HasRested(found, column)))))
             {
                 var skipsFractions = summary is null ? table.Records > MostRecordsForFractions : showsEnds;
                 found = await FindAsync(column, skipsFractions).ConfigureAwait(false);
-                isCertain = summary is null ? IsCertain(found) : found.Sorts is not null;
+                isCertain = summary is null || _commits is null ? IsCertain(found) : found.Sorts is not null;
             }
 
             // If the holders could not tell, a scan in place of their index would fail too.
             var mayFit = found?.Sorts is { } sorts ? column.Fits(sorts) : found is not null && column.Attribute.Indexed;
             column.IsDoubted = !mayFit || !(isCertain || isTested);
-            column.Guard = column.IsDoubted || isCertain ? null : value => Check(column, value);
+            column.Guard = column.IsDoubted || isCertain ? null : new ColumnGuard(value => Check(column, value), summary);
         }
     }
 
     private static bool IsAggregate(PgTerm term) => term is PgTerm.Function call
         && (AggregateLowering.Takes(call) || call.Arguments.OfType<PgTerm.Function>().Any(AggregateLowering.Takes));
 
-    /// <summary>A SELECT that sums up the whole table. Asking again costs it less than a guard, which neither blocks nor holders can run.</summary>
+    /// <summary>A SELECT that sums up the whole table.</summary>
     private PgQuery.Select? SummaryIn(PgStatement statement, HashSet<string> tested) => statement switch
     {
         PgStatement.Explain explain => SummaryIn(explain.Inner, tested),
@@ -60,6 +60,13 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
                 && (select.Where is null || (statement.Tables.Count == 1 && !tested.Overlaps(Searchable()))) => select,
         _ => null,
     };
+
+    /// <summary>
+    /// In a snapshot that costs a summary less than a guard. A spread table needs the guard anyway, which misses what a join leaves out, and fails for a
+    /// number that a text could show.
+    /// </summary>
+    private bool AsksAgain(PgQuery.Select? summary, PgColumn column) =>
+        summary is not null && (_commits is not null || summary.From is PgFrom.Join || column.Type == PgType.Text);
 
     private IEnumerable<string> Searchable() => table.Indexes.Select(index => index.Columns[0].Name);
 
@@ -108,9 +115,9 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
         _ => false,
     };
 
-    /// <summary>This node's writes keep to a declared type, so a column that has fitted it once is likely to fit still.</summary>
+    /// <summary>This node's writes keep to a checked type, so a column that has fitted it once is likely to fit still.</summary>
     private bool Holds(Finding found, PgColumn column) => found.Sorts is not { } sorts ? _now < found.Until
-        : (!column.IsUndeclared && column.Fits(sorts)) || (_commits is null ? _now < found.Until : found.Commits == _commits);
+        : (column.IsChecked && column.Fits(sorts)) || (_commits is null ? _now < found.Until : found.Commits == _commits);
 
     private async Task<Finding> FindAsync(PgColumn column, bool skipsFractions)
     {

@@ -9,6 +9,10 @@ using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Postgres;
 
+/// <param name="Check">Throws for a value that does not fit.</param>
+/// <param name="Summary">The SELECT that sums up the whole table; null: the statement is none such.</param>
+internal sealed record ColumnGuard(Action<object> Check, PgQuery.Select? Summary);
+
 /// <summary>An attribute as a column, with the ways between its stored values and those of its type.</summary>
 /// <param name="sample">Is asked only when the type is.</param>
 internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, Func<Sorts> sample)
@@ -30,7 +34,7 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
     /// <summary>A write stores each value with the type that it brings.</summary>
     public bool TakesAny => IsUndeclared && Type == PgType.Text && Sorts != Sorts.Text;
 
-    public PgType Type => attribute.Type switch
+    public PgType Type => attribute.ShownType switch
     {
         "ID" or "String" => PgType.Text,
         "Int" => PgType.Int4,
@@ -62,12 +66,15 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
     public bool IsDoubted { get; set; }
 
     /// <summary>Set where the values are likely to fit. They stay bare, so that indexes serve, and this throws for a misfit in a row that is taken.</summary>
-    public Action<object>? Guard { get; set; }
+    public ColumnGuard? Guard { get; set; }
 
-    public bool IsUndeclared => attribute.Type is null or "Any";
+    public bool IsUndeclared => attribute.ShownType is null or "Any";
+
+    /// <summary>This node refuses a write of a value that does not fit.</summary>
+    public bool IsChecked => attribute.Type is not (null or "Any");
 
     /// <summary>Neither a declaration nor an index tells of the values beyond the sample.</summary>
-    private bool IsUnsure => IsUndeclared && attribute is { Indexed: false, IsPrimaryKey: false };
+    private bool IsUnsure => !IsChecked && attribute is { Indexed: false, IsPrimaryKey: false };
 
     private Sorts Sorts => _sorts ??= attribute.Assigned != AssignedTime.None && IsUndeclared ? Sorts.Whole : sample();
 

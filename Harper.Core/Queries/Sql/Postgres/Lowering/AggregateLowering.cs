@@ -90,12 +90,9 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
         if (value.Type == Int8 || value.Type.Form is PgForm.Numeric or PgForm.Interval)
             return Engine(PgAggregates.ExactSum, value.Type == Int8 ? Numeric : value.Type, value);
         var type = value.Type.Form == PgForm.Whole ? Int8 : value.Type;
+        return _statement.Compute(_at, "sum", type, Total, Engine("SUM", type, value), Engine("MAX", type, value));
 
-        // Booleans lie below numbers, and another node may have taken one since the column was found to fit.
-        Typed[] least = value.Origin is { Column.IsUndeclared: true, Table.Commits: null } ? [Engine("MIN", type, value)] : [];
-        return _statement.Compute(_at, "sum", type, Total, [Engine("SUM", type, value), Engine("MAX", type, value), .. least]);
-
-        object? Total(object?[] parts) => (parts[0], parts[^1] is bool ? parts[^1] : parts[1]) switch
+        object? Total(object?[] parts) => (parts[0], parts[1]) switch
         {
             (_, null) => null,
             (_, not (double or BigInteger) and var odd) => throw PgValue.Misfit(odd, "a number"),

@@ -55,7 +55,7 @@ internal sealed class Comparisons(PgScope scope)
         Literal { Value: PgNumeric { Scale: 0 } whole } when whole.Digits.GetBitLength() < 900 => Of(side.At, SqlValue.Whole(whole.Digits), PgType.Int8),
         Literal { Value: PgNumeric { Scale: < 20 } number } when number.Digits.GetBitLength() < 49 => Of(side.At, number.ToDouble(), PgType.Float8),
         Call { Arguments: [Column column] } when side is { Type.Form: PgForm.Numeric, Origin.Column: { IsComparable: true } stored }
-            && (stored.Guard is null || _statement.Guards.ContainsKey(column.Table[0])) => new Typed(column, PgType.Int8),
+            && (stored.Guard is null || _statement.Guards.Covers(column.Table[0])) => new Typed(column, PgType.Int8),
         _ => null,
     };
 

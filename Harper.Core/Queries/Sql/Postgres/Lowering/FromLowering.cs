@@ -102,7 +102,7 @@ internal sealed class FromLowering(PgScope outer)
         var isPlain = join.On is null or PgTerm.Constant { Value: true };
         if (join.Kind.HasFlag(JoinKind.Right) || join.Using is not null || (join.Kind == JoinKind.Left && !isPlain))
             throw PgError.NotServed("this LATERAL join", "write ON true, and the condition within", join.At);
-        var inner = new SelectStatement(Lowered.ItemsOf(lists), left.Sources, _statement.Guarded(left.Sources, Narrowing(left.Names, where)));
+        var inner = new SelectStatement(Lowered.ItemsOf(lists), left.Sources, _statement.Guards.OfRows(left.Sources, Narrowing(left.Names, where)));
         var rows = MadeRows.Expanded(inner, lists.Count, least: join.Kind == JoinKind.Left ? 1 : 0);
         right = right.Optional(join.Kind == JoinKind.Left);
         var both = new Joined([Lowered.SourceOf(rows, alias)], left.Names.Through(alias, value => Lowered.Add(inner.Items, value)).Beside(right));
@@ -111,7 +111,7 @@ internal sealed class FromLowering(PgScope outer)
 
     private Joined AsOne(Joined tables, Expression? where)
     {
-        var (alias, inner) = (_statement.NewName(), new SelectStatement(Lowered.ItemsOf([]), tables.Sources, _statement.Guarded(tables.Sources, where)));
+        var (alias, inner) = (_statement.NewName(), new SelectStatement(Lowered.ItemsOf([]), tables.Sources, _statement.Guards.OfRows(tables.Sources, where)));
         return new Joined([Lowered.SourceOf(new Derived(inner), alias)], tables.Names.Through(alias, value => Lowered.Add(inner.Items, value)));
     }
 

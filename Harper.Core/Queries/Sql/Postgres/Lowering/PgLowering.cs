@@ -36,8 +36,7 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     public bool IsDescribed => values is null;
 
-    /// <summary>The alias of a stored table → conditions that are true, or fail for a value that does not fit its column.</summary>
-    public Dictionary<string, Expression[]> Guards { get; } = [];
+    public GuardLowering Guards => field ??= new(this);
 
     public static async ValueTask<PgLowering> OfAsync(PgStatement statement, PgContext context, PgType[] types, object?[]? values)
     {
@@ -56,11 +55,6 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
     }
 
     public Lowered Query(PgQuery query) => new QueryLowering(new PgScope(this)).Lower(query);
-
-    /// <summary>The condition of a SELECT, with the guards of its sources.</summary>
-    public Expression? Guarded(IEnumerable<TableSource> sources, Expression? where) =>
-        sources.SelectMany(source => Guards.GetValueOrDefault(source.Alias ?? "") ?? []).ToList() is [_, ..] guards
-            ? Conditions.All(guards.Concat(Conditions.Split(where))) : where;
 
     public SelectPlan Plan(SelectStatement query)
     {

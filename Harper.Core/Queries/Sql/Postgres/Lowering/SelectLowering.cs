@@ -35,12 +35,12 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select)
         var (order, on) = (terms.Order(select.Order), select.Distinct?.ConvertAll(term => terms.Lower(term, "DISTINCT ON")) ?? []);
         var keys = select.Groups.Select(term => ofGroups.Lower(term, "GROUP BY")).SelectMany(key => key.Fields ?? [key]).ToList();
         Check(order.ConvertAll(term => term.Value), on, keys, terms);
-        var query = Lowered.Of(outputs, from, outer.Statement.Guarded(from, where))
-            .Query with
+        var query = Lowered.Of(outputs, from, where).Query with
         {
             Having = having,
             GroupBy = [.. keys.Select(terms.Engine), .. keys.SelectMany(key => key.Dependents)],
         };
+        query = outer.Statement.Guards.AddedTo(query, select);
 
         // The engine computes a term of the order apart from its column, which chance would show.
         if (_lists.Count > 0 || order.Exists(term => term.Value.IsVolatile && terms.PlaceOf(term.Value) > 0))

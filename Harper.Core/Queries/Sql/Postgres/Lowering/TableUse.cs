@@ -37,12 +37,17 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
     public Typed Read(PgColumn column, string name, int at)
     {
         var stored = new Typed(new Column(at, [Alias], name), column.Type);
-        var isBare = column.IsDirect && (column.Guard is null || statement.Guards.ContainsKey(Alias));
+        var isBare = column.IsDirect && (column.Guard is null || statement.Guards.Covers(Alias));
         return (isBare ? stored : statement.Map("read", stored, column.Type, column.Read)) with { Origin = (table, column) };
     }
 
-    /// <summary>Notes the checks that the SELECT which reads this source must add by <see cref="PgLowering.Guarded"/>.</summary>
-    public void NoteGuards() => statement.Guards[Alias] = [.. table.Columns.Where(column => column.Guard is not null).Select(GuardOf)];
+    /// <summary>Notes the checks that the SELECT which reads this source must add.</summary>
+    public void NoteGuards()
+    {
+        var guarded = table.Columns.FindAll(column => column.Guard is not null);
+        Used.AddRange([.. guarded.Select(column => column.Name).Except(Used)]);
+        statement.Guards.Add(this, guarded);
+    }
 
     /// <summary>The name under which one of <see cref="RowAtHand.Others"/> is read. No attribute has such a name.</summary>
     public string Other(int place)
@@ -72,19 +77,6 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
                     !pending.Rows.ContainsKey(row[0]!)).Concat(own.OfType<EncodedRecord>().Select(ValuesOf).ToAsyncEnumerable()), stored);
         }),
         Alias);
-
-    private Expression GuardOf(PgColumn column)
-    {
-        if (!Used.Contains(column.Name)) Used.Add(column.Name);
-        var check = column.Guard!;
-        return statement.Compute(0, "fits", PgType.Bool, Fits, new Typed(Stored(column.Name), column.Type)).Value;
-
-        object? Fits(object?[] given)
-        {
-            if (given[0] is { } value) check(value);
-            return true;
-        }
-    }
 
     private bool IsNew(Expression part) =>
         part is Column { Name: { } name } && table.Definition.Find(name) is null && table.Definition.Derived.Find(name) is null;

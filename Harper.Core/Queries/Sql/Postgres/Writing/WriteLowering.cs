@@ -75,7 +75,7 @@ internal sealed class WriteLowering
         var values = columns.Zip(assignments, (column, one) =>
             Assigned(column, one.Value is PgTerm.Default ? Typed.Of(one.Value.At, null, PgType.Unknown) : scope.In("UPDATE").Lower(one.Value)).Value).ToList();
         var items = Lowered.ItemsOf([use.Stored(use.Used[0]), .. values, .. use.Used.Skip(1).Select(use.Stored)]);
-        return new ChangePlan(new SelectStatement(items, from.Sources, _statement.Guarded(from.Sources, where)) { With = _with }, columns, use.Used[1..]);
+        return new ChangePlan(new SelectStatement(items, from.Sources, _statement.Guards.OfRows(from.Sources, where)) { With = _with }, columns, use.Used[1..]);
     }
 
     private void Lower(PgStatement.Insert insert)
