@@ -15,6 +15,7 @@ internal sealed class ColumnScans(long bytes, TimeProvider time)
 
     private static readonly TimeSpan Idle = TimeSpan.FromMinutes(5);
 
+    private RecalledColumns? _recalled;
     private int _isSweeping;
     private int _isHelping;
 
@@ -23,6 +24,13 @@ internal sealed class ColumnScans(long bytes, TimeProvider time)
     public IBlockCursor Open(TableStore store, Stretch rows, string[] attributes, Metrics.TableCounts? counts) =>
         new Helped(this, new ColumnScan(store, rows, attributes, Room, Room.NextTurn()), counts);
 
+    /// <summary>Brings back the columns that the node had before its start, and from now on notes in the file which it has.</summary>
+    public async Task RecallAsync(string file, Databases.IDatabaseDirectory databases)
+    {
+        await (_recalled = new RecalledColumns(file, Room, databases, time)).RecallAsync().ConfigureAwait(false);
+        _ = SweepAsync();
+    }
+
     private async Task SweepAsync()
     {
         while (!Room.IsEmpty && Interlocked.Exchange(ref _isSweeping, 1) == 0)
@@ -30,6 +38,7 @@ internal sealed class ColumnScans(long bytes, TimeProvider time)
             var turn = Room.NextTurn();
             await Task.Delay(Idle, time).ConfigureAwait(false);
             Room.ForgetUpTo(turn);
+            _ = _recalled?.NoteAsync();
             Volatile.Write(ref _isSweeping, 0);
         }
     }
@@ -55,8 +64,12 @@ internal sealed class ColumnScans(long bytes, TimeProvider time)
         {
             EndHelp();
             scan.Dispose();
-            // The sweep outlives the request, and must not keep what the request has in its context.
-            using (ExecutionContext.SuppressFlow()) _ = scans.SweepAsync();
+            // The sweep and the note outlive the request, and must not keep what the request has in its context.
+            using (ExecutionContext.SuppressFlow())
+            {
+                _ = scans.SweepAsync();
+                if (scan.Stored > 0) _ = scans._recalled?.NoteAsync();
+            }
         }
 
         /// <summary>One scan of a node at a time has a helper.</summary>

@@ -27,9 +27,10 @@ internal sealed class TradeRun(string folder)
 
     public void Measure(Func<string, ITradeSide> start, TradeTable[] tables, string[] statements, int rounds)
     {
-        if (!File.Exists(_file)) Load(start, tables);
+        if (!File.Exists(_file)) Load(start, tables, statements);
         using var side = start(folder);
-        QueryCost.AwaitRest(side.ProcessId);
+        var starting = QueryCost.Used(side.ProcessId, () => QueryCost.AwaitRest(side.ProcessId));
+        Console.WriteLine($"{Path.GetFileName(folder)} came to rest {starting / 1000:0.0} s of CPU after its start");
         var (runs, rows) = (Array.ConvertAll(statements, _ => new List<double>()), new string[statements.Length][][]);
         for (var round = 0; round <= rounds; round++)
             foreach (var (place, statement) in statements.Index()) runs[place].Add(QueryCost.Used(side.ProcessId, () => rows[place] = side.Rows(statement)));
@@ -40,11 +41,14 @@ internal sealed class TradeRun(string folder)
         Console.WriteLine($"{Path.GetFileName(folder)} held at most {long.Parse(peak[6..^2], CultureInfo.InvariantCulture) >> 10} MB");
     }
 
-    private void Load(Func<string, ITradeSide> start, TradeTable[] tables)
+    private void Load(Func<string, ITradeSide> start, TradeTable[] tables, string[] statements)
     {
         if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
         using var side = start(folder);
         Console.WriteLine($"{Path.GetFileName(folder)} loaded in {QueryCost.Used(side.ProcessId, () => Array.ForEach(tables, side.Load)) / 1000:0.0} s of CPU");
+
+        // The measured start is that of a system which was in use.
+        foreach (var statement in statements.Concat(statements)) side.Rows(statement);
         File.WriteAllText(_file, "{}");
     }
 }

@@ -114,6 +114,7 @@ internal static class OperationsComposition
         };
         node.Cluster.Attach(dispatcher);
         agreement.Tables.Watch();
+        _ = data.Scans.RecallAsync(RootFolder.ColumnsOf(config), databases);
         return (dispatcher, data);
     }
 

@@ -36,6 +36,9 @@ internal sealed class RootFolder : IDisposable
     /// <summary>The folder for the keys with which components are fetched from private repositories.</summary>
     public static string SshOf(HarperConfig config) => Path.Combine(config.RootPath, "ssh");
 
+    /// <summary>The file that tells which columns the node has in memory.</summary>
+    public static string ColumnsOf(HarperConfig config) => Path.Combine(config.RootPath, ".harper-columns");
+
     /// <summary>Whether a node has run on this folder, so that its data may be there.</summary>
     public static bool HasRun(string path) => File.Exists(Path.Combine(path, IdFile));
 

@@ -37,6 +37,9 @@ internal sealed class ColumnRoom(long limit)
         foreach (var table in _tables.Keys) table.ForgetUpTo(turn);
     }
 
+    /// <inheritdoc cref="KeptColumns.Names"/>
+    public HashSet<ColumnName> Names() => [.. _tables.Keys.SelectMany(table => table.Names())];
+
     public void Count(long bytes) => Interlocked.Add(ref _used, bytes);
 
     public void Enter(KeptColumns table) => _tables[table] = true;

@@ -1,3 +1,4 @@
+using Harper.Core.Commit;
 using Harper.Core.Keys;
 
 namespace Harper.Core.Reading;
@@ -26,6 +27,7 @@ internal sealed class KeptColumns
     private readonly List<Run> _runs = [];
     private readonly Dictionary<string, long> _usedAt = [];
     private volatile ColumnRoom? _room;
+    private TableState? _table;
     private long _changedIn;
     private long _writes;
 
@@ -53,11 +55,11 @@ internal sealed class KeptColumns
     {
         lock (_gate)
         {
-            if (_room is null) Open(scan.Room);
+            if (_room is null) Open(scan.Room, scan.Store.State);
             var place = PlaceOf(key);
             var run = _runs[place];
             _writes = 0;
-            foreach (var attribute in scan.Attributes) _usedAt[attribute] = scan.Turn;
+            foreach (var attribute in scan.Attributes) _usedAt[attribute] = Math.Max(scan.Turn, _usedAt.GetValueOrDefault(attribute));
             var end = place + 1 < _runs.Count ? _runs[place + 1].First : null;
             return new KeptRun(run.First, end, run.Weight, BlockOf(run, scan), run.Columns is { Count: > 0 });
         }
@@ -103,10 +105,7 @@ internal sealed class KeptColumns
         if (!ColumnScan.Pays(rows)) return StoredCost;
         lock (_gate)
         {
-            var (probed, kept) = (Math.Min(ProbedRuns, _runs.Count), 0d);
-            for (var probe = 0; probe < probed; probe++)
-                if (_runs[(int)((long)probe * _runs.Count / probed)] is { Columns: { } columns } run && attributes.All(columns.ContainsKey)) kept += run.Rows;
-            if (kept * _runs.Count <= 0.9 * rows * probed) return Math.Max(KeptCost, StoredCost - (_rent.Spent / Math.Max(1, rows << _rent.Scans)));
+            if (RowsWith(attributes) <= 0.9 * rows) return Math.Max(KeptCost, StoredCost - (_rent.Spent / Math.Max(1, rows << _rent.Scans)));
             _rent.Scans = 0;
             return KeptCost;
         }
@@ -116,6 +115,16 @@ internal sealed class KeptColumns
     public void Spend(double cost, long rows)
     {
         lock (_gate) _rent.Spent += Math.Max(0, cost - (rows * KeptCost));
+    }
+
+    /// <summary>The columns that are kept for most of the table. A scan of a few keys must not make the next start read them all.</summary>
+    public List<ColumnName> Names()
+    {
+        lock (_gate)
+        {
+            return _table is not { IsDropped: false, Definition: var table, Rows: var rows } || !ColumnScan.Pays(rows) ? []
+                : [.. _usedAt.Keys.Where(name => 2 * RowsWith([name]) > rows).Select(name => ColumnName.Of(table, name)).OfType<ColumnName>()];
+        }
     }
 
     /// <summary>The turn of the scan that last used the attribute which has waited longest.</summary>
@@ -149,8 +158,18 @@ internal sealed class KeptColumns
         return new ColumnBlock(run.Rows, columns, run.RecordBytes) { WasKept = true };
     }
 
-    private void Open(ColumnRoom room)
+    /// <summary>About how many rows are kept with all these attributes.</summary>
+    private double RowsWith(IEnumerable<string> attributes)
     {
+        var (probed, kept) = (Math.Min(ProbedRuns, _runs.Count), 0d);
+        for (var probe = 0; probe < probed; probe++)
+            if (_runs[(int)((long)probe * _runs.Count / probed)] is { Columns: { } columns } run && attributes.All(columns.ContainsKey)) kept += run.Rows;
+        return kept * _runs.Count / Math.Max(1, probed);
+    }
+
+    private void Open(ColumnRoom room, TableState table)
+    {
+        _table = table;
         _room = room;
         Interlocked.MemoryBarrier();
         _runs.Add(new Run([], Volatile.Read(ref _changedIn)));
