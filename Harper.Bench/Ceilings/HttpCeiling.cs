@@ -19,7 +19,7 @@ internal static class HttpCeiling
     }
 
     /// <summary>How many of these requests are answered per second.</summary>
-    public static double Run(int connections, IReadOnlyList<byte[]> requests) => RunAsync(connections, requests).GetAwaiter().GetResult();
+    private static double Run(int connections, IReadOnlyList<byte[]> requests) => RunAsync(connections, requests).GetAwaiter().GetResult();
 
     private static async Task<double> RunAsync(int connections, IReadOnlyList<byte[]> requests)
     {

@@ -29,6 +29,7 @@ internal static class BenchCommands
         root.Subcommands.Add(All());
         root.Subcommands.Add(Run());
         root.Subcommands.Add(Simple("ceilings", "The limits of this machine, each part of the way alone", CeilingsCommand.Execute));
+        root.Subcommands.Add(Simple("sockets", "The limit of small requests alone: bare sends and receives", CeilingsCommand.ExecuteSockets));
         root.Subcommands.Add(Simple("report", "Makes the page and its plots anew from all results; measures nothing", Remake));
         root.Subcommands.Add(Loop("commit-loop", "The committer over the store, nothing else", CommitLoop.Execute));
         root.Subcommands.Add(Loop("copy-loop", "A copy and a catch-up without sockets and actors, stage by stage", CopyLoop.Execute));

@@ -13,6 +13,13 @@ internal static class CeilingsCommand
         return Recording.End(recorder, settings);
     }
 
+    public static int ExecuteSockets(BenchSettings settings)
+    {
+        var recorder = Recording.Begin(settings, "sockets", "the limit of reads by key and of REST", [], [], ExchangeCeiling.Connections.Length);
+        ExchangeCeiling.Record(recorder);
+        return Recording.End(recorder, settings);
+    }
+
     public static void Measure(RunRecorder recorder, BenchSettings settings)
     {
         foreach (var ceiling in CeilingRun.All)

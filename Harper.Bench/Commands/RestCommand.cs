@@ -1,3 +1,4 @@
+using Harper.Bench.Ceilings;
 using Harper.Bench.Results;
 using Harper.Bench.Rows;
 using Harper.Bench.Systems;
@@ -9,11 +10,11 @@ internal static class RestCommand
 {
     public static int Execute(BenchSettings settings, int rounds, bool oursOnly, bool scripts)
     {
-        var (rows, application, limited) = scripts ? (ScriptRows.All, ScriptRows.Application, Array.Empty<RestRow>()) : (RestRow.All, RestRow.Application, RestRow.All);
+        var (rows, application, limits) = scripts ? (ScriptRows.All, ScriptRows.Application, 0) : (RestRow.All, RestRow.Application, ExchangeCeiling.Connections.Length);
         var ours = settings.Build(Console.WriteLine);
         SystemUnderTest[] systems = oursOnly || OriginalInstall.Find() is not { } original ? [ours] : [ours, original];
-        var recorder = Recording.Begin(settings, scripts ? "rest --javascript" : "rest", $"{rounds} rounds{settings}", systems, [], limited.Length + (rows.Length * rounds * systems.Length));
-        foreach (var row in limited) recorder.Limit("rest-" + row.Name, () => RestRun.Ceiling(row, settings.Trial));
+        var recorder = Recording.Begin(settings, scripts ? "rest --javascript" : "rest", $"{rounds} rounds{settings}", systems, [], limits + (rows.Length * rounds * systems.Length));
+        if (!scripts) ExchangeCeiling.Record(recorder);
         for (var round = 1; round <= rounds; round++)
             foreach (var system in round % 2 == 1 ? systems : [.. systems.Reverse()])
             {

@@ -20,7 +20,7 @@ internal static class RivalsCommand
         var (chosen, wanted) = (Named(rivals, rival => rival.System.Id), Named(rowNames, name => name));
         var (rows, delays) = (Array.FindAll(RivalRow.All, row => wanted.Contains(row.Name)), Array.FindAll(DelayRow.All, row => wanted.Contains(row.Name)));
         var recorder = Recording.Begin(settings, "rivals", $"{rounds} rounds{settings}", [.. chosen.Select(rival => rival.System)], [], rows.Length + (rounds * (chosen.Count + 1)));
-        foreach (var row in rows) recorder.Limit("rivals-" + row.Name, () => row.Limit(settings.Folder));
+        foreach (var row in rows) recorder.Limit(row.LimitName, () => row.Limit(settings.Folder));
         for (var round = 1; round <= rounds; round++, chosen.Reverse())
         {
             Step(BarePair.System, round, (scale, add) =>

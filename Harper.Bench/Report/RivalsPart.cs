@@ -30,7 +30,7 @@ internal static class RivalsPart
                 Summary.Median(summary.Last(Kinds.Rival, row.Name, system).Select(result => result.Rival).OfType<RivalFigures>().Select(figure));
             double? Rate(string system) => Of(system, figures => figures.PerSecond);
             string Cell(string system) => $"{N(Rate(system))} ({N(Of(system, figures => figures.CpuMicroseconds))} + {N(Of(system, figures => figures.CpuOfLoad))})";
-            var (ours, limit) = (Rate("ours"), summary.Ceiling("rivals-" + row.Name));
+            var (ours, limit) = (Rate("ours"), summary.Ceiling(row.LimitName));
             text.Append($"| {row.Title} | {string.Join(" | ", Others.Select(Cell))} | {Cell("ours")} | {N(ours / Others.Max(Rate))} | {N(limit)} ({row.LimitTitle}) | {ours / limit:p0} |\n");
         }
 

@@ -29,14 +29,16 @@ internal sealed record RivalRow(string Name, string Title, int Batch, int Connec
     /// <summary>The part of the way that <see cref="Limit"/> measures by itself.</summary>
     public string LimitTitle => Batch switch
     {
-        0 => "an empty HTTP answer",
+        0 => ExchangeCeiling.Title,
         1 => "HTTP and a sync for all connections",
         _ => "RocksDB alone",
     };
 
+    public string LimitName => Batch == 0 ? ExchangeCeiling.NameFor(Connections) : "rivals-" + Name;
+
     public double Limit(string folder) => Batch switch
     {
-        0 => HttpCeiling.Run(Connections, 1),
+        0 => ExchangeCeiling.Run(Connections),
         1 => 1 / ((1 / HttpCeiling.Run(Connections, 1)) + (1 / (SyncCeiling.Overwriting(folder) * Connections))),
         _ => StoreCeiling.Run(folder, indexes: Indexed ? 5 : 0),
     };

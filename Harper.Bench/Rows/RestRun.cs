@@ -35,9 +35,6 @@ internal static class RestRun
         return new RestFigures(perSecond, cpu, load.Answers, Percentiles.Of(half), pair.A.Usage.ResidentBytes);
     }
 
-    /// <summary>The same requests to an endpoint of the same server that does nothing.</summary>
-    public static double Ceiling(RestRow row, double scale) => Ceilings.HttpCeiling.Run(row.Connections, Requests(row, Math.Max(200, (int)(row.Requests * scale))));
-
     public static string Describe(RestFigures figures) => string.Create(CultureInfo.InvariantCulture,
         $"{figures.PerSecond:n0} per second, {figures.CpuMicroseconds:n1} us of CPU each, p99 {figures.Answers.P99:n2} ms, at half load {figures.HalfLoad?.P99:n2} ms, {figures.ResidentBytes / 1e6:n0} MB");
 
