@@ -47,11 +47,13 @@ tools=${XDG_CACHE_HOME:-$HOME/.cache}/harper-deploy-tools
 install() {
   local missing=()
   needs 'Harper\.Console' && ! command -v "${CHROMIUM:-chromium}" >/dev/null && missing+=(chromium)
-  needs 'curl|rest\.md' && ! command -v curl >/dev/null && missing+=(curl)
+  needs curl && ! command -v curl >/dev/null && missing+=(curl)
   needs '\bgit\b' && ! command -v git >/dev/null && missing+=(git)
   needs 'npm|OriginalNode|MixedCluster|MixedPair|ObjectServer|OidcProvider|(run|lint)\.sh' && ! command -v npm >/dev/null && missing+=(npm)
   needs openssl && ! command -v openssl >/dev/null && missing+=(openssl)
   needs '[Mm]osquitto' && ! PATH=$PATH:/usr/sbin command -v mosquitto >/dev/null && missing+=(mosquitto)
+  needs mosquitto_sub && ! command -v mosquitto_sub >/dev/null && missing+=(mosquitto-clients)
+  needs psql && ! command -v psql >/dev/null && missing+=(postgresql-client)
   [ -n "${HARPER_LONG:-}" ] && needs haproxy && ! PATH=$PATH:/usr/sbin command -v haproxy >/dev/null && missing+=(haproxy)
   [ -n "${HARPER_LONG:-}" ] && needs 'Jdbc\.java' && ! { command -v javac >/dev/null && [ -e /usr/share/java/postgresql.jar ]; } \
     && missing+=(default-jdk-headless libpostgresql-jdbc-java)

@@ -44,7 +44,7 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
     [InlineData("csharp")]
     public async Task The_application_of_the_page_should_answer_as_the_page_says(string language)
     {
-        static string Block(string kind) => Page.Split($"```{kind}\n")[1].Split("```")[0];
+        static string Block(string kind) => Documents.Example.On("guides/applications.md").First(example => example.Language == kind).Text;
         var code = language == "js" ? new Application { ["resources.js"] = Block("js") } : Application.InCSharp(Block("csharp")).With("config.yaml", Block("yaml"));
         Assert.Null((await _node.DoAsync(code.With("schema.graphql", Block("graphql")).Deployment("kennel")))["warnings"]);
 
@@ -57,7 +57,7 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
         {
             for (var i = 0; i < each; i++) Assert.StartsWith("200", await _node.AskAsync("/Birthday/rex", "POST", """{"gift":"a bone"}"""));
         }));
-        Assert.Equal($"200 {2 + (20 * each)}", await _node.AskAsync("/Dog/rex.age"));
+        Assert.Equal($"200 {2 + (20 * each)}", await _node.AskAsync("/Pet/rex.age"));
     }
 
     [Fact]

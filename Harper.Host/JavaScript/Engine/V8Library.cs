@@ -4,7 +4,7 @@ using Microsoft.ClearScript.V8;
 
 namespace Harper.Host.JavaScript.Engine;
 
-/// <summary>The parts of V8's API that ClearScript does not wrap, called by their C++ names (docs/guides/javascript.md says why). They work only while a script calls the host.</summary>
+/// <summary>The parts of V8's API that ClearScript does not wrap, called by their C++ names (docs/internals/developing.md says why). They work only while a script calls the host.</summary>
 internal sealed unsafe class V8Library(nint library)
 {
     /// <exception cref="OperationError">501: V8 is not installed for this platform.</exception>

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Harper.Tests.Client;
+using Harper.Tests.Documents;
 using Harper.Tests.Support;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
@@ -7,7 +8,7 @@ using Xunit;
 
 namespace Harper.Tests.Releases.Client;
 
-/// <summary>The C# on the pages and in the templates of each release compiles without a warning against today's client, and runs.</summary>
+/// <summary>The C# of the guides, and of the pages and templates of each release, compiles without a warning against today's client, and runs.</summary>
 [StartsProcesses]
 public sealed partial class ClientSampleSpecs
 {
@@ -21,10 +22,23 @@ public sealed partial class ClientSampleSpecs
     [InlineData("355cc100", 13, """["Fly"]""", "Rex is 5 and gets a bone", Rex, "Put rex", "Records in the table: 2.", "door: Knock { Times = 3 }")]
     public async Task The_samples_of_a_release_should_compile_and_print_what_they_did(string commit, int count, params string[] expected)
     {
-        var (release, address) = (await ClientRelease.OfAsync(commit), Loopback.TakePrefix() + ".2");
+        var release = await ClientRelease.OfAsync(commit);
+        var blocks = release.Files("", ".md").SelectMany(page => Block().Matches(page.Text).Select(block => block.Groups[1].Value));
+        await RunAsync(blocks.Concat(release.Files("", ".cs.txt").Select(template => template.Text)), count, expected);
+    }
+
+    [Fact]
+    public Task The_samples_of_the_guides_should_compile_and_print_what_they_say()
+    {
+        var blocks = ExampleSpecs.All.Where(example => example.IsCompiled).Select(example => example.Text).ToList();
+        return RunAsync(blocks, blocks.Count, [Rex, "Put rex", "door: Knock { Times = 3 }"]);
+    }
+
+    private static async Task RunAsync(IEnumerable<string> blocks, int count, string[] expected)
+    {
+        var address = Loopback.TakePrefix() + ".2";
         using var folder = new TemporaryFolder();
-        var samples = release.Files("", ".md").SelectMany(page => Block().Matches(page.Text).Select(block => block.Groups[1].Value))
-            .Concat(release.Files("", ".cs.txt").Select(template => template.Text))
+        var samples = blocks
             .Where(sample => !Array.Exists(OfOtherPackages, call => sample.Contains(call, StringComparison.Ordinal)))
             .Select((sample, place) => Wrapped(place, sample
                 .Replace("127.0.0.2", address, StringComparison.Ordinal).Replace("(\"data\")", $"(\"{folder.Below($"{place}")}\")", StringComparison.Ordinal)
@@ -32,12 +46,14 @@ public sealed partial class ClientSampleSpecs
             .ToList();
         Assert.Equal(count, samples.Count);
         var surroundings = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "Harper.Tests", "Releases", "Client", "Surroundings.txt"));
-        var program = Compiler.Load(new Compiler { Generates = true }.Build([.. samples, surroundings]));
+        var program = Compiler.Load(new Compiler { Generates = samples.Exists(NeedsGenerator) }.Build([.. samples, surroundings]));
 
         await using var node = await SecuredNode.StartAsync(address);
         var printed = await ((Task<string>)program.GetType("Samples.Surroundings")!.GetMethod("RunAsync")!.Invoke(null, [$"http://{address}:9925"])!);
         Assert.All(expected, line => Assert.Contains(line, printed));
     }
+
+    private static bool NeedsGenerator(string sample) => sample.Contains("partial ", StringComparison.Ordinal);
 
     /// <summary>Each sample gets a namespace, and its statements a method. An embedded node takes long to load, so only the long run starts one.</summary>
     private static string Wrapped(int place, string sample)
