@@ -14,9 +14,11 @@ internal sealed partial record Example(string Page, string Language, IReadOnlyDi
     public bool IsCompiled => Language == "csharp" && Marks.Count == 0;
 
     /// <summary>Each command of a transcript, with the output that the page shows for it.</summary>
-    public IEnumerable<(string Command, string Output)> Steps => Step().Matches(Text).Select(step => (step.Groups["command"].Value, step.Groups["output"].Value));
+    public IEnumerable<(string Command, string Output)> Steps =>
+        Step().Matches(Text).Select(step => (step.Groups["command"].Value, step.Groups["output"].Value));
 
-    public bool HasOnlySteps => Step().Replace(Text, "").Length == 0;
+    public bool HasOnlySteps =>
+        Step().Replace(Text, "").Length == 0;
 
     public static IEnumerable<string> PagesIn(string folder) =>
         Directory.EnumerateFiles(Path.Combine(Docs, folder), "*.md").Select(file => Path.GetRelativePath(Docs, file)).Order();
