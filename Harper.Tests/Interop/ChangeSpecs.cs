@@ -258,8 +258,19 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
 
             await writer.CallAsync(new { operation = "add_role", role = $"{mark}role", permission = new { super_user = true } });
             await writer.CallAsync(new { operation = "add_user", username = $"{mark}user", password = "Abc1234!", role = $"{mark}role", active = true });
-            await writer.CallAsync(new { operation = "drop_attribute", database = $"{mark}db", table = "things", attribute = "written" });
-            await writer.CallAsync(new { operation = "drop_table", database = $"{mark}db", table = "things" });
+
+            // An original takes a dropped attribute back from any announcement, and indexes it anew. A drop of the table meanwhile fails the commit of both.
+            // So the attribute leaves another table, and a row that goes there and back shows that no copy and no announcement is on its way.
+            var database = $"{mark}db";
+            await writer.CallAsync(new { operation = "create_table", database, table = "kept", primary_key = "key" });
+            foreach (var (from, to) in new[] { (writer, reader), (reader, writer) })
+            {
+                await from.CallAsync(new { operation = "insert", database, table = "kept", records = new[] { new { key = from.Address, written = 1 } } });
+                await cluster.UntilReadsAsync(to, database, "kept", from.Address, "written", 1);
+            }
+
+            await writer.CallAsync(new { operation = "drop_table", database, table = "things" });
+            await writer.CallAsync(new { operation = "drop_attribute", database, table = "kept", attribute = "written" });
         }
 
         // Only here: an original that dropped a table stumbles over rows of it that still come, and stops applying the database.
@@ -272,7 +283,7 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
         await pair.AssertEqualAsync(table, 2);
         Assert.Equal(1, await MixedCluster.CountAsync(pair.Ours, "theirsdb", "things"));
         Assert.Equal(2, await MixedCluster.CountAsync(pair.Original, "oursdb", "things"));
-        Assert.Contains("written", await AttributesAsync(pair.Ours, "theirsdb"));
+        Assert.Contains("written", await AttributesAsync(pair.Ours, "theirsdb", "kept"));
         Assert.Equal(-1, await MixedCluster.CountAsync(pair.Ours, "oursdb", "things"));
         Assert.DoesNotContain("theirsuser", await NamesAsync(pair.Ours, "list_users", "username"));
         Assert.DoesNotContain("theirsrole", await NamesAsync(pair.Ours, "list_roles", "role"));
@@ -330,9 +341,9 @@ public sealed class ChangeSpecs(MixedPair pair) : IClassFixture<MixedPair>
 
     private async Task<long> NumberAsync(string table) => (await MixedCluster.ReadAsync(pair.Ours, "data", table, "1"))!.Value.GetProperty("n").GetInt64();
 
-    private static async Task<List<string>> AttributesAsync(TestNode node, string database)
+    private static async Task<List<string>> AttributesAsync(TestNode node, string database, string table = "things")
     {
-        var described = await node.CallAsync(new { operation = "describe_table", database, table = "things" });
+        var described = await node.CallAsync(new { operation = "describe_table", database, table });
         return [.. described.GetProperty("attributes").EnumerateArray().Select(attribute => attribute.GetProperty("attribute").GetString()!)];
     }
 

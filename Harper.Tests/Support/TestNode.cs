@@ -103,8 +103,14 @@ internal abstract class TestNode : IAsyncDisposable
         var (status, body) = await RunAsync(operation);
         if (status == (int)HttpStatusCode.ServiceUnavailable) MissedDeadlineException.ThrowIfConsensusWasLate(body.GetRawText());
         if (status == (int)HttpStatusCode.BadGateway) MissedDeadlineException.ThrowIfHolderWasLate(body.GetRawText());
-        if (status != (int)HttpStatusCode.OK) Assert.Fail($"{Address} answers {status}: {body.GetRawText()}{(status == 500 ? $"\n{Output}" : "")}");
-        return body;
+        if (status == (int)HttpStatusCode.OK) return body;
+
+        // The summary of a run keeps only the first lines of a failure.
+        var sent = operation as string ?? JsonSerializer.Serialize(operation);
+        var said = status == 500 ? _lines.SelectMany(lines => lines.Split('\n')).ToList() : [];
+        var last = said.Where(line => !line.TrimStart().StartsWith("at ", StringComparison.Ordinal)).TakeLast(20).Concat(said.TakeLast(60));
+        throw Xunit.Sdk.FailException.ForFailure(
+            string.Join('\n', [$"{Address} answers {status}: {body.GetRawText()}", $"to {sent[..Math.Min(sent.Length, 280)]}", .. last]));
     }
 
     /// <summary>Runs an operation that must succeed, in bytes of any content type, and takes the answer in the same.</summary>
