@@ -31,6 +31,9 @@ internal sealed class RequestBody : IDisposable
     /// <summary>The most bytes of all bodies in memory.</summary>
     private static readonly long BudgetBytes = ProcessMemory.Plan.AtMost(512L << 20, 8);
 
+    /// <summary>The same with the bodies that must not be read from a file.</summary>
+    private static readonly long UtmostBytes = 3 * BudgetBytes;
+
     /// <summary>The most bytes of all bodies in files, of requests that are being answered.</summary>
     private const long FileBudgetBytes = 8L << 30;
 
@@ -43,11 +46,12 @@ internal sealed class RequestBody : IDisposable
     private MappedBody? _mapped;
 
     private readonly long _most;
+    private readonly bool _isOperation;
 
-    /// <summary>The body may be for a strict table that is unknown here, so it stays in memory. Null: that was not asked yet.</summary>
-    private bool? _mayBeStrict;
+    /// <summary>The body may be for a strict table that is unknown here, so its file is encrypted until all its names have come. Null: it is not.</summary>
+    private (Keystream Key, OperationNames Names)? _seal;
 
-    private RequestBody(long most) => _most = most;
+    private RequestBody(long most, bool isOperation) => (_most, _isOperation) = (most, isOperation);
 
     public ReadOnlyMemory<byte> Bytes => _mapped is null ? _buffer.AsMemory(0, _length) : _mapped.Memory;
 
@@ -57,7 +61,7 @@ internal sealed class RequestBody : IDisposable
         HttpRequest request, long most, string folder, CancellationToken cancellation, bool isOperation = false)
     {
         if (request.ContentLength > most) throw TooLarge(most);
-        var body = new RequestBody(most) { _mayBeStrict = isOperation ? null : false };
+        var body = new RequestBody(most, isOperation);
         try
         {
             await body.FillAsync(request.BodyReader, request.ContentLength ?? 0, folder, cancellation).ConfigureAwait(false);
@@ -109,6 +113,8 @@ internal sealed class RequestBody : IDisposable
             }
 
             if (!read.IsCompleted) continue;
+            if (_seal is var (key, names))
+                await (Outsiders.MayStore(folder, names) ? DecryptFileAsync(key, cancellation) : MoveToMemoryAsync(key, cancellation)).ConfigureAwait(false);
             if (_file is not null) _mapped = new MappedBody(_file);
             return;
         }
@@ -118,8 +124,8 @@ internal sealed class RequestBody : IDisposable
     {
         var total = (_file?.Position ?? _length) + bytes.Length;
         if (total > _most) throw TooLarge(_most);
-        if (_file is null && (total > MemoryBytes || !TryReserve(total, Math.Min(claimed, MemoryBytes))))
-            await MakeRoomAsync(folder, _length > 0 ? Bytes : bytes.First, total, claimed, cancellation).ConfigureAwait(false);
+        if (_file is null && (total > MemoryBytes || !TryReserve(total, Math.Min(claimed, MemoryBytes), BudgetBytes)))
+            await MoveToFileAsync(folder, total, cancellation).ConfigureAwait(false);
         if (_file is { } file) await WriteAsync(file, bytes, cancellation).ConfigureAwait(false);
         else
         {
@@ -128,23 +134,43 @@ internal sealed class RequestBody : IDisposable
         }
     }
 
-    private ValueTask MakeRoomAsync(string folder, ReadOnlyMemory<byte> beginning, long total, long claimed, CancellationToken cancellation)
+    private async ValueTask DecryptFileAsync(Keystream key, CancellationToken cancellation)
     {
-        if (Outsiders.Owns(folder)) throw total > MemoryBytes ? NotSpooled() : TooMuch();
-        if (!(_mayBeStrict ??= Outsiders.MayNotKnow(folder, beginning.Span))) return MoveToFileAsync(folder, cancellation);
-        if (TryReserve(total, claimed > 0 ? claimed : Math.Min(2 * total, BudgetBytes))) return default;
-        if (total <= MemoryBytes) throw TooMuch();
-        throw new OperationError(503, "This node has no memory for the body, and keeps it off its disk because it may be for a strict table that is not "
-            + "known here: name 'database' and 'table' before the records, or send several requests");
+        var (file, piece) = (_file!, new byte[1 << 20]);
+        try
+        {
+            for (var at = file.Position = 0; await file.ReadAsync(piece, cancellation).ConfigureAwait(false) is > 0 and var length; at += length)
+            {
+                key.Apply(piece.AsSpan(0, length), at);
+                file.Position = at;
+                await file.WriteAsync(piece.AsMemory(0, length), cancellation).ConfigureAwait(false);
+            }
+        }
+        catch (IOException failure)
+        {
+            throw NoDisk(failure);
+        }
     }
 
-    private async ValueTask MoveToFileAsync(string folder, CancellationToken cancellation)
+    private async ValueTask MoveToMemoryAsync(Keystream key, CancellationToken cancellation)
     {
+        using var file = _file!;
+        (_file, file.Position) = (null, 0);
+        if (!TryReserve(_reserved, _reserved, UtmostBytes)) throw _reserved <= UtmostBytes ? TooMuch() : MayBeStrict();
+        await file.ReadExactlyAsync(_buffer, cancellation).ConfigureAwait(false);
+        key.Apply(_buffer, 0);
+        _length = _buffer.Length;
+    }
+
+    private async ValueTask MoveToFileAsync(string folder, long total, CancellationToken cancellation)
+    {
+        if (Outsiders.Owns(folder)) throw total > MemoryBytes ? NotSpooled() : TooMuch();
+        if (_isOperation && Outsiders.MayNotKnow(folder)) _seal = (new Keystream(), new OperationNames());
         _file = Guard(() =>
         {
             Directory.CreateDirectory(folder);
             return new FileStream(
-                Path.Combine(folder, Guid.NewGuid().ToString("N")), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None, 1 << 16,
+                Path.Combine(folder, Guid.NewGuid().ToString("N")), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Read, 1 << 16,
                 FileOptions.DeleteOnClose | FileOptions.Asynchronous);
         });
         await WriteAsync(_file, new ReadOnlySequence<byte>(_buffer, 0, _length), cancellation).ConfigureAwait(false);
@@ -163,7 +189,11 @@ internal sealed class RequestBody : IDisposable
         _reserved += bytes.Length;
         try
         {
-            foreach (var piece in bytes) await file.WriteAsync(piece, cancellation).ConfigureAwait(false);
+            foreach (var piece in bytes)
+            {
+                _seal?.Names.Read(piece.Span);
+                await file.WriteAsync(_seal is var (key, _) ? key.Encrypted(piece.Span, file.Position) : piece, cancellation).ConfigureAwait(false);
+            }
         }
         catch (IOException failure)
         {
@@ -183,23 +213,36 @@ internal sealed class RequestBody : IDisposable
         }
     }
 
-    private bool TryReserve(long needed, long claimed)
+    private bool TryReserve(long needed, long claimed, long budget)
     {
         if (needed <= _buffer.Length) return true;
         var size = claimed <= BelievedBytes ? Math.Max(needed, claimed) : Math.Max(needed, Math.Min(claimed, Math.Max(BelievedBytes, 4L * _buffer.Length)));
         if (claimed == 0) size = Math.Max(needed, Math.Min(MemoryBytes, 2L * _buffer.Length));
-        if (Interlocked.Add(ref _held, size - _buffer.Length) > BudgetBytes)
+        if (Interlocked.Add(ref _held, size - _buffer.Length) > budget)
         {
             Interlocked.Add(ref _held, _buffer.Length - size);
             return false;
         }
-        var grown = GC.AllocateUninitializedArray<byte>((int)size);
+        byte[] grown;
+        try
+        {
+            grown = GC.AllocateUninitializedArray<byte>((int)size);
+        }
+        catch (OutOfMemoryException)
+        {
+            Interlocked.Add(ref _held, _buffer.Length - size);
+            return false;
+        }
         _buffer.AsSpan(0, _length).CopyTo(grown);
         _buffer = grown;
         return true;
     }
 
     private static OperationError TooMuch() => new(503, "Too many large requests at once, try again") { RetryAfterSeconds = 2 };
+
+    private static OperationError MayBeStrict() => new(413,
+        "This node has no memory for the body, and keeps it off its disk because it may be for a strict table that is not known here: "
+        + "send JSON that names an existing 'table', or several requests");
 
     private static OperationError NotSpooled() => new(413,
         $"This node is outside of a strict place and writes no request to its disk, so a body may have {MemoryBytes >> 20} MiB: "

@@ -1,3 +1,5 @@
+using System.IO.Pipelines;
+using System.Text;
 using Harper.Core.Mqtt;
 using Harper.Tests.Components;
 using Harper.Tests.Histories;
@@ -45,8 +47,9 @@ public sealed class UnknownTableLogSpecs
         Assert.Empty(Traces.InFiles(outside.Root, "SECRET").Concat(Traces.InFiles(outside.Root, data)));
 
         await outside.CallAsync(new { operation = "create_table", database = "archive", table = "patient", primary_key = "id" });
-        await PostLongAsync("patient", isSpooled: false);
-        await PostLongAsync("open", isSpooled: true);
+        Assert.Contains("does not exist", await PostLongAsync(outside, """ "table":"patient" """));
+        Assert.Contains("does not exist", await PostLongAsync(inside, """ "table":"unheard" """));
+        Assert.Contains("1 of 1", await PostLongAsync(outside, """ "table":"open" """));
 
         var broker = new Application { ["schema.graphql"] = """type Topic @table @export(name: "") { id: ID @primaryKey }""" };
         await outside.CallAsync(broker.Deployment("broker", replicated: false));
@@ -56,18 +59,8 @@ public sealed class UnknownTableLogSpecs
         await Wait.UntilAsync(
             async () => (await inside.RunAsync(new { operation = "check_residency" })).Body.ToString().Contains("has taken topics"), "the check finds it");
         Assert.Equal(MqttReason.TopicInvalid, await device.PublishAsync(MqttProbe.Message("patient/SECRET", "SECRET")));
-
-        // A file for a body is gone with its request, so a folder in which none can be made shows the attempt. The body is only just too long for
-        // the memory, so that all of it is sent before the refusal.
-        async Task PostLongAsync(string table, bool isSpooled)
-        {
-            var spool = Path.Combine(outside.Root, "tmp");
-            if (Directory.Exists(spool)) Directory.Delete(spool, recursive: true);
-            await File.WriteAllTextAsync(spool, "");
-            var (status, body) = await outside.RunAsync(new { operation = "delete", table, ids = (int[])[1], rest = new string('x', 32 << 20) });
-            File.Delete(spool);
-            Assert.True(isSpooled == (status == 507), $"{table}: {status} {body}");
-        }
+        await outside.CallAsync(new { operation = "delete", table = "Topic", ids = (string[])["patient/early"] });
+        Assert.Contains("its log has topics", (await inside.CallAsync(new { operation = "check_residency" })).ToString());
 
         static object Upsert(string table, string id) => new { operation = "upsert", table, records = new[] { new { id } } };
 
@@ -75,5 +68,28 @@ public sealed class UnknownTableLogSpecs
 
         Task UntilLoggedAsync(string id) =>
             Wait.UntilAsync(async () => (await outside.RunAsync(Upsert("open", id))).Status == 200 && IsLogged(id), "records of a known table are logged");
+    }
+
+    /// <summary>Sends a body that names its table last, and looks into the node's file for it before that.</summary>
+    private static async Task<string> PostLongAsync(TestNode node, string names)
+    {
+        var body = new Pipe();
+        using var request = new HttpRequestMessage(HttpMethod.Post, "") { Content = new StreamContent(body.Reader.AsStream()) };
+        (request.Headers.Authorization, request.Content.Headers.ContentType) = (TestNode.Basic("admin", "Abc1234!"), new("application/json"));
+        var answering = node.Client.SendAsync(request);
+        await body.Writer.WriteAsync(Encoding.UTF8.GetBytes($$"""{"operation":"upsert","records":[{"id":"LONG"}],"rest":"{{new string('x', 33 << 20)}}","""));
+        var (spool, file) = (Directory.CreateDirectory(Path.Combine(node.Root, "tmp")), default(FileInfo));
+        await Wait.UntilAsync(() => (file = spool.GetFiles().FirstOrDefault(each => each.Length > 1 << 20)) is not null, "the body is in a file");
+        using (var spooled = new StreamReader(file!.Open(FileMode.Open, FileAccess.Read, FileShare.ReadWrite)))
+        {
+            var beginning = new char[100];
+            await spooled.ReadBlockAsync(beginning);
+            Assert.DoesNotContain("LONG", new string(beginning), StringComparison.Ordinal);
+        }
+
+        await body.Writer.WriteAsync(Encoding.UTF8.GetBytes(names + "}"));
+        await body.Writer.CompleteAsync();
+        using var answer = await answering;
+        return await answer.Content.ReadAsStringAsync();
     }
 }

@@ -25,7 +25,7 @@ internal static class BorderFindings
         if (spread.Database.Engine.CleanSince(table) is not { } cleanSince)
             found.Add($"its log and its files may hold records from before the rule, which it removes by itself: {spread.Scrub.Progress}");
         else if (cleanSince > 0) found.AddRange(OlderCopies(tables, spread, cleanSince));
-        if (spread.Database.Engine.IsOutside(table)) found.AddRange(TakenTopics(tables.Databases!, $"{Outsiders.PathOf(table)}/"));
+        if (spread.Database.Engine.IsOutside(table)) found.AddRange(TakenTopics(tables.Databases!, $"{Outsiders.PathOf(table)}/", cancellation));
         return found;
     }
 
@@ -78,7 +78,7 @@ internal static class BorderFindings
     }
 
     /// <summary>Until a node hears of a table, a topic of that table is one like any other.</summary>
-    private static IEnumerable<string> TakenTopics(IDatabaseDirectory databases, string prefix)
+    private static IEnumerable<string> TakenTopics(IDatabaseDirectory databases, string prefix, CancellationToken cancellation)
     {
         var first = KeyCodec.FromText(prefix);
         foreach (var database in databases.All)
@@ -89,8 +89,24 @@ internal static class BorderFindings
                 using var records = view.Scan(general, first);
                 if (records.MoveNext() && records.Current.Key.Span.StartsWith(first.Span))
                     yield return $"its table '{general.Name}', which is exported under the empty name, has taken topics below '{prefix}': delete those records";
+                else if (IsLogged(database, general, first, cancellation))
+                    yield return $"its log has topics below '{prefix}' that the table '{general.Name}' has taken: wait for the end of 'logging.auditRetention'";
             }
         }
+    }
+
+    /// <summary>The log has the messages that were not retained, and the values of deleted records.</summary>
+    private static bool IsLogged(IDatabaseHandle database, TableDefinition table, RecordKey prefix, CancellationToken cancellation)
+    {
+        for (var (after, head) = (0d, database.Engine.Positions.Head); after < head; cancellation.ThrowIfCancellationRequested())
+        {
+            var stretch = database.ReadLog(after, 4 << 20);
+            if (stretch.Transactions.Any(entry => entry.Changes.Any(each => each.Change.Table == table.Name && each.Change.Key.Span.StartsWith(prefix.Span))))
+                return true;
+            after = stretch.ReadThrough > after ? stretch.ReadThrough : head;
+        }
+
+        return false;
     }
 
     private static IEnumerable<string> OlderCopies(SpreadTables tables, SpreadTable spread, double cleanSince)

@@ -40,19 +40,14 @@ internal static class Outsiders
     public static bool Owns(string folder) => ByFolder.Any(node =>
         (folder == node.Key || folder.StartsWith(node.Key + Path.DirectorySeparatorChar, StringComparison.Ordinal)) && node.Value.Databases.IsOutside());
 
-    /// <summary>
-    /// Whether an operation that begins so may hold records of a strict table of which this node has not heard: it names an unknown table, or it names none
-    /// while this node is new, or cut off from most of its peers.
-    /// </summary>
-    public static bool MayNotKnow(string folder, ReadOnlySpan<byte> operation)
-    {
-        if (!ByFolder.TryGetValue(folder, out var node) || node.Members.Of(DatabaseName.Data) is not [_, ..] members) return false;
-        var head = OperationHead.Of(operation);
-        var isCutOff = 2 * members.Count(member => member.AwaySinceMs is not null) > members.Length;
-        if (head.Table is not { } table) return head.MayHoldRecords && (isCutOff || node.Databases.MayBeOutside(hasPeers: true));
-        return !node.Databases.All.Any(database => (head.Database ?? DatabaseName.Data.Value) == database.Name.Value
-            && database.Engine.Catalog.Tables.Keys.Any(known => known.Value == table));
-    }
+    /// <summary>Whether the node has peers, any of which may have made a strict table of which it has not heard.</summary>
+    public static bool MayNotKnow(string folder) => ByFolder.TryGetValue(folder, out var node)
+        && node.Databases.All.Select(database => database.Name).Append(DatabaseName.Data).Any(name => node.Members.Of(name) is [_, ..]);
+
+    /// <summary>Whether the node knows all tables for which an operation may hold records, and may store these.</summary>
+    public static bool MayStore(string folder, OperationNames names) => ByFolder.TryGetValue(folder, out var node) && names.HoldsOnly((name, table) =>
+        node.Databases.All.Any(database => database.Name.Value == name
+            && database.Engine.Catalog.Tables.Values.Any(known => known.Name.Value == table && !database.Engine.IsOutside(known))));
 
     /// <summary>A table that is exported under the empty name would take the paths and topics of strict tables which this node does not export.</summary>
     public static IEnumerable<string> StrictPaths(this IDatabaseDirectory databases) => databases.All
