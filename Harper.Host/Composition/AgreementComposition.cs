@@ -18,7 +18,7 @@ internal static class AgreementComposition
             Voters = () => cluster.Consensus.OtherVoters,
         };
         node.Running.Services.ClusterTime = new ClusterTime(cluster.Others, clock, parts.Voters).OfMajorityAsync;
-        var attached = new AttachedProposals(cluster.View, databases, cluster.Consensus);
+        var attached = new AttachedProposals(cluster.View, databases, cluster.Consensus, tables);
         cluster.Consensus.Register(AgreedTopic.Tables, () => all.Machine = new TablesMachine(parts), attached.RelayAsync);
         cluster.AddAlarms(() => tables.Alarms(clock.NowMs));
         return (tables, new MemberPositions(all));

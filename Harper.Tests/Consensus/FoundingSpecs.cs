@@ -50,23 +50,33 @@ public sealed class FoundingSpecs
     {
         await using var cluster = await JoinedAsync(3);
         var create = new { operation = "create_table", table = "seat", primary_key = "id", consistency = "cluster" };
-        var insert = new { operation = "insert", table = "seat", records = new[] { new { id = 1 } } };
-        var read = new { operation = "sql", sql = "SELECT id FROM data.seat", consistency = "cluster" };
+        var insert = new { operation = "insert", table = "seat", records = new[] { new { id = 1, row = 7 } } };
+        var read = new { operation = "sql", sql = "SELECT id, `row` FROM data.seat", consistency = "cluster" };
         await cluster.Nodes[0].CallAsync(create);
         await UntilVotersAsync(cluster.Nodes);
         foreach (var each in cluster.Nodes) Assert.Equal(200, (await DecideAsync(each, () => insert)).Status);
-        var node = cluster.Nodes[2];
-        var database = node.Databases.Find(DatabaseName.Data)!;
-        await Wait.UntilAsync(() => database.Engine.Positions is { Copy: null, PeerIncarnations.Count: 2 }, "no copy can bring the record back");
+        await using var leaf = new LocalNode($"{cluster.Nodes[0].Address}0", ("REPLICATION_HUBS", cluster.Nodes[0].Address));
+        await leaf.StartAgainAsync();
+        await JoinAsync(leaf, cluster.Nodes[0]);
+        const string Whole = """[{"id":1,"row":7}]""";
+        await UntilAnsweredAsync(leaf, read, Whole);
+        var follower = (await StatusAsync(cluster.Nodes[2])).GetProperty("consensus").GetProperty("state").GetString() == "leader" ? 1 : 2;
+        foreach (var (node, peers) in new[] { (leaf, 1), (cluster.Nodes[follower], 2) })
+        {
+            var database = node.Databases.Find(DatabaseName.Data)!;
+            await Wait.UntilAsync(() => database.Engine.Positions is { Copy: null } has && has.PeerIncarnations.Count == peers, "no copy brings the record");
 
-        // Earlier versions drop a table so.
-        await database.CommitAsync(new CommitRequest.Schema([new SchemaEdit.DropTable(new TableName("seat"))]));
-        await node.CallAsync(create);
-        var (status, body) = await node.RunAsync(read);
-        Assert.True(status == 503 || body.GetArrayLength() == 1, $"{status} {body}");
+            // Earlier versions drop a table so. The update then brings a part of the record back, so that all count the same.
+            await database.CommitAsync(new CommitRequest.Schema([new SchemaEdit.DropTable(new TableName("seat"))]));
+            await node.CallAsync(create);
+            await DecideAsync(node, () => new { operation = "update", table = "seat", records = new[] { new { id = 1, peers } } });
+            await node.RunAsync(new { operation = "create_attribute", table = "seat", attribute = "row" });
+            var (status, body) = await node.RunAsync(read);
+            Assert.True(status == 503 || body.GetRawText() == Whole, $"{node.Address}: {status} {body}");
 
-        await node.CallAsync(new { operation = "verify_database", database = "data" });
-        Assert.Equal("""[{"id":1}]""", (await DecideAsync(node, () => read)).Body.GetRawText());
+            await node.CallAsync(new { operation = "verify_database", database = "data" });
+            Assert.Equal(Whole, (await DecideAsync(node, () => read)).Body.GetRawText());
+        }
     }
 
     private static async Task<VoterCluster> JoinedAsync(int nodes)

@@ -22,7 +22,8 @@ internal sealed class ConsensusOperations(ConsensusFeature consensus, MemberPosi
         new("list_locks", OperationAccess.SuperUser, (_, stop) => ListAsync(stop)),
         new("reset_consensus", OperationAccess.SuperUser, ResetAsync),
         new(MemberPositions.Operation, OperationAccess.Node, (call, _) => new(new OperationAnswer(200, positions.Answer(
-            new DatabaseName(call.Fields.Text("database") ?? throw OperationError.Bad("'database' is required")), call.Caller.Node)))),
+            new DatabaseName(call.Fields.Text("database") ?? throw OperationError.Bad("'database' is required")), call.Caller.Node,
+            call.Fields.Text("table"))))),
     ];
 
     private static string? TextOf(OperationFields fields, string name) => !fields.Has(name) || fields.IsNull(name) ? null

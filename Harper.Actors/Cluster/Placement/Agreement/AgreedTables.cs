@@ -31,7 +31,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     private static readonly TimeSpan ArrivalDeadline = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<DatabaseName, double> _droppedTo = new();
-    private readonly ConcurrentDictionary<Guid, bool> _whole = new();
+
+    private UnmarkedDrops Unmarked => LazyInitializer.EnsureInitialized(ref field, () => new UnmarkedDrops(actors.Parts));
 
     /// <summary>Starts the consensus with the first agreed table, so that the first write need not wait for its founding.</summary>
     public void Watch()
@@ -172,8 +173,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         if (hasArrived && proposal.Tables.IsEmpty && verdict.Last.Version > 0)
             hasArrived = await database.WaitUntilAsync(() => Covers(database, verdict.Last.Origin), ArrivalDeadline, cancellation).ConfigureAwait(false);
         if (verdict.Result is CommitResult.Rejected { Reason: CommitRejection.Overloaded } busy) throw Unavailable(busy.Message);
-        if (hasArrived && proposal is { Purpose: ProposalPurpose.Judge, Tables.IsEmpty: true } && verdict.Last.Version > 0)
-            await RefuseUnmarkedDropsAsync(database, verdict.Last).ConfigureAwait(false);
+        if (hasArrived) await RefuseUnmarkedDropsAsync(database, proposal, verdict.Last).ConfigureAwait(false);
         if (hasArrived || verdict.Result is CommitResult.Rejected) return verdict.Result;
         var behind = $"This node has not received all that the cluster has decided for database '{database.Name}'";
         throw onlyReads
@@ -181,19 +181,11 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
             : Unavailable($"{behind}, so the write {UndecidedException.Words}: read on another node before you repeat it").As(WriteCase.Unknown);
     }
 
-    /// <summary>An earlier version left no mark when it dropped a table alone. So a voter compares a table that it has made again, once after a start.</summary>
-    private async ValueTask RefuseUnmarkedDropsAsync(IDatabaseHandle database, Stamp last)
+    /// <summary>Refuses a current read of this node, or of one that it feeds, which may have copied its lack or shared its drop.</summary>
+    public async ValueTask RefuseUnmarkedDropsAsync(IDatabaseHandle database, Proposal proposal, Stamp last)
     {
-        foreach (var (_, table) in database.Engine.Catalog.Tables)
-        {
-            if (table is not { IsAgreed: true, Began: > 0, DroppedUpTo: 0, WasDroppedAlone: false } || _whole.ContainsKey(table.Incarnation)) continue;
-            if (actors.Parts.Voters() is null) return;
-            if (await MemberPositions.WhoHasMoreAsync(actors.Parts, database, table, last, Refusal).ConfigureAwait(false) is not null)
-                throw Refusal(LoneDrops.Describe(database, table));
-            _whole[table.Incarnation] = true;
-        }
-
-        static OperationError Refusal(string reason) => Unavailable($"This node {reason}");
+        if (proposal is not { Purpose: ProposalPurpose.Judge, Tables.IsEmpty: true } || last.Version <= 0) return;
+        if (await Unmarked.InAsync(database, last).ConfigureAwait(false) is { } doubt) throw Unavailable($"The node {others.Self} {doubt.Reason}");
     }
 
     /// <summary>An answer names only the latest drops, the newest first. A node that knew none of them may have missed earlier ones.</summary>

@@ -10,7 +10,7 @@ using Harper.Core.Values;
 namespace Harper.Actors.Agreement;
 
 /// <summary>At a hub: passes the proposals of an attached node on, as far as the hub's own directions and filter allow them.</summary>
-internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory databases, IConsensus consensus)
+internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory databases, IConsensus consensus, AgreedTables tables)
 {
     private static readonly TimeSpan SchemaDeadline = TimeSpan.FromSeconds(3), ArrivalPatience = TimeSpan.FromMilliseconds(200);
 
@@ -38,6 +38,7 @@ internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory 
         // Streams let decided changes gather, and the asker waits for this one.
         if (database is not null && await database.WaitForVersionAsync(verdict.Last, ArrivalPatience, default).ConfigureAwait(false))
             database.HurryStreamsTo(asker);
+        if (database is not null) await tables.RefuseUnmarkedDropsAsync(database, proposal, verdict.Last).ConfigureAwait(false);
         return (verdict with { Drops = verdict.Drops.RemoveAll(drop => !link.SessionSends.Allows(drop.Table)) }).Write();
     }
 }

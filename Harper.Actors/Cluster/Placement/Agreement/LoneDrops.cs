@@ -51,6 +51,6 @@ internal static class LoneDrops
         AgreementParts parts, NodeName peer, IDatabaseHandle database, TableDefinition table, CancellationToken cancellation) => parts.Others.CallAsync(
         peer, new { Operation = "table_digest", Database = database.Name.Value, Table = table.Name.Value, Form = "values" }, DigestDeadline, cancellation);
 
-    private static IEnumerable<NodeName> Witnesses(AgreementParts parts, IDatabaseHandle database, TableDefinition table) =>
+    public static IEnumerable<NodeName> Witnesses(AgreementParts parts, IDatabaseHandle database, TableDefinition table) =>
         parts.Voters() ?? parts.Others.Deciding.Where(peer => parts.Others.Receives(peer, database.Name, table.Name));
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using Harper.Actors.Cluster;
 using Harper.Actors.Databases;
@@ -6,7 +5,6 @@ using Harper.Actors.Operations.Verification;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
-using Harper.Core.Records;
 using Harper.Core.Schema;
 
 namespace Harper.Actors.Agreement;
@@ -17,57 +15,16 @@ namespace Harper.Actors.Agreement;
 /// </summary>
 internal sealed class MemberPositions(AgreedDatabases all)
 {
-    public const string Operation = "agreed_versions";
+    public const string Operation = "agreed_versions", Tables = "tables", Outline = "outline";
 
-    private const string Decided = "decided", Applying = "applying", Tables = "tables";
+    private const string Decided = "decided", Applying = "applying";
 
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
 
-    /// <summary>A voter whose table began before this node's, and that has more records of it or cannot be compared; null: none.</summary>
-    /// <exception cref="OperationError">503: those that answer are no majority with this node, so the others may have the records.</exception>
-    public static async Task<NodeName?> WhoHasMoreAsync(
-        AgreementParts parts, IDatabaseHandle database, TableDefinition table, Stamp last, Func<string, OperationError> refusal)
+    public static uint[] OutlineOf(IDatabaseHandle database, TableDefinition table)
     {
-        var silent = 0;
-        var answers = await Task.WhenAll((parts.Voters() ?? []).Select(AskAsync)).ConfigureAwait(false);
-        return answers.FirstOrDefault(peer => peer is not null) ?? (2 * silent <= answers.Length ? null
-            : throw refusal($"has made '{table.Name}' again, and too few voters say whether they have more records of it: try again"));
-
-        async Task<NodeName?> AskAsync(NodeName peer)
-        {
-            var began = Stopwatch.GetTimestamp();
-            try
-            {
-                do
-                {
-                    var answer = await parts.Others.CallAsync(peer, new { Operation, Database = database.Name.Value }, Deadline, default).ConfigureAwait(false);
-                    var isInStep = TakenVersions.Read(answer.GetProperty(TakenVersions.Member))!.GetValueOrDefault(last.Origin) >= last.Version;
-                    var isOlder = !answer.TryGetProperty(Tables, out var tables);
-
-                    // An older voter may have the records from before a decided drop. It counts its records only for a digest, which reads them all.
-                    if (isOlder && table.DroppedUpTo > 0) return null;
-                    if (isOlder && isInStep) return await HasMoreByDigestAsync(peer).ConfigureAwait(false) ? peer : null;
-                    if (!isOlder && HasNoMore(tables, isInStep)) return null;
-                    await Task.Delay(100).ConfigureAwait(false);
-                }
-                while (Stopwatch.GetElapsedTime(began) < Deadline);
-                return peer;
-            }
-            catch (PeerCallException failure)
-            {
-                if (!failure.Answered) Interlocked.Increment(ref silent);
-                return null;
-            }
-        }
-
-        async Task<bool> HasMoreByDigestAsync(NodeName peer) =>
-            (await LoneDrops.DigestOfAsync(parts, peer, database, table, default).ConfigureAwait(false)).GetProperty("rows").GetInt64() > OwnRows();
-
-        bool HasNoMore(JsonElement tables, bool isInStep) => !tables.TryGetProperty(table.Name.Value, out var theirs)
-            || theirs.GetProperty("dropped").GetDouble() < table.DroppedUpTo || theirs.GetProperty("began").GetDouble() >= table.Began
-            || (isInStep && theirs.GetProperty("rows").GetInt64() <= OwnRows());
-
-        long OwnRows() => database.Engine.Counts.Rows.GetValueOrDefault(table.Name);
+        using var view = database.OpenView();
+        return TableOutline.Of(view, table);
     }
 
     /// <summary>Why the leader must not begin a new origin; null: it may.</summary>
@@ -105,7 +62,8 @@ internal sealed class MemberPositions(AgreedDatabases all)
         }
     }
 
-    public Action<Utf8JsonWriter> Answer(DatabaseName name, string? asker)
+    /// <param name="outlined">The table whose <see cref="TableOutline"/> is wanted; null: none.</param>
+    public Action<Utf8JsonWriter> Answer(DatabaseName name, string? asker, string? outlined)
     {
         var (databases, isVoter) = (all.Databases, all.Consensus.OtherVoters?.Any(voter => voter.Value == asker) == true);
         if (databases.WhyClosed(name) is { } reason) throw new OperationError(503, $"Database '{name}' is closed: {reason}");
@@ -113,7 +71,11 @@ internal sealed class MemberPositions(AgreedDatabases all)
         var last = decided?.Last?.Last.Version ?? 0;
         decided?.Apply();
         var isApplying = decided?.IsApplying == true;
-        var engine = databases.Find(name)?.Engine;
+        var (database, known) = (databases.Find(name), all.View.Current);
+        var engine = database?.Engine;
+        var sent = asker is not null && known.Plan.Find(new NodeName(asker)) is { } peer ? AgreedFlows.LinkOf(known, peer, name, engine?.Catalog).Sends : null;
+        var tables = engine?.Catalog.Tables.Values.Where(table => table.IsAgreed && (isVoter || sent?.Allows(table.Name) == true)).ToList() ?? [];
+        var outline = tables.Find(table => table.Name.Value == outlined) is { } asked ? OutlineOf(database!, asked) : null;
         var through = engine?.Positions.Through ?? [];
         return json =>
         {
@@ -121,13 +83,19 @@ internal sealed class MemberPositions(AgreedDatabases all)
             TakenVersions.Write(json, through.RemoveRange(through.Keys.Where(origin => !AgreedOrigin.Is(origin))));
             json.WriteNumber(Decided, last);
             json.WriteBoolean(Applying, isApplying);
+            if (outline is not null)
+            {
+                json.WriteStartArray(Outline);
+                Array.ForEach(outline, json.WriteNumberValue);
+                json.WriteEndArray();
+            }
+
             json.WriteStartObject(Tables);
-            foreach (var table in isVoter ? engine?.Catalog.Tables.Values.Where(table => table.IsAgreed) ?? [] : [])
+            foreach (var table in tables)
             {
                 json.WriteStartObject(table.Name.Value);
                 json.WriteNumber("began", table.Began);
                 json.WriteNumber("dropped", table.DroppedUpTo);
-                json.WriteNumber("rows", engine!.Counts.Rows.GetValueOrDefault(table.Name));
                 json.WriteEndObject();
             }
 

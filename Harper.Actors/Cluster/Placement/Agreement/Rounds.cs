@@ -121,8 +121,8 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
                 throw Resign(lead, parts, LoneDrops.Describe(database, table));
 
             // An earlier version has left no mark of such a drop.
-            if (await MemberPositions.WhoHasMoreAsync(parts, database, table, basis, reason => Refusal(parts, reason)).ConfigureAwait(false) is { } fuller)
-                throw Resign(lead, parts, $"has dropped '{decided.Name}.{name}' alone, and may lack records that {fuller} has: run verify_database on it");
+            if (await UnmarkedDrops.CompareAsync(parts, database, table, basis).ConfigureAwait(false) is { } doubt)
+                throw doubt.Lacks ? Resign(lead, parts, doubt.Reason) : Refusal(parts, doubt.Reason);
             _whole.Add(table.Incarnation);
         }
     }
