@@ -61,6 +61,38 @@ public sealed class RoutedAbsenceSpecs
     }
 
     [Fact]
+    public async Task A_search_that_names_its_place_should_fail_without_the_holder_of_a_list_that_may_match()
+    {
+        var places = new[] { new { value = "north", nodes = new[] { "127.0.0.1" } } };
+        await using var cluster = await RoutedCluster.StartAsync(2, new { by = "region", places, nodes = new[] { "127.0.0.2" } });
+        var search = new { operation = "search_by_value", table = "dog", attribute = "region", value = "north", get_attributes = new[] { "id" } };
+        var holder = cluster[1];
+        await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 1, region = "north" } } });
+        await holder.CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 2, region = new[] { "east", "north" } } } });
+        Assert.Equal(2, (await cluster[0].CallAsync(search)).GetArrayLength());
+        await UntilListHoldersAsync(1);
+        await cluster.StopAsync(holder);
+        Assert.Equal(502, await StatusAsync(cluster[0], JsonSerializer.Serialize(search)));
+        Assert.Equal(1, (await cluster[0].CallAsync(new { operation = "sql", sql = "SELECT id FROM data.dog WHERE region = 'north'" })).GetArrayLength());
+        Assert.Equal(502, await StatusAsync(await cluster.StartAgainAsync(cluster[0]), JsonSerializer.Serialize(search)));
+
+        // A node looks through its rows at each start.
+        holder = await cluster.StartAgainAsync(holder);
+        await cluster.UntilProvenAsync();
+        var table = RoutedCluster.Routed(holder).Table;
+        await Wait.UntilAsync(() => !table.Database.Engine.NotesOf(table.Definition!)!.Lists.Seen.IsEmpty, "the stored list is found");
+        await holder.CallAsync(new { operation = "delete", table = "dog", ids = new[] { 2 } });
+        holder = await cluster.StartAgainAsync(holder);
+        await cluster.UntilProvenAsync();
+        await UntilListHoldersAsync(0);
+        await cluster.StopAsync(holder);
+        Assert.Equal(1, (await cluster[0].CallAsync(search)).GetArrayLength());
+
+        Task UntilListHoldersAsync(int count) =>
+            Wait.UntilAsync(() => RoutedCluster.Routed(cluster[0]).Routing!.ListHolders.Length == count, $"{count} nodes are known to have lists");
+    }
+
+    [Fact]
     public async Task A_node_should_find_its_own_writes_at_once_though_no_holder_has_them_yet()
     {
         await using var cluster = await RoutedCluster.StartAsync(2, new { nodes = new[] { "127.0.0.2" } });

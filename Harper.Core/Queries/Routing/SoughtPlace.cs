@@ -11,7 +11,7 @@ namespace Harper.Core.Routing;
 
 /// <summary>The nodes on which all records lie that match a condition, because it fixes what decides their place. A search needs no other node.</summary>
 /// <param name="Shares">Each record has at least so many copies among the nodes of one of these.</param>
-/// <param name="IsCertain">False: a list with the sought value would match too, and may lie anywhere.</param>
+/// <param name="IsCertain">False: a list with the sought value would match too, and any node may just have got one.</param>
 internal sealed record SoughtPlace(ImmutableArray<(ImmutableArray<NodeName> Nodes, int Copies)> Shares, bool IsCertain)
 {
     private static readonly RecordKey[] Samples = [.. Enumerable.Range(0, 16).Select(number => KeyCodec.FromNumber(number))];
@@ -19,15 +19,20 @@ internal sealed record SoughtPlace(ImmutableArray<(ImmutableArray<NodeName> Node
     public ImmutableHashSet<NodeName> Nodes { get; } = [.. Shares.SelectMany(share => share.Nodes)];
 
     /// <summary>Null: the records may lie anywhere.</summary>
-    public static SoughtPlace? Of(Layout layout, TableDefinition table, SearchCondition? condition) => layout.Wished > 0 || layout.IsEverywhere ? null
-        : condition switch
+    /// <param name="listHolders">See <see cref="DecidingLists"/>.</param>
+    public static SoughtPlace? Of(Layout layout, TableDefinition table, SearchCondition? condition, IEnumerable<NodeName> listHolders)
+    {
+        return layout.Wished > 0 || layout.IsEverywhere ? null : PlaceOf(condition);
+
+        SoughtPlace? PlaceOf(SearchCondition? part) => part switch
         {
-            And all => all.Parts.Select(part => Of(layout, table, part)).OfType<SoughtPlace>().MinBy(place => place.Nodes.Count),
-            Or any when any.Parts.Select(part => Of(layout, table, part)).OfType<SoughtPlace>().ToList() is var places && places.Count == any.Parts.Length =>
+            And all => all.Parts.Select(PlaceOf).OfType<SoughtPlace>().MinBy(place => place.Nodes.Count),
+            Or any when any.Parts.Select(PlaceOf).OfType<SoughtPlace>().ToList() is var places && places.Count == any.Parts.Length =>
                 new([.. places.SelectMany(place => place.Shares)], places.TrueForAll(place => place.IsCertain)),
-            Comparison { Path: [var name] } test when name == (layout.Rule.By ?? table.PrimaryKey) => Of(layout, table, test, name),
+            Comparison { Path: [var name] } test when name == (layout.Rule.By ?? table.PrimaryKey) => Of(layout, table, test, name, listHolders),
             _ => null,
         };
+    }
 
     /// <summary>How many copies a record has that no place takes.</summary>
     public static double UsualCopies(Layout layout)
@@ -38,7 +43,7 @@ internal sealed record SoughtPlace(ImmutableArray<(ImmutableArray<NodeName> Node
 
     public bool IsCoveredBy(IEnumerable<NodeName> there) => Shares.All(share => share.Nodes.Except(there).Count() < share.Copies);
 
-    private static SoughtPlace? Of(Layout layout, TableDefinition table, Comparison test, string name)
+    private static SoughtPlace? Of(Layout layout, TableDefinition table, Comparison test, string name, IEnumerable<NodeName> listHolders)
     {
         var isEqual = test.Comparator == Comparator.Equals || (test.Comparator == Comparator.Between && test.High!.Value.SequenceEqual(test.Operand.Value));
         var isPrefix = test.Comparator == Comparator.StartsWith && test.Operand.Class == ValueClass.Text
@@ -53,8 +58,9 @@ internal sealed record SoughtPlace(ImmutableArray<(ImmutableArray<NodeName> Node
             shares.Add(share);
         }
 
-        return new(shares.DrainToImmutable(), layout.Rule.By is null || test.IsWhole
-            || table.Find(name)?.Type is "String" or "Int" or "Long" or "Float" or "ID");
+        if (layout.Rule.By is null || test.IsWhole) return new(shares.DrainToImmutable(), IsCertain: true);
+        foreach (var holder in listHolders.Where(holder => layout.IndexOf(holder) >= 0)) shares.Add(([holder], 1));
+        return new(shares.DrainToImmutable(), !DecidingLists.MayBeWritten(table, name));
     }
 
     /// <summary>Records of one value that no place takes lie together.</summary>

@@ -33,6 +33,10 @@ internal sealed class RoutedSteering(RoutedTable routed)
     /// <summary>This node owes the proof of its layout, and nothing has moved for a long time.</summary>
     public bool IsStalled { get; private set; }
 
+    /// <summary>The nodes that may have <see cref="DecidingLists"/>, with those that the next step will store.</summary>
+    public IEnumerable<NodeName> ListHolders => routed.Reports.Where(peer => routed.IsPresent(peer.Key)).Select(peer => peer.Value.Routing)
+        .Append(routed.Routing).SelectMany(routing => routing?.ListHolders ?? []).Union(Notes?.Lists.Seen ?? []);
+
     private SpreadTable Table => routed.Table;
 
     private KeeperNotes? Notes => Table.Definition is { IsRouted: true } table ? Table.Database.Engine.NotesOf(table) : null;
@@ -89,6 +93,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
         if (RoutingSteps.MustJoin(now)) return new SchemaEdit.JoinRouting(Table.Name);
         if (now.Heard.Prepend(now.Own).Any(report => report.Routing is { IsRouted: true })) _routedAt = Table.Now;
         var (own, next) = (now.Own.Routing, RoutingSteps.Next(now));
+        if (next is not null && Notes is { } notes) next = next with { ListHolders = notes.Lists.HoldersIn(now) };
         var lingers = next is null && own is { IsRouted: false } && now.Refusal is not null && Table.Now - _routedAt < LingerMs;
         return next == own || lingers ? null : new SchemaEdit.Route(Table.Name, next) { Of = own, IsConditional = true };
     }

@@ -40,6 +40,7 @@ internal static class HandOverResolution
             if (!done[i] || (ReferenceEquals(united, before) && !before.IsPassing)) continue;
             Learn(group, table, key, united);
             NoteWish(table.Keeping, united);
+            table.Keeping.Lists.Note(request.Under, group.State.Self, key, united);
             group.Replace(row, united);
             group.State.ConflictWatch.OnLent(table.Id, given);
             group.Head = Math.Max(group.Head, united.Latest.Version);
@@ -100,6 +101,7 @@ internal static class HandOverResolution
             notes.StrayAt = Math.Max(group.NextVersion, stamp.Version);
         if (Referral.Is(next.Value)) notes.HasReferrals = true;
         if (stamp.Origin != self) NoteWish(notes, next);
+        notes.Lists.Note(row.Table.Definition.Routing!.Layout, self, row.Key, next);
         if (next.Adds.Length <= OwnAdds) return;
         for (var i = 0; i < next.Adds.Length && own <= OwnAdds && stamp.Origin == self; i++)
             if (next.Adds[i] is { IsSum: false } add && add.Stamp.Origin == self) own++;

@@ -24,6 +24,8 @@ internal sealed class KeeperNotes
     /// <summary>The fewest copies that a write of another node has wished for; 0: none has. An attached node has no report that would say so.</summary>
     public int Wished { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    public DecidingLists Lists { get; } = new();
+
     /// <summary>Notes a row with many adds. One that finds no room is noted by its next add.</summary>
     public void NoteCrowded(RecordKey key)
     {

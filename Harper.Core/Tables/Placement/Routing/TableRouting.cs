@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using Harper.Core.Identity;
 using Harper.Core.Records;
 
 namespace Harper.Core.Routing;
@@ -40,6 +41,9 @@ internal sealed record TableRouting(RoutingMode Mode, Layout Layout, ImmutableAr
     /// </summary>
     public double Joined { get; init; }
 
+    /// <summary>The nodes that may have a record with a list in the deciding attribute, by name (<see cref="DecidingLists"/>).</summary>
+    public ImmutableArray<NodeName> ListHolders { get; init; } = [];
+
     /// <summary>The lesser of two numbers of wished copies, of which 0 means none.</summary>
     public static int Fewest(int one, int other) => one == 0 || other == 0 ? one + other : Math.Min(one, other);
 
@@ -54,6 +58,7 @@ internal sealed record TableRouting(RoutingMode Mode, Layout Layout, ImmutableAr
             Wished = from.Number(),
             Loss = from.Text() is { Length: > 0 } loss ? loss : null,
             Joined = from.Double(),
+            ListHolders = from.AtEnd ? [] : RoutingBytes.ReadNames(ref from),
         };
     }
 
@@ -68,12 +73,13 @@ internal sealed record TableRouting(RoutingMode Mode, Layout Layout, ImmutableAr
         to.Number(Wished);
         to.Text(Loss ?? "");
         to.Double(Joined);
+        if (!ListHolders.IsEmpty) RoutingBytes.Write(to, ListHolders);
         return bytes.WrittenMemory;
     }
 
     public bool Equals(TableRouting? other) => other is not null
         && (Mode, Layout.Id, Since, Wished, Loss, Joined) == (other.Mode, other.Layout.Id, other.Since, other.Wished, other.Loss, other.Joined)
-        && Relied.SequenceEqual(other.Relied);
+        && Relied.SequenceEqual(other.Relied) && ListHolders.SequenceEqual(other.ListHolders);
 
     public override int GetHashCode() => HashCode.Combine(Mode, Layout, Since);
 }

@@ -20,6 +20,7 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     private const double DisagreeingMs = 60_000;
 
     private readonly AwayOrigins _away = new(routed);
+    private readonly ListSearch _lists = new(routed);
     private volatile KeeperShift? _shift;
     private double? _disagreeingSince;
     private double _placedTo;
@@ -88,6 +89,7 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         var hasMore = others.Count == 0 && routing.Mode != RoutingMode.Routed && await shift.StepAsync(path, notes).ConfigureAwait(false);
         if (others.Count == 0) await _away.StepAsync(routing.Layout, present, cancellation).ConfigureAwait(false);
         if (others.Count == 0) await routed.Reunion.StepAsync(routing.Layout, present, cancellation).ConfigureAwait(false);
+        hasMore |= await _lists.StepAsync(definition, routing, notes.Lists).ConfigureAwait(false);
         Settle(shift, notes, now);
         var status = table.Status;
         table.Status = shift.Describe(status) with

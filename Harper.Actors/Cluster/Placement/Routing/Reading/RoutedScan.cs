@@ -69,7 +69,7 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
     private void Begin()
     {
         (_layout, _among, _passing) = (_routed.Layout, [], []);
-        _place = _mayBeNarrow && _routed.IsProven ? SoughtPlace.Of(_layout, reader.Table, condition) : null;
+        _place = _mayBeNarrow && _routed.IsProven ? SoughtPlace.Of(_layout, reader.Table, condition, _routed.Steering.ListHolders) : null;
         var asked = reader.NodesToAsk(_place, node => !_failures.ContainsKey(node) && (_isPatient || _routed.IsPresent(node)));
         _sources.AddRange(asked.Select(node => new Source(node)));
 

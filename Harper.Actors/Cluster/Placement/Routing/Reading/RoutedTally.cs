@@ -70,7 +70,7 @@ internal static class RoutedTally
     {
         var (routed, layout, started) = (reader.Routed, reader.Routed.Layout, reader.Routed.Table.Now);
         if (!RoutedReads.IsCalm(RoutedReads.OwnHeader(routed, reader.AtLeast), layout)) return null;
-        var place = SoughtPlace.Of(layout, reader.Table, condition);
+        var place = SoughtPlace.Of(layout, reader.Table, condition, routed.Steering.ListHolders);
         var nodes = reader.NodesToAsk(place, routed.IsPresent);
         if (place?.IsCoveredBy(nodes) != true && !layout.IsCoveredBy(node => nodes.Contains(node.Name))) return null;
         question = question with { Among = RoutedReader.Among(layout, nodes) };
