@@ -336,6 +336,9 @@ public abstract record PositionUpdate
     /// <summary>Sets <see cref="GivenCopy.IsOwed"/>, which <see cref="CopiedTo"/> leaves alone.</summary>
     internal sealed record OwesCopy(NodeName Peer, bool IsOwed) : PositionUpdate;
 
+    /// <summary>Adds an origin to <see cref="ReplicationPositions.LeftOut"/>, or takes it out.</summary>
+    internal sealed record LeftOut(NodeName Peer, NodeName Origin, bool Value) : PositionUpdate;
+
     /// <summary>A node of v5 needs a copy that begins from now on.</summary>
     internal sealed record CopyDue(NodeName Peer) : PositionUpdate;
 

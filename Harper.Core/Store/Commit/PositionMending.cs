@@ -35,7 +35,7 @@ internal static class PositionMending
                 // It is no longer known which tables a filter kept out. An empty filter makes all tables look new (rule 20).
                 MetaKind.Taken => positions with { Taken = positions.Taken.SetItem(state.Origins.Name(id), TableFilter.None) },
                 MetaKind.Covers => positions with { Covers = positions.Covers.SetItem(state.Origins.Name(id), TableFilter.None) },
-                MetaKind.Given => positions with { Given = positions.Given.SetItem(state.Origins.Name(id), TableFilter.None) },
+                MetaKind.Given or MetaKind.LeftOut => positions with { Given = positions.Given.SetItem(state.Origins.Name(id), TableFilter.None) },
                 MetaKind.CopiedAt => positions with { CopiedAt = positions.CopiedAt.SetItem(state.Origins.Name(id), positions.Head) },
                 _ => positions,
             };

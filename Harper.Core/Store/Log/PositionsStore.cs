@@ -43,6 +43,7 @@ internal static class PositionsStore
         WriteEach(batch, MetaKind.Given, before?.Given, after.Given, origins, WriteFilter);
         WriteEach(batch, MetaKind.RowFilter, before?.RowFilters, after.RowFilters, origins, static (to, filter) => to.Text(filter.Text));
         WriteEach(batch, MetaKind.GivenWhole, before?.GivenWhole, after.GivenWhole, origins, WriteParts);
+        WriteEach(batch, MetaKind.LeftOut, before?.LeftOut, after.LeftOut, origins, WriteNames);
         if (!ReferenceEquals(before?.Copy, after.Copy)) WriteCopy(batch, after.Copy, key, value);
         if (!ReferenceEquals(before?.Rest, after.Rest)) WriteRest(batch, after.Rest, key, value);
     }
@@ -77,6 +78,7 @@ internal static class PositionsStore
             MetaKind.RowFilter =>
                 positions with { RowFilters = positions.RowFilters.SetItem(origins.Name(origin), Edges.RowFilter.Parse(parser.Name())) },
             MetaKind.GivenWhole => positions with { GivenWhole = positions.GivenWhole.SetItem(origins.Name(origin), ReadParts(ref parser)) },
+            MetaKind.LeftOut => positions with { LeftOut = positions.LeftOut.SetItem(origins.Name(origin), ReadNames(ref parser)) },
             MetaKind.Copy => positions with { Copy = ReadCopy(ref parser) },
             MetaKind.Rest => positions with { Rest = new CopyRest(new NodeName(parser.Name()), parser.Double(), ReadVector(ref parser)) },
             _ => positions,
@@ -194,6 +196,18 @@ internal static class PositionsStore
         }
 
         return vector.ToImmutable();
+    }
+
+    private static void WriteNames(ByteBuilder to, ImmutableHashSet<NodeName> names)
+    {
+        foreach (var name in names) to.Text(name.Value);
+    }
+
+    private static ImmutableHashSet<NodeName> ReadNames(ref ByteParser parser)
+    {
+        var names = ImmutableHashSet.CreateBuilder<NodeName>();
+        while (parser.Left > 0) names.Add(new NodeName(parser.Name()));
+        return names.ToImmutable();
     }
 
     private static void WriteParts(ByteBuilder to, ImmutableDictionary<TableName, double> parts)

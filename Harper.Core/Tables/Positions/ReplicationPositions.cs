@@ -156,6 +156,9 @@ public sealed record ReplicationPositions
     /// <summary>Peer → the tables that this node offered to it up to what the peer confirmed. A peer that is not listed counts with all tables.</summary>
     public ImmutableDictionary<NodeName, TableFilter> Given { get; init; } = ImmutableDictionary<NodeName, TableFilter>.Empty;
 
+    /// <summary>Node of 4.7 → the origins whose changes this node's streams to it have left out.</summary>
+    internal ImmutableDictionary<NodeName, ImmutableHashSet<NodeName>> LeftOut { get; init; } = [];
+
     /// <summary>Peer → the filter on rows under which <see cref="Taken"/> and <see cref="Given"/> hold (rule 48).</summary>
     internal ImmutableDictionary<NodeName, Edges.RowFilter> RowFilters { get; init; } = [];
 

@@ -102,9 +102,10 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         var isReplicated = services.Replicated().Includes(name) || !connection.Sends.IsNone;
         _knowsBorders = capabilities.Contains(WireCapabilities.Routed);
         _directed = connection.Sends;
+        var duty = new HubDuty(services, name, connection.Peer);
         _state = SendingState.Start(new SendingContext(
             services.Self, services.NodeId, connection.Peer, name, _database is not null, isReplicated, Within(_directed, _database))
-        { Rows = connection.Rows, IsFirstHubOf = node => services.IsFirstHubOf(node, name) });
+        { Rows = connection.Rows, IsFirstHubOf = duty.IsFirstHubOf, TakeLeftOut = duty.TakeLeftOut });
         Receive<WriterPassed>(_ => Begin());
         Receive<ReaderProtocol.FrameArrived>(frame =>
         {

@@ -21,6 +21,9 @@ public sealed record SendingContext(
 
     /// <summary>Whether this node is the first hub of a leaf or an edge now. Safe for any thread.</summary>
     internal Predicate<NodeName>? IsFirstHubOf { get; init; }
+
+    /// <summary>The origins for which <see cref="IsFirstHubOf"/> has said no since the last call.</summary>
+    internal Func<IEnumerable<NodeName>>? TakeLeftOut { get; init; }
 }
 
 /// <summary>

@@ -36,6 +36,7 @@ internal static class PositionResolution
             RowFilters = positions.RowFilters.Remove(peer),
             GivenWhole = positions.GivenWhole.Remove(peer),
             CopiedTo = positions.CopiedTo.Remove(peer),
+            LeftOut = positions.LeftOut.Remove(peer),
 
             // The source of the last copy is gone, and no other node can tell what its log had beyond the copied rows.
             Rest = positions.Rest?.Source == peer ? null : positions.Rest,
@@ -150,6 +151,8 @@ internal static class PositionResolution
             PositionUpdate.CopiedTo copied => WithCopy(positions, copied.Peer, known => copied.Copy with { IsOwed = known.IsOwed, Dues = known.Dues }),
             PositionUpdate.CopyDue due => WithCopy(positions, due.Peer, known => known.Due()),
             PositionUpdate.NewHead => positions,
+            PositionUpdate.LeftOut left when positions.LeftOut.GetValueOrDefault(left.Peer, []) is var origins =>
+                positions with { LeftOut = positions.LeftOut.SetItem(left.Peer, left.Value ? origins.Add(left.Origin) : origins.Remove(left.Origin)) },
             PositionUpdate.Incomplete(var origin, var upTo) =>
                 positions with { Floor = positions.Floor.SetItem(origin, Math.Max(upTo, positions.Floor.GetValueOrDefault(origin))) },
             PositionUpdate.FiltersRows rows => Edges.EdgeResolution.Agree(group, rows.Peer, rows.Filter),

@@ -36,6 +36,7 @@ internal enum MetaKind : byte
     RowFilter = 40,
     GivenWhole,
     TrimmedTo,
+    LeftOut,
     Survey = 60,
     Seeded = 50,
 }

@@ -43,6 +43,10 @@ internal sealed class SendingToOriginal4 : SendingToOriginal
     public override SendAnswer? AnswerAtOnce(SendingSteps step, ControlFrame.SubscriptionRequest request) =>
         LogHasRest(step) ? Rest(step.Context, step.State.Named, request) : null;
 
+    public override void OnConfirmed(SendingSteps step) => CarriedOrigins.Remember(step);
+
+    public override void OnTick(SendingSteps step) => CarriedOrigins.OnTick(step);
+
     public override void OnServing(SendingSteps step)
     {
         if (!AsksByEndedList(step.State)) return;

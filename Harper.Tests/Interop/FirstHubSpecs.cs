@@ -1,0 +1,49 @@
+using Harper.Core.Identity;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Interop;
+
+[StartsProcesses]
+public sealed class FirstHubSpecs
+{
+    [LongRunFact]
+    public async Task An_original_should_get_the_writes_of_a_leaf_that_its_lost_first_hub_has_not_carried()
+    {
+        await using var cluster = new MixedCluster();
+        var (original, first, second) = (cluster.Original(1), cluster.Ours(2), cluster.Ours(3));
+        var leaf = cluster.Ours(4, [], ("REPLICATION_HUBS", $"{first.Address},{second.Address}"));
+        await cluster.StartAsync();
+        foreach (var node in new TestNode[] { original, first, leaf }) await MixedCluster.IntroduceAsync(node, second);
+        await cluster.CreateTableAsync(second, "sale");
+        await MixedCluster.InsertAsync(leaf, "sale", 1);
+        await MixedCluster.InsertAsync(second, "sale", 2);
+        await cluster.UntilCountsAsync(original, "sale", 2);
+        var engine = second.Databases.Find(DatabaseName.Data)!.Engine;
+        await UntilConfirmedAsync(3);
+
+        await first.StopAsync();
+        await MixedCluster.InsertAsync(leaf, "sale", 4);
+        await cluster.UntilHasAsync(second, "sale", 4);
+        await UntilConfirmedAsync(5);
+        await second.CallAsync(new { operation = "remove_node", hostname = first.Address, force = true });
+        await cluster.UntilCountsAsync(original, "sale", 5);
+        await Wait.UntilAsync(() => engine.Positions.Given.IsEmpty, "no further copy is owed");
+
+        // The last write of a leaf must not leave with it.
+        await original.StopAsync();
+        await MixedCluster.InsertAsync(leaf, "sale", 6);
+        await cluster.UntilHasAsync(second, "sale", 6);
+        await leaf.StopAsync();
+        await second.CallAsync(new { operation = "remove_node", hostname = leaf.Address, force = true });
+        await original.StartAgainAsync();
+        await cluster.UntilHasAsync(original, "sale", 6);
+
+        async Task UntilConfirmedAsync(int id)
+        {
+            var head = engine.Positions.Head;
+            await MixedCluster.InsertAsync(second, "sale", id);
+            await Wait.UntilAsync(() => engine.Positions.Confirmed.GetValueOrDefault(new NodeName(original.Address)) > head, "the original has confirmed");
+        }
+    }
+}
