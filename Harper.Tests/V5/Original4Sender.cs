@@ -20,6 +20,7 @@ internal sealed class Original4Sender(Original4Node node) : ScriptedSender(node)
         foreach (var origin in node.Origins.Concat(request.Entries.Select(entry => entry.Name))) node.OriginId(origin);
         Send(new ControlFrame.DbSchema(node.Announced, node.Database));
         Send(node.OriginMap());
+        ForgetStructures();
         var (message, at) = (new V5Message(), request.Entries.Min(entry => entry.StartTime));
         if (at == 0)
         {
@@ -44,6 +45,7 @@ internal sealed class Original4Sender(Original4Node node) : ScriptedSender(node)
                 at = position;
                 hasSkipped = !request.Entries.Any(entry => entry.Name == change.Origin && entry.StartTime < at && !(entry.EndTime <= at));
                 if (!hasSkipped) Append(message, change);
+                else if (!message.IsEmpty) Send(new ControlFrame.SequenceIdUpdate(at));
                 yield return true;
             }
 

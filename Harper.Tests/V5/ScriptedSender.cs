@@ -16,6 +16,8 @@ internal abstract class ScriptedSender(ScriptedNode node)
     /// <summary>Serves the request a little further. False: there is nothing to send now.</summary>
     public bool Advance() => _serving is not null && _serving.MoveNext() && _serving.Current;
 
+    protected void ForgetStructures() => _announced.Clear();
+
     /// <summary>Stops what is served. What that had read and not sent is lost.</summary>
     /// <param name="steps">Each says whether it has done anything.</param>
     protected void Serve(IEnumerable<bool>? steps) => _serving = steps?.GetEnumerator();

@@ -14,6 +14,11 @@ namespace Harper.Tests.Core.Sessions;
 /// <summary>Proves rules 9, 14, 16, 17, 21, 23, 24 and D33 as far as taking goes.</summary>
 public sealed class ReceivingDataSpecs
 {
+    private static readonly ControlFrame.TableFixedStructure Structure = new(1, Dog, new TableStructures([], []), [new AnnouncedAttribute("id", null, true)]);
+
+    private static ReceivingDrive CopyingOriginal() =>
+        new ReceivingDrive(Receiving(), WithHistory).Named(OriginalNamed(Peer)).Turn().Applied(1);
+
     private static ReceivingDrive Streaming() => new ReceivingDrive(Receiving(), WithHistory).Streaming(OursNamed(Peer));
 
     private static ReceivingDrive Copying() => new ReceivingDrive(Receiving(), Empty).Named(OursNamed(Peer)).Turn()
@@ -63,18 +68,23 @@ public sealed class ReceivingDataSpecs
     {
         var drive = new ReceivingDrive(Receiving(), WithHistory with { Cursors = Vector((Peer, Now)) }).Streaming(OriginalNamed(Peer));
 
-        // The walk races through ten hours of the log, and then keeps pace with the clock.
-        const double Minute = 60_000, End = Now + (600 * Minute);
-        Assert.Null(CursorAfter(0, Now + 1));
-        Assert.Null(CursorAfter(Minute, End));
-        Assert.Null(CursorAfter(300, End + 300));
-        Assert.Equal(End, CursorAfter(Minute, End + Minute));
+        const double Minute = 60_000;
+        var map = new ControlFrame.NodeNameToIdMap(ImmutableDictionary<NodeName, int>.Empty, []);
+        Assert.Equal(Now + 1, CursorAfter(0, Now + 1));
 
-        // A position in the data is not taken back, and a new request drops what the original has held.
-        drive.Data(Transaction(Peer, End, position: End + Minute + 1));
-        Assert.Null(CursorAfter(Minute, End + (2 * Minute)));
-        Assert.Equal(Now, drive.On(new ReceivingEvent.DirectChanged([Third])).Request.Entries[0].StartTime);
-        Assert.Null(CursorAfter(Minute, End + (3 * Minute)));
+        // The walk holds a transaction, and keeps pace with the clock without ever reaching the end of the log.
+        drive.Frame(Structure);
+        for (var minutes = 1; minutes < 30; minutes++) Assert.Null(CursorAfter(Minute, Now + (minutes * Minute)));
+        Assert.Empty(drive.Last.OfType<ReceivingEffect.Send>());
+
+        // It may hold the next one without a sign, so only a new walk moves the cursor on. The old one can still state one position.
+        drive.Data(Transaction(Peer, Now + 2, position: drive.Now));
+        Assert.Null(CursorAfter(11 * Minute, Now + (40 * Minute)));
+        Assert.Equal(Now, drive.Request.Entries.Single().StartTime);
+        Assert.Null(CursorAfter(0, Now + (41 * Minute)));
+        drive.Frame(map);
+        Assert.Null(CursorAfter(0, Now + (42 * Minute)));
+        Assert.Equal(Now + (43 * Minute), CursorAfter(0, Now + (43 * Minute)));
 
         double? CursorAfter(double pause, double position)
         {
@@ -87,19 +97,29 @@ public sealed class ReceivingDataSpecs
     public void Rule_14_the_first_cursor_after_an_empty_copy_should_lie_before_a_transaction_that_the_original_holds_back()
     {
         var position = new ControlFrame.SequenceIdUpdate(Now);
-        Assert.Equal(Now - OriginalClock.MarginMs, Copying().Frame(position).Commits<CommitRequest.CopyComplete>().Single().IssuerPosition);
+        Assert.Equal(Now - OriginalClock.MarginMs, CopyingOriginal().Frame(position).Commits<CommitRequest.CopyComplete>().Single().IssuerPosition);
         Assert.Equal(Now - OriginalClock.MarginMs, Silent().Frame(position).StoredCursor);
-        Assert.Null(Silent().Data(Transaction(Peer, Now - 2, position: Now - 1)).Frame(position).StoredCursor);
-        Assert.Empty(Copying().Data(Transaction(Peer, 20)).Frame(position).Commits<CommitRequest.CopyComplete>());
+        Assert.Empty(CopyingOriginal().Frame(Structure).Frame(position).Commits<CommitRequest.CopyComplete>());
+        Assert.Equal(OriginalRequests.AllRetained, Silent().Frame(Structure).Frame(position).StoredCursor);
+        Assert.Null(Silent().Frame(Structure).Data(Transaction(Peer, Now - 2, position: Now - 1)).Frame(position).StoredCursor);
+        Assert.Empty(CopyingOriginal().Data(Transaction(Peer, 20)).Frame(position).Commits<CommitRequest.CopyComplete>());
 
-        static ReceivingDrive Copying() => new ReceivingDrive(Receiving(), WithHistory).Named(OriginalNamed(Peer)).Turn().Applied(1);
+        static ReceivingDrive Silent() => CopyingOriginal().SilentFor(11);
+    }
 
-        static ReceivingDrive Silent()
-        {
-            var drive = Copying();
-            drive.Now += 11_000;
-            return drive.On(ReceivingEvent.Tick.Instance);
-        }
+    [Fact]
+    public void Silence_should_end_a_copy_only_if_the_original_answers_and_has_read_no_row()
+    {
+        Assert.True(CopyingOriginal().SilentFor(30, answers: false).State.TakesRows);
+        Assert.True(CopyingOriginal().Frame(Structure).SilentFor(30).State.TakesRows);
+        Assert.False(CopyingOriginal().SilentFor(11).State.TakesRows);
+    }
+
+    [Fact]
+    public void A_copy_that_comes_after_it_was_taken_for_empty_should_be_followed_by_the_log_of_its_time()
+    {
+        var drive = CopyingOriginal().SilentFor(11).Applied(1, copyCompleted: true).Frame(Structure).Data(Transaction(Peer, 20, position: 0));
+        Assert.Equal(OriginalRequests.AllRetained, drive.Request.Entries.Single().StartTime);
     }
 
     [Fact]
@@ -119,9 +139,7 @@ public sealed class ReceivingDataSpecs
     {
         var drive = new ReceivingDrive(Receiving(), WithHistory).Named(OriginalNamed(Peer)).Turn().Data(Transaction(Peer, 20, position: 33));
 
-        Assert.Null(drive.Frame(new ControlFrame.SequenceIdUpdate(44)).StoredCursor);
-        drive.Now += OriginalClock.MarginMs;
-        var update = drive.Frame(new ControlFrame.SequenceIdUpdate(45)).Commits<CommitRequest.Positions>().Single().Updates.Single();
+        var update = drive.Data(Transaction(Peer, 44, position: 44) with { Changes = [] }).Commits<CommitRequest.Positions>().Single().Updates.Single();
         Assert.Equal(new PositionUpdate.Cursor(Peer, 44), update);
     }
 
@@ -339,8 +357,7 @@ public sealed class ReceivingDataSpecs
     public void A_copy_of_an_original_that_has_nothing_should_end_by_itself()
     {
         var drive = new ReceivingDrive(Receiving(), WithHistory).Named(OriginalNamed(Peer)).Turn().Applied(1);
-        drive.Now += 11_000;
 
-        Assert.Single(drive.On(ReceivingEvent.Tick.Instance).Commits<CommitRequest.CopyComplete>());
+        Assert.Single(drive.SilentFor(11).Commits<CommitRequest.CopyComplete>());
     }
 }

@@ -100,8 +100,7 @@ public sealed class RelaySessionSpecs
         Assert.Null(ended.Commits<CommitRequest.CopyComplete>().Single().IssuerPosition);
 
         var silent = new ReceivingDrive(Receiving(), Empty).Named(Original).Turn().Applied(1).Frame(Clock(Now));
-        silent.Now += 60_000;
-        Assert.Null(silent.On(ReceivingEvent.Tick.Instance).Commits<CommitRequest.CopyComplete>().Single().IssuerPosition);
+        Assert.Null(silent.SilentFor(60).Commits<CommitRequest.CopyComplete>().Single().IssuerPosition);
     }
 
     [Theory]

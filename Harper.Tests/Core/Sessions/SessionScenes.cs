@@ -104,6 +104,19 @@ internal sealed class ReceivingDrive(ReceivingContext context, ReplicationPositi
     public ReceivingDrive Streaming(ControlFrame.PeerName name) =>
         Named(name).Turn().Frame(new ControlFrame.DbSchema([], DatabaseName.Data)).Frame(new ControlFrame.NodeNameToIdMap(ImmutableDictionary<NodeName, int>.Empty, []));
 
+    /// <summary>Ticks each second, until the time is over or the copy has ended. The original answers questions, if anything.</summary>
+    public ReceivingDrive SilentFor(int seconds, bool answers = true)
+    {
+        for (; seconds > 0 && State.TakesRows; seconds--)
+        {
+            Now += 1000;
+            if (On(ReceivingEvent.Tick.Instance).Last.Any(effect => effect is ReceivingEffect.Send { Frame: ControlFrame.OperationRequest }) && answers)
+                Frame(Support.ScriptedSource.VersionAnswer(Sent<ControlFrame.OperationRequest>())!);
+        }
+
+        return this;
+    }
+
     public T Of<T>() where T : ReceivingEffect => Last.OfType<T>().Single();
 
     public T Sent<T>() where T : ControlFrame => Last.OfType<ReceivingEffect.Send>().Select(send => send.Frame).OfType<T>().Single();

@@ -34,7 +34,7 @@ internal static class RepeatedChanges
     {
         var mayWait = request is { HasBlobs: true } && (request.FromOriginal || group.Positions.Cursors.ContainsKey(stamp.Origin));
         if (group.State.Name.IsSystem) return;
-        if (!group.Positions.Cursors.IsEmpty) OnAdditions(group, changes, stamp);
+        if (!group.Positions.Cursors.IsEmpty || request is { FromOriginal: true }) OnAdditions(group, changes, stamp);
         if (inOrder && !mayWait) return;
         var isPassed = stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin);
         var isLate = isPassed && changed;

@@ -2,45 +2,64 @@ namespace Harper.Core.Sessions;
 
 /// <summary>
 /// Decides when a position that 4.7 states outside its data (143) becomes the cursor (rule 14). 4.7 holds its last transaction back until its walk reaches the
-/// end of the log, and meanwhile states the positions of entries that it skips. A kill, a cut or a new request drops that transaction. So such a position
-/// counts only after a minute in which the walk has kept pace with the clock, which it does at the end of the log.
+/// end of the log, and meanwhile states the positions of entries that it skips. A kill, a cut or a new request drops that transaction. But each walk describes
+/// a table (132) as soon as it reads its first record. So such a position counts only until then, and later it takes a new walk to move the cursor.
 /// </summary>
 internal static class BarePositions
 {
-    /// <summary>A walk that passes more of the log's time than this in each unit of time is still catching up.</summary>
-    private const double MaxPace = 2;
+    /// <summary>How long the cursor may stand before a new walk is asked for. One for relayed origins may read the whole log, so it is seldom.</summary>
+    private const double StandsMs = 600_000, StandsWithRelayMs = 12 * 3_600_000;
 
-    public static void On(ReceivingSteps step, double position)
+    /// <summary>Whether no transaction can wait before the position that has just come. To be asked once for each.</summary>
+    public static bool Trusts(ReceivingSteps step)
     {
-        var cursor = HasCursor(step) ? Proven(step, position) : FirstCursor(step, position);
-        if (cursor > step.Moment.Positions.Cursors.GetValueOrDefault(step.Context.Peer))
-        {
-            step.Original4 = step.Original4 with { GaveCursor = true };
-            OriginalCursor.Store(step, cursor.Value, position);
-        }
-        else step.Apply(null, position);
+        var walk = step.Original4.Walk;
+        if (walk == Original4Walk.Begun) Enter(step, Original4Walk.Skipping);
+        return walk == Original4Walk.Skipping;
     }
 
-    /// <summary>The first cursor cannot wait, because without one the original is asked to relay nothing.</summary>
+    public static void On(ReceivingSteps step, double position, bool isTrusted)
+    {
+        var stored = step.Moment.Positions.Cursors.GetValueOrDefault(step.Context.Peer);
+        var isFirst = stored == 0 && !step.Original4.GaveCursor && step.Original.CursorAt == 0;
+        var cursor = isFirst ? FirstCursor(step, position) : position;
+
+        // Without a cursor the original is asked to relay nothing, so the first cannot wait. The copy has brought all from before its own start.
+        if (!isTrusted) cursor = isFirst ? Math.Min(cursor, OriginalClock.RereadFrom(step)) : 0;
+        if (cursor > stored)
+        {
+            step.Original4 = step.Original4 with { GaveCursor = true };
+            OriginalCursor.Store(step, cursor, position);
+            return;
+        }
+
+        step.Apply(null, position);
+        var stood = step.Moment.Now - step.Original4.DrainedAt;
+        if (stood > StandsMs && stored > 0 && step.State.Phase == ReceivingPhase.Streaming && (stood > StandsWithRelayMs || !RelayedOrigins.Of(step).Any()))
+            ReceivingRequests.Send(step, copy: false, stored);
+    }
+
+    /// <summary>The log follows an empty copy from a time of the clock, and a commit may have been under way then.</summary>
     public static double FirstCursor(ReceivingSteps step, double position) =>
         Math.Min(position, Math.Max(position - OriginalClock.MarginMs, step.Copying.Since ?? step.Moment.Positions.Since ?? OriginalRequests.AllRetained));
 
-    public static void OnPositionInData(ReceivingSteps step)
+    public static void OnPositionInData(ReceivingSteps step) => step.Original4 = step.Original4 with { GaveCursor = true, DrainedAt = step.Moment.Now };
+
+    public static void OnRequested(ReceivingSteps step) => step.Original4 = step.Original4 with
     {
-        if (step.Original4 is not { GaveCursor: true, Unproven: null }) step.Original4 = step.Original4 with { GaveCursor = true, Unproven = null };
+        Walk = step.Original4.Walk == Original4Walk.None ? Original4Walk.Skipping : Original4Walk.Asked,
+        DrainedAt = null,
+    };
+
+    public static void OnMap(ReceivingSteps step)
+    {
+        if (step.Original4.Walk == Original4Walk.Asked) step.Original4 = step.Original4 with { Walk = Original4Walk.Begun, DrainedAt = null };
     }
 
-    public static void OnNewWalk(ReceivingSteps step) => step.Original4 = step.Original4 with { Unproven = null };
-
-    private static bool HasCursor(ReceivingSteps step) =>
-        step.Original4.GaveCursor || step.Original.CursorAt > 0 || step.Moment.Positions.Cursors.ContainsKey(step.Context.Peer);
-
-    private static double? Proven(ReceivingSteps step, double position)
+    public static void OnTable(ReceivingSteps step)
     {
-        var earlier = step.Original4.Unproven;
-        var waited = step.Moment.Now - earlier?.At;
-        if (waited < OriginalClock.MarginMs && position >= earlier?.Position) return null;
-        step.Original4 = step.Original4 with { Unproven = (position, step.Moment.Now) };
-        return position - earlier?.Position is >= 0 and var passed && passed <= MaxPace * waited ? earlier?.Position : null;
+        if (step.Original4.Walk != Original4Walk.Asked) Enter(step, Original4Walk.Reading);
     }
+
+    private static void Enter(ReceivingSteps step, Original4Walk walk) => step.Original4 = step.Original4 with { Walk = walk };
 }

@@ -18,6 +18,23 @@ internal enum Original4Stage : byte
     Rereading,
 }
 
+/// <summary>What the walk of 4.7 through its log may hold back (<see cref="BarePositions"/>).</summary>
+internal enum Original4Walk : byte
+{
+    None,
+
+    /// <summary>A further request is not answered yet, so all that comes is of the walk before.</summary>
+    Asked,
+
+    /// <summary>A timer of the walk before may still state one position.</summary>
+    Begun,
+
+    /// <summary>The walk has read no record for this node.</summary>
+    Skipping,
+
+    Reading,
+}
+
 /// <summary>What a receiving session keeps for 4.7.</summary>
 [WrittenBy(typeof(ReceivingFromOriginal4))]
 internal sealed record Original4State
@@ -31,9 +48,20 @@ internal sealed record Original4State
     [WrittenBy(typeof(RelayedOrigins))]
     public double? RelayWantedSince { get; init; }
 
-    /// <summary>A position that may have overtaken a transaction, and when it came.</summary>
     [WrittenBy(typeof(BarePositions))]
-    public (double Position, double At)? Unproven { get; init; }
+    public Original4Walk Walk { get; init; }
+
+    /// <summary>When this walk last ended its data with a position. A walk that has not is left to reach the end of the log.</summary>
+    [WrittenBy(typeof(BarePositions))]
+    public double? DrainedAt { get; init; }
+
+    /// <summary>When the peer was asked for its version in the silence of this walk.</summary>
+    [WrittenBy(typeof(EmptyCopies))]
+    public double? ProbedAt { get; init; }
+
+    /// <summary>When the peer last said its version.</summary>
+    [WrittenBy(typeof(EmptyCopies))]
+    public double? AnsweredAt { get; init; }
 
     /// <summary>The stream has handed a cursor to the writer, which may not have stored it yet.</summary>
     [WrittenBy(typeof(BarePositions))]

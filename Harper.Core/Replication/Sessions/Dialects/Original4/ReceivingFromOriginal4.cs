@@ -38,7 +38,8 @@ internal sealed class ReceivingFromOriginal4 : ReceivingFromOriginal
     /// <summary>4.7 sends no marker: what follows a request from 0 is the copy.</summary>
     public override void OnRequested(ReceivingSteps step, bool copy)
     {
-        BarePositions.OnNewWalk(step);
+        BarePositions.OnRequested(step);
+        EmptyCopies.OnNewWalk(step);
         if (copy) ReceivingCopy.Begin(step, null);
     }
 
@@ -57,18 +58,36 @@ internal sealed class ReceivingFromOriginal4 : ReceivingFromOriginal
     {
         if (step.Original4.Stage == Original4Stage.AwaitingCopy) Enter(step, Original4Stage.Following);
         if (step.Original4.Stage == Original4Stage.Rereading && step.Copying.Stage != CopyStage.Ending) Enter(step, Original4Stage.Following);
+        BarePositions.OnMap(step);
+        EmptyCopies.OnNewWalk(step);
         base.OnMap(step, map);
         RelayedOrigins.OnMap(step);
     }
 
+    public override void OnTable(ReceivingSteps step, AnnouncedTable table, int id)
+    {
+        BarePositions.OnTable(step);
+        base.OnTable(step, table, id);
+    }
+
+    /// <summary>Position 0 ends a copy. So this one was taken for empty while 4.7 passed over rows of other holders, and its stream has a gap.</summary>
+    public override void OnStreamed(ReceivingSteps step, ReceivedTransaction transaction, long bytes)
+    {
+        base.OnStreamed(step, transaction, bytes);
+        if (transaction.Position != 0 || step.Original4.ProbedAt is null || step.State.Phase != ReceivingPhase.Streaming) return;
+        Enter(step, Original4Stage.Rereading);
+        AfterCopy(step);
+    }
+
     public override void OnPosition(ReceivingSteps step, double position)
     {
+        var isTrusted = BarePositions.Trusts(step);
         if (step.State.TakesRows)
         {
             // After rows, the last of them is still held back, and comes with a position of its own.
-            if (position == 0 || step.Copying.Cursor is { Rows: 0 }) OnPositionInCopy(step, BarePositions.FirstCursor(step, position));
+            if (position == 0 || (isTrusted && step.Copying.Cursor is { Rows: 0 })) OnPositionInCopy(step, BarePositions.FirstCursor(step, position));
         }
-        else if (position > 0 && TakesStream(step) && step.Blobs.Awaiting.IsEmpty) BarePositions.On(step, position);
+        else if (position > 0 && TakesStream(step) && step.Blobs.Awaiting.IsEmpty) BarePositions.On(step, position, isTrusted);
     }
 
     public override double CursorAfter(ReceivingSteps step, double position, NodeName origin)
@@ -95,11 +114,10 @@ internal sealed class ReceivingFromOriginal4 : ReceivingFromOriginal
         RelayedOrigins.OnTick(step);
     }
 
-    /// <summary>4.7 says nothing when an empty copy ends.</summary>
     public override bool OnDeadlines(ReceivingSteps step, double idle)
     {
         base.OnDeadlines(step, idle);
-        if (step.State is not { TakesRows: true, Pending: 0, Copying.Cursor.Rows: 0 } || idle <= step.Context.Deadlines.SilentCopy) return false;
+        if (!EmptyCopies.HasEnded(step, idle)) return false;
         EndCopy(step, null);
         return true;
     }
@@ -124,6 +142,7 @@ internal sealed class ReceivingFromOriginal4 : ReceivingFromOriginal
     {
         if (OriginalClock.OnAnswer(step, answer) is { } time) OriginalClock.KeepForCopy(step, time);
         if (!OriginalQuestion.Registration.IsAnsweredBy(answer)) return;
+        EmptyCopies.OnAnswer(step);
         var isV5 = OriginalVersion.SaysV5(step, answer);
         if (isV5) step.Speaks(Dialect.V5);
         if (step.Original4.Stage == Original4Stage.AskingVersion) EndVersionQuestion(step);
