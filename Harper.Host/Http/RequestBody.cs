@@ -134,7 +134,7 @@ internal sealed class RequestBody : IDisposable
         }
     }
 
-    private async ValueTask DecryptFileAsync(Keystream key, CancellationToken cancellation)
+    private async Task DecryptFileAsync(Keystream key, CancellationToken cancellation)
     {
         var (file, piece) = (_file!, new byte[1 << 20]);
         try
@@ -152,7 +152,7 @@ internal sealed class RequestBody : IDisposable
         }
     }
 
-    private async ValueTask MoveToMemoryAsync(Keystream key, CancellationToken cancellation)
+    private async Task MoveToMemoryAsync(Keystream key, CancellationToken cancellation)
     {
         using var file = _file!;
         (_file, file.Position) = (null, 0);
