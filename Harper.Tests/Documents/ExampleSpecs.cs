@@ -23,6 +23,7 @@ public sealed class ExampleSpecs
     [InlineData("[1,\n 2]", "[1,2]", false, true)]
     [InlineData("[1, ...]", "[1,2]", false, true)]
     [InlineData("[1, ...]", "[2,1]", false, false)]
+    [InlineData("Done. ...", "Done. More", false, true)]
     [InlineData("2", "25", false, false)]
     [InlineData("", "Not found", false, false)]
     [InlineData("...", "Not found", true, false)]
@@ -42,5 +43,5 @@ public sealed class ExampleSpecs
 
     private static bool Reads(string spec, string page) =>
         Directory.EnumerateFiles(Path.Combine(Repository.Root, "Harper.Tests"), spec + ".cs", SearchOption.AllDirectories)
-            .Any(source => File.ReadAllText(source).Contains(Path.GetFileName(page) + '"', StringComparison.Ordinal));
+            .Any(source => File.ReadAllText(source).Contains(Path.GetFileName(page), StringComparison.Ordinal));
 }

@@ -65,8 +65,8 @@ public sealed class ReaderTerminal : IAsyncLifetime
     /// <summary>Three dots stand for any text, and white space does not count. A command may fail only where the page shows what it says.</summary>
     internal static bool Fits(string shown, string printed, bool failed)
     {
-        var parts = Squeezed(shown).Split("...");
-        return !(failed && parts.All(part => part.Length == 0)) && Regex.IsMatch(Squeezed(printed), $"^{string.Join(".*?", parts.Select(Regex.Escape))}$");
+        var parts = shown.Split("...").Select(Squeezed).ToList();
+        return !(failed && parts.TrueForAll(part => part.Length == 0)) && Regex.IsMatch(Squeezed(printed), $"^{string.Join(".*?", parts.Select(Regex.Escape))}$");
 
         static string Squeezed(string text) => string.Concat(text.Where(letter => !char.IsWhiteSpace(letter)));
     }
