@@ -191,6 +191,29 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task The_rows_that_a_rule_shows_to_one_user_should_not_vouch_for_the_others()
+    {
+        await DeclareAsync("Any");
+        var records = Enumerable.Range(1, 1100).Select(id => new { id, owner = id < 4 ? "ann" : "bob", n = id == 1050 ? true : (object)1 });
+        await _node.CallAsync(new { operation = "insert", table = "owned", records });
+        await DeclareAsync("Float");
+        await _node.CallAsync("""
+            {"operation": "add_role", "role": "owner", "permission": {"data": {"tables": {"owned":
+            {"read": true, "insert": false, "update": false, "delete": false, "attribute_permissions": []}}}}}
+            """);
+        await _node.CallAsync(new { operation = "add_user", role = "owner", username = "ann", password = SecuredNode.Password, active = true });
+        using PgProbe ann = await LogInAsync(_node.Address, "ann"), admin = await LogInAsync(_node.Address);
+        for (var turn = 0; turn < 2; turn++)
+        {
+            Assert.Equal("3", await RowsAsync(ann, "SELECT sum(n) FROM owned"));
+            Assert.Equal("error 22000; ready I", await admin.AskAsync("SELECT sum(n) FROM owned"));
+        }
+
+        Task DeclareAsync(string type) => _node.CallAsync(Writing.WritingNode
+            .Declaring($$"""type owned @table @rows(read: "owner = $user") { id: Long @primaryKey  owner: String  n: {{type}} }""").Deployment("owned"));
+    }
+
+    [Fact]
     public async Task The_holders_of_a_spread_table_should_tell_of_its_misfits()
     {
         await _node.CallAsync(new { operation = "create_table", table = "far", primary_key = "id", residency = new { replicateTo = 0 } });

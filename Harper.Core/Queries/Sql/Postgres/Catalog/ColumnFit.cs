@@ -121,6 +121,8 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
 
     private async Task<Finding> FindAsync(PgColumn column, bool skipsFractions)
     {
+        // Findings serve all callers, so none is made from the rows of one.
+        if (table.HidesRows) return new Finding(null, _commits, _now);
         var (use, sorts, isIndexed) = (new TableUse(table, asking), Sorts.None, column.Attribute.Indexed && _commits is not null);
         var value = use.Stored(column.Name);
         List<Expression> ends = [new Call(0, "MIN", [value]), new Call(0, "MAX", [value])];
@@ -150,7 +152,7 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
         return _findings[column.Name] = new Finding(sorts, _commits, _now + LifeWhenSpread, isPartial);
     }
 
-    /// <param name="Sorts">Null: the query has not come to its end.</param>
+    /// <param name="Sorts">Null: no query has seen all records.</param>
     /// <param name="IsPartial">It has not looked for fractions.</param>
     /// <param name="LastSeen">The commits at the latest statement that found it outdated.</param>
     private sealed record Finding(Sorts? Sorts, long? Commits, DateTimeOffset Until, bool IsPartial = false, long? LastSeen = null);

@@ -45,8 +45,10 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
     public override IEnumerable<(string Name, PgType Type, bool IsRequired)> Shape => Columns.Select(column => (column.Name, column.Type, column.IsRequired));
 
     /// <summary>An estimate; null: the caller may not know.</summary>
-    public long? Records =>
-        IsReadable && host.Scope.View(database) is var view && RuledView.RuleOf(view, definition) is null ? view.Count(definition, exact: false) : null;
+    public long? Records => IsReadable && !HidesRows ? host.Scope.View(database).Count(definition, exact: false) : null;
+
+    /// <summary>A rule shows the caller only some of its records.</summary>
+    public bool HidesRows => RuledView.RuleOf(host.Scope.View(database), definition) is not null;
 
     /// <summary>About what the records take in the files of this node.</summary>
     public long? Bytes =>
