@@ -250,6 +250,9 @@ public sealed class DataSession : IDisposable, IQueryScope
     internal Task CatchUpAsync(TableAccess table, CancellationToken cancellation) =>
         _access.CatchUpAsync(table.DatabaseName, table.Definition.Name, cancellation);
 
+    /// <summary>A session of the node itself, for work that serves many callers.</summary>
+    internal DataSession WithAllRows() => _access.Open(new Caller(null, SuperUser: true));
+
     private TableWrites Writer => _access.Writes;
 
     /// <summary>The table with its holders; null: it is not routed now.</summary>

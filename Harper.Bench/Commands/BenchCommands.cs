@@ -50,6 +50,7 @@ internal static class BenchCommands
         root.Subcommands.Add(Rest());
         root.Subcommands.Add(Tls());
         root.Subcommands.Add(Bucket());
+        root.Subcommands.Add(Simple("rules", "Reads by key and a thousand subscribers under rules by row", RulesCommand.Execute));
         root.SetAction(parse => Guard(() => RunCommand.Execute(new RunOptions(Settings(parse), [], false, 3, false))));
         return root;
     }

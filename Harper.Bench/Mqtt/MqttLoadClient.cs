@@ -22,11 +22,11 @@ internal sealed class MqttLoadClient(int bufferBytes) : IDisposable
     private int _filled;
 
     /// <param name="filter">What it subscribes to, with QoS 1; null: nothing.</param>
-    public static async Task<MqttLoadClient> ConnectAsync(IPEndPoint broker, string? filter, int bufferBytes = 64 << 10)
+    public static async Task<MqttLoadClient> ConnectAsync(IPEndPoint broker, string? filter, int bufferBytes = 64 << 10, string secret = BenchNode.Password)
     {
         var client = new MqttLoadClient(bufferBytes);
         await client._socket.ConnectAsync(broker);
-        var password = Encoding.UTF8.GetBytes(BenchNode.Password);
+        var password = Encoding.UTF8.GetBytes(secret);
         client.Add(new MqttConnectPacket { ClientId = $"{Guid.NewGuid():N}", Username = BenchNode.User, Password = password, CleanSession = true });
         await client.UntilAsync(ConnAck, 1);
         if (filter is null) return client;

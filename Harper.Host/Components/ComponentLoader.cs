@@ -39,6 +39,7 @@ internal sealed class ComponentLoader(
         if (!load.MayBeEmpty && !manifest.NamesFiles && loaded.Tables.Count == 0)
             throw OperationError.Bad(string.Join(" ", [$"{load.Name} did not load any modules, resources, or files, is this a valid component?", .. manifest.Warnings]));
         if (load.IsConfined && manifest.Files(ComponentManifest.DotNet).Length > 0) throw PeerTrust.Refusal("Code for .NET, which runs with all rights of the node,");
+        if (!load.MayBeEmpty) tables.RefuseUnkeptRules(load.Name, loaded.Tables);
         var files = ComponentRecords.Read(manifest);
         var undo = tables.AsTheyAre(loaded.Tables);
         var isAltered = false;

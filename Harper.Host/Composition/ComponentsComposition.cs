@@ -59,7 +59,8 @@ internal sealed class ComponentsComposition : IAsyncDisposable
 
         _log = loggers.CreateLogger<Deployments>();
         var schemas = new ComponentSchemas(new GraphQlSchemaReader(), databases, loggers.CreateLogger<ComponentSchemas>());
-        var tables = new ComponentTables(databases, schemas);
+        var tables = new ComponentTables(databases, schemas) { WithoutRules = () => data.Spread.Peers.WithoutRules() };
+        node.Cluster.AddAlarms(tables.Alarms);
         var trust = new PeerTrust(config.Get<string>(ConfigCatalogue.DeploymentFromPeers)!);
         Resources = new ResourceDirectory(databases);
         Running = new RunningComponents(Resources, tables, _log, _stopping.Token);

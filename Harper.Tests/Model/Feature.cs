@@ -71,7 +71,7 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
         {
             Opening = [_ => new Join('d'), Write, dice => Drain(dice, dice.Pick('b', 'd')) with { Restarts = dice.OneIn(2) }],
         },
-        new("row rules", 7, dice => dice.Fields.AddRange((dice.Tenant = dice.Pick(Tenant.All)).Fields)) { GoesBySeed = true, Around = AsTenant.Among },
+        new("row rules", 4, dice => dice.Fields.AddRange((dice.Tenant = dice.Pick(Tenant.All)).Fields)) { GoesBySeed = true, Around = AsTenant.Among },
         new("a bucket", 300, Nothing, _ => new NoteMoment())
         {
             GoesBySeed = true,

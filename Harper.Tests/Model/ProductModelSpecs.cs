@@ -24,6 +24,7 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
     [InlineData(1, "questions after a start", "near vectors", "many records")]
     [InlineData(3, "spread tables", "near vectors", "many records", "open records", "counters", "counts and groups")]
     [InlineData(1, "a bucket", "cuts", "records that move", "stored blobs")]
+    [InlineData(2, "row rules", "records that move", "strict tables", "agreed tables", "subscribers")]
     [InlineData(2, "cuts", "locks")]
     [InlineData(3, "a leaf", "messages", "counters")]
     [InlineData(3, "a leaf", "agreed tables", "locks")]

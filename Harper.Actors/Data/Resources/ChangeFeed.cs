@@ -15,7 +15,7 @@ internal sealed class ChangeFeed : IChangeFeed
     private const int SmallBytes = 4 << 10;
 
     private readonly SubscribedQuery _query;
-    private readonly Queue<LoggedTransaction> _waiting = new();
+    private readonly Queue<WaitingEntry> _waiting = new();
     private readonly long _begun = Environment.TickCount64;
     private LooseMarks _loose;
     private int _index;
@@ -39,6 +39,8 @@ internal sealed class ChangeFeed : IChangeFeed
     }
 
     public LogFollower Log { get; }
+
+    public bool SkipsRecords { get; init; }
 
     /// <summary>The last read has stopped before a change that is too large for it.</summary>
     public bool IsHeldUp { get; private set; }
@@ -74,8 +76,7 @@ internal sealed class ChangeFeed : IChangeFeed
         IsHeldUp = false;
         if (stretch.Transactions.IsEmpty)
         {
-            // The log shows a commit a moment after the views do.
-            if (Environment.TickCount64 - _begun > 200) Dispose();
+            OnEnd();
             return false;
         }
 
@@ -84,7 +85,7 @@ internal sealed class ChangeFeed : IChangeFeed
             // Of what is for other readers only the stamp is kept, so that it does not count as this reader's memory.
             var kept = transaction.Bytes < SmallBytes || Concerns(transaction) ? transaction : transaction with { Changes = [], Bytes = 0 };
             if (IsHeldUp = Bytes + kept.Bytes > mostBytes) return HasWaiting;
-            _waiting.Enqueue(kept);
+            _waiting.Enqueue(new WaitingEntry(kept));
             (Bytes, Log.After) = (Bytes + kept.Bytes, transaction.Position);
         }
 
@@ -92,13 +93,28 @@ internal sealed class ChangeFeed : IChangeFeed
         return true;
     }
 
+    public void Take(SortedPage page)
+    {
+        foreach (var sorted in page.Entries)
+        {
+            _waiting.Enqueue(sorted);
+            (Bytes, Log.After) = (Bytes + sorted.Bytes, sorted.Entry.Position);
+        }
+        Seen = Seen.With((page.Entries is [var next, ..] ? next.Before! : page.End).Seen);
+        if (HasWaiting) return;
+        (Position, Log.After) = (Math.Max(Position, page.End.Position), Math.Max(Log.After, page.End.Position));
+        OnEnd();
+    }
+
     public FedChange? Next()
     {
-        while (_waiting.TryPeek(out var transaction))
+        while (_waiting.TryPeek(out var waiting))
         {
+            var transaction = waiting.Entry;
+            if (_index == 0 && waiting.Before is { } before) Seen = Seen.With(before.Seen);
             var (stamp, isNew) = (transaction.Stamp, transaction.Position > Position);
             FedChange? found = null;
-            for (; found is null && _index < transaction.Changes.Length; _index++)
+            for (; found is null && (_index = waiting.From(_index)) < transaction.Changes.Length; _index++)
             {
                 var logged = transaction.Changes[_index];
                 if (logged.Change.Kind == ChangeKind.Message)
@@ -108,7 +124,7 @@ internal sealed class ChangeFeed : IChangeFeed
                     continue;
                 }
 
-                if (_query.IsWindow || !(logged.IsApplied || logged.IsStub) || !_query.Concerns(logged.Change)) continue;
+                if (SkipsRecords || !(logged.IsApplied || logged.IsStub) || !_query.Concerns(logged.Change)) continue;
                 if ((isNew && logged.IsApplied ? Seen.HasPart(stamp, _index) : Seen.Has(stamp, _index)) || IsInFirstView(logged, stamp)) continue;
                 found = new FedChange(logged.Change with { Key = new(logged.Change.Key.Span.ToArray()) }, stamp, transaction.Position, logged.IsStub);
             }
@@ -126,6 +142,12 @@ internal sealed class ChangeFeed : IChangeFeed
     {
         _first?.Dispose();
         (_first, _firstView) = (null, null);
+    }
+
+    /// <summary>The log shows a commit a moment after the views do.</summary>
+    private void OnEnd()
+    {
+        if (Environment.TickCount64 - _begun > 200) Dispose();
     }
 
     private bool Concerns(LoggedTransaction transaction) => transaction.Changes.Any(logged => _query.Concerns(logged.Change));

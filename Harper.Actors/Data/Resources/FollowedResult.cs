@@ -31,6 +31,7 @@ internal sealed class FollowedResult : IDisposable
     private readonly RecordEvents _events;
     private readonly double _basis;
     private readonly RowTest? _rule;
+    private readonly SortedReading? _sorted;
     private readonly ChangeSource _source;
     private TableDefinition _definition;
     private long _toldAt = Environment.TickCount64, _toldGaps;
@@ -40,10 +41,13 @@ internal sealed class FollowedResult : IDisposable
         (_query, _subscriber, _cancellation, _definition) = (query, subscriber, subscriber.Ended, query.Definition);
         using var reading = query.Open();
         var watched = query.IsWindow ? reading.Related().Add(query.Table) : reading.Related();
-        _watch = watched.IsEmpty ? null : new ResultWatch(query.Reader, watched);
         _rule = query.RuleUnder(_definition);
+        var isTold = _rule is not null && query is { IsWindow: true, HasOffset: false } && watched.Length == 1;
+        _watch = watched.IsEmpty ? null : new ResultWatch(query.Reader, watched) { IsTold = isTold };
         _events = new RecordEvents(subscriber, compares: _watch is not null, query.HasCondition, isRuled: _rule is not null);
         _source = ChangeSource.Open(query, subscriber);
+        _source.SkipsRecords = query.IsWindow && !isTold;
+        if (_rule is not null && (_watch is null || isTold)) _sorted = new SortedReading(query.Reader.Subscribers.Sorters, _source, _rule, Held);
         _basis = query.BasisOf(_definition) + _source.Rank;
     }
 
@@ -57,7 +61,7 @@ internal sealed class FollowedResult : IDisposable
 
     private HeldRecords Held => _events.Held;
 
-    private bool MustLook => _watch is not null || Held.Next is not null || _source.MustLook;
+    private bool MustLook => _watch?.MustLook == true || Held.Next is not null || _source.MustLook;
 
     /// <summary>How far the reader has got among the messages; null: it has not followed the log.</summary>
     public LogPlace? Heard => _source.Feed?.Place;
@@ -130,7 +134,7 @@ internal sealed class FollowedResult : IDisposable
         while (WhyAnew is null)
         {
             wait.Listen();
-            var hasRead = await _source.ReadAsync().ConfigureAwait(false);
+            var hasRead = _sorted is null ? await _source.ReadAsync().ConfigureAwait(false) : await _sorted.ReadAsync().ConfigureAwait(false);
             if ((WhyAnew = WhyChangesFail()) is not null) break;
             if (Held.Next?.Due is { } due && due <= Now())
             {
@@ -152,12 +156,13 @@ internal sealed class FollowedResult : IDisposable
             _subscriber.EndTurn();
             var mostMs = MustLook ? LookMs : _toldAt + MarkEveryMs - Environment.TickCount64;
             if (hasRead) _cancellation.ThrowIfCancellationRequested();
-            else await _source.WaitAsync(wait, mostMs).ConfigureAwait(false);
+            else await (_sorted?.Bell is { } bell ? wait.UntilAsync(bell, mostMs) : _source.WaitAsync(wait, mostMs)).ConfigureAwait(false);
         }
     }
 
     public void Dispose()
     {
+        _sorted?.Dispose();
         _source.Dispose();
         _watch?.Dispose();
         _subscriber.Reads(0);
@@ -231,6 +236,7 @@ internal sealed class FollowedResult : IDisposable
             // A record that was renewed is told with its change.
             if (await _source.RenewalOfAsync(reading, key).ConfigureAwait(false) is (true, var expiresAt)) _events.Keep(key, expiresAt);
             else yield return Tell(_events.Delete(key, due, Feed.Position));
+            _sorted?.Expired(key);
         }
     }
 
@@ -271,6 +277,11 @@ internal sealed class FollowedResult : IDisposable
     /// <returns>Null: the change does not concern the reader.</returns>
     private async ValueTask<Action<Utf8JsonWriter>?> EventOfAsync(SubscribedQuery.Reading reading, FedChange fed)
     {
+        if (_watch is { IsTold: true })
+        {
+            if (Held.Has(fed.Change.Key) || await reading.ReadAsync(fed.Change.Key, _cancellation).ConfigureAwait(false) is not null) _watch.NoteChange();
+            return null;
+        }
         var (change, row) = (fed.Change, _source.RowOf(reading, fed));
         var isPassing = _watch is null && row is not null && _source.AwaitsMoreOf(row, fed.Stamp);
         if (fed.IsStub && (isPassing || row is null || !FedChange.IsIn(row, fed.Stamp))) return null;
@@ -295,6 +306,7 @@ internal sealed class FollowedResult : IDisposable
     private async IAsyncEnumerable<ResourceEvent> CompareAsync()
     {
         await _subscriber.RoomAsync().ConfigureAwait(false);
+        _sorted?.Leave();
         var work = Stopwatch.StartNew();
         await _watch!.BeginRunAsync(_cancellation).ConfigureAwait(false);
         Held.BeginPass();

@@ -23,6 +23,9 @@ internal sealed class RecordEvents(Subscriber subscriber, bool compares, bool ha
 
     public HeldRecords Held { get; } = new(listsAll: compares || hasCondition || isRuled);
 
+    /// <summary>The sorter of a table lists the keys of a reader with a rule twice more.</summary>
+    private long Bytes => isRuled ? 3 * Held.Bytes : Held.Bytes;
+
     public static ResourceEvent Reset(string why) => new(null, json =>
     {
         json.WriteString("type", "reset");
@@ -36,7 +39,7 @@ internal sealed class RecordEvents(Subscriber subscriber, bool compares, bool ha
         var isNew = compares ? Held.Put(record.Key, HashOf(writer, record), null) : Keep(record.Key, record.ExpiresAt);
         var mayForget = !compares && !isRuled;
         if (mayForget && Held.Bytes > MostOptionalBytes) Held.ForgetLasting();
-        if (subscriber.TryKeep(Held.Bytes) || (mayForget && Held.ForgetLasting() && subscriber.TryKeep(Held.Bytes))) return isNew;
+        if (subscriber.TryKeep(Bytes) || (mayForget && Held.ForgetLasting() && subscriber.TryKeep(Held.Bytes))) return isNew;
         throw new OperationError(
             413, "Subscriptions have no more memory for records that expire, have a rule or depend on others: "
             + "subscribe to fewer records, or give the node more memory");
@@ -64,7 +67,7 @@ internal sealed class RecordEvents(Subscriber subscriber, bool compares, bool ha
     public Action<Utf8JsonWriter>? Delete(RecordKey key, double version, double position)
     {
         if (!Held.Remove(key)) return null;
-        subscriber.TryKeep(Held.Bytes);
+        subscriber.TryKeep(Bytes);
         return json =>
         {
             WriteHead(json, key, position);

@@ -26,6 +26,11 @@ internal sealed class ResultWatch(DataSession reader, IReadOnlyCollection<TableA
 
     public ExpiryWatch Expiry { get; } = new();
 
+    /// <summary>The subscriber looks at each change itself, and calls <see cref="NoteChange"/> for those that may move its result.</summary>
+    public bool IsTold { get; init; }
+
+    public bool MustLook => !IsTold || _hasChanged || Expiry.First is not null;
+
     private long Fed => _feeds.Count == 0 ? 0 : _feeds.Values.Sum(use => use.Feed.HasEnded ? -1 : use.Feed.Changes + use.Feed.Gaps);
 
     /// <summary>Comes before the query opens its views.</summary>
@@ -59,9 +64,12 @@ internal sealed class ResultWatch(DataSession reader, IReadOnlyCollection<TableA
 
     public void EndRun(TimeSpan work) => _restsUntil = Environment.TickCount64 + (long)(work.TotalMilliseconds * RestFactor);
 
+    public void NoteChange() => _hasChanged = true;
+
     public bool IsDue(Func<double> now)
     {
-        _hasChanged = _hasChanged || Fed != _fed || _sources.Exists(source => source.HasChanged()) || (Expiry.First is { } due && due <= now());
+        _hasChanged = _hasChanged || (!IsTold && (Fed != _fed || _sources.Exists(source => source.HasChanged())))
+            || (Expiry.First is { } due && due <= now());
         return _hasChanged && Environment.TickCount64 >= _restsUntil;
     }
 

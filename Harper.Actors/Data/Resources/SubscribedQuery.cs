@@ -48,6 +48,9 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
     /// <summary>Whether a record is in the result depends on the records before it.</summary>
     public bool IsWindow => _key is null && (query.Limit is not null || query.Offset > 0);
 
+    /// <summary>Records that the reader does not hold come before its own.</summary>
+    public bool HasOffset => query.Offset > 0;
+
     /// <summary>The table as it is now.</summary>
     public TableDefinition Definition => table.Database.Engine.Catalog.Find(table.Definition.Name) is { } now && now.Id == table.Definition.Id
         ? now

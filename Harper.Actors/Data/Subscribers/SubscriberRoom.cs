@@ -26,6 +26,8 @@ internal sealed class SubscriberRoom(MemoryBudget memory)
 
     public int Most { get; init; } = (int)Math.Clamp(memory.Limit / ConnectionBytes, 500, 20_000);
 
+    public ChangeSorters Sorters { get; } = new();
+
     /// <summary>For what subscriptions remember of their readers' records.</summary>
     public MemoryBudget Keys { get; } = new(memory.Limit / 4);
 

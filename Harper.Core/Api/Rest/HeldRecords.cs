@@ -46,6 +46,8 @@ internal sealed class HeldRecords(bool listsAll)
     /// <returns>False: the subscriber never had the record.</returns>
     public bool Remove(RecordKey key) => Take(key) is not null || MayHoldMore;
 
+    public IEnumerable<RecordKey> Keys => _records.Keys;
+
     public bool Has(RecordKey key) => _records.ContainsKey(key);
 
     /// <summary>Takes out those of the candidates without which the records have the digest. False: no choice of them gives it.</summary>

@@ -54,6 +54,9 @@ public static class WireCapabilities
     /// <summary>The node takes writes that a peer passes on, and states the case of each result.</summary>
     internal const string Writes = "writes-1";
 
+    /// <summary>The node holds its users to the rules by row of schema files, and judges those that come with a write.</summary>
+    internal const string Rows = "rows-1";
+
     /// <summary>Only some nodes say this: while it is attached, the node keeps every record of spread tables.</summary>
     internal const string KeepsAll = "keeps-all";
 
@@ -62,5 +65,5 @@ public static class WireCapabilities
 
     /// <summary>What every node of this version announces.</summary>
     public static readonly System.Collections.Immutable.ImmutableArray<string> All =
-        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain];
+        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain, Rows];
 }

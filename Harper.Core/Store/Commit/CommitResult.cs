@@ -103,4 +103,7 @@ public enum CommitRejection
 
     /// <summary>A write to a routed table has come without the rows of its holders, or these are too old: 503, unless it borrows them again.</summary>
     StaleLoan,
+
+    /// <summary>The caller's rule by row does not allow the write: 403.</summary>
+    AgainstRule,
 }

@@ -44,6 +44,7 @@ internal readonly record struct WriteResult(CommitResult.Written? Written, Opera
         CommitRejection.ConditionFailed => new OperationError(412, rejected.Message),
         CommitRejection.RecordExists or CommitRejection.Skipped => new OperationError(409, rejected.Message),
         CommitRejection.MayNotCreate => OperationError.Forbidden(rejected.Message),
+        CommitRejection.AgainstRule => new OperationError(403, rejected.Message),
         CommitRejection.StoreFailed => new OperationError(500, rejected.Message),
         _ => OperationError.Bad(rejected.Message),
     };

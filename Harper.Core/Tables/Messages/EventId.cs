@@ -35,6 +35,15 @@ public sealed record EventId(ImmutableDictionary<NodeName, double> Seen)
     public EventId After(Stamp transaction) =>
         new(Seen.SetItem(transaction.Origin, Math.Max(transaction.Version, Seen.GetValueOrDefault(transaction.Origin)))) { Parts = Parts.Remove(transaction) };
 
+    /// <summary>The id after the subscriber has also passed all transactions that another has seen to their end.</summary>
+    internal EventId With(EventId other)
+    {
+        var both = this;
+        foreach (var (origin, version) in other.Seen)
+            if (version > Seen.GetValueOrDefault(origin)) both = both.After(new Stamp(version, origin));
+        return both;
+    }
+
     /// <summary>The id after the subscriber has seen a transaction up to one of its changes.</summary>
     public EventId Within(Stamp transaction, int index) => this with { Parts = Parts.SetItem(transaction, index) };
 

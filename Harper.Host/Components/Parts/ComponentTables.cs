@@ -1,8 +1,10 @@
 using System.Text.Json;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations.Schema;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Permissions;
 using Harper.Core.Schema;
 using Harper.Host.Schema;
 
@@ -59,6 +61,28 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
     /// <summary>The tables that the running components declare, by the names of these.</summary>
     public IEnumerable<(string Component, DeclaredTable Table)> Running { get; set; } = [];
 
+    /// <summary>The members that know no rules by row.</summary>
+    public Func<List<NodeName>> WithoutRules { get; init; } = () => [];
+
+    /// <summary>Refuses a deployment whose rule by row another member or another component would undo, or that would undo the rule of another.</summary>
+    public void RefuseUnkeptRules(string component, IEnumerable<DeclaredTable> tables)
+    {
+        foreach (var (table, rule) in tables.Select(table => (table, TableRule.DeclaredIn(table.Spec.NestedTypes))))
+        {
+            var others = Running.Where(
+                other => other.Component != component && (other.Table.Database, other.Table.Spec.Name) == (table.Database, table.Spec.Name));
+            if (others.FirstOrDefault(other => !TableRule.AreSame(rule, TableRule.DeclaredIn(other.Table.Spec.NestedTypes))) is { Component: { } rival })
+                throw OperationError.Bad($"'{rival}' declares {table.Spec.Name} too, and not with the same @rows: declare the table in one component");
+            if (rule is not null && table.Spec.Replicate != false && TableRule.DeclaredIn(Find(table)?.NestedTypes) is null
+                && Unkept(table.Spec.Name) is { } why)
+                throw OperationError.Bad(why);
+        }
+    }
+
+    /// <summary>Such a member may have joined later, or have been away at the deployment.</summary>
+    public IEnumerable<string> Alarms() => databases.All.SelectMany(database => database.Engine.Catalog.Tables.Values)
+        .Where(table => table.Replicate != false && TableRule.DeclaredIn(table.NestedTypes) is not null).Select(table => Unkept(table.Name)).OfType<string>();
+
     /// <summary>Gives the tables the rules of a version. Returns warnings about stored records that do not follow them.</summary>
     public async Task<List<string>> AlterAsync(string component, IReadOnlyList<DeclaredTable> tables)
     {
@@ -109,6 +133,9 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
 
     private static DeclaredTable WithPathOf(TableDefinition? now, DeclaredTable table) =>
         table with { Spec = table.Spec with { Exported = now?.Exported ?? false, ExportPath = now?.ExportPath, HasNoTopics = now?.HasNoTopics ?? false } };
+
+    private string? Unkept(TableName table) => WithoutRules() is not [_, ..] older ? null
+        : $"{string.Join(", ", older)} would serve all rows of {table} in spite of its @rows: upgrade there, or put the rule into the roles";
 
     private TableDefinition? Find(DeclaredTable table) => databases.Find(table.Database)?.Engine.Catalog.Find(table.Spec.Name);
 }

@@ -47,7 +47,7 @@ internal sealed class Deliveries
         _window = new(connect.ReceiveMaximum is > 0 and < MqttLimits.InFlight and var most
             ? most : MqttLimits.InFlight, session.State.LastId, session.State.Released);
         (_isBridge, Backlogs) = (Bridges.IsOne(connect), new Backlogs(broker, _client, subscriptions, _window, _sentBefore));
-        if (session.State.Shown is { } shown) _ruled = new RuledTopics(_isDurable, shown);
+        if (session.State.Shown is { } shown) _ruled = new RuledTopics(_broker, _caller, _isDurable, shown);
         foreach (var id in session.State.Released) output.Add(new MqttPubRelPacket { PacketIdentifier = id });
     }
 
@@ -96,11 +96,13 @@ internal sealed class Deliveries
             return false;
         }
         _retryAt = 0;
+        _ruled?.IsWalking = _subscriptions.Walking.Count > 0;
         for (var pages = 1; _subscriptions.Walking.Count > 0; pages++)
         {
             if (!PumpRetained(_subscriptions.Walking[0])) return false;
             if (pages == PagesInTurn || !_output.HasRoom) return true;
         }
+        _ruled?.IsWalking = false;
         var cursors = _subscriptions.Cursors;
         if (_hasLetGo && IsHeldUp) return false;
         _hasLetGo = false;
@@ -208,6 +210,7 @@ internal sealed class Deliveries
     /// <returns>False: it had to stop before the end.</returns>
     private bool Pump(LogCursor cursor)
     {
+        if (_ruled is not null) cursor.SiftBy(_ruled.Sieve);
         for (; cursor.Peek() is { } publication; cursor.Pass())
         {
             if (cursor.Leaves.Contains(publication.Table.Name)) continue;
@@ -281,7 +284,7 @@ internal sealed class Deliveries
     private RuledTopics.Verdict Judge(Publication publication, RowTest rule, in Delivery delivery)
     {
         RuledTopics.Admit(_broker, publication.Table, isShared: delivery.Seat is not null, _isDurable);
-        var verdict = (_ruled ??= new RuledTopics(_isDurable, null)).Judge(publication, rule);
+        var verdict = (_ruled ??= new RuledTopics(_broker, _caller, _isDurable, null)).Judge(publication, rule);
         MustBeStored |= _isDurable && verdict == RuledTopics.Verdict.NewRecord;
         return verdict;
     }

@@ -3,14 +3,13 @@ using Harper.Actors.Mqtt.Topics;
 using Harper.Actors.Operations;
 using Harper.Core.Mqtt;
 using Harper.Core.Permissions;
-using Harper.Core.Residency;
 using Harper.Core.Schema;
 
 namespace Harper.Actors.Mqtt.Clients;
 
 /// <summary>Holds a session to its rules by row. It knows the records that the client was sent, because only of those may it hear that they are gone.</summary>
 /// <param name="stored">See <see cref="SessionState.Shown"/>.</param>
-internal sealed class RuledTopics(bool isDurable, byte[]? stored)
+internal sealed class RuledTopics(MqttBroker broker, Caller caller, bool isDurable, byte[]? stored)
 {
     /// <summary>A durable session stores the list with each record that is new to it.</summary>
     private const int MostStored = 10_000, MostHeld = 100_000;
@@ -20,7 +19,18 @@ internal sealed class RuledTopics(bool isDurable, byte[]? stored)
     /// <summary>A later connection may have to send their deletes again.</summary>
     private readonly HashSet<ulong> _gone = [];
 
+    /// <summary>The feeds ask <see cref="Sieve"/> on their own threads.</summary>
+    private readonly Lock _gate = new();
+    private volatile bool _isWalking;
+    private RuledTable? _last;
+
     public enum Verdict { Nothing, Record, NewRecord, Delete }
+
+    /// <summary>The client is being sent retained records, so it may come to hold any.</summary>
+    public bool IsWalking { get => _isWalking; set => _isWalking = value; }
+
+    /// <summary>False: the verdict on the publication would surely be to send nothing.</summary>
+    public Func<Publication, bool> Sieve => field ??= MayConcern;
 
     /// <summary>Null: the caller reads every row.</summary>
     public static RowTest? RuleOf(MqttBroker broker, Caller caller, TopicTable table) =>
@@ -42,7 +52,8 @@ internal sealed class RuledTopics(bool isDurable, byte[]? stored)
         // A rule on the key alone can judge a delete too.
         if (!publication.IsRetained || rule.Attributes.All(name => name == publication.Table.Definition.PrimaryKey))
             return passes ? Verdict.Record : Verdict.Nothing;
-        var topic = StableHash.Of(publication.Topic);
+        var topic = publication.TopicHash;
+        using var alone = _gate.EnterScope();
         if (passes && !publication.IsDelete) return Show(topic);
         if (!_shown.Remove(topic)) return Verdict.Nothing;
         if (isDurable) _gone.Add(topic);
@@ -56,6 +67,15 @@ internal sealed class RuledTopics(bool isDurable, byte[]? stored)
         return _shown.Count + _gone.Count == 0 ? null : MemoryMarshal.AsBytes<ulong>([.. _shown.Union(_gone)]).ToArray();
     }
 
+    private bool MayConcern(Publication publication)
+    {
+        if (IsWalking || (publication.NeedsReading && !publication.ReadAsync(broker).IsCompletedSuccessfully)) return true;
+        if (_last is not { } last || !ReferenceEquals(last.Table, publication.Table))
+            _last = last = new(publication.Table, RuleOf(broker, caller, publication.Table));
+        if (last.Rule?.Passes(publication.Judged) != false) return true;
+        lock (_gate) return _shown.Contains(publication.TopicHash);
+    }
+
     private Verdict Show(ulong topic)
     {
         if (_shown.Contains(topic)) return Verdict.Record;
@@ -65,4 +85,6 @@ internal sealed class RuledTopics(bool isDurable, byte[]? stored)
         _shown.Add(topic);
         return Verdict.NewRecord;
     }
+
+    private sealed record RuledTable(TopicTable Table, RowTest? Rule);
 }

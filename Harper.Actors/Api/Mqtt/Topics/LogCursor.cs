@@ -53,6 +53,9 @@ internal abstract class LogCursor(TopicFeed feed, (LogPlace Place, double After)
 
     protected Action Wake => _listener.Wake;
 
+    /// <inheritdoc cref="FeedListener.Sieve"/>
+    public void SiftBy(Func<Publication, bool> sieve) => _listener.Sieve = sieve;
+
     public bool Follows(TopicFilter filter) => _interests.ContainsKey(filter.Text);
 
     public void Follow(TopicFilter filter) => Feed.Add(_interests[filter.Text] = new FeedInterest(_listener, filter));

@@ -67,6 +67,8 @@ internal sealed class Publication
 
     public string Topic { get; }
 
+    public ulong TopicHash => field == 0 ? field = StableHash.Of(Topic) : field;
+
     /// <summary>The <see cref="TopicFeed.Name"/> of its log.</summary>
     public string Feed { get; init; } = "";
 
@@ -136,6 +138,7 @@ internal sealed class Publication
     /// <summary>Reads the rest of the record once for all subscribers. After a failure the next call tries again.</summary>
     public Task ReadAsync(MqttBroker broker)
     {
+        if (_reading is { IsCompletedSuccessfully: true } done) return done;
         lock (_heads) return _reading is { IsFaulted: false, IsCanceled: false } begun ? begun : _reading = ReadRestAsync(broker);
     }
 

@@ -100,6 +100,7 @@ internal abstract class TopicFeed(MqttBroker broker, IDatabaseHandle database, T
             var (after, stopped) = (listener.After, listener.StoppedAt);
             listener.Clear();
             if (stopped is null) listener.After = after;
+            listener.IsResting = into.Count == 0 && stopped is null;
             return (stopped ?? _place, stopped is null);
         }
     }
@@ -166,6 +167,8 @@ internal abstract class TopicFeed(MqttBroker broker, IDatabaseHandle database, T
             var publication = new Publication(broker, table, topic, _place, transaction, index) { Feed = Name };
             foreach (var (listener, _) in found)
             {
+                if (listener.IsResting && listener.Sieve?.Invoke(publication) == false) continue;
+                listener.IsResting = false;
                 listener.Offer(publication);
                 if (!listener.IsWoken) woken.Add(listener);
                 listener.IsWoken = true;
@@ -195,6 +198,12 @@ internal sealed class FeedListener(Action wake)
     public Action Wake => wake;
 
     public bool IsWoken { get; set; }
+
+    /// <summary>The subscriber has dealt with all that it was handed, so its <see cref="Sieve"/> knows all records that it holds.</summary>
+    public bool IsResting { get; set; }
+
+    /// <summary>Whether a publication is worth waking the subscriber; null: each is.</summary>
+    public Func<Publication, bool>? Sieve { get; set; }
 
     public List<Publication> Waiting { get; } = [];
 

@@ -32,7 +32,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private readonly ConcurrentDictionary<NodeName, HolderLink<ControlFrame.HolderResponse>> _passing = new();
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
     private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Polling> _polls = new();
-    private readonly ConcurrentDictionary<NodeName, bool> _attaching = new(), _keeping = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _attaching = new(), _keeping = new(), _ruling = new();
     private long _meetings;
 
     public NodeName Self => view.Settings.Self;
@@ -52,12 +52,16 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _draining[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Drain) == true;
         _writing[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Writes) == true;
         _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
+        _ruling[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Rows) == true;
         _attaching[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Attached) == true;
         _keeping[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.KeepsAll) == true;
         Interlocked.Increment(ref _meetings);
     }
 
     public bool IsPeer(NodeName node) => view.Current.Plan.Find(node) is not null;
+
+    /// <summary>The members that were met, and would serve all rows of a table whose schema has a rule.</summary>
+    public List<NodeName> WithoutRules() => [.. _ruling.Where(peer => !peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key).Order()];
 
     public bool IsCapable(NodeName peer) => _capable.GetValueOrDefault(peer);
 

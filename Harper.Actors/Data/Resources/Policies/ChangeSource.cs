@@ -36,6 +36,15 @@ internal abstract class ChangeSource : IDisposable
 
     public virtual Task Ready => Task.CompletedTask;
 
+    /// <summary>Equal for the sources that can share a sorter.</summary>
+    public abstract object Identity { get; }
+
+    /// <summary>The position after which the next read begins; below 0: the source is not in its own log yet.</summary>
+    public abstract double ReadThrough { get; }
+
+    /// <summary>The feed leaves the changes of records out. Set before the start.</summary>
+    public bool SkipsRecords { get; set; }
+
     protected long GapsAtStart { get; set; }
 
     public static ChangeSource Open(SubscribedQuery query, Subscriber subscriber) =>
@@ -64,6 +73,11 @@ internal abstract class ChangeSource : IDisposable
 
     /// <summary>Reads the next stretch into the feed. False: there is none.</summary>
     public abstract ValueTask<bool> ReadAsync();
+
+    public abstract ChangeSorter NewSorter();
+
+    /// <summary>Gives the feed what a sorter has read in its place.</summary>
+    public abstract void Take(SortedPage page);
 
     /// <summary>Sleeps until there is more than the last read has found.</summary>
     public abstract Task WaitAsync(LogWait wait, long mostMs);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Actors.Databases;
 using Harper.Actors.Subscribers;
@@ -8,6 +9,7 @@ using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Rest;
 using Harper.Core.Schema;
+using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.Resources;
 
@@ -31,9 +33,13 @@ internal sealed class LogSource(SubscribedQuery query, Subscriber subscriber) : 
 
     public override bool MustLook => _feed!.HoldsView || _unloggedAt != 0;
 
+    public override object Identity { get; } = (query.Table.Database, query.Table.Definition.Incarnation);
+
+    public override double ReadThrough => _feed!.Log.After;
+
     private ReplicationPositions Positions => query.Table.Database.Engine.Positions;
 
-    public override void Start(EventId? place) => (GapsAtStart, _feed) = (Gaps, new ChangeFeed(query, Positions, place));
+    public override void Start(EventId? place) => (GapsAtStart, _feed) = (Gaps, new ChangeFeed(query, Positions, place) { SkipsRecords = SkipsRecords });
 
     public override bool BeginsWith(SubscribedQuery.Reading first)
     {
@@ -73,6 +79,10 @@ internal sealed class LogSource(SubscribedQuery query, Subscriber subscriber) : 
         return _feed.Read();
     }
 
+    public override ChangeSorter NewSorter() => new Sorter(query, Positions);
+
+    public override void Take(SortedPage page) => _feed!.Take(page);
+
     public override Task WaitAsync(LogWait wait, long mostMs) => wait.UntilAsync(_feed!.Log, mostMs);
 
     public override string? WhyEnded(TableDefinition table, out bool placeHolds)
@@ -90,4 +100,23 @@ internal sealed class LogSource(SubscribedQuery query, Subscriber subscriber) : 
     public override Row? RowOf(SubscribedQuery.Reading reading, in FedChange fed) => reading.View.ReadRow(reading.Definition, fed.Change.Key);
 
     public override bool AwaitsMoreOf(Row row, Stamp change) => _feed!.Seen.AwaitsMoreOf(row, Positions);
+
+    private sealed class Sorter(SubscribedQuery first, ReplicationPositions start)
+        : ChangeSorter(first, LogPlace.AtEnd(start) with { Seen = new(start.Through) })
+    {
+        private readonly LogFollower _log = new(first.Table.Database, start, start.Head);
+        private LogWait? _wait;
+
+        protected override async ValueTask<ImmutableArray<LoggedTransaction>> NextAsync(LogPlace place, CancellationToken ended)
+        {
+            for (_log.After = place.Position; ;)
+            {
+                (_wait ??= new LogWait(Table.Database, ended)).Listen();
+                var entries = _log.ReadEvents().Transactions;
+                if (!_log.IsWhole(place.Seen, static (seen, positions) => seen.IsWithin(positions))) return [];
+                if (!entries.IsEmpty) return entries;
+                await _wait.UntilAsync(_log, int.MaxValue).ConfigureAwait(false);
+            }
+        }
+    }
 }

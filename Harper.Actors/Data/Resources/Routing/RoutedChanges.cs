@@ -8,7 +8,7 @@ namespace Harper.Actors.Resources;
 /// <summary>Reads the changes that one subscriber of a routed table has not seen from the table's feed.</summary>
 internal sealed class RoutedChanges(SubscribedQuery query, RoutedFeed feed, LogPlace place) : IChangeFeed
 {
-    private readonly Queue<LoggedTransaction> _waiting = new();
+    private readonly Queue<WaitingEntry> _waiting = new();
     private bool _hasGap;
     private int _index;
 
@@ -25,7 +25,7 @@ internal sealed class RoutedChanges(SubscribedQuery query, RoutedFeed feed, LogP
     public bool HasWaiting => _waiting.Count > 0;
 
     /// <summary>The reader has its records from a later place, and is owed only the messages.</summary>
-    public bool SkipsRecords { get; init; } = query.IsWindow;
+    public bool SkipsRecords { get; init; }
 
     public bool IsWhole() => !_hasGap;
 
@@ -37,12 +37,21 @@ internal sealed class RoutedChanges(SubscribedQuery query, RoutedFeed feed, LogP
         return true;
     }
 
+    public void Take(SortedPage page)
+    {
+        page.Entries.ForEach(_waiting.Enqueue);
+        Bytes += page.Entries.Sum(sorted => sorted.Bytes);
+        if (!HasWaiting) Pass(page.End);
+    }
+
     public FedChange? Next()
     {
-        while (_waiting.TryPeek(out var entry))
+        while (_waiting.TryPeek(out var waiting))
         {
+            var entry = waiting.Entry;
+            if (_index == 0 && waiting.Before is { } before) Pass(before);
             FedChange? found = null;
-            for (; found is null && _index < entry.Changes.Length; _index++)
+            for (; found is null && (_index = waiting.From(_index)) < entry.Changes.Length; _index++)
             {
                 var logged = entry.Changes[_index];
                 if (!(logged.IsMessage ? query.TakesMessages : !SkipsRecords) || !query.Concerns(logged.Change) || !Place.IsNew(entry, _index)) continue;
@@ -59,6 +68,8 @@ internal sealed class RoutedChanges(SubscribedQuery query, RoutedFeed feed, LogP
 
     public void Dispose() => _waiting.Clear();
 
+    private void Pass(LogPlace until) => Place = Place with { Seen = Seen.With(until.Seen), Position = Math.Max(Position, until.Position) };
+
     private bool Take(FeedPage page)
     {
         (Place, _hasGap) = (page.From, _hasGap || page.HasGap);
@@ -66,7 +77,7 @@ internal sealed class RoutedChanges(SubscribedQuery query, RoutedFeed feed, LogP
         {
             // Of what is for other readers only the stamp is kept, so that it does not count as this reader's memory.
             var kept = entry.Changes.Any(logged => query.Concerns(logged.Change)) ? entry : entry with { Changes = [], Found = null, Bytes = 0 };
-            _waiting.Enqueue(kept);
+            _waiting.Enqueue(new WaitingEntry(kept));
             Bytes += kept.Bytes;
         }
 

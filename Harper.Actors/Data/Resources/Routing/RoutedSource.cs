@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Actors.Routing;
 using Harper.Actors.Routing.Following;
@@ -8,6 +9,7 @@ using Harper.Core.Messages;
 using Harper.Core.Records;
 using Harper.Core.Rest;
 using Harper.Core.Schema;
+using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.Resources;
 
@@ -34,12 +36,17 @@ internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber,
 
     public override Task Ready => Shared.Ready;
 
+    public override object Identity => Shared;
+
+    public override double ReadThrough => _changes!.Place.Log == Shared.End.Log && _changes.Position <= Shared.End.Position ? _changes.Position : -1;
+
     private RoutedFeed Shared => _use.Feed;
 
     public override Task SettleAsync() => Shared.SettleAsync(subscriber.Ended);
 
     public override void Start(EventId? place) => (GapsAtStart, _changes) = (Gaps, new RoutedChanges(
-        query, Shared, place is null ? Shared.End : new(place, Shared.End.Loose, place.Marks?.Log ?? 0, place.Marks?.Position ?? 0)));
+        query, Shared, place is null ? Shared.End : new(place, Shared.End.Loose, place.Marks?.Log ?? 0, place.Marks?.Position ?? 0))
+    { SkipsRecords = SkipsRecords });
 
     public override bool BeginsWith(SubscribedQuery.Reading first)
     {
@@ -83,6 +90,10 @@ internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber,
         return query.Definition.IsRouted && await _changes!.ReadAsync(subscriber.Ended).ConfigureAwait(false);
     }
 
+    public override ChangeSorter NewSorter() => new Sorter(query, Shared);
+
+    public override void Take(SortedPage page) => _changes!.Take(page);
+
     public override Task WaitAsync(LogWait wait, long mostMs) => wait.UntilAsync(_bell, mostMs);
 
     public override string? WhyEnded(TableDefinition table, out bool placeHolds)
@@ -102,5 +113,21 @@ internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber,
     {
         base.Dispose();
         _use.Dispose();
+    }
+
+    private sealed class Sorter(SubscribedQuery first, RoutedFeed feed) : ChangeSorter(first, feed.End)
+    {
+        private (long, bool, bool) _doubts = (-1, false, false);
+
+        protected override async ValueTask<ImmutableArray<LoggedTransaction>> NextAsync(LogPlace place, CancellationToken ended)
+        {
+            for (var next = feed.Next; feed.Read(place) is { } page; next = feed.Next)
+            {
+                if (_doubts != (_doubts = (feed.Gaps, feed.IsInDoubt, feed.StandsIn))) WakeAll();
+                if (!page.Entries.IsEmpty) return page.Entries;
+                await next.WaitAsync(ended).ConfigureAwait(false);
+            }
+            return [];
+        }
     }
 }

@@ -17,7 +17,8 @@ internal sealed class RuledWrites(CommitGroup group, CommitRequest.Local request
     public CommitResult.Rejected? RefuseBefore(in LocalWrite write, PendingRow row, out bool isHidden)
     {
         isHidden = false;
-        if (request.RightsOn(write.Table) is not { } rights || !row.IsVisible(group.Now)) return null;
+        if (request.RightsOn(write.Table) is not { } rights) return null;
+        if (!row.IsVisible(group.Now)) return RefuseUnknown(write);
         if (Read(row, out var record) is { } lacking) return lacking;
         isHidden = !rights.Read.Passes(record);
         var changesRow = write.Mode is WriteMode.Put or WriteMode.Upsert or WriteMode.Patch
@@ -50,7 +51,25 @@ internal sealed class RuledWrites(CommitGroup group, CommitRequest.Local request
 
     /// <summary>The words are the same whether the row before or after fails, and name nothing of either.</summary>
     private static CommitResult.Rejected Refusal(TableState table, string what) =>
-        new(CommitRejection.MayNotCreate, $"The rule for the rows of '{table.Name}' does not let this user write this {what}, so nothing was written");
+        new(CommitRejection.AgainstRule, $"The rule for the rows of '{table.Name}' does not let this user write this {what}, so nothing was written");
+
+    /// <summary>A node that lacks rows of the table cannot tell a free key from that of a hidden row.</summary>
+    private CommitResult.Rejected? RefuseUnknown(in LocalWrite write)
+    {
+        if (write.Mode is WriteMode.Update or WriteMode.Delete or WriteMode.Check || write.HasRandomKey || write.KeyOrigin != KeyOrigin.Given) return null;
+        if (group.Positions.IsFirstCopyRunning)
+            return new(CommitRejection.Overloaded, $"This node is still copying '{write.Table}', so it cannot judge the rule for its rows: try again");
+
+        // A hub refuses the change of a row that its edge may not give.
+        foreach (var (_, filter) in group.Positions.RowFilters)
+        {
+            if (filter.Edge != group.State.Self || filter.Down.GetValueOrDefault(write.Table)?.IsSame(filter.Up.GetValueOrDefault(write.Table)) != false)
+                continue;
+            return new(
+                CommitRejection.AgainstRule, $"This edge has only some rows of '{write.Table}', so it cannot judge their rule: let it generate the key");
+        }
+        return null;
+    }
 
     private CommitResult.Rejected? Read(PendingRow row, out EncodedRecord record)
     {

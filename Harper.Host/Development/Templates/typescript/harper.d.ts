@@ -76,5 +76,7 @@ declare module 'harper' {
     <T>(work: () => T): Promise<Awaited<T>>;
     /** Runs the work again when a record that it has read has changed. */
     checked<T>(work: () => T, options?: { timeout?: number }): Promise<Awaited<T>>;
+    /** Runs the work in a transaction of its own, without the caller's rules by row. */
+    withAllRows<T>(work: () => T): Promise<Awaited<T>>;
   };
 }

@@ -1,0 +1,43 @@
+using System.Text.RegularExpressions;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Architecture;
+
+/// <summary>
+/// A road gets rules by row from its session. Code that reaches records in another way must be named here, with the reason why it may (ADR 26).
+/// </summary>
+public sealed partial class RuledRoadShapeSpecs
+{
+    private static readonly string[] Layers = ["Harper.Core/Queries/", "Harper.Actors/Data/", "Harper.Actors/Api/", "Harper.Host/"];
+
+    /// <summary>Folders and files.</summary>
+    private static readonly string[] Known =
+    [
+        // They apply the rule themselves, or hand their records only to code that does.
+        "DataSession", "DataAccess", "TableWrites", "IQueryScope", "PreparedKeyRead", "PreparedRecord", "PreparedWrite", "RecordLoad", "RecordCounts",
+        "TableDescription", "LoggedChanges", "SpreadRelations", "SubscribedQuery", "ChangeFeed", "LogSource", "ChangeSorter", "EarlierEvents", "MessageFeed",
+        "ResultWatch", "LogTopicFeed", "Publication", "RetainedNow", "RetainedWalk", "RecordCalls", "ScriptServices",
+
+        // They show only the types of columns.
+        "SqlHost", "PgTable",
+
+        // No caller with a rule reaches them.
+        "Buckets", "Backup", "Cluster", "Comparison", "DeleteBeforeOperation", "ExportOperations", "LogWalk", "QuarantineOperations",
+
+        // They work for the node or its operator.
+        "RecalledColumns", "Jobs", "Stored", "NodeStatus", "Users", "Security", "CommandLine", "Components", "Composition", "Embedding",
+    ];
+
+    [Fact]
+    public void A_new_road_should_read_and_write_through_a_session() => Assert.Empty(
+        from path in Repository.Sources()
+        let name = Repository.Relative(path)
+        where Layers.Any(layer => name.StartsWith(layer, StringComparison.Ordinal)) && !name.Split('/', '.').Intersect(Known).Any()
+        where WayAround().IsMatch(File.ReadAllText(path))
+        select name);
+
+    [GeneratedRegex(@"\b(OpenView|ReadLog|ReadLogBackwards|ReadEvents|ReadQuarantine|TryReadLatest|ViewWithHiddenRows|WithAllRows|CommitRequest\.Local)\("
+        + @"|SuperUser: true\)|Pipeline\.Commit|[wW]rites\.(Commit|Write)Async\(")]
+    private static partial Regex WayAround();
+}
