@@ -96,6 +96,7 @@ internal sealed class Authentication(
         if (header.Trim().Equals("Bearer", StringComparison.OrdinalIgnoreCase)) throw new OperationError(401, "invalid token");
         if (!header.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)) throw new OperationError(401, "Must login");
         var (username, password) = ReadBasic(header.AsSpan("Basic ".Length).Trim());
+        if (ApiKey.UserOf(password) is not null) return (await FromPassAsync(header, password, cancellation).ConfigureAwait(false))!;
 
         var version = users.Version;
         var account = users.Find(username);

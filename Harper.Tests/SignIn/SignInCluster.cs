@@ -15,8 +15,8 @@ public sealed class SignInCluster : IAsyncLifetime
             async get(target) {
                 const { username, claims, role } = this.getCurrentUser();
                 const info = await server.operation({ operation: 'user_info' }, this.getContext(), true);
-                const { id, cost } = await super.get(target);
-                return { seen: [username, role.id, claims.org, info.claims.org, id, cost].join() };
+                const found = await super.get(target);
+                return found && { seen: [username, role.id, claims.org, info.claims.org, found.id, found.cost].join() };
             }
         }
         """;

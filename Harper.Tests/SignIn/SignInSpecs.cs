@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Harper.Tests.Mqtt;
 using Harper.Tests.Support;
 using MQTTnet.Protocol;
@@ -38,6 +39,21 @@ public sealed class SignInSpecs(SignInCluster cluster) : IClassFixture<SignInClu
         Assert.Equal(1, (await A.CallAsync(new { operation = "list_users" })).GetArrayLength());
         foreach (var port in new[] { 9925, 9926 })
             Assert.Contains("\"clientId\":\"browser\"", await cluster.AskAsync(A, null, $"{port}/.well-known/harper-sign-in"));
+    }
+
+    [Fact]
+    public async Task A_rule_by_row_should_hold_for_known_tokens_at_once_and_go_by_the_claims_of_each()
+    {
+        var (sees, blind) = (await Provider.TokenAsync("alice", new { org = "fragile" }), await Provider.TokenAsync("alice"));
+        OpenRoads.AssertShown(await cluster.AskAsync(A, blind, "9926/Parcel/p"));
+        var ruled = JsonObject.Create(SignInCluster.Permission)!;
+        ruled["data"]!["tables"]!["Parcel"]!["rows"] = new JsonObject { ["read"] = "note = $claims.org AND $user = 'alice'" };
+        await A.CallAsync(new { operation = "alter_role", id = "customer", permission = ruled });
+        List<bool> shown = [];
+        foreach (var place in new[] { "9926/Parcel/p", "9926/Mine/p" })
+            foreach (var token in new[] { blind, sees, blind }) shown.Add((await cluster.AskAsync(A, token, place))[0] == '2');
+        await A.CallAsync(new { operation = "alter_role", id = "customer", permission = SignInCluster.Permission });
+        Assert.Equal([false, true, false, false, true, false], shown);
     }
 
     [Fact]
@@ -184,6 +200,7 @@ public sealed class SignInSpecs(SignInCluster cluster) : IClassFixture<SignInClu
         var making = new { operation = "create_api_key", name = "bill_ing", role = "customer", expires_in = 200, claims = new { org = "k" } };
         var key = $"{(await A.CallAsync(making)).GetProperty("key")}";
         Assert.Equal("""200 {"seen":"key:bill_ing,customer,k,k,p,"}""", await cluster.AskAsync(B, key, "9926/Mine/p"));
+        Assert.Equal("key:bill_ing", $"{(await B.RunAsync(new { operation = "user_info" }, "admin", key)).Body.GetProperty("username")}");
         Assert.Equal(Invalid, await cluster.WhoAsync(B, key[..^64] + new string('0', 64)));
         Assert.StartsWith("403", await cluster.RunAsync(B, key, new { operation = "create_authentication_tokens" }));
         Assert.Equal(401, (await B.RunAsync(new { operation = "login", username = "key:bill_ing", password = key })).Status);

@@ -1,5 +1,6 @@
 // The console's only way to its node: the operations API and /admin, as any script calls them.
 import { parse, stringify } from './json';
+import { forgetProvider, isSignedInByProvider, tokenOfProvider } from './provider';
 
 /** An operation, or a path such as `admin/actors`. */
 export type Question = string | { operation: string; [field: string]: unknown };
@@ -15,9 +16,16 @@ const tokenKey = 'harper.token';
 const usualDeadlineMs = 130_000, mostCharacters = 32_000_000;
 export const signedOutEvent = 'signedout';
 
-export const hasToken = () => sessionStorage.getItem(tokenKey) !== null;
+const sessionEnded = 'Your session has ended. Please sign in again.';
+const notLetIn = 'The provider knows you, but this node does not let you in. An administrator finds the reason with harper sign_in_status.';
+
+/** The node has accepted this tab's sign-in. That of a provider can end between two calls, and then leaves no token behind. */
+let isInside = false;
+
+export const hasToken = () => sessionStorage.getItem(tokenKey) !== null || isSignedInByProvider();
 
 export async function signIn(username: string, password: string) {
+  forgetProvider();
   const answer = await ask<{ operation_token: string }>({ operation: 'create_authentication_tokens', username, password, operation_token_only: true });
   sessionStorage.setItem(tokenKey, answer.operation_token);
 }
@@ -27,10 +35,13 @@ const otherTabs = new BroadcastChannel(tokenKey);
 export const signedInEvent = 'signedin';
 let wantsToken = false;
 
+/** What tabs compare to know whether they are signed in alike. */
+const signInOfTab = () => (isSignedInByProvider() ? 'provider' : sessionStorage.getItem(tokenKey));
+
 otherTabs.onmessage = ({ data }: MessageEvent<{ wanted?: true; given?: string; ended?: string }>) => {
   const token = sessionStorage.getItem(tokenKey);
   if (data.wanted && token) otherTabs.postMessage({ given: token });
-  if (data.ended && data.ended === token) signOut('You have signed out in another tab.');
+  if (data.ended && data.ended === signInOfTab()) signOut('You have signed out in another tab.');
   if (data.given && wantsToken && !token) {
     wantsToken = false;
     sessionStorage.setItem(tokenKey, data.given);
@@ -44,13 +55,14 @@ export function askOtherTabs() {
 }
 
 export function signOutEverywhere() {
-  otherTabs.postMessage({ ended: sessionStorage.getItem(tokenKey) });
+  otherTabs.postMessage({ ended: signInOfTab() });
   signOut();
 }
 
 export function signOut(reason?: string) {
-  wantsToken = false;
+  wantsToken = isInside = false;
   sessionStorage.removeItem(tokenKey);
+  forgetProvider();
   dispatchEvent(new CustomEvent(signedOutEvent, { detail: reason }));
 }
 
@@ -98,15 +110,29 @@ async function* partsOf(response: Response) {
 }
 
 export async function send(question: Question, signal: AbortSignal, accept = 'application/json') {
+  function sendWith(bearer?: string | null) {
+    const headers = { accept, 'content-type': 'application/json', ...(bearer && { authorization: `Bearer ${bearer}` }) };
+    return typeof question === 'string'
+      ? fetch(question, { headers, signal, cache: 'no-store' })
+      : fetch('./', { headers, signal, method: 'POST', body: stringify(question) });
+  }
   const token = sessionStorage.getItem(tokenKey);
-  const headers = { accept, 'content-type': 'application/json', ...(token && { authorization: `Bearer ${token}` }) };
-  const response = await (typeof question === 'string'
-    ? fetch(question, { headers, signal, cache: 'no-store' })
-    : fetch('./', { headers, signal, method: 'POST', body: stringify(question) }));
+  const response = await (isSignedInByProvider() ? sendRenewing(sendWith) : sendWith(token));
+  isInside ||= response.ok && hasToken();
   if (response.ok) return response;
   const reason = await reasonOf(response);
-  if (response.status === 401 && token && token === sessionStorage.getItem(tokenKey)) signOut('Your session has ended. Please sign in again.');
+  if (response.status === 401 && token === sessionStorage.getItem(tokenKey) && (token || isInside)) signOut(sessionEnded);
   throw new Refusal(response.status, reason);
+}
+
+/** A new token helps if the old one has expired, or the provider has withdrawn its key. */
+async function sendRenewing(sendWith: (token?: string) => Promise<Response>) {
+  const [wasInside, token] = [isInside, await tokenOfProvider()];
+  let response = await sendWith(token);
+  const renewed = response.status === 401 && await tokenOfProvider(token);
+  if (renewed) response = await sendWith(renewed);
+  if (response.status === 401 && token && (renewed || !wasInside)) signOut(notLetIn);
+  return response;
 }
 
 async function reasonOf(response: Response): Promise<string> {

@@ -9,6 +9,7 @@ import { Choice, Field } from '../parts/Form';
 import { Page } from '../parts/Page';
 import { Table } from '../parts/Table';
 import { change, Reach } from './change';
+import { Keys } from './Keys';
 import { permissionOf, type Role, RoleFields, summaryOf } from './RoleFields';
 
 interface User { username: string; active: boolean; role?: Role; __updatedtime__: number }
@@ -26,6 +27,7 @@ export function UsersPage() {
       : 'Those of this node. A change reaches the others only if you say so'}>
       <Answer of={users}>{() => <Users {...lists} self={access.username} />}</Answer>
       {mayCall(access, 'list_roles') && <Answer of={roles}>{() => <Roles {...lists} />}</Answer>}
+      {mayCall(access, 'list_api_keys') && <Keys roles={lists.roles} mayChange={mayChange} />}
     </Page>
   );
 }
@@ -101,7 +103,7 @@ function Roles({ users, roles, mayChange, refresh }: Lists) {
     </Command>
     <Command label="Remove" name={`Remove the role ${role}`} look="quiet" title={`Remove ${role}?`} submit="Remove the role" danger onDone={refresh}
       action={field => change({ operation: 'drop_role', id }, field, `${role} is removed.`)}>
-      <p>A role can be removed only while no user has it.</p>
+      <p>A role can be removed only while no user and no key has it.</p>
       <Reach />
     </Command>
   </>;

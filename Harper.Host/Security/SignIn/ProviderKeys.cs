@@ -25,7 +25,6 @@ internal sealed partial class ProviderKeys(string issuer, string file, OutboundP
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _resting = Task.CompletedTask;
     private TaskCompletionSource? _next;
-    private Stored? _stored;
 
     /// <summary>Ends with the first fetch. Stored keys count only after it, since they may have been withdrawn while the node was down.</summary>
     public Task Tried => _tried.Task;
@@ -86,7 +85,7 @@ internal sealed partial class ProviderKeys(string issuer, string file, OutboundP
         if (!OidcConfig.IsSafe(provider.JwksUri ?? "")) throw new InvalidDataException("its jwks_uri is no https: URL");
         var json = await GetAsync(provider.JwksUri!).ConfigureAwait(false);
         if (json != Current?.Json) Current = new KeySet(json);
-        string?[] called = [issuer, provider.TokenEndpoint, provider.RevocationEndpoint];
+        string?[] called = [issuer, provider.TokenEndpoint];
         Origins = string.Join(' ', called.OfType<string>().Where(OidcConfig.IsSafe).Select(OriginOf).Distinct());
         Store(new Stored(issuer, json, Origins));
     }
@@ -107,15 +106,19 @@ internal sealed partial class ProviderKeys(string issuer, string file, OutboundP
 
     private void Store(Stored now)
     {
-        if (now == _stored) return;
         try
         {
-            // On a full disk no keys are better than withdrawn ones.
-            Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-            _stored = null;
-            File.Delete(file);
-            PrivateFiles.Write(file, JsonSerializer.Serialize(now));
-            (_stored, StoreProblem) = (now, null);
+            var text = JsonSerializer.Serialize(now);
+            if (!File.Exists(file) || File.ReadAllText(file) != text)
+            {
+                Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+
+                // On a full disk no keys are better than withdrawn ones.
+                File.Delete(file);
+                PrivateFiles.Write(file, text);
+            }
+
+            StoreProblem = null;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -128,7 +131,7 @@ internal sealed partial class ProviderKeys(string issuer, string file, OutboundP
         try
         {
             if (File.Exists(file) && JsonSerializer.Deserialize<Stored>(File.ReadAllText(file)) is { } stored && stored.Issuer == issuer)
-                (Current, Origins, _stored) = (new KeySet(stored.Keys), stored.Origins, stored);
+                (Current, Origins) = (new KeySet(stored.Keys), stored.Origins);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

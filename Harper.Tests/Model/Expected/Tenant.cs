@@ -9,7 +9,12 @@ internal sealed record Tenant(string Name, object Rows, Func<RecordValues, bool>
 {
     public static readonly Tenant[] All =
     [
-        new("opener", new { read = "open = true", write = "count IS NULL OR count < 10" }, Is(true), record => !(CountOf(record) >= 10), Shop.Open, Shop.Count),
+        new(
+            "opener", new { read = "open = $claims.open", write = "count IS NULL OR count < $claims.most" },
+            Is(true), record => !(CountOf(record) >= 10), Shop.Open, Shop.Count)
+        {
+            Claims = new { open = true, most = 10 },
+        },
         new(
             "Ann", new { read = "name = $user OR count >= 1 OR name = $claims.missing" },
             record => record.Member("name").ToString() == "Ann" || CountOf(record) >= 1, _ => true, Shop.Name, Shop.Count),
@@ -18,6 +23,9 @@ internal sealed record Tenant(string Name, object Rows, Func<RecordValues, bool>
             record => Is(false)(record) || new Filter.Comparison("tags", "eq", Json.Of("a")).Takes(name => record.Member(name)),
             record => !record.Member("open").IsNull(), Shop.Tags, Shop.Open),
     ];
+
+    /// <summary>Not null: it is no stored user, and has an API key with these claims.</summary>
+    public object? Claims { get; init; }
 
     public bool Writes(RecordValues record) => Reads(record) && AlsoWrites(record);
 

@@ -42,6 +42,9 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
 
     public string User { get; private set; } = "admin";
 
+    /// <summary>The API keys that stand as the passwords of some users.</summary>
+    public Dictionary<string, string> Keys { get; } = [];
+
     public HarperClient Client { get; private set; } = null!;
 
     public IDatabaseHandle? Data => _host!.Databases!.Find(new DatabaseName("data"));
@@ -98,6 +101,8 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
         return other;
     }
 
+    public string PasswordOf(string user) => Keys.GetValueOrDefault(user, SecuredNode.Password);
+
     private void Connect()
     {
         Client = new(new HarperClientOptions
@@ -105,7 +110,7 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
             Urls = [$"http://{address}:9925"],
             LearnMembers = false,
             Username = User,
-            Password = SecuredNode.Password,
+            Password = PasswordOf(User),
             Json = WithoutNulls,
         });
     }
@@ -207,7 +212,7 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
     {
         var request = new HttpRequestMessage(new HttpMethod(method), new Uri($"http://{address}:{port}{path}", AsWritten));
         if (body is not null) request.Content = new StringContent(Json.Text(body), Encoding.UTF8, "application/json");
-        request.Headers.Authorization = AuthenticationHeaderValue.Parse(SecuredNode.Basic(user ?? User));
+        request.Headers.Authorization = AuthenticationHeaderValue.Parse(SecuredNode.Basic(user ?? User, PasswordOf(user ?? User)));
         foreach (var (header, value) in headers.Where(header => header.Value is not null)) request.Headers.TryAddWithoutValidation(header, value);
         return request;
     }

@@ -21,7 +21,7 @@ internal sealed class PostgresRoad(RealNode node, long start) : Road(node, start
 
     public override async Task<string> WriteAsync(Write[] writes)
     {
-        using var probe = await PgProbe.LogInAsync(Node.Address, Node.User);
+        using var probe = await PgProbe.LogInAsync(Node.Address, Node.User, password: Node.PasswordOf(Node.User));
         List<string> keys = [];
         if (writes.Length > 1) await AskAsync(probe, "BEGIN");
         foreach (var write in writes)
@@ -93,7 +93,7 @@ internal sealed class PostgresRoad(RealNode node, long start) : Road(node, start
 
     private async Task<string[]> SelectAsync(string value, Query query)
     {
-        using var probe = await PgProbe.LogInAsync(Node.Address, Node.User);
+        using var probe = await PgProbe.LogInAsync(Node.Address, Node.User, password: Node.PasswordOf(Node.User));
         var order = query.SortBy is null ? "" : $"ORDER BY {Column(query.SortBy)}{(query.Descending ? " DESC NULLS LAST" : "")}";
         return await AskAsync(probe, $"SELECT {value} FROM {query.Table} t WHERE {Spell(query.Filter)} {order} LIMIT {query.Limit?.ToString() ?? "ALL"}");
     }

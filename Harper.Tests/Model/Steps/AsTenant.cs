@@ -11,12 +11,14 @@ internal sealed record AsTenant(Tenant Tenant, Step Step) : Step
 
     public static async Task HireAsync(RealNode node)
     {
-        foreach (var (name, rows, _, _, _) in Tenant.All)
+        foreach (var (name, rows, claims) in Tenant.All.Select(tenant => (tenant.Name, tenant.Rows, tenant.Claims)))
         {
             var rights = new { read = true, insert = true, update = true, delete = true, attribute_permissions = Array.Empty<object>(), rows };
             var tables = Shop.Tables.ToDictionary(table => table.Name, _ => rights);
             await node.DoAsync(new { operation = "add_role", role = name, permission = new { data = new { tables } } });
-            await node.DoAsync(new { operation = "add_user", username = name, password = SecuredNode.Password, role = name, active = true });
+            var key = new { operation = "create_api_key", name, role = name, claims, replicated = false };
+            if (claims is not null) node.Keys[name] = (await node.DoAsync(key)).GetProperty("key").GetString()!;
+            else await node.DoAsync(new { operation = "add_user", username = name, password = SecuredNode.Password, role = name, active = true });
         }
     }
 

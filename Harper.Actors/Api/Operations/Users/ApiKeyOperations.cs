@@ -85,7 +85,7 @@ internal sealed class ApiKeyOperations(IUserStore users, UserChanges changes, IC
             ["active"] = account.Active && key is not null && !(key.Ends <= Now),
             ["created"] = Math.Floor(account.CreatedTime),
             ["expires"] = key?.Ends?.ToUnixTimeMilliseconds(),
-            ["claims"] = key?.Claims is { } claims ? JsonNode.Parse(claims.GetRawText()) : null,
+            ["claims"] = key?.Claims is { } claims ? JsonObject.Create(claims) : null,
         };
     }
 
