@@ -12,7 +12,7 @@ internal static class ClusterOutcome
     /// <summary>Where the operation was not carried out; null: nowhere, or the caller has asked to ignore that.</summary>
     public static string? ProblemOf(Dictionary<string, JsonElement> request, JsonElement answer) =>
         !IsSet(request, "ignore_replication_errors")
-        && ((IsSet(request, ReplicatedFlag.Name) ? FailuresOf(request, answer) : null)
+        && ((IsSet(request, ReplicatedFlag.Name) || ReplicatedFlag.ChangesKeys(request["operation"].ToString()) ? FailuresOf(request, answer) : null)
             ?? FailedPartsOf(request["operation"].ToString(), answer)) is { } failures
             // The reasons come from other nodes, and must not steer the terminal.
             ? string.Concat(failures.Select(letter => char.IsControl(letter) ? ' ' : letter))

@@ -177,7 +177,7 @@ public sealed class SignInSpecs(SignInCluster cluster) : IClassFixture<SignInClu
         Assert.Equal(("alice", "key:dropped"), (await cluster.WhoAsync(B, token), await cluster.WhoAsync(B, dropped)));
         await B.StopAsync();
         var added = await KeyAsync("added");
-        Assert.Contains(B.Address, $"{(await A.CallAsync(new { operation = "drop_api_key", name = "dropped" })).GetProperty("incomplete")}");
+        var dropping = await HarperCommand.RunAsync(A.Root, "drop_api_key", "name=dropped");
         await Provider.SetAwayAsync(true);
         await Provider.RotateAsync(withdraw: true);
         await B.StartAgainAsync();
@@ -192,6 +192,7 @@ public sealed class SignInSpecs(SignInCluster cluster) : IClassFixture<SignInClu
         await Wait.UntilAsync(async () => (await cluster.WhoAsync(B, added), await cluster.WhoAsync(B, dropped)) == ("key:added", Invalid), "keys arrive");
         await cluster.Nodes.UntilInStepAsync();
         await A.CallAsync(new { operation = "drop_api_key", name = "added" });
+        Assert.True(dropping.Code != 0 && dropping.Output.Contains($"Not on {B.Address}"), $"{dropping}");
     }
 
     [Fact]
@@ -220,7 +221,10 @@ public sealed class SignInSpecs(SignInCluster cluster) : IClassFixture<SignInClu
         foreach (var administrator in new[] { next, await Provider.TokenAsync("root") })
             Assert.StartsWith("409", await cluster.RunAsync(A, administrator, new { operation = "drop_user", username = "admin" }));
         Assert.DoesNotContain("bill_ing", $"{await A.CallAsync(new { operation = "list_users" })}");
+        await B.CallAsync(new { operation = "alter_user", username = "key:bill_ing", active = false });
+        var paused = await cluster.WhoAsync(A, next);
         await B.CallAsync(new { operation = "drop_api_key", making.name });
+        Assert.Equal(Invalid, paused);
     }
 
     private static string Part(object json) => Base64Url.EncodeToString(JsonSerializer.SerializeToUtf8Bytes(json));

@@ -8,7 +8,7 @@ import { Answer, Failure, SearchBox, Segments } from '../parts/basics';
 import { Choice, Field } from '../parts/Form';
 import { Table } from '../parts/Table';
 
-type Rights = Partial<Record<Grant, boolean>> & { attribute_permissions?: Record<string, unknown>[] };
+type Rights = Partial<Record<Grant, boolean>> & { attribute_permissions?: Record<string, unknown>[]; rows?: unknown };
 type Permission = Record<string, unknown>;
 export interface Role { id: string; role: string; permission: Permission }
 
@@ -22,7 +22,8 @@ export function summaryOf(permission: Permission) {
   const { structure_user: structure, cluster_user: cluster, operations } = permission;
   const tables = Object.keys(permission).flatMap(database => Object.entries(tablesIn(permission, database)).flatMap(([table, rights]) => {
     const given = grants.filter(grant => rights[grant]);
-    return given.length > 0 ? `${given.join(', ')} in ${database}.${table}${rights.attribute_permissions?.length ? ' (some attributes)' : ''}` : [];
+    const some = [rights.rows && 'some rows', rights.attribute_permissions?.length && 'some attributes'].filter(Boolean).join(', ');
+    return given.length > 0 ? `${given.join(', ')} in ${database}.${table}${some && ` (${some})`}` : [];
   }));
   return capital([
     structure && `make, write and drop tables${Array.isArray(structure) ? ` in ${structure.join(', ')}` : ''}`,
@@ -51,7 +52,8 @@ function withGrant(permission: Permission, table: Description, grant: Grant, giv
   const before: Rights = { read: false, insert: false, update: false, delete: false, ...own(tables, table.name) };
   const attributes = (before.attribute_permissions ?? []).map(each => (given || grant === 'delete' ? each : { ...each, [grant]: false }));
   const rights = { ...before, [grant]: given, attribute_permissions: attributes };
-  const kept = Object.entries({ ...tables, [table.name]: rights }).filter(([name]) => name !== table.name || grants.some(grant => rights[grant]));
+  // A rule by row stays without any right, or the next tick would open all rows.
+  const kept = Object.entries({ ...tables, [table.name]: rights }).filter(([name]) => name !== table.name || rights.rows || grants.some(grant => rights[grant]));
   const next = { ...permission, [table.schema]: { tables: Object.fromEntries(kept) } };
   return Object.fromEntries(Object.entries(next).filter(([name]) => name !== table.schema || kept.length > 0));
 }

@@ -18,7 +18,8 @@ internal sealed record AccountRefusal(string Subject, string Reason, bool MayPas
 
 /// <param name="Declined">Why the node takes no account at all; null: it takes them.</param>
 /// <param name="Known">The digests of the accounts that it has, if it was offered none.</param>
-internal sealed record IntakeAnswer(string? Declined, List<string>? Known, List<AccountRefusal>? Refused);
+/// <param name="KnowsKeys">False: it stores an API key as any account, and lets nobody in by it.</param>
+internal sealed record IntakeAnswer(string? Declined, List<string>? Known, List<AccountRefusal>? Refused, bool KnowsKeys = false);
 
 /// <summary>Takes the changes of users and roles that another node offers, if the operator of this node has allowed that.</summary>
 internal sealed partial class AccountIntake(bool isAllowed, IUserStore users, UserChanges changes, SharedAccountTable table, IClock clock, ILogger log)
@@ -34,7 +35,8 @@ internal sealed partial class AccountIntake(bool isAllowed, IUserStore users, Us
             return Answer(new($"it takes no users and roles from other nodes: {remedy}", null, null));
         }
 
-        if (call.Fields.Element(Accounts) is not { } list) return Answer(new(null, [.. table.List().Select(SharedAccountJson.DigestOf)], null));
+        if (call.Fields.Element(Accounts) is not { } list)
+            return Answer(new(null, [.. table.List().Select(SharedAccountJson.DigestOf)], null, KnowsKeys: true));
         if (list.ValueKind != JsonValueKind.Array) throw OperationError.Bad($"'{Accounts}' must be a list");
         var offered = list.EnumerateArray().Select(SharedAccountJson.Read).OrderBy(account => account.Rank).ToList();
         return await changes.RunAsync(

@@ -8,6 +8,7 @@ using Harper.Actors.Operations.Cluster;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
+using Harper.Core.SignIn;
 
 namespace Harper.Host.Security.Sharing;
 
@@ -56,6 +57,8 @@ internal sealed class AccountOffers(SharedAccountTable table, OtherNodes others,
             var alarming = refused.Where(refusal => refusal.MayPass || refusal.Subject == changed?.Subject)
                 .ToLookup(refusal => refusal.Subject, refusal => refusal.Reason);
             foreach (var account in accounts.SelectMany(some => some)) missed.Note(peer, account.Subject, alarming[account.Subject].FirstOrDefault());
+            if (!first.KnowsKeys && changed?.Fields.GetValueOrDefault(SharedAccount.Password) is { } hash && ApiKey.IsStored(hash.Value.GetString()!))
+                refused.Add(new AccountRefusal(changed.Subject, "it runs an earlier version, and accepts the key only once it is upgraded", MayPass: false));
             return refused;
         }
         catch (Exception failure) when (failure is PeerCallException or JsonException)

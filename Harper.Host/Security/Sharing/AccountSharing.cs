@@ -72,7 +72,8 @@ internal sealed class AccountSharing : IOperationFamily
     };
 
     private bool IsForAll(string operation, OperationFields fields) => fields.Has(ReplicatedFlag.Name) && !fields.IsNull(ReplicatedFlag.Name)
-        ? fields.Flag(ReplicatedFlag.Name) : IsDefault || ReplicatedFlag.ChangesKeys(operation);
+        ? fields.Flag(ReplicatedFlag.Name)
+        : IsDefault || ReplicatedFlag.ChangesKeys(operation) || (fields.Text("username") is { Length: > 0 } name && _parts.Users.Find(name) is { IsKey: true });
 
     private async ValueTask<OperationAnswer> AnswerAsync(OperationCall call, CancellationToken cancellation)
     {
