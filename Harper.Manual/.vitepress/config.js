@@ -5,9 +5,25 @@ import { slug } from 'github-slugger';
 // The sidebar is the table of contents: a group for each heading, and an entry for the link with which a row or an item begins.
 const sidebar = readFileSync(new URL('../../docs/README.md', import.meta.url), 'utf8').split(/^## /m).slice(1).map((section, index) => ({
   text: section.split('\n')[0],
-  collapsed: index > 2,
+  collapsed: index > 0,
   items: [...section.matchAll(/^(?:\||\d+\.) \[(.+?)\]\((.+?)\.md\)/gm)].map(([, text, page]) => ({ text, link: posix.join('/docs', page) })),
 }));
+
+/**
+ * Gives each cell the name of its column, which a phone shows in place of the table's head.
+ * @param {{ tokens: import('markdown-it').Token[] }} page
+ */
+function nameColumns({ tokens }) {
+  /** @type {string[]} */
+  const names = [];
+  let column = 0;
+  tokens.forEach((token, index) => {
+    if (token.type === 'tr_open') column = 0;
+    if (token.type === 'th_open') names[column] = tokens[index + 1].children.map((part) => part.content).join('');
+    if (token.type === 'td_open' && names[column]) token.attrSet('data-column', names[column]);
+    if (token.type === 'th_close' || token.type === 'td_close') column++;
+  });
+}
 
 export default {
   title: 'Harper for .NET',
@@ -25,8 +41,10 @@ export default {
     attrs: { disable: true },
     anchor: { slugify: slug },
     config(markdown) {
+      markdown.core.ruler.push('name-columns', nameColumns);
       const code = markdown.renderer.rules.code_inline;
-      markdown.renderer.rules.code_inline = (...token) => code(...token).replace('<code', '<code v-pre');
+      // A long key or metric may wrap after a dot or an underscore.
+      markdown.renderer.rules.code_inline = (...token) => code(...token).replace('<code', '<code v-pre').replace(/(?<=[\w.]{10}[._])(?=\w)/g, '<wbr>');
     },
   },
   themeConfig: {
