@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Harper.Actors.Admin;
 
-/// <summary>The actor tree and its events as JSON; docs/operate/admin.md describes the shapes.</summary>
+/// <summary>The actor tree and its events as JSON; docs/reference/status.md describes the shapes.</summary>
 public static class ActorTreeJson
 {
     public static void Write(Utf8JsonWriter json, ActorTree tree)

@@ -5,7 +5,7 @@ using static Harper.Core.Metrics.MetricUnit;
 namespace Harper.Core.Metrics;
 
 /// <summary>
-/// Declares every metric. <c>/metrics</c>, <c>get_metrics</c>, the export to OpenTelemetry, analytics, <c>harper top</c> and the table in docs/operate/monitoring.md
+/// Declares every metric. <c>/metrics</c>, <c>get_metrics</c>, the export to OpenTelemetry, analytics, <c>harper top</c> and the table in docs/reference/metrics.md
 /// take names, kinds and units from here.
 /// </summary>
 public static class MetricCatalogue

@@ -4,7 +4,7 @@ using Xunit;
 namespace Harper.Tests.Core.Replication;
 
 /// <summary>
-/// Proves rule 26 beside originals, for the limits in docs/operate/mixed-clusters.md: each happens, the comparison of records finds it, and writing the record anew
+/// Proves rule 26 beside originals, for the limits in docs/reference/originals.md: each happens, the comparison of records finds it, and writing the record anew
 /// mends it.
 /// </summary>
 public sealed class AlarmedLossSpecs : MixedScenes

@@ -22,7 +22,7 @@ public sealed class MixedModelSpecs
     public void Copies_at_any_time_should_lose_no_put_and_no_delete_and_raise_an_alarm_where_nodes_differ() => Check(
         Copies.AnyTime, Branch.UnaskedCopyFrom5, Branch.ResumedCopyTo5, Branch.OwedCopy, Branch.Round, Branch.V5Waits, Branch.ExcludedByEdit);
 
-    /// <summary>The limits of docs/operate/mixed-clusters.md: a copy that crosses a patch, and 4.7 with the patches of several nodes.</summary>
+    /// <summary>The limits of docs/reference/originals.md: a copy that crosses a patch, and 4.7 with the patches of several nodes.</summary>
     private static bool IsLimit(WrongRow row, Copies copies, PeerKind[] kinds) => copies == Copies.AnyTime ? row.Key >= MixedHistory.FirstOwned
         : row.Key >= MixedHistory.FirstShared && kinds.Contains(PeerKind.Original4) && (copies == Copies.AtRest || row.Member.Kind == PeerKind.Original4);
 

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Harper.Actors.Operations.Overview;
 
-/// <summary>The answer of <c>cluster_overview</c>. Times are milliseconds since 1970; docs/operate/console.md describes the fields.</summary>
+/// <summary>The answer of <c>cluster_overview</c>. Times are milliseconds since 1970; docs/reference/status.md describes the fields.</summary>
 /// <param name="RefreshMs">For how long the reports of other members are used again.</param>
 internal sealed record ClusterOverview(string NodeName, int RefreshMs, IReadOnlyList<Member> Nodes);
 
