@@ -22,7 +22,7 @@ public sealed partial class ReferenceSpecs
         }
 
         var (stale, right) = text.Split('\n').Zip(current.Split('\n')).First(line => line.First != line.Second);
-        Assert.Fail($"The page is stale: run HARPER_WRITE_DOCS=1 ./test.sh Documents -- --filter-class '*ReferenceSpecs'\nIt says:  {stale}\nThe code: {right}");
+        Assert.Fail($"It is stale: run HARPER_WRITE_DOCS=1 ./test.sh Documents -- --filter-class '*ReferenceSpecs'\nIt says:  {stale}\nThe code: {right}");
     });
 
     [Fact]
