@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Text;
 using System.Text.Json;
+using Harper.Core.Json;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Search;
@@ -117,6 +118,9 @@ internal static class TestBinding
         {
             case "string":
                 writer.Text(text.Value);
+                break;
+            case "number" when Math.Abs(number ?? 0) >= JsonNumber.FirstInexact && BigInteger.TryParse(text.Value, CultureInfo.InvariantCulture, out var whole):
+                writer.BigInteger(whole);
                 break;
             case "number":
                 writer.Number(number ?? throw Wrong(name, text.Value, "Float"));
