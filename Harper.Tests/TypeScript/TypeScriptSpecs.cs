@@ -1,13 +1,15 @@
 using Harper.Host.CommandLine;
 using Harper.Host.Development;
 using Harper.Tests.Components;
+using Harper.Tests.Life;
+using Harper.Tests.SignIn;
 using Harper.Tests.Support;
 using Harper.Tests.WebConsole;
 using Xunit;
 
 namespace Harper.Tests.TypeScript;
 
-/// <summary>Runs the specs in Harper.Console/client/specs, and with them the examples of docs/guides/typescript.md.</summary>
+/// <summary>Runs the specs in Harper.Console/client/specs with npm, and with them the examples of docs/guides/typescript.md.</summary>
 public sealed class TypeScriptSpecs
 {
     [Fact]
@@ -25,6 +27,20 @@ public sealed class TypeScriptSpecs
         });
 
         Assert.Matches(@"pass [1-9]\d+\s", await ConsoleBrowserSpecs.RunAsync("client-test", ("PREFIX", prefix)));
+    }
+
+    /// <summary>The balancer is haproxy. With a folder in SCREENSHOTS, the pages are saved there.</summary>
+    [LongRunFact]
+    [StartsProcesses]
+    public async Task Two_people_should_see_their_own_orders_in_a_new_application_through_a_kill_and_a_new_key()
+    {
+        var prefix = Loopback.TakePrefix();
+        await using var provider = await OidcProvider.StartAsync($"{prefix}.9");
+        using var balancer = new Balancer($"{prefix}.1", [$"{prefix}.2", $"{prefix}.3", $"{prefix}.4"]);
+
+        var said = await ConsoleBrowserSpecs.RunAsync("page-test", [("PREFIX", prefix), .. provider.Settings]);
+        TestContext.Current.TestOutputHelper!.WriteLine(said);
+        Assert.Matches(@"pass [1-9]", said);
     }
 
     [Theory]

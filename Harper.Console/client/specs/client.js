@@ -61,6 +61,13 @@ test('any text should stay a key or a value, and a number should keep its digits
   }
 });
 
+test('a long number should find only its own record where the schema gives no type', async () => {
+  const table = harper.table('Loose'), numbers = [2 ** 53, 2n ** 53n + 1n];
+  for (const id of numbers) assert.equal(await table.insert({ id, any: id }), id);
+  const found = await Promise.all(numbers.map(async id => [await table.get(id), ...await table.find({ where: { any: id } })]));
+  assert.deepEqual(found, numbers.map(id => [{ id, any: id }, { id, any: id }]));
+});
+
 test('a slip should be refused, and not reach more records', async () => {
   await things.put('stays', { n: 1 });
   for (const key of ['', '.', '..', undefined, null, NaN]) await assert.rejects(things.delete(key), TypeError);
@@ -144,7 +151,7 @@ test('live queries should share one connection, go on at the other node, and equ
   const table = open({ fetch: cuttable }).table('all/things'), where = { group: 'live' };
   const queries = [
     { where, sort: 'any' }, { where, sort: ['-any', 'n'] }, { where, sort: '-n', limit: 3 }, { where, sort: 'text', offset: 2, limit: 4 },
-    { where: { ...where, n: { gt: 1 } }, sort: '-twice', select: ['id', 'twice'] }, { where: { id: { in: [] } } },
+    { where: { ...where, n: { gt: 1 } }, sort: '-twice', select: ['id', 'twice'] }, { where: { id: { in: [] } } }, { where, sort: 'n', offset: 5 },
   ];
   const all = queries.map(query => follow(table, query));
   await Promise.all(all.map(seen => seen.shows([])));
@@ -158,6 +165,7 @@ test('live queries should share one connection, go on at the other node, and equ
     for (const [index, query] of queries.entries()) await all[index].shows(await things.find(query));
   }
   assert.deepEqual(streams.slice(0, 2).map(({ address, asked }) => [address.startsWith(a), asked.every(one => one.after)]), [[true, false], [false, true]]);
+  assert.equal(all[6].results.at(-1).length, all[0].results.at(-1).length - 5);
   assert.ok(all[2].results.every(records => records.length <= 3));
 
   const late = follow(table, queries[0]);
@@ -180,8 +188,28 @@ test('a refused query should end alone, a class should keep its guard, and lost 
   await allowed.shows([{ id: 's', n: 1 }]);
   await harper.table('Guarded').put('g', { n: 7 });
   await follow(open().table('Guarded'), { where: { n: 7 } }).shows([{ id: 'g', n: 7 }]);
+  const onlyKey = { ...rights, attribute_permissions: [{ attribute_name: 'id', read: true, insert: false, update: false }] }, shown = allowed.results.length;
+  await operate('alter_role', { id: 'reader', permission: { data: { tables: { Spread: onlyKey } } } });
+  await allowed.shows([{ id: 's' }]);
+  assert.ok(allowed.results.slice(shown).every(records => records.length === 1), 'a new beginning was shown before it was whole');
   await operate('drop_user', { username: 'ann' });
   await eventually(() => assert.equal(allowed.error?.status, 401));
+});
+
+test('the rows of one person should go when the client goes on as another', async () => {
+  const rights = { read: true, insert: true, update: false, delete: false, attribute_permissions: [], rows: { read: 'text = $user' } };
+  await operate('add_role', { role: 'owner', permission: { data: { tables: { Thing: rights } } } });
+  const auth = { username: 'eva', password: 'same' }, table = open({ url: a, auth }).table('all/things');
+  for (const username of ['eva', 'max']) {
+    await operate('add_user', { ...auth, username, role: 'owner', active: true });
+    await things.put(username, { text: username });
+  }
+  const seen = follow(table, { select: ['id'] });
+  await seen.shows([{ id: 'eva' }]);
+  await assert.rejects(table.insert({ text: 'max' }), { status: 403, message: /rule/ });
+  auth.username = 'max';
+  await operate('drop_user', { username: 'eva' });
+  await seen.shows([{ id: 'max' }]);
 });
 
 test('a token should be renewed for reads and live queries, and a gap should be told', async () => {
@@ -199,6 +227,38 @@ test('a token should be renewed for reads and live queries, and a gap should be 
   await seen.shows([await table.get('t')]);
   assert.deepEqual([fetched, seen.stale.at(-1), seen.results.map(idsOf).at(-1)], [2, false, ['t']]);
 });
+
+if (['1', 'true'].includes(process.env.HARPER_LONG)) {
+  test('a silent node should be left, a quiet one kept, and a reader that takes nothing cut off', async () => {
+    const asked = [];
+    const silentOnce = (address, request) => (asked.push(address) === 1 ? new Response(new ReadableStream()) : fetch(address, request));
+    const seen = follow(open({ fetch: silentOnce }).table('Seat'), {});
+    await things.put('large', { text: 'x'.repeat(500_000) });
+    const body = JSON.stringify(Array.from({ length: 40 }, () => ({ path: '/all/things/large' })));
+    const headers = { authorization, 'content-type': 'application/vnd.harper.live', 'accept-encoding': 'identity' };
+    const stalled = await fetch(`${a}/.well-known/harper-live`, { method: 'POST', body, headers });
+    const subscribers = async () => (await fetch(`${a.replace(':9926', ':9925')}/admin/actors/node/subscribers`, { headers })).text();
+    await eventually(async () => assert.match(await subscribers(), /subscriber-/));
+    await seen.shows([{ id: 'ready' }]);
+    const quietSince = Date.now();
+    await eventually(async () => assert.doesNotMatch(await subscribers(), /subscriber-/));
+    await assert.rejects(stalled.text());
+    await eventually(() => assert.ok(Date.now() > quietSince + 17_000));
+    assert.deepEqual([asked.length, seen.stale], [2, [true, false]]);
+  });
+
+  test('a node that has left should send writes and live queries on to the next', async () => {
+    const client = () => open({ url: [b, a] }, connectAsBrowser), seen = follow(client().table('all/things'), { where: { id: 'stays' } });
+    await seen.shows([{ id: 'stays', n: 1 }]);
+    await operate('remove_node', { hostname: new URL(b).hostname, wait: 100 });
+    // No node vouches for a write that may have begun before the removal.
+    const leftAt = Date.now();
+    await eventually(() => assert.ok(Date.now() > leftAt + 5000));
+    await client().table('all/things').patch('stays', { n: add(1) });
+    assert.deepEqual(await client().call('POST', '/Ticket/', {}), { sold: true });
+    await seen.shows([{ id: 'stays', n: 2 }]);
+  });
+}
 
 test('the stream should refuse a wrong body, and leave its path to requests of other types', async () => {
   const ask = async (body, contentType = 'application/vnd.harper.live') =>

@@ -21,6 +21,11 @@ export function errorOf(failure: unknown): HarperError {
 
 export function refusalOf({ status, headers }: Response, body: string): HarperError {
   const type = headers.get('content-type') ?? '';
-  const reason = type.includes('problem+json') && body ? JSON.parse(body).detail : !type.includes('html') && body.trim().slice(0, 500);
+  const reason = type.includes('problem+json') && body ? reasonOf(JSON.parse(body)) : !type.includes('html') && body.trim().slice(0, 500);
   return new HarperError(status, reason || `The answer was ${status}`);
+}
+
+/** A refusal by a role or a rule lists what is missing. */
+function reasonOf({ detail, unauthorized_access: lacking = [] }: { detail: string; unauthorized_access?: unknown[] }): string {
+  return [detail, ...lacking.map(one => (typeof one === 'string' ? one : JSON.stringify(one)))].join(': ');
 }

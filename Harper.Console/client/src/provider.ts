@@ -34,7 +34,7 @@ export class ProviderLogin {
   /** Asks a node for its provider. Undefined: it has none at which people sign in. */
   static async of(node: string = location.origin, own: Partial<ProviderSettings> = {}): Promise<ProviderLogin | undefined> {
     const address = `${node.replace(/\/$/, '')}/.well-known/harper-sign-in`;
-    const answer = await fetch(address, { credentials: 'omit', signal: AbortSignal.timeout(deadlineMs) });
+    const answer = await fetchPatiently(address);
     if (!answer.ok && answer.status !== 404) throw new Error(`${address} answered ${answer.status}`);
     const settings: ProviderSettings = { ...(answer.ok && await answer.json()), ...own };
     return settings.issuer && settings.clientId ? new ProviderLogin(settings) : undefined;
@@ -152,6 +152,17 @@ export class ProviderLogin {
     if (value) sessionStorage.setItem(this.#keyOf(name), JSON.stringify(value));
     else sessionStorage.removeItem(this.#keyOf(name));
   }
+}
+
+/** A balancer may hand a request to a node that it does not yet know to be lost. */
+async function fetchPatiently(address: string): Promise<Response> {
+  const ask = () => fetch(address, { credentials: 'omit', signal: AbortSignal.timeout(deadlineMs) });
+  for (const pauseMs of [100, 300, 900]) {
+    const answer = await ask().catch(() => undefined);
+    if (answer && answer.status < 500) return answer;
+    await new Promise(resolve => setTimeout(resolve, pauseMs));
+  }
+  return ask();
 }
 
 function tokensOf(answer: oauth.TokenEndpointResponse, before?: Tokens): Tokens {

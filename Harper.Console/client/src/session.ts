@@ -23,9 +23,10 @@ export class Session {
 function merged(own: string, answered: string): string {
   const both = [own, answered].map(token => atob(token.replaceAll('-', '+').replaceAll('_', '/')));
   if (both.some(bytes => bytes[0] !== form)) return answered;
-  const marks = both.flatMap(bytes => bytes.slice(headBytes).match(/.{16}/gs) ?? []).sort((a, b) => versionOf(a) - versionOf(b));
-  const latest = new Map(marks.map(mark => [mark.slice(0, 8), mark]));
-  const bytes = form.padEnd(headBytes, '\0') + [...latest.values()].slice(-mostMarks).join('');
+  const marks = both.flatMap(bytes => bytes.slice(headBytes).match(/.{16}/gs) ?? []).sort((a, b) => versionOf(b) - versionOf(a));
+  const newestBy = (from: number) => marks.filter((mark, at) => marks.findIndex(other => other.startsWith(mark.slice(from, 8), from)) === at);
+  // A mark names a database and an origin, with four bytes each. Where some must go, the newest of each origin stays, as it does on a node.
+  const bytes = form.padEnd(headBytes, '\0') + [...new Set([...newestBy(4), ...newestBy(0)])].slice(0, mostMarks).join('');
   return btoa(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 

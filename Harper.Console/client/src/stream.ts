@@ -59,7 +59,8 @@ export class LiveStream {
       if (stop.aborted) return;
       const lastedMs = performance.now() - began;
       if (lastedMs > soundMs) this.#failures = 0;
-      pauseMs = Math.max(0, pauseMsAfter(this.#failures) - lastedMs);
+      // These pauses grow slowly, because a balancer hands out a lost node for some seconds, between the sound ones.
+      pauseMs = Math.max(0, pauseMsAfter(this.#failures / 3) - lastedMs);
       if (error?.status !== 401) this.nodes.leave(url);
       for (const result of asked) if (error && !result.outlasts(error)) this.#remove(result, error);
     }

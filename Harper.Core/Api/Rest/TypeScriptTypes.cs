@@ -5,7 +5,7 @@ using Harper.Core.Schema;
 
 namespace Harper.Core.Rest;
 
-/// <summary>Writes the types that the TypeScript client takes: one for the records of each table, as JSON shows them, and <c>Tables</c> for all paths.</summary>
+/// <summary>Writes the types for the TypeScript client: one for the records of each table, as JSON shows them, and <c>Tables</c> for all paths.</summary>
 internal sealed class TypeScriptTypes
 {
     private const string Index = "Tables";

@@ -13,7 +13,8 @@ using Microsoft.AspNetCore.Http;
 namespace Harper.Host.Http.Rest;
 
 /// <summary>A request to a resource that has a name, so that it can be sent again without running twice (ADR 28).</summary>
-internal sealed class NamedRestWrite(HttpContext context, RequestId name, Attempt attempt)
+/// <param name="admit">Throws if the node sends its clients away.</param>
+internal sealed class NamedRestWrite(HttpContext context, RequestId name, Attempt attempt, Func<CancellationToken> admit)
 {
     private const string Header = "X-Harper-Attempt";
 
@@ -22,7 +23,7 @@ internal sealed class NamedRestWrite(HttpContext context, RequestId name, Attemp
 
     /// <summary>Null: the request has no name.</summary>
     /// <exception cref="OperationError">400: the headers do not fit. 408: the request is late, or the client's clock differs.</exception>
-    public static NamedRestWrite? Of(HttpContext context)
+    public static NamedRestWrite? Of(HttpContext context, Func<CancellationToken> admit)
     {
         var request = context.Request;
         if (!request.Headers.ContainsKey(NamedRequest.Header)) return null;
@@ -35,7 +36,7 @@ internal sealed class NamedRestWrite(HttpContext context, RequestId name, Attemp
             "repeat" => Attempt.Repeat,
             _ => throw OperationError.Bad($"Beside {NamedRequest.Header} this port needs {Header}: first, browser or repeat"),
         };
-        return new NamedRestWrite(context, NamedRequest.Of(request, attempt == Attempt.Repeat).Admit(context.Response), attempt);
+        return new NamedRestWrite(context, NamedRequest.Of(request, attempt == Attempt.Repeat).Admit(context.Response), attempt, admit);
     }
 
     /// <param name="write">Runs and commits the request, also if its client leaves.</param>
@@ -71,6 +72,7 @@ internal sealed class NamedRestWrite(HttpContext context, RequestId name, Attemp
     {
         // The leader decides a name once, so a request that may commit several times does not pass it on.
         if (repeat is not null) request.Data.WriteName = given;
+        else if (Dismissal() is { } refusal) return OperationAnswer.Error(refusal);
         ResourceAnswer answer;
         try
         {
@@ -86,6 +88,20 @@ internal sealed class NamedRestWrite(HttpContext context, RequestId name, Attemp
             return (_own = (OperationAnswer.Error(repeat is null ? error.As(WriteCase.Committed) : error), null, error)).Value.Kept;
         }
         return (_own = (Pack(answer), answer, null)).Value.Kept;
+    }
+
+    /// <summary>A node that drains refuses before any code has run, because only then may another node take the request.</summary>
+    private OperationError? Dismissal()
+    {
+        try
+        {
+            admit();
+            return null;
+        }
+        catch (OperationError refusal)
+        {
+            return refusal.Unwritten();
+        }
     }
 
     /// <summary>Nodes keep and exchange the answers of operations, so status and value travel in one.</summary>

@@ -79,7 +79,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
     private async ValueTask AnswerAsync(HttpContext context, RestWriter writer, long started)
     {
         var (path, query) = Split(context);
-        var named = NamedRestWrite.Of(context);
+        var named = NamedRestWrite.Of(context, AdmitSubscriber);
         if (SharedStream.IsAsked(context.Request, path.Span))
         {
             await SendSharedAsync(context).ConfigureAwait(false);
