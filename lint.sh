@@ -21,20 +21,14 @@ mapfile -t csharp < <(new_files cs)
 mapfile -t scripts < <(new_files '[cm]?js|jsx|tsx?')
 wrong=0
 
-# The order of `dotnet format`: System, other namespaces, static classes, aliases.
-sorted_usings() {
-  sed -E 's/;$//; s/^using [^ ]+ =/4 &/; s/^using static System\b/2 &/; s/^using static /3 &/; s/^using System\b/0 &/; s/^using /1 &/' | sort -f | sed 's/^. //; s/$/;/'
-}
-
 # `dotnet format` has three parts. The build enforces style and analyzers, and those would cost a second compilation here. Whitespace and usings are left.
-for file in "${csharp[@]}"; do
-  lines=$(grep -nE '^using (static )?[A-Za-z0-9_.]+( = .*)?;$' "$file" | sed -n '1s/:.*/,/p; $s/:.*//p' | tr -d '\n')
-  [[ $lines == *, ]] || [ -z "$lines" ] && continue
-  usings=$(sed -n "${lines}p" "$file")
-  sorted=$(grep . <<< "$usings" | sorted_usings)
-  [ "$usings" = "$sorted" ] && continue
-  [ $fix ] && sed -i -e "${lines#*,}r /dev/stdin" -e "${lines}d" "$file" <<< "$sorted" || { echo "$file: the usings are not sorted"; wrong=1; }
-done
+# Its order of usings is: System, other namespaces, static classes, aliases. One process reads all files, since there are over a thousand.
+FIX=$fix perl -0777 -ne '
+  sub rank { local $_ = shift; s/;$//; (/^using \S+ =/ ? 4 : /^using static System\b/ ? 2 : /^using static / ? 3 : /^using System\b/ ? 0 : 1) . uc }
+  (my $sorted = $_) =~ s{^(using (?:static )?[\w.]+(?: = .*)?;)(?:\n+(?1))+$}{join "\n", sort { rank($a) cmp rank($b) } split /\n+/, $&}me;
+  next if $sorted eq $_;
+  if ($ENV{FIX}) { open my $file, ">", $ARGV or die "$ARGV: $!"; print $file $sorted } else { print "$ARGV: the usings are not sorted\n"; $wrong = 1 }
+  END { $? ||= $wrong }' "${csharp[@]}" || wrong=1
 dotnet format whitespace . --folder $([ $fix ] || echo --verify-no-changes) --include "${csharp[@]}" || wrong=1
 
 Harper.Console/run.sh lint -- $fix "${scripts[@]/#/$PWD/}" || wrong=1
