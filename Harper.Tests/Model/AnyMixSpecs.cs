@@ -14,7 +14,7 @@ namespace Harper.Tests.Model;
 [Collection(typeof(Alone))]
 public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearcher>
 {
-    private const int MostStories = 5, MostHistoriesOfThreshold = 100, SeedsOfRound = 4000;
+    private const int MostStories = 20, MostHistoriesOfThreshold = 100, SeedsOfRound = 4000;
 
     private static readonly string? Seeds = Environment.GetEnvironmentVariable("HARPER_MODEL_SEEDS");
     private static readonly string[] Sure = Environment.GetEnvironmentVariable("HARPER_MODEL_FEATURES")?.Split(',') ?? [];
@@ -38,7 +38,7 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
             // The usual run starts one cluster here. Other classes have the histories that need a further one.
             if (asked is null && count < 1000 && history.Exists(step => step is StoreBlob or LeafJoins or EdgeJoins or Join or Remove)) continue;
             if (shape != (shape = Searcher.ShapeOf(history))) await searcher.DisposeAsync();
-            if (await searcher.SearchAsync(history) is { } story)
+            if (await (count < 1000 ? searcher.SearchAsync(history) : SearchInSoakAsync(history)) is { } story)
             {
                 // A run of hours says at once what it has found.
                 stories.Add($"Seed {seed}:\n{story}");
@@ -79,6 +79,19 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
         }
 
         Assert.Equal("", string.Join(", ", thresholds.Where(threshold => !TinyThresholds.WasCrossed(threshold))));
+    }
+
+    /// <summary>A history that cannot be run fails a soak too, but the hours after it are not given up.</summary>
+    private async Task<string?> SearchInSoakAsync(List<Step> history)
+    {
+        try
+        {
+            return await searcher.SearchAsync(history);
+        }
+        catch (Exception failure) when (failure is MissedDeadlineException or InvalidOperationException)
+        {
+            return failure.ToString();
+        }
     }
 
     /// <summary>The device finds retained records when it subscribes. Its messages need whole logs.</summary>
