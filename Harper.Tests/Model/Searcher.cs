@@ -13,6 +13,9 @@ public class Searcher : IAsyncDisposable
     /// <summary>Deleted records and logs pile up, and would make later histories slower.</summary>
     private const int HistoriesPerCluster = 4000;
 
+    /// <summary>Every seek passes the deleted entries of earlier histories, until the files are written anew.</summary>
+    private const int HistoriesPerCompaction = 60;
+
     /// <summary>A leaf or an edge stays with its cluster, so the histories that have one use a cluster of their own.</summary>
     private readonly Dictionary<string, (RealCluster Cluster, int Histories)> _clusters = [];
 
@@ -80,6 +83,7 @@ public class Searcher : IAsyncDisposable
             await known.Cluster.DisposeAsync();
             known = default;
         }
+        if (known.Histories % HistoriesPerCompaction == HistoriesPerCompaction - 1) known.Cluster?.Compact();
         return (_clusters[shape] = (known.Cluster ?? await RealCluster.StartAsync(Routes, HasProcessToItself), known.Histories + 1)).Item1;
     }
 

@@ -164,6 +164,11 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
             || _nodes.Values.All(peer => peer == node || peer.Name == Leaf || routed.Keeper.PlacedOn(new NodeName(peer.Address), routing) >= head);
     }
 
+    public void Compact()
+    {
+        foreach (var node in _nodes.Values) node.Data!.Engine.Compact();
+    }
+
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_nodes.Values.Append(Edge).OfType<RealNode>().Select(node => node.DisposeAsync().AsTask()));
