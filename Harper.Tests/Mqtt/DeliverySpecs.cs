@@ -167,6 +167,23 @@ public sealed class DeliverySpecs(BrokerNode broker) : IClassFixture<BrokerNode>
     }
 
     [Fact]
+    public async Task A_group_should_give_a_job_only_to_a_member_that_may_read_it()
+    {
+        await broker.AddUserAsync("sensing");
+        using var narrow = await ConnectAsync(broker.Address, Hello(user: "sensing"));
+        Assert.Equal(1, await narrow.SubscribeAsync("$share/g/+/rights"));
+        using var writer = await ConnectAsync(broker.Address);
+        using var first = await WorkerAsync("", "+/rights");
+        int[] numbers = [.. Enumerable.Range(0, 20)];
+        await writer.PublishAllAsync(Jobs("all/rights", numbers));
+        foreach (var number in numbers) Assert.Equal($"{number}", TextOf(await first.NextAsync<MqttPublishPacket>()));
+
+        using var heir = await WorkerAsync("", "+/rights");
+        await first.LeaveAsync();
+        Assert.Equal(numbers.Select(number => $"all/rights {number}"), await heir.HearAsync(numbers.Length));
+    }
+
+    [Fact]
     public async Task A_worker_that_unsubscribes_should_keep_the_jobs_in_its_hands_until_it_leaves()
     {
         using var writer = await ConnectAsync(broker.Address);

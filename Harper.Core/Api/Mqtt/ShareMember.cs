@@ -30,6 +30,9 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
     /// <summary>The places of its backlog when the connection ended, from which heirs move on. Every later message lies after them.</summary>
     public ImmutableDictionary<string, string>? PlacesAtEnd { get; init; }
 
+    /// <summary>The tables of the filter that the member may not read, and whose messages it does not draw; null: none.</summary>
+    public string[]? Unread { get; init; }
+
     /// <summary>A short name for this member in the rows of others.</summary>
     public long Mark => (long)(StableHash.Mix(BitConverter.DoubleToUInt64Bits(Since) ^ StableHash.Of(Client)) >> 16);
 
@@ -38,7 +41,7 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
 
     /// <summary>The member that gets a message: one that was connected, or else one whose session waits. Null: the group had no member.</summary>
     /// <remarks>Each member draws a lot, and the highest wins. So a reader that lacks a member's row may take too many messages, but never too few.</remarks>
-    public static ShareMember? Chosen(IEnumerable<ShareMember> members, Stamp stamp, int index)
+    public static ShareMember? Chosen(IEnumerable<ShareMember> members, Stamp stamp, int index, TopicTable? table = null)
     {
         var message = StableHash.Mix(BitConverter.DoubleToUInt64Bits(stamp.Version) ^ StableHash.Of(stamp.Origin.Value)) + (ulong)index;
         (bool IsConnected, ulong Lot) best = default;
@@ -46,11 +49,14 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
         foreach (var member in members)
         {
             if (stamp.Version < member.Since || stamp.Version >= member.Left) continue;
+            if (table is not null && member.Unread?.Contains(NameOf(table)) == true) continue;
             var drawn = (!(stamp.Version >= member.Until), StableHash.Mix(StableHash.Mix(message) ^ StableHash.Of(member.Client)));
             if (chosen is null || drawn.CompareTo(best) > 0) (best, chosen) = (drawn, member);
         }
         return chosen;
     }
+
+    public static string NameOf(TopicTable table) => $"{table.Database}/{table.Name}";
 
     /// <summary>The members that are not connected and whose backlog neither a later connection nor an heir has finished, the first to leave first.</summary>
     public static ShareMember[] Unsettled(IEnumerable<ShareMember> members)
@@ -73,10 +79,10 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
         ];
     }
 
-    /// <summary>The member that takes on backlogs: the one that has been connected longest. One that joins never takes that from another.</summary>
+    /// <summary>The member that takes on backlogs: of those that may read most, the one that has been connected longest.</summary>
     public static ShareMember? Heir(IEnumerable<ShareMember> members, double now) =>
         members.Where(member => member is { Until: null, Backlog: not null } && member.Since <= now)
-            .OrderBy(member => member.Since).ThenBy(member => member.Client, StringComparer.Ordinal).FirstOrDefault();
+            .OrderBy(member => (member.Unread?.Length ?? 0, member.Since)).ThenBy(member => member.Client, StringComparer.Ordinal).FirstOrDefault();
 
     /// <summary>The <see cref="ShareBacklog.From"/> of a session that goes on; null: its backlog has passed on, so it begins as a new member.</summary>
     public static double? ResumedFrom(IEnumerable<ShareMember> members, string client, double now) =>

@@ -22,13 +22,13 @@ internal sealed class ShareGroups(MqttBroker broker)
     /// <summary>Whether this node may lack rows that another has written about its members.</summary>
     public bool IsUnheard(string node) => broker.Tables.Peers.Any(peer => peer.Name.Value == node && !peer.InStep);
 
-    public ShareSeat Open(string filter, string client, bool isResumed)
+    public ShareSeat Open(string filter, string client, bool isResumed, string[] unread)
     {
         lock (_groups)
         {
             if (!_groups.TryGetValue(filter, out var group)) _groups[filter] = group = new ShareGroup(filter, broker.Clock);
             if (group.Seats++ == 0) group.Note(broker.Tables.Read<ShareMember>(MqttTables.Shares, filter));
-            return new ShareSeat(broker, group, client, isResumed);
+            return new ShareSeat(broker, group, client, isResumed) { Unread = unread is [] ? null : unread };
         }
     }
 
@@ -148,6 +148,6 @@ internal sealed class ShareGroup(string filter, IClock clock)
     public ShareMember? Choose(Publication publication)
     {
         var (from, recent) = _recent;
-        return ShareMember.Chosen(publication.Version >= from ? recent : _all.Values, publication.Transaction!.Stamp, publication.Index);
+        return ShareMember.Chosen(publication.Version >= from ? recent : _all.Values, publication.Transaction!.Stamp, publication.Index, publication.Table);
     }
 }

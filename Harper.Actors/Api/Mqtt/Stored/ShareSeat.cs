@@ -22,6 +22,9 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
 
     public ShareGroup Group => group;
 
+    /// <inheritdoc cref="ShareMember.Unread"/>
+    public string[]? Unread { get; init; }
+
     public bool HasRow => _member is not null;
 
     public bool IsTaken => _member is not null && group.Now(_member).Until is null;
@@ -91,7 +94,8 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
     {
         var since = broker.Shares.Soon;
         Progress = progress with { From = _from ??= since };
-        var member = _member = new ShareMember(group.Filter, client, broker.Self.Value, since) { ExpirySeconds = expirySeconds, Backlog = Progress };
+        var member = _member =
+            new ShareMember(group.Filter, client, broker.Self.Value, since) { ExpirySeconds = expirySeconds, Backlog = Progress, Unread = Unread };
         ShareMember[] rows = [member, .. group.Present.Where(each => each.Client == client && !(each.Left <= since)).Select(each => each.Ended(since))];
         await WriteAsync(rows, awaitsPeers: true).ConfigureAwait(false);
         await UntilAsync(since).ConfigureAwait(false);
