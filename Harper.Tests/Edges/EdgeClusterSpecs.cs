@@ -60,6 +60,29 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
     }
 
     [Fact]
+    public async Task A_peer_should_confirm_only_the_writes_that_it_gets()
+    {
+        var (hub, edge, third) = (await StartAsync(Hub), await StartAsync(Edge), await StartAsync(Third));
+        await hub.CallAsync(new { operation = "create_table", table = "orders", primary_key = "id" });
+        await WriteAsync(hub, "insert", """{"id":1,"store":"lisbon"}""");
+        await LinkAsync(edge, "add_node", "lisbon");
+        await HasAsync(edge, 1);
+        int[] alone = [await PutAsync(hub, 2, "lisbon"), await PutAsync(hub, 3, "porto"), await PutAsync(edge, 4, "lisbon"), await PutAsync(edge, 5, "faro")];
+        Assert.Equal([200, 504, 200, 504], alone);
+        await hub.CallAsync(new { operation = "delete", table = "orders", ids = new[] { 2 }, replicatedConfirmation = 1 });
+
+        await third.CallAsync(new { operation = "add_node", hostname = Hub, authorization = Credentials });
+        await HasAsync(third, 1, 3, 4);
+        Assert.Equal((200, true), (await PutAsync(hub, 6, "porto"), third.Has("orders", 6)));
+        object[] entries = [new { database = "system" }, new { database = "data", excludeTables = new[] { "orders" } }];
+        await hub.CallAsync(new { operation = "update_node", hostname = Third, sendsTo = entries, receivesFrom = entries });
+        Assert.Equal(504, await PutAsync(hub, 7, "porto"));
+
+        static async Task<int> PutAsync(ClusterNode node, int id, string store) =>
+            (await node.TryCallAsync(new { operation = "insert", table = "orders", records = new[] { new { id, store } }, replicatedConfirmation = 1 })).Status;
+    }
+
+    [Fact]
     public async Task A_filter_that_only_one_node_has_or_that_is_wrong_should_let_nothing_flow_and_say_why()
     {
         var (hub, edge) = (await StartAsync(Hub), await StartAsync(Edge));

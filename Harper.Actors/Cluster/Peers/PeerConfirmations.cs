@@ -1,11 +1,15 @@
 using System.Collections.Concurrent;
 using Harper.Actors.Databases;
+using Harper.Actors.Membership;
 using Harper.Actors.Node;
 using Harper.Actors.Operations.Data;
 using Harper.Core.Commit;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Records;
 
 namespace Harper.Actors.Peers;
 
@@ -53,7 +57,23 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
     public async Task WaitAsync(DatabaseName database, double position, ConfirmationWish wish, CancellationToken cancellation)
     {
         if (wish.Nodes == 0 || position <= 0) return;
-        await WaitAsync(database, new Waiter(wish.Nodes, () => Count(database, position)), wish, cancellation).ConfigureAwait(false);
+        await WaitAsync(database, new Waiter(wish.Nodes, () => Count(database, position, wish)), wish, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>See <see cref="ConfirmationWish.Bystanders"/>. The log is read only if a link keeps something back.</summary>
+    internal List<HashSet<NodeName>>? BystandersOf(IDatabaseHandle database, Stamp written)
+    {
+        if (members is not MembershipView view || written.Version <= 0) return null;
+        List<(NodeName, DatabaseLink)>? narrow = null;
+        foreach (var (name, peer) in view.Current.Plan.Peers)
+            if (peer.Links.GetValueOrDefault(database.Name) is { } link && link.Sends != TableFilter.All) (narrow ??= []).Add((name, link));
+        if (narrow is null) return null;
+
+        // A decided write lies somewhere after its version, and any other at it.
+        var (after, head) = (Math.BitDecrement(written.Version), database.Engine.Positions.Head);
+        for (; after < head && database.Engine.ReadLog(after, 1).Transactions is [var entry, ..]; after = entry.Position)
+            if (entry.Stamp == written) return Bystanders.Of(entry, database.Engine.Catalog, narrow);
+        return null;
     }
 
     /// <summary>Waits until each changed row of a routed table is on the wished number of its other holders, or on all of them if they are fewer.</summary>
@@ -74,7 +94,7 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
 
         int Fewest()
         {
-            var fewest = written.GoesToHoldersOnly ? wish.Nodes : Count(database.Name, version);
+            var fewest = written.GoesToHoldersOnly ? wish.Nodes : Count(database.Name, version, wish);
             foreach (var holders in written.Holders)
             {
                 var have = holders.Count(holder => database.Streams?.Brought(holder, version) == true || (isLate && isPlacedOn(holder)));
@@ -87,6 +107,9 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
 
     private async Task WaitAsync(DatabaseName database, Waiter waiter, ConfirmationWish wish, CancellationToken cancellation)
     {
+        if (wish.Bystanders is not null && Count(database, position: 0, wish) is var getting && getting < wish.Nodes)
+            throw new OperationError(504, $"Cannot confirm replication to {wish.Nodes} node(s): directions and filters on rows let only {getting} get "
+                + "this write. It is stored on this node; ask for fewer confirmations");
         var limit = wish.Timeout is { } asked && asked < deadline ? asked : deadline;
         _waiting[waiter] = database;
         try
@@ -108,8 +131,11 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
     }
 
     /// <summary>Counts members only. What a removed node confirmed no longer counts.</summary>
-    private int Count(DatabaseName database, double position) =>
-        members.Of(database)?.Count(member => _confirmed.TryGetValue((database, member.Name), out var confirmed) && confirmed >= position) ?? 0;
+    private int Count(DatabaseName database, double position, ConfirmationWish wish)
+    {
+        var confirming = (members.Of(database) ?? []).Where(member => Of(database, member.Name) >= position);
+        return wish.Bystanders?.Min(bystanders => confirming.Count(member => !bystanders.Contains(member.Name))) ?? confirming.Count();
+    }
 
     private sealed class Waiter(int nodes, Func<int> count)
     {

@@ -15,6 +15,9 @@ public readonly record struct ConfirmationWish(int Nodes, TimeSpan? Timeout)
     /// <summary>An application has named the holders, so its caller needs no right to do that.</summary>
     internal bool IsPlacedByCode { get; init; }
 
+    /// <summary>For the changes of a committed write: the peers that do not get them, and so do not count. Null: all peers get all.</summary>
+    internal List<HashSet<Identity.NodeName>>? Bystanders { get; init; }
+
     /// <summary>This wish of an application together with that of its caller. Each gets the confirmations that it asks for.</summary>
     internal ConfirmationWish Over(ConfirmationWish ofCaller) =>
         new(Math.Max(Nodes, ofCaller.Nodes), Timeout ?? ofCaller.Timeout) { Holders = Holders ?? ofCaller.Holders, IsPlacedByCode = Holders is not null };
