@@ -97,7 +97,10 @@ internal sealed class ClientSession(TimeSpan patience)
         bytes[0] = Form;
         BinaryPrimitives.WriteUInt64BigEndian(bytes[1..], issuer);
         var at = HeadBytes;
-        foreach (var (key, version) in marks.OrderByDescending(mark => Math.Abs(mark.Value)).Take(MostMarks))
+
+        // The newest mark of each node stays, because it stands for that node's older ones.
+        var newest = marks.OrderByDescending(mark => Math.Abs(mark.Value)).ToList();
+        foreach (var (key, version) in (marks.Count <= MostMarks ? newest : newest.DistinctBy(mark => (uint)mark.Key).Union(newest)).Take(MostMarks))
         {
             BinaryPrimitives.WriteUInt64BigEndian(bytes[at..], key);
             BinaryPrimitives.WriteDoubleBigEndian(bytes[(at + 8)..], version);

@@ -28,6 +28,20 @@ public sealed class SessionRuleSpecs
     }
 
     [Fact]
+    public void A_full_token_should_keep_the_newest_mark_of_each_node()
+    {
+        SessionMark[] quiet = [MarkOf(1, "quiet"), MarkOf(2, "quiet")], busy = [.. Enumerable.Range(3, 100).Select(number => MarkOf(number, "busy"))];
+        using var client = new Harper.Client.HarperClient("http://127.0.0.1:1", "", "");
+        foreach (var marks in new[] { quiet, busy }) client.JoinSession(new SessionToken(7, marks).Text);
+
+        Assert.All(
+            [new SessionToken(7, quiet).With(busy), SessionToken.Parse(Encoding.ASCII.GetBytes(client.Session!))!],
+            token => Assert.Equal([quiet[1], .. busy[1..]], token.Marks.OrderBy(mark => mark.Version)));
+
+        static SessionMark MarkOf(int number, string node) => new(SessionMark.KeyOf(new DatabaseName($"d{number}"), new NodeName(node)), number);
+    }
+
+    [Fact]
     public void A_client_should_keep_what_its_threads_have_seen_in_whatever_order_their_answers_come()
     {
         using var client = new Harper.Client.HarperClient("http://127.0.0.1:1", "", "");

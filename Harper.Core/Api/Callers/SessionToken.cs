@@ -95,7 +95,14 @@ internal sealed class SessionToken(ulong issuer, SessionMark[] marks)
     }
 
     private static SessionToken Bounded(ulong issuer, SessionMark[] marks) =>
-        new(issuer, marks.Length <= MostMarks ? marks : [.. marks.OrderByDescending(mark => mark.Time).Take(MostMarks)]);
+        new(issuer, marks.Length <= MostMarks ? marks : [.. ByWorth(marks).Take(MostMarks)]);
+
+    /// <summary>The newest mark of each origin comes first: a node that is cut off from an older change of that origin lacks this one too.</summary>
+    private static IEnumerable<SessionMark> ByWorth(SessionMark[] marks)
+    {
+        var newest = marks.OrderByDescending(mark => mark.Time).ToList();
+        return newest.DistinctBy(mark => (uint)mark.Key).Union(newest);
+    }
 
     private byte[] Encode()
     {
