@@ -30,7 +30,7 @@ internal sealed class ScriptApplication : IRunningApplication
             [
                 asker, new NodeCalls(source, services, _values, log, isolate.Index, asker), new FileCalls(source.Folder, services.Settings),
                 new ByteCalls(services.Settings), new FetchCalls(_client, services.Settings), new SchemaCalls(source.Tables, services, _values),
-                new RecordCalls(services, _values, isolate, asker), new EventCalls(services, _values, asker),
+                new RecordCalls(services, _values, isolate, asker), new EventCalls(services, _values, asker, log),
                 new NeighbourCalls(source.Component, services, _values), new CurveCalls(),
             ];
         });

@@ -134,6 +134,20 @@ public sealed class MessageRoadSpecs(MessageNode node) : IClassFixture<MessageNo
         Assert.Equal(["2"], ValuesOf(await node.CallAsync(new { operation = "read_messages", table = Table, after = place })));
     }
 
+    [LongRunFact]
+    public async Task A_reader_should_be_told_that_the_last_messages_were_not_sought_in_the_whole_log()
+    {
+        var (read, large) = (new { operation = "read_messages", table = "Chat", id = "far", previous_count = 2 }, new string('x', 4 << 20));
+        await node.PublishAsync("far", new { text = "a" });
+        Assert.False((await node.CallAsync(read)).TryGetProperty("warning", out _));
+        for (var i = 0; i < 17; i++) await node.CallAsync(new { operation = "publish", table = "Topic", messages = new[] { new { id = "x", value = large } } });
+        await node.PublishAsync("far", new { text = "b" });
+
+        Assert.Single(ValuesOf(await node.CallAsync(read)));
+        Assert.Contains("Only 1 of 2", $"{await node.CallAsync(read)}", StringComparison.Ordinal);
+        Assert.False((await node.CallAsync(read with { previous_count = 1 })).TryGetProperty("warning", out _));
+    }
+
     [Fact]
     public async Task Code_should_begin_with_the_last_events()
     {

@@ -24,14 +24,14 @@ internal static class EarlierEvents
         var (engine, began) = (query.Table.Database.Engine, query.Definition.Began);
         var rule = query.RuleUnder(query.Definition);
         var place = LogPlace.AtEnd(engine.Positions);
-        var before = Math.BitIncrement(place.Position);
+        var (before, wanted, oldest) = (Math.BitIncrement(place.Position), count, place);
         for (var bytes = 0L; count > 0 && before > 0 && bytes < MaxBytes; cancellation.ThrowIfCancellationRequested())
         {
             var stretch = SharedOrder.Of(engine.ReadLogBackwards(before, StretchBytes), engine.Catalog);
             foreach (var entry in stretch.Transactions)
             {
                 if (entry.Position < began) return place;
-                var index = entry.Changes.Length;
+                var (index, lacked) = (entry.Changes.Length, count);
                 while (count > 0 && --index >= 0)
                     if (Counts(entry.Changes[index])) count--;
                 var earlier = Before(place, entry);
@@ -39,6 +39,7 @@ internal static class EarlierEvents
                 // A copy has brought what came before, so the log cannot show it.
                 if (!earlier.IsWithin(engine.Positions)) return place;
                 if (count == 0) return index > 0 ? earlier.After(entry, index - 1) : earlier;
+                if (count < lacked) oldest = earlier;
                 (place, bytes) = (earlier, bytes + entry.Bytes);
             }
 
@@ -46,7 +47,10 @@ internal static class EarlierEvents
             await Task.Yield();
         }
 
-        return place;
+        if (count <= 0 || before <= 0) return place;
+        query.Warn?.Invoke($"Only {wanted - count} of {wanted} earlier events of '{query.Definition.Name}' are within the last {MaxBytes >> 20} MiB of the log, "
+            + "and older ones were not sought: go on after a place, or keep them as records");
+        return oldest;
 
         bool Counts(LoggedChange logged) =>
             query.Concerns(logged.Change) && (logged.IsPublished || (withChanges && logged.IsApplied))

@@ -14,7 +14,7 @@ using Microsoft.ClearScript.V8.FastProxy;
 namespace Harper.Host.JavaScript.Calls;
 
 /// <summary>Subscriptions of code to tables. They read the log as those of REST do, one event ahead of the code.</summary>
-internal sealed class EventCalls(ScriptServices services, ScriptValues values, AskerCalls asker) : IHostCalls, IDisposable
+internal sealed class EventCalls(ScriptServices services, ScriptValues values, AskerCalls asker, ScriptLog log) : IHostCalls, IDisposable
 {
     private const int MaxOpen = 10_000;
 
@@ -47,6 +47,7 @@ internal sealed class EventCalls(ScriptServices services, ScriptValues values, A
         var query = new SubscribedQuery(session, table, JsonQueryReader.Read(JsonElement.Parse(values.FromScript(a.GetString(4)).Span)), new ResourceTarget(a.GetString(3), ""));
         var after = a.IsTruthy(5) ? new Core.Rest.EventId(services.Databases.Find(table.DatabaseName)!.Engine.Positions.Through).ToString() : null;
         var (events, ended) = (Channel.CreateBounded<string>(1), new CancellationTokenSource());
+        query.Warn = text => log.Write(LogLevel.Warning, text);
         _ = PassOnAsync(session, new TableEvents(query, after) { PreviousCount = previous }.ReadAsync(ended.Token), events, ended.Token);
         _open[++_lastId] = (events, ended);
         return _lastId;

@@ -43,17 +43,19 @@ internal sealed class MessageOperations(DataAccess data) : IOperationFamily
         using var session = data.Open(call.Caller);
         var table = session.Table(asked.Database, asked.Table, Grants.Read);
         var query = new SubscribedQuery(session, table, RecordQuery.Everything, PublishedList.KeyOf(call.Fields, table.Definition)?.Key, asked.Prefix);
+        string? warning = null;
+        query.Warn = text => warning = text;
         var start = asked.After is { } after
             ? PlaceOf(after)
             : await EarlierEvents.PlaceAsync(query, asked.PreviousCount, withChanges: false, cancellation).ConfigureAwait(false);
-        return OperationAnswer.Streamed((json, stopped) => WriteAsync(new MessageFeed(query, start), asked.Limit, json, stopped)) with
+        return OperationAnswer.Streamed((json, stopped) => WriteAsync(new MessageFeed(query, start), asked.Limit, warning, json, stopped)) with
         {
             Events = (last, ended) => data.Subscribers.RunAsync(
                 call.Caller, query.ToString(), subscriber => new MessageFeed(query, last is null ? start : PlaceOf(last)).FollowAsync(subscriber), ended),
         };
     }
 
-    private static async ValueTask WriteAsync(MessageFeed feed, int limit, Utf8JsonWriter json, CancellationToken cancellation)
+    private static async ValueTask WriteAsync(MessageFeed feed, int limit, string? warning, Utf8JsonWriter json, CancellationToken cancellation)
     {
         var found = new List<Action<Utf8JsonWriter>>();
         while (found.Count < limit && !feed.IsDrained && feed.Bytes < MaxBytes)
@@ -77,6 +79,7 @@ internal sealed class MessageOperations(DataAccess data) : IOperationFamily
         json.WriteEndArray();
         json.WriteString("place", feed.Place.ToString());
         json.WriteBoolean("more", !feed.IsDrained);
+        if (warning is not null) json.WriteString("warning", warning);
         json.WriteEndObject();
     }
 
