@@ -23,6 +23,7 @@ internal sealed class SpreadCursor : IFetchingCursor, IRowCursor
     private readonly Queue<IndexPlace> _places = new();
     private readonly Queue<(IndexPlace Place, RowLoan Loan)> _ready = new();
     private (IndexPlace Place, RowLoan Loan) _at;
+    private GivenKeys? _given;
     private OperationError? _failure;
     private bool _isLast;
 
@@ -114,6 +115,7 @@ internal sealed class SpreadCursor : IFetchingCursor, IRowCursor
     {
         // A node that is behind may have the record at another place of its index.
         if (_view.See(_table, _at.Loan) is not { } record || (_walk is not null && !_at.Loan.IsRuledOut && _walk.PlaceOf(record) != _at.Place)) return false;
+        if (_walk is not null && !_at.Loan.IsRuledOut && !(_given ??= new()).Add(Key)) return false;
         _hadMisfits = _hadMisfits || _at.Loan.IsRuledOut || Sieve?.Passes(record.Record) == false;
         Current = record;
         return true;

@@ -27,6 +27,9 @@ internal sealed class RoutedCursor : IFetchingCursor
 
     public VisibleRecord Current { get; private set; }
 
+    /// <summary>Null: the records come in an order that no write changes.</summary>
+    public GivenKeys? Given { get; init; }
+
     private bool IsDry => _ready.Count == 0 && !_isLast;
 
     public bool MoveNext()
@@ -51,7 +54,8 @@ internal sealed class RoutedCursor : IFetchingCursor
         {
             if (!IsDry) return;
             (var records, _isLast) = await _next(_batch, cancellation).ConfigureAwait(false);
-            records.ForEach(_ready.Enqueue);
+            foreach (var record in records)
+                if (Given?.Add(record.Key) != false) _ready.Enqueue(record);
             var fitting = SpreadTable.BatchBytes * (records.Count + 1) / (records.Sum(record => (long)record.Record.Values.Length) + 1);
             _batch = (int)Math.Clamp(Math.Min(_batch * 4L, fitting), 4, HolderQuestion.MaxKeys);
         }
