@@ -91,6 +91,14 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     double IDatabaseEngine.ForgotTo(TableDefinition table) => Reading(() => engine.ForgotTo(table));
 
+    /// <summary>The status of a node must not fail for a database that closes.</summary>
+    List<Core.Keys.RecordKey> IDatabaseEngine.Doubted(TableDefinition table, Core.Routing.Doubt doubt, int most)
+    {
+        if (!TryEnter()) return [];
+        try { return engine.Doubted(table, doubt, most); }
+        finally { Leave(); }
+    }
+
     bool IDatabaseEngine.HasRowsToEvict(TableDefinition table, double now)
     {
         if (!TryEnter()) return false;

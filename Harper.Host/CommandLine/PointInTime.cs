@@ -99,6 +99,13 @@ internal sealed class PointInTime(List<BackupFile> backups, DateTime until, Data
         var last = database.Positions.Head > 0 ? $"; its last change is of {DateTime.UnixEpoch.AddMilliseconds(database.Positions.Head):yyyy-MM-dd'T'HH:mm:ss.fff'Z'}" : "";
         output.WriteLine($"Database '{database.Name}': {replayed.Transactions} transactions after {from} are replayed{last}");
         if (replayed.SetAside > 0) output.WriteLine($"  {replayed.SetAside} more went into the quarantine, and are left out");
+        foreach (var (name, isDelete, at) in later.ReadUnlogged().Except(database.ReadUnlogged()))
+        {
+            var (what, remedy) = isDelete ? ("lost records by delete_records_before", "run it again if they are to stay away")
+                : ("was healed by a comparison with a peer", "run 'harper verify', or use the backups of that peer");
+            output.WriteLine($"  Table '{name}' {what}, last at {DateTime.UnixEpoch.AddMilliseconds(at):u}. That is not replayed: {remedy}");
+        }
+
         if (later.Catalog.Lacking(TableFeature.WholeBackup).Select(table => table.Name.Value).Order().ToList() is [_, ..] spread)
             output.WriteLine($"  Of {string.Join(", ", spread)} it holds this node's share and its own writes: restore every node to the same time");
         if (!later.Positions.Confirmed.IsEmpty && !database.Name.IsSystem)

@@ -41,6 +41,21 @@ public sealed class LogReplaySpecs
     }
 
     [Fact]
+    public void A_database_should_remember_when_a_comparison_last_changed_a_table()
+    {
+        using var live = new TestDatabase();
+        var (healing, at) = (new CommitRequest.MergeRows([new(Put("a", ("x", 1)), new(5, Peer))], Peer), live.Now);
+        live.Commit(healing);
+        live.Now += 1000;
+        live.Commit(healing);
+        live.Reopen();
+
+        var change = Assert.Single(live.Engine.ReadUnlogged());
+        Assert.Equal((TestDatabase.Dogs, false), (change.Table, change.IsDelete));
+        Assert.InRange(change.At, at, at + 999);
+    }
+
+    [Fact]
     public void A_log_that_was_trimmed_beyond_the_backup_should_be_refused()
     {
         using var live = new TestDatabase();

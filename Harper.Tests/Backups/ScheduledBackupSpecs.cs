@@ -79,6 +79,9 @@ public sealed class ScheduledBackupSpecs
             await Wait.UntilAsync(() => Directory.Exists(folder) && BackupFile.In(folder, SearchOption.AllDirectories).Count > 0, "the first backup is taken");
             (tooEarly, right) = (await InsertAsync(node, "first"), await InsertAsync(node, "second"));
             await InsertAsync(node, "mistake");
+            await node.DoAsync($$"""{"operation":"delete_records_before","database":"data","table":"dog","date":"{{right}}"}""");
+            await Wait.UntilAsync(
+                async () => (await node.DoAsync("""{"operation":"sql","sql":"SELECT * FROM data.dog"}""")).AsArray().Count == 1, "the old records are deleted");
             await node.DoAsync("""{"operation":"drop_table","table":"dog"}""");
         }
 
@@ -86,6 +89,7 @@ public sealed class ScheduledBackupSpecs
         {
             var (code, output, error) = await HarperCommand.RunAsync(root, "restore", folder, "--until", until);
             Assert.True(code == 0, output + error);
+            Assert.Contains("'dog' lost records by delete_records_before", output, StringComparison.Ordinal);
         }
         await using var restored = await SecuredNode.StartAsync("127.15.3.2", ("ROOTPATH", root));
         var rows = await restored.DoAsync("""{"operation":"search_by_value","table":"dog","attribute":"name","value":"*","get_attributes":["name"]}""");

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Actors.Residency;
 using Harper.Actors.Routing;
 using Harper.Actors.Routing.Keeping;
 using Harper.Core.Commit;
@@ -7,6 +8,7 @@ using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
+using Harper.Core.Schema;
 using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Routing.RoutedCluster;
@@ -85,6 +87,7 @@ public sealed class KeepingSpecs
 
         Assert.Empty(Having(cluster, 1));
         Assert.All([2, 3], id => Assert.Equal(cluster.Nodes, Having(cluster, id)));
+        Assert.DoesNotContain("doubted_ids", $"{await cluster[1].CallAsync(new { operation = "residency_status" })}", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -131,6 +134,70 @@ public sealed class KeepingSpecs
             () => Stored(writer, 1) is null && new[] { first, second }.All(node => Text(node, 1) == $"id=1 visits={1000 + added}"),
             "both holders have every add once",
             seen: () => $"{Text(first, 1)}, {Text(second, 1)}, {added} added");
+    }
+
+    [Fact]
+    public async Task A_reset_that_comes_after_the_sum_of_a_counter_should_be_an_alarm_until_the_rule_is_set()
+    {
+        await using var cluster = await StartAsync(2, OnTheFirstTwo, options: given => given with { IsBrisk = true });
+        var (first, second, add) = (cluster[0], cluster[1], new { __op__ = "add", value = 1 });
+        object[] adds = [new { id = 1, visits = add }, new { id = 2, visits = add }];
+        await WriteAsync(first, "upsert", adds, confirmations: 1);
+        await cluster.StopAsync(first);
+        await WriteAsync(second, "upsert", [new { id = 1, visits = 0 }, new { id = 2, name = "no reset" }]);
+        await cluster.StopAsync(second);
+        first = await cluster.StartAgainAsync(first);
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await WriteAsync(first, "upsert", adds);
+                return Enumerable.Range(1, 2).All(id => Stored(first, id)!.Adds.Any(each => each is { IsSum: true, Amount: > 1 }));
+            },
+            "the additions are summed");
+
+        await cluster.StartAgainAsync(second);
+        await Wait.UntilAsync(() => Text(first, 2)!.Contains("no reset", StringComparison.Ordinal), "the late write is there");
+        await AssertDoubtAsync(await cluster.StartAgainAsync(first), "Counters may", "counters");
+    }
+
+    [Fact]
+    public async Task A_restored_node_should_name_a_record_that_its_new_holder_lacks()
+    {
+        await using var cluster = await StartAsync(3, OnTheFirstTwo, options: given => given with { IsBrisk = true });
+        await WriteAsync(cluster[0], "insert", [new { id = 2 }], confirmations: 1);
+        var (routed, earlier) = (Routed(cluster[1]), Routed(cluster[1]).Layout);
+        await cluster[0].CallAsync(new { operation = "set_residency", table = "dog", residency = new { nodes = new[] { "127.0.0.2", "127.0.0.3" } } });
+        await cluster.UntilProvenAsync();
+
+        // The backup has the earlier layout, and a record of which no node has a trace any more. Nothing is proven while the others are away.
+        var (database, others) = (routed.Table.Database, new[] { cluster[0], cluster[2] });
+        foreach (var node in others) await cluster.StopAsync(node);
+        await Wait.UntilAsync(() => others.All(node => !routed.IsPresent(new(node.Name))), "the others are away");
+        await database.CommitAsync(new CommitRequest.TakeRows(routed.Table.Name, routed.Layout, [(KeyCodec.FromNumber(1), Stored(cluster[0], 2)!)]));
+        await database.CommitAsync(new CommitRequest.Positions([new PositionUpdate.Restored()]));
+        await database.CommitAsync(new CommitRequest.Schema([new SchemaEdit.Route(routed.Table.Name, routed.Routing! with { Relied = [earlier] })]));
+        foreach (var node in others.Prepend(cluster[0])) await cluster.StartAgainAsync(node);
+        await cluster.UntilProvenAsync();
+
+        Assert.Equal(cluster.Nodes[1..], Having(cluster, 1));
+        await AssertDoubtAsync(cluster[1], "Deleted records may be back", "restored");
+    }
+
+    [Fact]
+    public async Task A_search_should_give_a_record_once_that_moves_ahead_in_its_index()
+    {
+        await using var cluster = await StartAsync(2, new { copies = 1 });
+        await WriteAsync(cluster[0], "insert", [.. Enumerable.Range(0, 300).Select(id => new { id, age = id })], confirmations: 1);
+        var (table, found) = (Routed(cluster[0]).Table, new List<RecordKey>());
+        using var view = new SpreadView(table.Database.OpenView(), table.Database, cluster[0].Spread);
+        using var records = view.Routed(table.Definition!)!.Scan(new IndexWalk("age", default, Descending: false));
+        while (await records.NextAsync(default) is { } record)
+        {
+            found.Add(record.Key);
+            if (found.Count == 1) await WriteAsync(cluster[0], "update", [new { id = 0, age = 1000 }], confirmations: 1);
+        }
+
+        Assert.Equal(Enumerable.Range(0, 300).Select(id => KeyCodec.FromNumber(id)), found);
     }
 
     [Fact]
@@ -193,6 +260,16 @@ public sealed class KeepingSpecs
 
         var session = new LookupOptions { AtLeast = ImmutableDictionary<NodeName, double>.Empty.Add(new(cluster[1].Name), 0) };
         Assert.Equal(cluster[1].Name, (await RoutedLookup.FindAsync(here.Table, [key], session, default))[0]!.Base.Origin.Value);
+    }
+
+    private static async Task AssertDoubtAsync(ClusterNode node, string alarm, string kind)
+    {
+        var status = new { operation = "residency_status" };
+        Assert.Contains(alarm, $"{await node.CallAsync(new { operation = "cluster_status" })}", StringComparison.Ordinal);
+        var table = (await node.CallAsync(status)).GetProperty("tables")[0];
+        Assert.Equal($$"""{"{{kind}}":[1]}""", table.GetProperty("doubted_ids").GetRawText());
+        await node.CallAsync(new { operation = "set_residency", table = "dog", residency = table.GetProperty("residency") });
+        Assert.DoesNotContain(alarm, $"{await node.CallAsync(status)}", StringComparison.Ordinal);
     }
 
     private static Task WriteAsync(ClusterNode node, string operation, object[] records, int confirmations = 0) =>

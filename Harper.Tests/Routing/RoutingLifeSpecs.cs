@@ -160,6 +160,37 @@ public sealed class RoutingLifeSpecs
     }
 
     [Fact]
+    public async Task Last_copies_that_one_node_drops_should_be_missed_aloud()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(2, new { copies = 1 });
+        await InsertAsync(cluster[0]);
+        await UntilAsync(cluster, Rows);
+
+        await cluster[1].CallAsync(new { operation = "drop_table", table = "dog" });
+        var count = new { operation = "sql", sql = "SELECT COUNT(*) FROM data.dog" };
+        Assert.Contains(cluster[1].Name, (await Assert.ThrowsAnyAsync<Exception>(() => cluster[0].CallAsync(count))).Message, StringComparison.Ordinal);
+        await UntilAlarmAsync(cluster[0], "it does not share the table");
+        await cluster[1].CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", residency = new { copies = 1 } });
+        await UntilAlarmAsync(cluster[0], "Records may be gone for good");
+    }
+
+    [Fact]
+    public async Task Last_copies_behind_a_closed_direction_should_be_missed_aloud()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(3, new { copies = 1 });
+        await InsertAsync(cluster[0]);
+        await UntilAsync(cluster, Rows);
+
+        object[] system = [new { database = "system" }], all = [.. system, new { database = "data" }];
+        foreach (var other in cluster.Nodes[..2])
+            await cluster[2].CallAsync(new { operation = "update_node", hostname = other.Name, sendsTo = system, receivesFrom = all });
+        await Wait.UntilAsync(
+            async () => (await StatusAsync(cluster[0])).GetProperty("missing").GetInt64() > 0, "records are missed",
+            ask: async () => $"{Held(cluster[0]).Count} {Held(cluster[1]).Count} {await StatusAsync(cluster[0])}");
+        Assert.NotEmpty((await StatusAsync(cluster[0])).GetProperty("alarms").EnumerateArray());
+    }
+
+    [Fact]
     public async Task A_node_that_drops_the_table_or_is_restored_should_get_its_share_again()
     {
         await using var cluster = await RoutedCluster.StartAsync(3, new { replicateTo = 1 });

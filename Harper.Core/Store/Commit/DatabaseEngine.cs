@@ -154,6 +154,11 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     double IDatabaseEngine.ForgotTo(TableDefinition table) => Routing.ForgottenRows.Read(_state.Store, table.Id);
 
+    List<RecordKey> IDatabaseEngine.Doubted(TableDefinition table, Routing.Doubt doubt, int most) =>
+        Routing.DoubtedRecords.Read(_state.Store, table.Id, doubt, most);
+
+    internal List<UnloggedChange> ReadUnlogged() => UnloggedChange.Read(_state.Store);
+
     double? IDatabaseEngine.CleanSince(TableDefinition table) => Scrubbing.CleanSince(_state, table);
 
     int? IDatabaseEngine.Shard => _state.Settings.Shard;

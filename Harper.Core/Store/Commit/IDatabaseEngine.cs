@@ -88,6 +88,9 @@ public interface IDatabaseEngine : IDisposable
     /// <inheritdoc cref="Routing.ForgottenRows.Read"/>
     internal double ForgotTo(TableDefinition table) => 0;
 
+    /// <inheritdoc cref="Routing.DoubtedRecords.Read"/>
+    internal List<Keys.RecordKey> Doubted(TableDefinition table, Routing.Doubt doubt, int most) => [];
+
     /// <inheritdoc cref="EngineSettings.Shard"/>
     internal int? Shard => null;
 

@@ -68,6 +68,7 @@ internal static class ResidencyReport
         json.WriteStartArray("missing_ids");
         foreach (var key in status.SomeMissing) KeyCodec.WriteJson(key.Span, json);
         json.WriteEndArray();
+        DoubtReport.Write(json, table);
         json.WriteStartObject("nodes");
         foreach (var node in sharing.Map.Nodes.OrderBy(node => node.Name)) json.WriteString(node.Name.Value, node.State.ToString().ToLowerInvariant());
         json.WriteEndObject();
@@ -87,7 +88,7 @@ internal static class ResidencyReport
             yield return $"Every node must first get every record, because {outsider}. Until then nodes that keep rows get nothing of the database";
         if (table.Definition is { IsStrict: true } && table.Tables?.Peers.OutsiderOf(table) is { } stranger)
             yield return $"The rule is strict and {stranger}, so that node gets nothing of the table, and cannot serve it";
-        foreach (var waiting in table.Waits.Alarms) yield return waiting;
+        foreach (var alarm in table.Waits.Alarms.Concat(DoubtReport.AlarmsOf(table))) yield return alarm;
     }
 
     private static IEnumerable<string> Alarms(SpreadTable table, Sharing sharing, RoutedStatus? routed)

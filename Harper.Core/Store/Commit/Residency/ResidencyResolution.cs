@@ -70,7 +70,7 @@ internal static class ResidencyResolution
     private static void Set(CommitGroup group, TableState table, ResidencyRule rule, bool isFromSchema = false)
     {
         var before = table.Definition.Residency;
-        if (before?.Rule.Json != rule.Json || (!isFromSchema && table.Definition.Routing?.Loss is not null))
+        if (before?.Rule.Json != rule.Json || (!isFromSchema && (table.Definition.Routing?.Loss is not null || Routing.DoubtedRecords.Exist(group, table))))
             Become(group, table, TableResidency.After(before, rule, group.NextVersion, isFromSchema));
         else if (before.IsFromSchema != isFromSchema)
             Become(group, table, before with { IsFromSchema = isFromSchema });
@@ -97,6 +97,7 @@ internal static class ResidencyResolution
         // An operator who sets the rule has accepted a loss, and the rule takes that word to the other nodes.
         var routing = table.Definition.Routing;
         if (routing?.Loss is not null && residency.Changed != table.Definition.Residency?.Changed) routing = routing with { Loss = null };
+        if (table.Definition.Residency is { } before && residency.Changed != before.Changed) Routing.DoubtedRecords.Clear(group, table);
         var definition = table.Definition with { Residency = residency, Routing = routing };
         if (!group.State.Name.IsSystem) TableChanges.Become(group, table, table.Stored with { Definition = definition });
         group.State.HasBorders |= residency.Rule.IsStrict;

@@ -76,7 +76,10 @@ internal static class CopyResolution
         }
 
         foreach (ref readonly var copied in changes.AsSpan()) MakeRoom(group, copied);
-        return new CommitResult.Maintained(completed + MergeAll(group, changes, request.From, fromOriginal: false, compared: request));
+        var healed = completed + MergeAll(group, changes, request.From, fromOriginal: false, compared: request);
+        if (healed > 0)
+            foreach (var table in changes.Select(copied => copied.Change.Table).Distinct()) UnloggedChange.Note(group, table, isDelete: false);
+        return new CommitResult.Maintained(healed);
     }
 
     /// <summary>Replaces a row whose blobs lack content by the peer's equal row that has all of it. Returns whether it did.</summary>

@@ -55,6 +55,7 @@ internal static class MaintenanceResolution
             deleted++;
         }
 
+        if (deleted > 0) UnloggedChange.Note(group, table.Name, isDelete: true);
         if (deleted > 0) group.State.NoteUnlogged(table.Name);
         if (deleted > 0 && !table.Definition.IsThinned)
             TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { IsThinned = true } });

@@ -37,6 +37,7 @@ internal sealed class RoutedRowRules : RowRules
     {
         var merged = RowMerge.Apply(row.Current, change, stamp, row.Table.Expiry, keepsAdds: true);
         if (!merged.Changed) return false;
+        DoubtedRecords.OnMerged(group, row, merged.Row);
         HandOverResolution.OnApplied(group, row, merged.Row, stamp);
         group.Replace(row, merged.Row);
         return true;

@@ -37,6 +37,19 @@ internal static class CounterSums
         bool IsDue(CounterAdd add) => !add.IsTrace && add.Stamp.Version <= upTo && (origin is null || add.Stamp.Origin == origin);
     }
 
+    /// <summary>Whether one form of a row has a sum that may count adds from before a change by which the other form has set the counter.</summary>
+    public static bool SpansReset(Row summed, Row other)
+    {
+        foreach (var add in summed.Adds)
+        {
+            if (!add.IsSum || other.IsGoneHere) continue;
+            var set = new AttributeStamps(other, 1).Of(add.Name);
+            if (add.Stamp > set && set > new AttributeStamps(summed, 1).Of(add.Name)) return true;
+        }
+
+        return false;
+    }
+
     /// <summary>The row as it may be united with others. A node that is not routed yet still has the adds of its partial rows.</summary>
     public static Row ToUnite(Row row, Schema.TableDefinition table) => table.IsRouted ? row : WithoutAddsToMarks(row);
 

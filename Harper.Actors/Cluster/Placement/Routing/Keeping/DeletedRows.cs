@@ -1,4 +1,3 @@
-using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Routing;
@@ -19,9 +18,13 @@ internal sealed class DeletedRows(TableRouting routing, List<(RoutedHeader Heade
     /// <summary>
     /// Judges a row of which no other node has anything. What was settled had reached its holders, so one that has held the row ever since would still have it.
     /// </summary>
-    public bool WasDeleted(RecordKey key, Row row) => witnesses.Exists(witness =>
-        row.Latest.Version <= witness.ForgotTo && witness.Header is { Relied.IsEmpty: false } header
-        && header.Relied.Concat(routing.Relied).All(layout => Holds(layout, header.Node, header.Life, key, row)));
+    public bool WasDeleted(RecordKey key, Row row) =>
+        witnesses.Exists(witness => row.Latest.Version <= witness.ForgotTo && HasHeld(witness.Header, routing.Relied, key, row));
 
-    private static bool Holds(Layout layout, NodeName node, string life, RecordKey key, Row row) => layout.Has(node, life) && layout.Holds(node, key, row);
+    /// <summary>Whether a holder that has its whole share lacks such a row, and none has held the key for long enough to say why.</summary>
+    public bool IsInDoubt(RecordKey key, Row row) =>
+        witnesses.Exists(witness => HasHeld(witness.Header, [], key, row)) && !witnesses.Exists(witness => HasHeld(witness.Header, routing.Relied, key, row));
+
+    private static bool HasHeld(RoutedHeader header, IEnumerable<Layout> earlier, RecordKey key, Row row) =>
+        !header.Relied.IsEmpty && header.Relied.Concat(earlier).All(layout => layout.Has(header.Node, header.Life) && layout.Holds(header.Node, key, row));
 }

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Harper.Actors.Data;
 using Harper.Actors.Residency;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -148,6 +150,12 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
 
         if (witnesses.Count < present.Count) lone.ForEach(item => item.IsOpen = true);
         var judge = new DeletedRows(routing, witnesses);
+        if (lone.FindAll(item => !item.IsOpen && item.Own!.IsSeen(routed.Table.Now) && judge.IsInDoubt(item.Key, item.Own)) is [_, ..] doubted)
+        {
+            var request = new DoubtedRecords.Restored(routed.Table.Name, [.. KeysOf(doubted)]);
+            await routed.Table.Database.CommitOrThrowAsync<CommitResult.Maintained>(request).ConfigureAwait(false);
+        }
+
         var deleted = lone.FindAll(item => item.IsOpen || judge.WasDeleted(item.Key, item.Own!));
         deleted.ForEach(item => item.United = null);
         deleted.RemoveAll(item => item.IsOpen);
