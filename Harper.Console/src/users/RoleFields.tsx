@@ -53,7 +53,8 @@ function withGrant(permission: Permission, table: Description, grant: Grant, giv
   const attributes = (before.attribute_permissions ?? []).map(each => (given || grant === 'delete' ? each : { ...each, [grant]: false }));
   const rights = { ...before, [grant]: given, attribute_permissions: attributes };
   // A rule by row stays without any right, or the next tick would open all rows.
-  const kept = Object.entries({ ...tables, [table.name]: rights }).filter(([name]) => name !== table.name || rights.rows || grants.some(grant => rights[grant]));
+  const kept = Object.entries({ ...tables, [table.name]: rights })
+    .filter(([name]) => name !== table.name || rights.rows || grants.some(grant => rights[grant]));
   const next = { ...permission, [table.schema]: { tables: Object.fromEntries(kept) } };
   return Object.fromEntries(Object.entries(next).filter(([name]) => name !== table.schema || kept.length > 0));
 }
