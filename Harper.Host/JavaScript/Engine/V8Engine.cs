@@ -84,9 +84,10 @@ internal sealed class V8Engine : IDisposable
 
     private object Call(object?[] arguments)
     {
-        if (arguments[^1] is not byte[] bytes) return _enter.InvokeAsFunction(arguments);
+        var at = Array.FindIndex(arguments, static argument => argument is byte[]);
+        if (at < 0 || arguments[at] is not byte[] bytes) return _enter.InvokeAsFunction(arguments);
         using var view = ToScript(bytes);
-        arguments[^1] = view;
+        arguments[at] = view;
         return _enter.InvokeAsFunction(arguments);
     }
 
