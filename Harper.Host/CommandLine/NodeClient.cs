@@ -99,9 +99,18 @@ internal sealed class NodeClient : IDisposable
         var reason = body.Member("error") is { ValueKind: not JsonValueKind.Undefined } error ? error.ToString() : text;
         if (body.Member("unauthorized_access") is { ValueKind: JsonValueKind.Array } lacking && lacking.GetArrayLength() > 0) reason += " " + lacking;
         if (body.Member("invalid_schema_items").Texts() is [_, ..] unknown) reason += " " + string.Join(". ", unknown);
+        if (RoleProblems(body) is [_, ..] problems) reason += ": " + string.Join("; ", problems);
         if (status == 401 && _http.DefaultRequestHeaders.Authorization is null && reason == "Must login")
             reason += $". Give --username and --password, or set {CommandTarget.UserVariable} and {CommandTarget.PasswordVariable}";
         return new CommandFailure($"{_who} answered {status}: {reason}") { Status = status };
+    }
+
+    private static List<string> RoleProblems(JsonElement refusal)
+    {
+        List<string> problems = [.. refusal.Member("main_permissions").Texts()];
+        if (refusal.Member("schema_permissions") is { ValueKind: JsonValueKind.Object } tables)
+            problems.AddRange(tables.EnumerateObject().SelectMany(table => table.Value.Texts().Select(problem => $"{table.Name}: {problem}")));
+        return problems;
     }
 
     private async Task<HttpResponseMessage> ReachAsync(Func<Task<HttpResponseMessage>> send, CancellationToken cancellation)
