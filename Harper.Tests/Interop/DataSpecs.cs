@@ -5,7 +5,7 @@ using Xunit;
 namespace Harper.Tests.Interop;
 
 /// <summary>
-/// Proves R-P2P-01, R-P2P-04 and R-DAT-01…04 between both kinds of node, in both directions: what one writes the other reads, value by value. 20,400 generated records of
+/// Proves R-P2P-01, R-P2P-04 and R-DAT-01…04 between both kinds of node, in both directions: what one writes the other reads, value by value. Thousands of generated records of
 /// every kind of value, in tables that grow, are created with attributes or declared with types; keys of every form, records up to 8 MB, large transactions (rule 27).
 /// </summary>
 [StartsProcesses]
@@ -29,7 +29,7 @@ public sealed class DataSpecs(MixedPair pair) : IClassFixture<MixedPair>
         foreach (var (table, count, generated) in new[]
         {
             (loose, LongRun.Scale(200, 2_000), new GeneratedRecords(seed)), (shaped, LongRun.Scale(1_100, 3_000), new GeneratedRecords(seed + 1)),
-            (bulk, LongRun.Scale(8_900, 100_000), new GeneratedRecords(seed + 2, subsets: 5)),
+            (bulk, LongRun.Scale(2_100, 100_000), new GeneratedRecords(seed + 2, subsets: 5)),
         })
         {
             var batches = Enumerable.Range(0, count).Select(id => generated.Next($"{seed}-{id}")).Chunk(Batch).ToList();

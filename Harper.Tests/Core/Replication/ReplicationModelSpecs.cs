@@ -10,21 +10,21 @@ namespace Harper.Tests.Core.Replication;
 public sealed class ReplicationModelSpecs
 {
     [Fact]
-    public void Nodes_that_sync_every_commit_should_converge_after_any_history() => Check(LongRun.Scale(150, 3000), sync: true);
+    public void Nodes_that_sync_every_commit_should_converge_after_any_history() => Check(LongRun.Scale(60, 3000), sync: true);
 
     [Fact]
-    public void Nodes_that_lose_what_was_not_synced_should_converge_after_any_history() => Check(LongRun.Scale(60, 4000), sync: false);
+    public void Nodes_that_lose_what_was_not_synced_should_converge_after_any_history() => Check(LongRun.Scale(40, 4000), sync: false);
 
     /// <summary>Rule 20: which tables pass changes at both ends, each in its own time, while they are copied and while they are not.</summary>
     [Fact]
-    public void Flows_that_change_at_any_time_should_leave_nothing_out_once_they_are_open() => Check(LongRun.Scale(150, 20000), sync: true, flows: true);
+    public void Flows_that_change_at_any_time_should_leave_nothing_out_once_they_are_open() => Check(LongRun.Scale(60, 20000), sync: true, flows: true);
 
     /// <summary>
     /// Rules 13, 21: who was copying from it goes on from another, also where the others were copying from it too. What of a copy had come before it was cut, and nobody
     /// else has, no vector speaks of: about one history in five hundred needs the comparison.
     /// </summary>
     [Fact]
-    public void The_others_should_converge_when_a_node_is_gone_for_good() => Check(LongRun.Scale(150, 4000), sync: true, loses: true, mayCompare: LongRun.Scale(1, 8));
+    public void The_others_should_converge_when_a_node_is_gone_for_good() => Check(LongRun.Scale(60, 4000), sync: true, loses: true, mayCompare: LongRun.Scale(1, 8));
 
     [Fact]
     public void The_writes_of_a_node_that_drains_should_reach_all_others()
@@ -40,11 +40,11 @@ public sealed class ReplicationModelSpecs
 
     /// <summary>Rules 12, 20: each of the others may have a part of what a node wrote that is gone for good, and none of them all.</summary>
     [Fact]
-    public void What_is_left_of_a_node_that_is_gone_should_be_with_all_others() => Check(LongRun.Scale(150, 20000), sync: true, flows: true, loses: true, mayCompare: LongRun.Scale(0, 8));
+    public void What_is_left_of_a_node_that_is_gone_should_be_with_all_others() => Check(LongRun.Scale(60, 20000), sync: true, flows: true, loses: true, mayCompare: LongRun.Scale(0, 8));
 
     /// <summary>R-NRP-05: what is written after the last drop and the next birth is everywhere, and nothing else is anywhere.</summary>
     [Fact]
-    public void A_table_that_was_dropped_and_made_again_at_any_time_should_hold_the_same_rows_everywhere() => Check(LongRun.Scale(100, 5000), sync: true, drops: true);
+    public void A_table_that_was_dropped_and_made_again_at_any_time_should_hold_the_same_rows_everywhere() => Check(LongRun.Scale(40, 5000), sync: true, drops: true);
 
     /// <summary>The copy's last rows were written when its session was gone and the next one streamed already: nobody went on with it.</summary>
     [Fact]

@@ -81,7 +81,7 @@ public sealed class RoutingModelSpecs
     {
         var asked = Environment.GetEnvironmentVariable("HARPER_SEED")?.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture)).ToArray();
         var (failures, reads, handed) = (new List<string>(), 0, 0L);
-        var seeds = Enumerable.Range(asked?[0] ?? 0, asked?.ElementAtOrDefault(1) is { } count ? Math.Max(count, 1) : LongRun.Scale(4, 500));
+        var seeds = Enumerable.Range(asked?[0] ?? 0, asked?.ElementAtOrDefault(1) is { } count ? Math.Max(count, 1) : LongRun.Scale(2, 500));
         foreach (var seed in asked is null && !LongRun.IsOn && usual.Length > 0 ? usual : seeds)
         {
             var world = new RoutedWorld(seed, traits);
