@@ -164,7 +164,7 @@ step('no addition should count twice when its node is killed, and additions shou
   await tenMore(0);
   await kill(nodes[2]);
   await tenMore(await least());
-  const tallies = await alice.page.evaluate(() => (window.isEnough = true) && window.adding.then(() => window.tallies));
+  const tallies = await alice.page.evaluate(() => Object.assign(window, { isEnough: true }).adding.then(() => window.tallies));
   await startAll();
   await eventually(async () => {
     const [stored, ...others] = await Promise.all(nodes.map(node => node.call('sql', { sql: 'SELECT n FROM data.Tally ORDER BY id' })));
