@@ -67,6 +67,8 @@ public sealed class ColumnTypeSpecs : IDisposable
 
     [Theory]
     [InlineData("1.1|1.10", """["1.1","1.10"]""")]
+    [InlineData("1.1|1.100", """["1.1","1.100"]""")]
+    [InlineData("1.1|1.200|1.200", "[1.1,1.2]")]
     [InlineData("1|1.0", """["1","1.0"]""")]
     [InlineData("1,1|1,10", """["1,1","1,10"]""")]
     [InlineData(".5|0.5", """[".5","0.5"]""")]
@@ -77,6 +79,17 @@ public sealed class ColumnTypeSpecs : IDisposable
         var load = await _node.LoadAsync("id;v\n" + string.Concat(cells.Split('|').Select(cell => $"{cell};a\n")));
         Assert.Equal(keys, new JsonArray([.. JsonNode.Parse(load.Rows)!.AsArray().Select(row => row!["id"]!.DeepClone())]).ToJsonString());
         Assert.Equal(keys[1] == '"', load.Message.Contains("stayed text", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("1.10", "1.1")]
+    [InlineData("1.20", null)]
+    public void Keys_that_a_survey_could_not_keep_should_be_compared_in_turns(string last, string? colliding)
+    {
+        string[] cells = [.. Enumerable.Range(2, 100_001).Select(key => $"{key}.0"), "1.1", last];
+        var keys = new KeySpellings();
+        Assert.DoesNotContain(cells, cell => keys.Collides(cell, NumberMarks.Point));
+        Assert.Equal(colliding, keys.Search(cells.Select(cell => (cell, default(CsvRow))), '.')?.Cell);
     }
 
     [Fact]

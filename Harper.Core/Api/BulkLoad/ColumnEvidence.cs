@@ -76,10 +76,15 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
 
     /// <summary>Gives a column without a declared type the one that fits all its values. Text fits every value, and loses nothing.</summary>
     /// <param name="textNulls">The words that are null in a column of texts.</param>
-    public CellRules Typed(CellRules rules, FrozenSet<string> textNulls)
+    /// <param name="cells">Reads the column again.</param>
+    public CellRules Typed(CellRules rules, FrozenSet<string> textNulls, IEnumerable<(string, CsvRow)> cells)
     {
         if (Column.Type is not (null or "Any") || Column.IsTold || (Values == 0 && !HasMissing)) return rules;
-        if (IsNumeric && Unclear(rules).Count == 0 && _colliding.Count == 0) return rules with { Kind = ColumnKind.Float };
+        if (IsNumeric && Unclear(rules).Count == 0 && _colliding.Count == 0)
+        {
+            if (Keys?.Search(cells, rules.HasDecimalCommas ? ',' : '.') is not var (cell, row)) return rules with { Kind = ColumnKind.Float };
+            _colliding.Add(cell, row);
+        }
         // Beside a few booleans or lists, words such as None are more likely names than missing values.
         var isMostlyValues = Values > _missing.Count;
         if (isMostlyValues && _flags.Count == Values) return rules with { Kind = ColumnKind.Boolean };

@@ -35,7 +35,10 @@ public sealed class CsvSurvey
         _last = row;
     }
 
-    public CsvReading Conclude()
+    public CsvReading Conclude() => Conclude([]);
+
+    /// <param name="again">Reads the rows again, each time that it is enumerated.</param>
+    internal CsvReading Conclude(IEnumerable<CsvRow> again)
     {
         var total = _last.Cells is { } cells && Array.Find(cells, cell => cell.Length > 0) is { } first && IsTotal(first) ? first : null;
         if (total is null && _last.Cells is not null) Weigh(_last);
@@ -49,7 +52,7 @@ public sealed class CsvSurvey
         ImmutableArray<CellRules> rules = [.. _evidence.Select((column, i) =>
         {
             var spelled = column.Rules(_first.Rules[i] with { QuotedIsText = quotedIsText }, _layout, fileHasCommas);
-            return showsTypes ? spelled : column.Typed(spelled, textNulls);
+            return showsTypes ? spelled : column.Typed(spelled, textNulls, again.Where(row => Counts(row, i)).Select(row => (row.Cells[i], row)));
         })];
         var notes = ImmutableArray.CreateBuilder<string>();
         for (var i = 0; i < _evidence.Length; i++) notes.AddRange(_evidence[i].Notes(rules[i]));
@@ -74,9 +77,12 @@ public sealed class CsvSurvey
 
     private void Weigh(in CsvRow row)
     {
-        for (var i = 0; i < row.Cells.Length && i < _evidence.Length; i++)
-            if (_options.QuotedIsText != true || row.Quoted?[i] != true || _evidence[i].Column.Type == "Date") _evidence[i].Add(row.Cells[i], row);
+        for (var i = 0; i < _evidence.Length; i++)
+            if (Counts(row, i)) _evidence[i].Add(row.Cells[i], row);
     }
+
+    private bool Counts(in CsvRow row, int column) =>
+        column < row.Cells.Length && (_options.QuotedIsText != true || row.Quoted?[column] != true || _evidence[column].Column.Type == "Date");
 
     /// <summary>A program that writes a word for null does so throughout its file, whereas a single NULL may be a name.</summary>
     private FrozenSet<string> NullsOfTexts() =>

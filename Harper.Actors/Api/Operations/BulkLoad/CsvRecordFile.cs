@@ -44,7 +44,7 @@ internal sealed class CsvRecordFile : IRecordFile
             _survey = new CsvSurvey(_reading, _header.Layout, _options);
             foreach (var row in Rows(null)) _survey.Add(row);
         }
-        _reading = _survey.Conclude();
+        _reading = _survey.Conclude(Rows(null));
         _survey = null;
         if (_repeated.Decide(_reading.Columns)) return true;
         // The type of a column decides whether its empty cells are null, which a required attribute refuses.
