@@ -184,6 +184,43 @@ public sealed class DeliverySpecs(BrokerNode broker) : IClassFixture<BrokerNode>
     }
 
     [Fact]
+    public async Task A_job_that_the_heir_may_not_read_should_wait_for_a_member_that_may()
+    {
+        await broker.AddUserAsync("inheriting");
+        using var writer = await ConnectAsync(broker.Address);
+        using var first = await WorkerAsync("", "+/estate");
+        await writer.PublishAllAsync([.. Jobs("all/estate", [1]), .. Jobs("Sensor/estate", [2]), .. Jobs("all/estate", [3])]);
+        for (var job = 1; job <= 3; job++) Assert.Equal($"{job}", TextOf(await first.NextAsync<MqttPublishPacket>()));
+        using var narrow = await ConnectAsync(broker.Address, Hello(user: "inheriting"));
+        await narrow.SubscribeAsync("$share/g/+/estate");
+        await first.LeaveAsync();
+        Assert.Equal(["Sensor/estate 2"], await narrow.HearAsync(1));
+        await narrow.LeaveAsync();
+
+        using var wide = await WorkerAsync("", "+/estate");
+        Assert.Equal(["all/estate 1", "all/estate 3"], await wide.HearAsync(2));
+    }
+
+    [Fact]
+    public async Task A_job_of_a_table_that_was_exported_later_should_go_to_a_member_that_may_read_it()
+    {
+        await broker.AddUserAsync("early");
+        using var narrow = await ConnectAsync(broker.Address, Hello(user: "early"));
+        await narrow.SubscribeAsync("$share/g/+/export");
+        using var wide = await WorkerAsync("", "+/export");
+        const string Schema = "type Later @table @export { id: ID @primaryKey }";
+        await broker.Node.CallAsync(new { operation = "set_component_file", project = "later", file = "schema.graphql", payload = Schema });
+        await broker.Node.CallAsync(new { operation = "restart_service", service = "http_workers" });
+        await Wait.UntilAsync(
+            async () => $"{await broker.Node.CallAsync(new { operation = "describe_all" })}".Contains("Later", StringComparison.Ordinal), "the table is there");
+
+        using var writer = await ConnectAsync(broker.Address);
+        int[] numbers = [.. Enumerable.Range(0, 20)];
+        await writer.PublishAllAsync(Jobs("Later/export", numbers));
+        Assert.Equal(numbers.Select(number => $"Later/export {number}"), await wide.HearAsync(numbers.Length));
+    }
+
+    [Fact]
     public async Task A_worker_that_unsubscribes_should_keep_the_jobs_in_its_hands_until_it_leaves()
     {
         using var writer = await ConnectAsync(broker.Address);

@@ -21,6 +21,9 @@ internal sealed record ShareBacklog(double From)
     /// <summary>Not null: no other messages are meant.</summary>
     public PassedMessages? Passed { get; init; }
 
+    /// <summary>Not null: only the messages of this table are meant, which an heir could not read.</summary>
+    public string? Table { get; init; }
+
     /// <summary>
     /// By <see cref="ShareMember.Mark"/>: the newest version that was passed over because that member had drawn it. It may have ended before, unheard.
     /// </summary>

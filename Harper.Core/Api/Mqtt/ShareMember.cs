@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Permissions;
 using Harper.Core.Records;
 using Harper.Core.Residency;
 
@@ -30,8 +31,8 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
     /// <summary>The places of its backlog when the connection ended, from which heirs move on. Every later message lies after them.</summary>
     public ImmutableDictionary<string, string>? PlacesAtEnd { get; init; }
 
-    /// <summary>The tables of the filter that the member may not read, and whose messages it does not draw; null: none.</summary>
-    public string[]? Unread { get; init; }
+    /// <summary>The tables and whole databases that the member's role may read, exported or not. It draws no messages of others. Null: all.</summary>
+    public HashSet<string>? Reads { get; init; }
 
     /// <summary>A short name for this member in the rows of others.</summary>
     public long Mark => (long)(StableHash.Mix(BitConverter.DoubleToUInt64Bits(Since) ^ StableHash.Of(Client)) >> 16);
@@ -46,10 +47,11 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
         var message = StableHash.Mix(BitConverter.DoubleToUInt64Bits(stamp.Version) ^ StableHash.Of(stamp.Origin.Value)) + (ulong)index;
         (bool IsConnected, ulong Lot) best = default;
         ShareMember? chosen = null;
+        string? name = null;
         foreach (var member in members)
         {
             if (stamp.Version < member.Since || stamp.Version >= member.Left) continue;
-            if (table is not null && member.Unread?.Contains(NameOf(table)) == true) continue;
+            if (table is not null && member.Reads is not null && !member.MayRead(name ??= NameOf(table))) continue;
             var drawn = (!(stamp.Version >= member.Until), StableHash.Mix(StableHash.Mix(message) ^ StableHash.Of(member.Client)));
             if (chosen is null || drawn.CompareTo(best) > 0) (best, chosen) = (drawn, member);
         }
@@ -57,6 +59,13 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
     }
 
     public static string NameOf(TopicTable table) => $"{table.Database}/{table.Name}";
+
+    /// <inheritdoc cref="Reads"/>
+    public static HashSet<string>? ReadsOf(RolePermission role) => role.SuperUser || role.StructureUser ? null :
+    [
+        .. role.StructureDatabases,
+        .. role.Tables.Where(each => each.Value.Granted.HasFlag(Grants.Read)).Select(each => $"{each.Key.Database}/{each.Key.Table}"),
+    ];
 
     /// <summary>The members that are not connected and whose backlog neither a later connection nor an heir has finished, the first to leave first.</summary>
     public static ShareMember[] Unsettled(IEnumerable<ShareMember> members)
@@ -79,10 +88,11 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
         ];
     }
 
-    /// <summary>The member that takes on backlogs: of those that may read most, the one that has been connected longest.</summary>
-    public static ShareMember? Heir(IEnumerable<ShareMember> members, double now) =>
-        members.Where(member => member is { Until: null, Backlog: not null } && member.Since <= now)
-            .OrderBy(member => (member.Unread?.Length ?? 0, member.Since)).ThenBy(member => member.Client, StringComparer.Ordinal).FirstOrDefault();
+    /// <summary>The member that takes on backlogs: the one that has been connected longest. One that joins never takes that from another.</summary>
+    /// <param name="table">Asks for the heir of a backlog with this <see cref="ShareBacklog.Table"/>.</param>
+    public static ShareMember? Heir(IEnumerable<ShareMember> members, double now, string? table = null) =>
+        members.Where(member => member is { Until: null, Backlog: not null } && member.Since <= now && (table is null || member.MayRead(table)))
+            .OrderBy(member => member.Since).ThenBy(member => member.Client, StringComparer.Ordinal).FirstOrDefault();
 
     /// <summary>The <see cref="ShareBacklog.From"/> of a session that goes on; null: its backlog has passed on, so it begins as a new member.</summary>
     public static double? ResumedFrom(IEnumerable<ShareMember> members, string client, double now) =>
@@ -119,6 +129,17 @@ internal sealed record ShareMember(string Group, string Client, string Node, dou
     public bool Owes(Stamp stamp, int index) => Backlog!.Passed is not { } passed ? stamp.Version >= Backlog.From && stamp.Version < Left
         : stamp.Version >= passed.From && stamp.Version <= passed.Through
             && Chosen([new(Group, Client, Node, 0), new(Group, passed.To, Node, 0)], stamp, index)!.Client == passed.To;
+
+    public bool MayRead(string table) => Reads is null || Reads.Contains(table) || Reads.Contains(table.Split('/')[0]);
+
+    /// <summary>Its backlog in one table, as the row of a member for no time, which draws no message. Its time only keeps its key apart.</summary>
+    public ShareMember PartIn(string table, IEnumerable<ShareMember> all, double at)
+    {
+        var taken = all.Where(member => member.Client == Client).Select(member => member.Since).ToHashSet();
+        while (taken.Contains(at)) at--;
+        var owed = Backlog!.Passed ?? new PassedMessages(Client, Backlog.From, Math.BitDecrement(Left!.Value));
+        return new ShareMember(Group, Client, Node, at) { Backlog = Backlog with { From = at, Table = table, Passed = owed, LeftTo = null } }.Ended(at);
+    }
 
     public bool Is(ShareMember other) => Client == other.Client && Since == other.Since;
 

@@ -79,11 +79,13 @@ internal sealed class Backlogs(
     private void Inherit(ShareSeat seat, Action wake)
     {
         var now = broker.Clock.NowMs;
-        if (seat.Group.Unsettled.Count == 0 || !seat.IsHeir(now)) return;
-        seat.EndAbandoned(now);
+        if (seat.Group.Unsettled.Count == 0) return;
+        var isHeir = seat.IsHeir(now);
+        if (isHeir) seat.EndAbandoned(now);
         foreach (var former in seat.Group.Unsettled.Where(each => each.PassesOnAt <= now))
         {
             if (Inherited.Count == MostInherited) return;
+            if (!(former.Backlog!.Table is { } table ? seat.IsHeir(now, table) : isHeir)) continue;
             var key = (seat, former.Client, former.Since);
             if (_resting?.GetValueOrDefault(key) > now || Inherited.Exists(each => each.Seat == seat && each.Former.Is(former))) continue;
             _resting?.Remove(key);
@@ -96,7 +98,7 @@ internal sealed class Backlogs(
     {
         var (seat, former, now) = (inherited.Seat, inherited.Former, broker.Clock.NowMs);
         var isRead = inherited.IsRead && !window.Sent.Any(each => each.Id != 0 && each.Source?.Inheritance == inherited);
-        if (!isRead && seat.IsHeir(now) && seat.Group.Unsettled.Any(former.Is)) return;
+        if (!isRead && seat.IsHeir(now, former.Backlog!.Table) && seat.Group.Unsettled.Any(former.Is)) return;
         var row = Close(inherited, ProgressOf(inherited, keepsSent: false));
         if (isRead && inherited.IsLast)
         {

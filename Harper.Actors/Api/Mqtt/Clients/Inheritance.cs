@@ -16,6 +16,7 @@ internal sealed class Inheritance : IDisposable
 
     private readonly HashSet<DeliveryName> _done;
     private readonly HashSet<DeliveryName>? _only;
+    private readonly HashSet<string> _passedOn = [];
 
     /// <summary>For each origin, the version after which a log has nothing of the member's time. It spares reading what was logged long after that.</summary>
     private readonly Dictionary<LogCursor, EventId> _ends = [];
@@ -70,7 +71,18 @@ internal sealed class Inheritance : IDisposable
 
     public bool Takes(Publication publication, DeliveryName name)
     {
-        if (_done.Contains(name)) return false;
+        if (!IsOwed(publication, name)) return false;
+        if (Seat.MayRead(publication.Table)) return true;
+        var table = ShareMember.NameOf(publication.Table);
+        if (_passedOn.Add(table)) Seat.PassOn(Former, table);
+        return false;
+    }
+
+    public void Dispose() => Cursors.ForEach(cursor => cursor.Dispose());
+
+    private bool IsOwed(Publication publication, DeliveryName name)
+    {
+        if (_done.Contains(name) || (Former.Backlog!.Table is { } table && table != ShareMember.NameOf(publication.Table))) return false;
         if (_only is not null) return _only.Contains(name);
         if (!Former.Owes(publication.Transaction!.Stamp, publication.Index) || Seat.Group.Choose(publication) is not { } chosen) return false;
         if (chosen.Client == Former.Client) return true;
@@ -78,6 +90,4 @@ internal sealed class Inheritance : IDisposable
             LeftTo = (LeftTo ?? []).SetItem(chosen.Mark, publication.Version);
         return false;
     }
-
-    public void Dispose() => Cursors.ForEach(cursor => cursor.Dispose());
 }

@@ -188,9 +188,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         broker.Meter.AddSubscription(filter, 1);
         Follow(subscription);
         subscription.HasBegun = true;
-        if (!filter.IsShared) return subscription;
-        string[] unread = [.. broker.Space.TablesOf(filter).Where(table => !MayRead(table)).Select(ShareMember.NameOf)];
-        Seats.Add(subscription.Share = broker.Shares.Open(filter.Text, client, _isResuming, unread));
+        if (filter.IsShared) Seats.Add(subscription.Share = broker.Shares.Open(filter.Text, client, _isResuming, ShareMember.ReadsOf(caller.Sight)));
         return subscription;
     }
 

@@ -22,13 +22,13 @@ internal sealed class ShareGroups(MqttBroker broker)
     /// <summary>Whether this node may lack rows that another has written about its members.</summary>
     public bool IsUnheard(string node) => broker.Tables.Peers.Any(peer => peer.Name.Value == node && !peer.InStep);
 
-    public ShareSeat Open(string filter, string client, bool isResumed, string[] unread)
+    public ShareSeat Open(string filter, string client, bool isResumed, HashSet<string>? reads)
     {
         lock (_groups)
         {
             if (!_groups.TryGetValue(filter, out var group)) _groups[filter] = group = new ShareGroup(filter, broker.Clock);
             if (group.Seats++ == 0) group.Note(broker.Tables.Read<ShareMember>(MqttTables.Shares, filter));
-            return new ShareSeat(broker, group, client, isResumed) { Unread = unread is [] ? null : unread };
+            return new ShareSeat(broker, group, client, isResumed) { Reads = reads };
         }
     }
 

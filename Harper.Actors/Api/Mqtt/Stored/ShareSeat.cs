@@ -22,8 +22,8 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
 
     public ShareGroup Group => group;
 
-    /// <inheritdoc cref="ShareMember.Unread"/>
-    public string[]? Unread { get; init; }
+    /// <inheritdoc cref="ShareMember.Reads"/>
+    public HashSet<string>? Reads { get; init; }
 
     public bool HasRow => _member is not null;
 
@@ -82,7 +82,12 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
         void Reclaim(IEnumerable<ShareMember> leavers) => Store([.. ShareMember.Reclaimed(leavers, [.. group.All], broker.Clock.NowMs)]);
     }
 
-    public bool IsHeir(double now) => _member is not null && ShareMember.Heir(group.Present, now)?.Is(_member) == true;
+    public bool IsHeir(double now, string? table = null) => _member is not null && ShareMember.Heir(group.Present, now, table)?.Is(_member) == true;
+
+    public bool MayRead(TopicTable table) => Reads is null || _member!.MayRead(ShareMember.NameOf(table));
+
+    /// <summary>Leaves what a backlog has in one table to a member that may read it.</summary>
+    public void PassOn(ShareMember former, string table) => Store([former.PartIn(table, group.All, broker.Clock.NowMs)]);
 
     /// <summary>Completes when messages come to the seat that was taken last.</summary>
     public Task Taking { get; private set; } = Task.CompletedTask;
@@ -95,7 +100,7 @@ internal sealed class ShareSeat(MqttBroker broker, ShareGroup group, string clie
         var since = broker.Shares.Soon;
         Progress = progress with { From = _from ??= since };
         var member = _member =
-            new ShareMember(group.Filter, client, broker.Self.Value, since) { ExpirySeconds = expirySeconds, Backlog = Progress, Unread = Unread };
+            new ShareMember(group.Filter, client, broker.Self.Value, since) { ExpirySeconds = expirySeconds, Backlog = Progress, Reads = Reads };
         ShareMember[] rows = [member, .. group.Present.Where(each => each.Client == client && !(each.Left <= since)).Select(each => each.Ended(since))];
         await WriteAsync(rows, awaitsPeers: true).ConfigureAwait(false);
         await UntilAsync(since).ConfigureAwait(false);
