@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Writing;
@@ -13,7 +14,7 @@ using Harper.Core.Transactions;
 namespace Harper.Actors.Residency;
 
 /// <summary>
-/// Fetches what the writer needs to judge writes to partial rows: the record for a condition on its tag, a blob that is written back, and the value of a
+/// Fetches what the writer needs to judge writes to partial rows: the record for a condition on its tag, a value that is written back, and the value of a
 /// counter whose type has a range. All other writes merge by their stamps, and need no holder (R-SHD-11).
 /// </summary>
 internal sealed class SpreadWrites(SpreadTables tables) : WritePolicy
@@ -43,24 +44,51 @@ internal sealed class SpreadWrites(SpreadTables tables) : WritePolicy
     {
         var catalog = database.Engine.Catalog;
         var needy = Enumerable.Range(0, writes.Count).Where(index => NeedsValues(writes[index], writes, catalog)).ToList();
-        if (needy.Count == 0) return null;
+        var shown = Enumerable.Range(0, writes.Count).Where(index => MayWriteBack(writes[index], catalog)).Except(needy).ToList();
+        if (needy.Count == 0 && shown.Count == 0) return null;
 
         var partialSums = database.Engine.Statistics.PartialSums;
         var lent = ImmutableArray.CreateBuilder<LentRow>();
         using var view = new SpreadView(HolderAnswers.OpenView(database, out var through), database, tables);
-        foreach (var chunk in needy.GroupBy(index => writes[index].Table).SelectMany(ofTable => ofTable.Chunk(HolderQuestion.MaxKeys)))
+        foreach (var (table, loans) in LoansOf(needy, writes, view))
         {
-            if (view.Catalog.Find(writes[chunk[0]].Table) is not { Residency: not null } table) continue;
-            var loans = chunk.Select(index => view.Local.TryRead(table, writes.NameOf(index), out var record) ? new RowLoan(record.Key, view.ReadRow(table, record.Key)!) : null)
-                .OfType<RowLoan>().DistinctBy(loan => loan.Key).ToList();
             if (await view.BorrowAsync(table, loans, null, cancellation).ConfigureAwait(false) is { } failure) throw failure;
-
-            // The values that are here go along, because this node may give them up before the write is committed.
-            foreach (var loan in loans) lent.AddRange(loan.Lent.Add(new LentRow(table.Name, loan.Key, loan.Own, through)));
+            foreach (var loan in loans) Add(table, loan);
         }
 
-        return new CommitRequest.FillValues(lent.DrainToImmutable(), partialSums);
+        // Most of these texts are only texts, so their writes are taken also if no holder answers.
+        foreach (var (table, loans) in LoansOf(shown, writes, view))
+        {
+            var (spread, started) = (tables.Of(database, table), Stopwatch.GetTimestamp());
+            await new RowBorrowing(spread, table).SweepAsync(loans, spread.Share().Map, RowBorrowing.Patience, onlyPresent: true, cancellation)
+                .ConfigureAwait(false);
+            foreach (var loan in loans.Where(loan => loan is { IsOpen: false, Seen: { } row } && KeptValues.AreIn(row.Value, table))) Add(table, loan);
+
+            // A silent holder delays a large write once, not for each of its parts.
+            if (loans.Exists(loan => loan.IsOpen) && Stopwatch.GetElapsedTime(started) > RowBorrowing.Patience / 2) break;
+        }
+
+        return lent.Count == 0 && needy.Count == 0 ? null : new CommitRequest.FillValues(lent.DrainToImmutable(), partialSums);
+
+        // The values that are here go along, because this node may give them up before the write is committed.
+        void Add(TableDefinition table, RowLoan loan) => lent.AddRange(loan.Lent.Add(new LentRow(table.Name, loan.Key, loan.Own, through)));
     }
+
+    private static IEnumerable<(TableDefinition, List<RowLoan>)> LoansOf(List<int> indexes, WriteList writes, SpreadView view)
+    {
+        foreach (var chunk in indexes.GroupBy(index => writes[index].Table).SelectMany(ofTable => ofTable.Chunk(HolderQuestion.MaxKeys)))
+        {
+            if (view.Catalog.Find(writes[chunk[0]].Table) is not { Residency: not null } table) continue;
+            var loans = chunk.Select(index => view.Local.TryRead(table, writes.NameOf(index), out var record)
+                    ? new RowLoan(record.Key, view.ReadRow(table, record.Key)!) : null)
+                .OfType<RowLoan>().DistinctBy(loan => loan.Key).ToList();
+            yield return (table, loans);
+        }
+    }
+
+    private static bool MayWriteBack(LocalWrite write, DatabaseCatalog catalog) =>
+        write.Mode is WriteMode.Put or WriteMode.Patch or WriteMode.Update or WriteMode.Upsert
+        && catalog.Find(write.Table) is { Residency: not null, IsRouted: false } table && KeptValues.MayBeShownIn(write.Value, table);
 
     /// <summary>A routed table borrows whole rows for all its writes, on its own way.</summary>
     private static bool NeedsValues(LocalWrite write, WriteList writes, DatabaseCatalog catalog) =>

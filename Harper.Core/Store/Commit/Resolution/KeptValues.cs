@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Unicode;
@@ -31,6 +32,41 @@ internal sealed class KeptValues(CommitGroup group)
             if (isCandidate) (stored ??= new(StringComparer.Ordinal))[reader.Name] = record.Values.Slice(at, reader.Value.Length);
         }
         return stored is null && !mayDescribeBlobs ? null : new KeptValues(group).Restore(table, stored ?? [], ref written);
+    }
+
+    /// <summary>Whether an attribute without a type has a text that a read could have shown for a date or for bytes.</summary>
+    public static bool MayBeShownIn(EncodedRecord written, TableDefinition table)
+    {
+        for (var reader = new RecordReader(written); reader.MoveNext();)
+            if (reader.Name != table.PrimaryKey && !IsConverted(table.Find(reader.Name)) && HasShownText(reader.Value)) return true;
+        return false;
+    }
+
+    /// <summary>Whether a stored record has a value that a write could keep.</summary>
+    public static bool AreIn(EncodedRecord stored, TableDefinition table)
+    {
+        for (var reader = new RecordReader(stored); reader.MoveNext();)
+            if (IsShownOtherwise(reader.Value) && !IsConverted(table.Find(reader.Name))) return true;
+        return false;
+    }
+
+    private static bool HasShownText(ReadOnlySpan<byte> value)
+    {
+        for (var reader = new ValueReader(value); !reader.AtEnd;)
+        {
+            switch (reader.Kind)
+            {
+                case ValueKind.Text:
+                    var text = reader.ReadText();
+                    if (text is [.., (byte)':', _, _, (byte)'.', _, _, _, (byte)'Z'] || (!text.Contains((byte)' ') && Base64.IsValid(text))) return true;
+                    break;
+                case ValueKind.Array: reader.ReadArray(); break;
+                case ValueKind.Record: reader.ReadRecord(); break;
+                case ValueKind.Map: reader.ReadMap(); break;
+                default: reader.Skip(); break;
+            }
+        }
+        return false;
     }
 
     /// <summary>The declared type has given a written value its kind already.</summary>
