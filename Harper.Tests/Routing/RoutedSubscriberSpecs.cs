@@ -19,6 +19,23 @@ public sealed class RoutedSubscriberSpecs
 {
     private static readonly int[] Dogs = [.. Enumerable.Range(0, 12)];
 
+    [LongRunFact]
+    public async Task A_subscriber_should_be_warned_if_a_node_has_not_sought_the_last_events_in_its_whole_log()
+    {
+        await using var cluster = await StreamingAsync(new { copies = 1 });
+        await cluster[1].CallAsync(new { operation = "create_table", table = "bulk", primary_key = "id", replicate = false });
+        await NameAsync(cluster[1], "far", [1]);
+        await using (var early = await Reader.BeginAsync(cluster[0], previous: 2)) Assert.Null(early.Warning);
+        var filler = new { operation = "publish", table = "bulk", messages = new[] { new { id = 1, value = new string('x', 257 << 10) } } };
+        for (var i = 0; i < 260; i++) await cluster[1].CallAsync(filler);
+        await NameAsync(cluster[1], "near", [1]);
+
+        await using var content = await Reader.BeginAsync(cluster[0], previous: 1);
+        await using var warned = await Reader.BeginAsync(cluster[0], previous: 2);
+        Assert.Null(content.Warning);
+        Assert.Contains("Only 1 of 2", warned.Warning, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_subscriber_should_be_told_each_change_of_every_record_once_and_go_on_at_another_node()
     {
@@ -182,6 +199,8 @@ public sealed class RoutedSubscriberSpecs
 
         public string? Place { get; private set; }
 
+        public string? Warning { get; private set; }
+
         /// <summary>The reasons of the resets.</summary>
         public ConcurrentQueue<string> Resets { get; } = new();
 
@@ -219,6 +238,7 @@ public sealed class RoutedSubscriberSpecs
         {
             using var session = node.Data.Open(new Caller(null, SuperUser: true));
             var query = new SubscribedQuery(session, session.Table(DatabaseName.Data, new TableName("dog"), Grants.Read), RecordQuery.Everything);
+            query.Warn = text => Warning = text;
             await foreach (var happened in new TableEvents(query, after) { PreviousCount = previous }.ReadAsync(_closing.Token))
             {
                 Place = happened.Id ?? Place;

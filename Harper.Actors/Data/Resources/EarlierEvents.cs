@@ -48,14 +48,17 @@ internal static class EarlierEvents
         }
 
         if (count <= 0 || before <= 0) return place;
-        query.Warn?.Invoke($"Only {wanted - count} of {wanted} earlier events of '{query.Definition.Name}' are within the last {MaxBytes >> 20} MiB of the log, "
-            + "and older ones were not sought: go on after a place, or keep them as records");
+        Warn(query, wanted - count, wanted);
         return oldest;
 
         bool Counts(LoggedChange logged) =>
             query.Concerns(logged.Change) && (logged.IsPublished || (withChanges && logged.IsApplied))
             && rule?.Passes(RowRights.RecordOf(Message.Of(logged.Change.Value), logged.Change.Key, query.Definition)) != false;
     }
+
+    public static void Warn(SubscribedQuery query, int found, int wanted) => query.Warn?.Invoke(
+        $"Only {found} of {wanted} earlier events of '{query.Definition.Name}' are within the last {MaxBytes >> 20} MiB of the log, "
+        + "and older ones were not sought: go on after a place, or keep them as records");
 
     private static LogPlace Before(LogPlace place, LoggedTransaction entry)
     {

@@ -54,7 +54,8 @@ internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber,
         return false;
     }
 
-    public override Task<LogPlace> EarlierAsync(int count) => LatestEvents.PlaceAsync(Shared, query.Keys.Bytes, query.Keys.IsExact, count, subscriber.Ended);
+    public override Task<LogPlace> EarlierAsync(int count) =>
+        LatestEvents.PlaceAsync(Shared, query.Keys.Bytes, query.Keys.IsExact, count, found => EarlierEvents.Warn(query, found, count), subscriber.Ended);
 
     public override async IAsyncEnumerable<Action<Utf8JsonWriter>> MessagesSinceAsync(LogPlace heard)
     {

@@ -14,7 +14,7 @@ namespace Harper.Actors.Routing.Following;
 /// <summary>Answers a node that has subscribers of a routed table, from this node's log and rows.</summary>
 internal static class FollowAnswers
 {
-    public const byte Changes = 50, Latest = 51, Retained = 52, Content = 53;
+    public const byte Changes = 50, Latest = 51, Retained = 52, Content = 53, LatestWithReach = 56;
 
     /// <summary>How long a question is kept for which there is nothing new.</summary>
     public static readonly TimeSpan Held = TimeSpan.FromSeconds(5);
@@ -24,7 +24,7 @@ internal static class FollowAnswers
     public static async Task<ReadOnlyMemory<byte>> AnswerAsync(RoutedTable routed, RoutedQuestion question, CancellationToken token) => question.Topic switch
     {
         Changes when OriginQuestion.Read(question.Body) is var asked => (await HoldAsync(routed, asked, token).ConfigureAwait(false)).Write(asked),
-        Latest => await LatestEvents.AnswerAsync(routed, question.Body, token).ConfigureAwait(false),
+        Latest or LatestWithReach => await LatestEvents.AnswerAsync(routed, question.Body, question.Topic == LatestWithReach, token).ConfigureAwait(false),
         Retained => RetainedKeys.Answer(routed, question.Body),
         ReplicaCopy.Topic => ReplicaCopy.Answer(routed, question.Body),
         SumBarrier.Topic => SumBarrier.Answer(routed.Table),
