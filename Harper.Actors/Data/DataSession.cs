@@ -316,7 +316,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <summary>The view to read long texts from, which are stored beside their records; null: the database has none.</summary>
     internal IReadView? TextsOf(TableAccess table) => ViewOf(table) is { HasBlobs: true } ? ((IQueryScope)this).View(table.DatabaseName) : null;
 
-    bool IQueryScope.HidesRows => _ruledViews is not null;
+    bool IQueryScope.HidesRows => _ruledViews?.Values.Any(view => view.HasMetRule) == true;
 
     TableDefinition IQueryScope.Table(DatabaseName database, TableName table) => Table(database, table, Grants.Read).Definition;
 

@@ -7,6 +7,7 @@ namespace Harper.Bench.Commands;
 internal static class RulesCommand
 {
     private const int Reads = 100_000, Events = 5000, Few = 10, Many = 1000;
+    private const string ById = """{"operation":"search_by_id","table":"Order","ids":["o0"],"get_attributes":["*"]}""";
 
     public static int Execute(BenchSettings settings)
     {
@@ -17,7 +18,7 @@ internal static class RulesCommand
             Console.WriteLine("| µs of CPU for a read by key | a super_user | a role without a rule | with a rule |\n|---|---|---|---|");
             Print("REST", run.Reads(settings.Scaled(Reads, 100), "GET", "/Order/o0"));
             Print("REST with `select`, on the long way", run.Reads(settings.Scaled(Reads / 2, 100), "GET", "/Order/o0?select(id,total)"));
-            Print("`search_by_id`", run.Reads(settings.Scaled(Reads, 100), "POST", "/", """{"operation":"search_by_id","table":"Order","ids":["o0"]}"""));
+            Print("`search_by_id`", run.Reads(settings.Scaled(Reads, 100), "POST", "/", ById));
             Console.WriteLine($"\n| µs of CPU for a write and its one event | {Few} subscribers | {Many:n0} subscribers |\n|---|---|---|");
             foreach (var (row, path) in new[] { ("an event stream", "/Order/"), ("a stream with `limit`", "/Order/?sort(total)&limit(20)"), ("MQTT", null) })
                 Print(row, [.. new[] { Few, Many }.Select(subscribers => run.Events(path, subscribers, settings.Scaled(Events, 20)))]);

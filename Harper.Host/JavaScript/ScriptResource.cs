@@ -93,7 +93,8 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
             .Append(target.Query.Length == 0 ? "" : "?").Append(target.Query).Append('\n').Append(request.Address);
         foreach (var (name, value) in request.Headers) head.Append('\n').Append(name).Append('\n').Append(value.ToString());
         return new ScriptCall(
-            "request", Path, head.ToString(), user, caller.SuperUser, body, Calls.AskerCalls.AskerOf(caller, services)) { Request = request };
+            "request", Path, head.ToString(), user, caller.SuperUser, body,
+            Calls.AskerCalls.AskerOf(caller, services, lasts: method == Connect)) { Request = request };
     }
 
     /// <summary>JSON as text, for the content types that hold values; otherwise the bytes.</summary>

@@ -17,7 +17,7 @@ internal static class GraphQlRows
             .ToLookup(argument => argument.Name.StringValue, argument => (argument.Value as GraphQLStringValue)?.Value.ToString());
         if (texts.FirstOrDefault(same => same.Count() > 1) is { } twice) return $"'{twice.Key}' is given twice: join the rules with AND or OR";
         var rule = new TableRule(JsonSerializer.SerializeToElement(texts.ToDictionary(text => text.Key, text => text.Single())));
-        table = table with { Spec = rule.AddTo(table.Spec) };
+        table = table with { Spec = table.Spec with { NestedTypes = new DeclaredRule(rule, 0, IsOfPeer: false).In(table.Spec.NestedTypes) } };
         return rule.ProblemWith(table.Spec.Attributes, isDeclared: true);
     }
 }

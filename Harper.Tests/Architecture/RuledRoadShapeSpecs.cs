@@ -23,17 +23,20 @@ public sealed partial class RuledRoadShapeSpecs
         "SqlHost", "PgTable",
 
         // No caller with a rule reaches them.
-        "Buckets", "Backup", "Cluster", "Comparison", "DeleteBeforeOperation", "ExportOperations", "LogWalk", "QuarantineOperations",
+        "Api/Buckets", "BucketOperations", "Operations/Cluster", "Operations/Comparison", "DeleteBeforeOperation", "ExportOperations", "LogWalk",
+        "QuarantineOperations",
 
         // They work for the node or its operator.
-        "RecalledColumns", "Jobs", "Stored", "NodeStatus", "Users", "Security", "CommandLine", "Components", "Composition", "Embedding",
+        "RecalledColumns", "JobTable", "JobOperations", "ResumableJobs", "MqttTables", "Wills", "CrossedWills", "NodeStatus", "ComponentRecords",
+        "ComponentTables", "DotNetRuntime", "Leader", "EmbeddedNode", "Security", "CommandLine",
     ];
 
     [Fact]
     public void A_new_road_should_read_and_write_through_a_session() => Assert.Empty(
         from path in Repository.Sources()
         let name = Repository.Relative(path)
-        where Layers.Any(layer => name.StartsWith(layer, StringComparison.Ordinal)) && !name.Split('/', '.').Intersect(Known).Any()
+        where Layers.Any(layer => name.StartsWith(layer, StringComparison.Ordinal))
+        where !Known.Any(known => name.Replace('.', '/').Contains($"/{known}/", StringComparison.Ordinal))
         where WayAround().IsMatch(File.ReadAllText(path))
         select name);
 

@@ -144,6 +144,10 @@ public sealed class RuledRoadSpecs(RuledShop shop)
     [InlineData("return [await tables.Copy.get('bob'), await tables.Copy.get('bob'), (await tables.Copy.get('ann')).id]", """200 [null,null,"ann"]""")]
     [InlineData("await tables.Copy.put('ann', { owner: 'ann' })", "403")]
     [InlineData("return [await transaction.withAllRows(async () => (await Doc.get('d8')).n), await Doc.get('d8')]", "200 [8,null]")]
+    [InlineData("return tables.Bare.get('d8')", "403")]
+    [InlineData("return server.operation({ operation: 'drop_table', database: 'data', table: 'Copy' })", "403")]
+    [InlineData("return transaction(async (t) => [(await transaction.withAllRows(() => Doc.get('d8', t))).n, await Doc.get('d8')])", "200 [8,null]")]
+    [InlineData("let got; bus.once('a', () => (got = Doc.get('d8'))); await transaction.withAllRows(() => bus.emit('a')); return [await got]", "200 [null]")]
     [InlineData("return Doc.search({ rowFilter: ({ n }) => n < 10, select: 'id' })", """200 ["d7"]""")]
     public async Task Code_should_have_only_the_rows_of_the_user_that_it_works_for(string code, string answer)
     {
@@ -175,6 +179,41 @@ public sealed class RuledRoadSpecs(RuledShop shop)
     {
         await shop.Node.RefusesAsync(new { operation = "add_role", role = "wrong", permission = RuledShop.Role("Doc", new { read }) }, 400, reason);
         await shop.Node.RefusesAsync(Declaring("Wrong", $"@rows(read: \"{read}\")"), 400, reason);
+    }
+
+    [Fact]
+    public async Task A_rule_should_hold_on_all_nodes_while_the_file_of_any_gives_it()
+    {
+        await DeployAsync(shop.Peer, "");
+        await DeployAsync(shop.Node, RuledShop.Own);
+        await UntilAsync(shop.Peer, hasRule: true);
+        await DeployAsync(shop.Peer, "@sealed");
+        Assert.True(await HasRuleAsync(shop.Peer));
+        await DeployAsync(shop.Peer, RuledShop.Own);
+        await DeployAsync(shop.Node, "");
+        await UntilAsync(shop.Node, hasRule: true);
+        await DeployAsync(shop.Peer, "");
+        await UntilAsync(shop.Node, hasRule: false);
+        await UntilAsync(shop.Peer, hasRule: false);
+
+        Task DeployAsync(NodeAt node, string rule) => node.DoAsync(Declaring("Uneven", rule));
+
+        Task UntilAsync(NodeAt node, bool hasRule) => Wait.UntilAsync(async () => await HasRuleAsync(node) == hasRule, $"{node.Address} has a rule: {hasRule}");
+
+        async Task<bool> HasRuleAsync(NodeAt node) =>
+            (await node.DoAsync(new { operation = "describe_table", database = "data", table = "Uneven" }))["rows"] is not null;
+    }
+
+    [Fact]
+    public async Task A_message_should_not_go_to_the_topic_of_a_hidden_row_that_another_node_holds()
+    {
+        await shop.PutAsync("Far", new { id = "his", owner = "bob" }, new { id = "hers", owner = "ann" });
+        foreach (var node in (NodeAt[])[shop.Node, shop.Peer])
+        {
+            await node.UntilAsync("/Far/his.owner", "200 \"bob\"");
+            Assert.StartsWith("403", await node.AskAsync("/Far/his?publish()", "POST", """{"owner":"ann"}""", "ann"));
+            Assert.Equal("204", await node.AskAsync("/Far/hers?publish()", "POST", """{"owner":"ann"}""", "ann"));
+        }
     }
 
     [Fact]

@@ -16,10 +16,12 @@ public sealed class RuledShop : IAsyncLifetime, ICollectionFixture<RuledShop>
         type Shelf @table @export { id: ID @primaryKey  docs: [Doc] @relationship(to: "shelfId") }
         type Live @table @export {{Own}} { {{Fields}} }
         type Far @table @export {{Own}} @residency(copies: 1) { {{Fields}} }
+        type Bare @table { id: ID @primaryKey }
         type Copy @table {{Own}} { {{Fields}} }
         """;
 
     private const string Code = """
+        import { EventEmitter } from 'node:events';
         const AsyncFunction = (async () => {}).constructor;
         export class Run extends Resource {
           allowCreate() { return true; }
@@ -28,6 +30,8 @@ public sealed class RuledShop : IAsyncLifetime, ICollectionFixture<RuledShop>
         export class Open extends tables.Live {
           allowRead() { return true; }
         }
+        tables.Bare.sourcedFrom({ get: (id) => tables.Doc.get(id) });
+        globalThis.bus = new EventEmitter();
         tables.Copy.sourcedFrom({ get: (id) => ({ owner: id }), put() {} });
         """;
 

@@ -84,7 +84,13 @@ public sealed class RuledSubscriberSpecs(RuledShop shop)
         await shop.PutAsync("Late", new { id = "1", owner = "cy", n = 1 }, new { id = "2", owner = "cy", n = 2 });
         using var events = await Events.OpenAsync(shop.Node, "/Late/", "cy");
         Assert.Equal(("put 1", "put 2"), (await events.NextAsync(), await events.NextAsync()));
+        using var device = await ConnectAsync(shop.Node.Address, Hello("late", "cy", expiry: 600));
+        await device.SubscribeAsync("Late/#");
+        await device.HearAsync(2);
         await DeployAsync("@rows(read: \"n > 1\")");
+        Assert.Equal(MqttReason.NotAuthorized, await device.EndAsync());
+        using var again = await ConnectAsync(shop.Node.Address, Hello("late", "cy", expiry: 600));
+        Assert.False(again.Welcome.IsSessionPresent);
         Assert.Equal(("reset ", "put 2"), (await events.NextAsync(), await events.NextAsync()));
         await shop.Node.DoAsync(new { operation = "alter_role", id = "late", permission = RuledShop.Role("Late", new { read = "n < 3" }) });
         await shop.PutAsync("Late", new { id = "4", owner = "cy", n = 4 });
@@ -124,7 +130,8 @@ public sealed class RuledSubscriberSpecs(RuledShop shop)
         await bob.SubscribeAsync("Live/p/#");
         Assert.Equal(("Live/p/1", "put p/1"), ((await bob.HearAsync()).Topic, await events.NextAsync()));
         Assert.Equal(MqttReason.NotAuthorized, await ann.PublishAsync(Message("Live/p/1", """{"owner":"ann"}""", retain: true)));
-        Assert.Equal(MqttReason.NotAuthorized, await ann.PublishAsync(Message("Live/p/1", """{"owner":"bob"}""")));
+        Assert.Equal(MqttReason.NotAuthorized, await ann.PublishAsync(Message("Live/p/4", """{"owner":"bob"}""")));
+        Assert.Equal(MqttReason.NotAuthorized, await ann.PublishAsync(Message("Live/p/1", """{"owner":"ann"}""")));
         await ann.PublishAsync("Live/p/1", "", retain: true);
         await ann.PublishAsync("Live/p/2", """{"owner":"ann"}""");
         await bob.PublishAsync("Live/p/3", """{"owner":"bob"}""");

@@ -89,6 +89,8 @@ internal sealed partial class MqttBroker : IAsyncDisposable
         }
     }
 
+    public ShownTopics Shown { get; } = new();
+
     public static MqttFault OfAnotherUser() => new(MqttReason.NotAuthorized, "The client id belongs to a session of another user: choose another one");
 
     /// <summary>Serves one connection until it ends.</summary>

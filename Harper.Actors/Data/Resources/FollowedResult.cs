@@ -285,6 +285,7 @@ internal sealed class FollowedResult : IDisposable
         var (change, row) = (fed.Change, _source.RowOf(reading, fed));
         var isPassing = _watch is null && row is not null && _source.AwaitsMoreOf(row, fed.Stamp);
         if (fed.IsStub && (isPassing || row is null || !FedChange.IsIn(row, fed.Stamp))) return null;
+        if (isPassing && _rule is not null && change.Kind == ChangeKind.Patch && !Held.Has(change.Key)) return null;
         var record = fed.Found is null || _watch is not null ? await reading.ReadAsync(change.Key, _cancellation).ConfigureAwait(false)
             : new VisibleRecords(reading.View.Now).TrySee(reading.Definition, change.Key, fed.Found, out var seen) ? seen : null;
 

@@ -86,6 +86,9 @@ internal sealed record SessionState
     /// <summary>The hashes of the topics whose records the client holds under a rule by row; null: there are none.</summary>
     public byte[]? Shown { get; init; }
 
+    /// <summary>A hash of the rules by row on the subscribed tables; null: there are none. Under other rules, and with 0, the session does not go on.</summary>
+    public ulong? Rules { get; init; }
+
     public ushort LastId { get; init; }
 }
 

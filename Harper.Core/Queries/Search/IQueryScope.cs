@@ -8,7 +8,7 @@ namespace Harper.Core.Search;
 /// <summary>What a query needs beyond the records of its own table, for one caller and as of one moment.</summary>
 public interface IQueryScope
 {
-    /// <summary>The caller has read a database with rules by row, so an estimate might tell it of rows that are not its own.</summary>
+    /// <summary>The caller has read a table under a rule by row, so an estimate might tell it of rows that are not its own.</summary>
     internal bool HidesRows => false;
 
     /// <summary>A table that is related to the one that is searched.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Permissions;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Wire.Control;
@@ -29,6 +30,7 @@ public static class SchemaAnnouncement
         {
             if (LocalTables.IsLocal(database, table.Table)) continue;
             if (catalog?.Find(table.Table) is { } known && (known.SchemaDefined || HasAll(known, table)) && !(table.Options?.Born > known.Born)
+                && DeclaredRule.Of(table.Options?.NestedTypes).At <= DeclaredRule.Of(known.NestedTypes).At
                 && !(table.Options?.Ruled > known.Ruled) && !TellsOfAgreement(known, table) && !(table.Options is { IsRouted: true } && known.Routing is null)
                 && !(table.Options?.DroppedUpTo > known.DroppedUpTo)
                 && !(table.Options is { Began: > 0 and var began } && began < known.Began) && ResidencyOf(table.Options)?.Supersedes(known.Residency) != true) continue;

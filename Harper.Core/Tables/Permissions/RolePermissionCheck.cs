@@ -43,9 +43,6 @@ public sealed class RolePermissionCheck(Func<string, DatabaseCatalog?> find, Fun
         CheckFlags(permission);
         foreach (var database in permission.EnumerateObject())
             if (!RoleFlags.Names.Contains(database.Name)) CheckDatabase(database);
-        var role = RolePermissionReader.Read(permission);
-        foreach (var (database, table) in role.Rows.Keys.Where(ruled => role.StructureUser || role.StructureDatabases.Contains(ruled.Database)))
-            _main.Add($"'rows' cannot protect '{database}.{table}' from a 'structure_user', who may drop it: use two roles");
     }
 
     private void CheckFlags(JsonElement permission)

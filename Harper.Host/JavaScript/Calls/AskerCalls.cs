@@ -16,20 +16,23 @@ internal sealed class AskerCalls(ScriptServices services) : IHostCalls
     public RuleBinding? Rules { get; private set; }
 
     /// <summary>What the code of a request carries along, also beyond its end; null: no rule limits the caller.</summary>
-    public static string? AskerOf(Caller caller, ScriptServices services) =>
-        caller.Rules is { } rules && services.Databases.All.Any(database => rules.MayLimit(database.Engine.Catalog)) ? rules.Text : null;
+    /// <param name="lasts">The request may outlast the deployment of a first rule.</param>
+    public static string? AskerOf(Caller caller, ScriptServices services, bool lasts) =>
+        caller.Rules is { } rules && (lasts || services.Databases.All.Any(database => rules.MayLimit(database.Engine.Catalog))) ? rules.Text : null;
 
     public void AddTo(Dictionary<string, HostCall> host)
     {
         host["actFor"] = (in a) => (Rules = a.TextOrNull(0) is { } asker ? Find(asker) : null) is not null;
         host["isRuled"] = (in a) => services.Databases.Find(new DatabaseName(a.GetString(0)))?.Engine.Catalog is { } catalog
-            && catalog.Find(new TableName(a.GetString(1))) is { } table && Rules?.On(catalog.Database, table) is not null;
+            && catalog.Find(new TableName(a.GetString(1))) is { } table && Rules?.On(catalog.Database, table) is { } rights
+            && (a.IsTruthy(2) || rights.Shown is not null);
     }
 
+    /// <summary><c>cache.js</c> puts a mark before the asker for whom a source runs.</summary>
     private RuleBinding Find(string asker)
     {
         if (_known.TryGetValue(asker, out var rules)) return rules;
         if (_known.Count == MostKept) _known.Clear();
-        return _known[asker] = RuleBinding.Parse(asker);
+        return _known[asker] = RuleBinding.Parse(asker.TrimStart('!'), isShared: asker[0] == '!');
     }
 }

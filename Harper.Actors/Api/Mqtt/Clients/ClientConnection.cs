@@ -49,7 +49,7 @@ internal static class ClientConnection
             var logIn = await LogInAsync(connect, identify).ConfigureAwait(false);
             var (session, isAssigned) = (await SessionOfAsync(broker, connect, logIn, output.IsFive).ConfigureAwait(false), connect.ClientId.Length == 0);
             await broker.StartAsync().ConfigureAwait(false);
-            (keeper, var isResumed) = await SessionOpening.OpenAsync(broker, session, isAssigned).ConfigureAwait(false);
+            (keeper, var isResumed) = await SessionOpening.OpenAsync(broker, session, logIn.Caller, isAssigned).ConfigureAwait(false);
             output.Add(Welcome(broker.Limits, connect, session, isResumed, output.IsFive));
             var conversation = new Conversation(broker, logIn, keeper, connect, input, output);
             broker.Adopt(conversation);

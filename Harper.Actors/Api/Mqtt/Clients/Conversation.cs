@@ -98,7 +98,7 @@ internal sealed class Conversation : IDisposable
     {
         (_presence.Wake, _presence.HasRights) = (null, null);
         _subscriptions.Dispose();
-        _deliveries.Backlogs.Dispose();
+        _deliveries.Dispose();
         _ended.TrySetResult(new Farewell(_presence.Session!, new MqttFault(MqttReason.Unspecified, "The session has failed"), _subscriptions.Seats));
     }
 

@@ -10,7 +10,7 @@ using MQTTnet.Packets;
 namespace Harper.Actors.Mqtt.Clients;
 
 /// <summary>Sends a client what its subscriptions match, as fast as it reads and acknowledges, and knows from where a durable session goes on.</summary>
-internal sealed class Deliveries
+internal sealed class Deliveries : IDisposable
 {
     private const long RetryMs = 1000;
 
@@ -47,7 +47,7 @@ internal sealed class Deliveries
         _window = new(connect.ReceiveMaximum is > 0 and < MqttLimits.InFlight and var most
             ? most : MqttLimits.InFlight, session.State.LastId, session.State.Released);
         (_isBridge, Backlogs) = (Bridges.IsOne(connect), new Backlogs(broker, _client, subscriptions, _window, _sentBefore));
-        if (session.State.Shown is { } shown) _ruled = new RuledTopics(_broker, _caller, _isDurable, shown);
+        if (session.State.Shown is { } shown) (_ruled = new RuledTopics(broker, _isDurable)).Resume(shown);
         foreach (var id in session.State.Released) output.Add(new MqttPubRelPacket { PacketIdentifier = id });
     }
 
@@ -96,13 +96,14 @@ internal sealed class Deliveries
             return false;
         }
         _retryAt = 0;
-        _ruled?.IsWalking = _subscriptions.Walking.Count > 0;
+
+        // A feed that passes over this client would not know of the retained records that it is about to hold.
+        if (_ruled is not null && _subscriptions.Walking.Count > 0) _subscriptions.Cursors.ForEach(static cursor => cursor.Rouse());
         for (var pages = 1; _subscriptions.Walking.Count > 0; pages++)
         {
             if (!PumpRetained(_subscriptions.Walking[0])) return false;
             if (pages == PagesInTurn || !_output.HasRoom) return true;
         }
-        _ruled?.IsWalking = false;
         var cursors = _subscriptions.Cursors;
         if (_hasLetGo && IsHeldUp) return false;
         _hasLetGo = false;
@@ -138,6 +139,12 @@ internal sealed class Deliveries
         _dueOf = null;
     }
 
+    public void Dispose()
+    {
+        _ruled?.Dispose();
+        Backlogs.Dispose();
+    }
+
     /// <summary>What a later connection needs to go on.</summary>
     public SessionState State()
     {
@@ -160,6 +167,7 @@ internal sealed class Deliveries
             Sent = [.. sent.Where(each => each.Source!.Walker is null).Select(each => new StoredDelivery(each.Source!.Name, each.Id)), .. _sentBefore],
             Released = [.. _window.Released],
             LastId = _window.LastId,
+            Rules = _ruled?.IsFull == true ? 0 : _subscriptions.Rules,
             Shown = _ruled?.ToStore(isSettled: sent.Count == 0),
         };
     }
@@ -210,7 +218,6 @@ internal sealed class Deliveries
     /// <returns>False: it had to stop before the end.</returns>
     private bool Pump(LogCursor cursor)
     {
-        if (_ruled is not null) cursor.SiftBy(_ruled.Sieve);
         for (; cursor.Peek() is { } publication; cursor.Pass())
         {
             if (cursor.Leaves.Contains(publication.Table.Name)) continue;
@@ -224,6 +231,7 @@ internal sealed class Deliveries
             }
             _dueOf = null;
         }
+        if (_ruled is not null) cursor.Rest(_ruled, table => RuledTopics.RuleOf(_broker, _caller, table));
         return true;
     }
 
@@ -284,7 +292,7 @@ internal sealed class Deliveries
     private RuledTopics.Verdict Judge(Publication publication, RowTest rule, in Delivery delivery)
     {
         RuledTopics.Admit(_broker, publication.Table, isShared: delivery.Seat is not null, _isDurable);
-        var verdict = (_ruled ??= new RuledTopics(_broker, _caller, _isDurable, null)).Judge(publication, rule);
+        var verdict = (_ruled ??= new RuledTopics(_broker, _isDurable)).Judge(publication, rule);
         MustBeStored |= _isDurable && verdict == RuledTopics.Verdict.NewRecord;
         return verdict;
     }

@@ -8,29 +8,25 @@ using Harper.Core.Schema;
 namespace Harper.Actors.Mqtt.Clients;
 
 /// <summary>Holds a session to its rules by row. It knows the records that the client was sent, because only of those may it hear that they are gone.</summary>
-/// <param name="stored">See <see cref="SessionState.Shown"/>.</param>
-internal sealed class RuledTopics(MqttBroker broker, Caller caller, bool isDurable, byte[]? stored)
+internal sealed class RuledTopics(MqttBroker broker, bool isDurable) : IDisposable
 {
     /// <summary>A durable session stores the list with each record that is new to it.</summary>
     private const int MostStored = 10_000, MostHeld = 100_000;
 
-    private readonly HashSet<ulong> _shown = [.. MemoryMarshal.Cast<byte, ulong>(stored)];
+    private readonly HashSet<ulong> _shown = [];
 
     /// <summary>A later connection may have to send their deletes again.</summary>
     private readonly HashSet<ulong> _gone = [];
 
-    /// <summary>The feeds ask <see cref="Sieve"/> on their own threads.</summary>
-    private readonly Lock _gate = new();
-    private volatile bool _isWalking;
-    private RuledTable? _last;
-
     public enum Verdict { Nothing, Record, NewRecord, Delete }
 
-    /// <summary>The client is being sent retained records, so it may come to hold any.</summary>
-    public bool IsWalking { get => _isWalking; set => _isWalking = value; }
+    /// <summary>The list also has records that have expired or are no longer subscribed to, so the session must begin anew.</summary>
+    public bool IsFull { get; private set; }
 
-    /// <summary>False: the verdict on the publication would surely be to send nothing.</summary>
-    public Func<Publication, bool> Sieve => field ??= MayConcern;
+    /// <summary>See <see cref="SessionState.Rules"/>.</summary>
+    public static ulong? HashOf(Caller caller, IEnumerable<TopicTable> tables) => caller.Rules is { } rules
+        && tables.DistinctBy(table => table.Path).Where(table => caller.On(table.Database, table.Name).Granted.HasFlag(Grants.Read))
+            .Aggregate(0UL, (sum, table) => sum + RowRights.HashOf(rules.On(table.Database, table.Definition)?.Shown)) is > 0 and var hash ? hash : null;
 
     /// <summary>Null: the caller reads every row.</summary>
     public static RowTest? RuleOf(MqttBroker broker, Caller caller, TopicTable table) =>
@@ -53,9 +49,9 @@ internal sealed class RuledTopics(MqttBroker broker, Caller caller, bool isDurab
         if (!publication.IsRetained || rule.Attributes.All(name => name == publication.Table.Definition.PrimaryKey))
             return passes ? Verdict.Record : Verdict.Nothing;
         var topic = publication.TopicHash;
-        using var alone = _gate.EnterScope();
         if (passes && !publication.IsDelete) return Show(topic);
         if (!_shown.Remove(topic)) return Verdict.Nothing;
+        Release(topic);
         if (isDurable) _gone.Add(topic);
         return Verdict.Delete;
     }
@@ -67,24 +63,35 @@ internal sealed class RuledTopics(MqttBroker broker, Caller caller, bool isDurab
         return _shown.Count + _gone.Count == 0 ? null : MemoryMarshal.AsBytes<ulong>([.. _shown.Union(_gone)]).ToArray();
     }
 
-    private bool MayConcern(Publication publication)
+    public void Resume(byte[] stored)
     {
-        if (IsWalking || (publication.NeedsReading && !publication.ReadAsync(broker).IsCompletedSuccessfully)) return true;
-        if (_last is not { } last || !ReferenceEquals(last.Table, publication.Table))
-            _last = last = new(publication.Table, RuleOf(broker, caller, publication.Table));
-        if (last.Rule?.Passes(publication.Judged) != false) return true;
-        lock (_gate) return _shown.Contains(publication.TopicHash);
+        foreach (var topic in MemoryMarshal.Cast<byte, ulong>(stored)) Hold(topic);
     }
+
+    public void Dispose()
+    {
+        foreach (var topic in _shown) Release(topic);
+        _shown.Clear();
+    }
+
+    private void Hold(ulong topic)
+    {
+        if (_shown.Add(topic)) broker.Shown.Add(topic, this);
+    }
+
+    private void Release(ulong topic) => broker.Shown.Remove(topic, this);
 
     private Verdict Show(ulong topic)
     {
         if (_shown.Contains(topic)) return Verdict.Record;
-        if ((isDurable ? MostStored : MostHeld) is var most && _shown.Count + _gone.Count >= most)
+        var most = isDurable ? MostStored : MostHeld;
+        IsFull = _shown.Count + _gone.Count >= most || broker.Shown.Count / 4 >= broker.Limits.Levels;
+        if (IsFull)
+        {
             throw new MqttFault(
-                MqttReason.QuotaExceeded, $"This session follows at most {most} records under a rule by row: begin clean, and subscribe to fewer");
-        _shown.Add(topic);
+                MqttReason.QuotaExceeded, $"A session follows at most {most} records under a rule by row, within the node's memory: subscribe again, to fewer");
+        }
+        Hold(topic);
         return Verdict.NewRecord;
     }
-
-    private sealed record RuledTable(TopicTable Table, RowTest? Rule);
 }

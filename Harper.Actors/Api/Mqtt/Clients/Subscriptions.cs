@@ -45,6 +45,9 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
     /// <summary>The client has announced itself as a bridge, whose protocol cannot ask for No Local and Retain As Published in another way.</summary>
     public bool HasBridgeMark { get; init; }
 
+    /// <inheritdoc cref="SessionState.Rules"/>
+    public ulong? Rules => RulesIn(_space);
+
     public List<LogCursor> Cursors { get; } = [];
 
     public List<ShareSeat> Seats { get; } = [];
@@ -96,6 +99,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
     /// <exception cref="MqttFault">The subscription is refused.</exception>
     public Subscription Subscribe(StoredSubscription options, int retainHandling, bool isDurable)
     {
+        if (caller.Rules is not null && _byFilter.Count == 0) _space = broker.Space;
         var filter = TopicFilter.Parse(options.Filter);
         Check(filter);
         foreach (var table in isDurable || filter.IsShared ? broker.Space.TablesOf(filter) : [])
@@ -138,7 +142,9 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
             if (cursor.TakeUnlogged() is { } tables) WalkAgain(cursor.Database, tables);
         }
         if (!FollowRouting() && _space == broker.Space) return;
-        _space = broker.Space;
+        var space = broker.Space;
+        if (RulesIn(space) != Rules) throw new MqttFault(MqttReason.NotAuthorized, "The rule for the rows of a table has changed: subscribe again");
+        _space = space;
         foreach (var subscription in _byFilter.Values) Follow(subscription);
     }
 
@@ -178,6 +184,8 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
     /// <summary>A message that a member of a shared subscription leaves out would go to nobody.</summary>
     private StoredSubscription Marked(TopicFilter filter, StoredSubscription options) =>
         HasBridgeMark ? options with { NoLocal = !filter.IsShared, RetainAsPublished = true } : options;
+
+    private ulong? RulesIn(TopicSpace space) => RuledTopics.HashOf(caller, All.SelectMany(each => space.TablesOf(each.Filter)));
 
     private bool MayRead(TopicTable table) => caller.On(table.Database, table.Name).Granted.HasFlag(Grants.Read);
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Harper.Actors.Mqtt.Clients;
 using Harper.Actors.Mqtt.Topics;
+using Harper.Actors.Operations;
 using Harper.Actors.Routing.Following;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
@@ -24,7 +25,7 @@ internal static class SessionOpening
     /// <param name="session">What the CONNECT asks for.</param>
     /// <param name="isAssigned">This node made the client id, so nobody else has it.</param>
     /// <exception cref="MqttFault">The client id is another user's.</exception>
-    public static async Task<(SessionKeeper Keeper, bool IsResumed)> OpenAsync(MqttBroker broker, StoredSession session, bool isAssigned)
+    public static async Task<(SessionKeeper Keeper, bool IsResumed)> OpenAsync(MqttBroker broker, StoredSession session, Caller caller, bool isAssigned)
     {
         if (!isAssigned) await SettleAsync(broker, session).ConfigureAwait(false);
         var willBytes = session.Will is { } will ? will.Packet.Length + (2 * (will.Claims?.Length ?? 0)) + WillOverhead : 0;
@@ -39,7 +40,7 @@ internal static class SessionOpening
                 before.HandOver(session);
                 await before.Gone.Task.ConfigureAwait(false);
             }
-            return (keeper, await TakeAsync(broker, keeper, session, isAssigned).ConfigureAwait(false));
+            return (keeper, await TakeAsync(broker, keeper, session, caller, isAssigned).ConfigureAwait(false));
         }
         catch
         {
@@ -67,7 +68,7 @@ internal static class SessionOpening
         StoredSession? Current() => StoredSession.Current(broker.Tables.Read<StoredSession>(MqttTables.Sessions, session.Client), broker.Clock.NowMs);
     }
 
-    private static async Task<bool> TakeAsync(MqttBroker broker, SessionKeeper keeper, StoredSession session, bool isAssigned)
+    private static async Task<bool> TakeAsync(MqttBroker broker, SessionKeeper keeper, StoredSession session, Caller caller, bool isAssigned)
     {
         var (rows, last) = isAssigned ? ([], null) : Read(broker, session);
         if (session.ExpirySeconds > 0 && rows.Count == 0 && broker.Tables.CountSessions() >= broker.Limits.Sessions)
@@ -87,7 +88,8 @@ internal static class SessionOpening
                 last = await HandedOverAsync(broker, last, session.BeganClean).ConfigureAwait(false);
             }
             if (last is not null) last = last with { State = WithoutSpareLogs(broker, last.State) };
-            var isResumed = !session.BeganClean && last is { ExpirySeconds: > 0 } && await IsWholeAsync(broker, last).ConfigureAwait(false);
+            var isResumed = !session.BeganClean && last is { ExpirySeconds: > 0 } && HasSameRules(broker, caller, last.State)
+                && await IsWholeAsync(broker, last).ConfigureAwait(false);
             if (isResumed) session = session with { State = last!.Interrupted().State };
             else if (last is not null) await broker.Shares.EndAsync(last).ConfigureAwait(false);
             await keeper.StoreAsync(session, awaitsPeers: false, replaced: rows.Where(row => row.Node != session.Node)).ConfigureAwait(false);
@@ -136,6 +138,9 @@ internal static class SessionOpening
                     select feeds.Key.Value;
         return state with { Places = state.Places.RemoveRange(spare) };
     }
+
+    private static bool HasSameRules(MqttBroker broker, Caller caller, SessionState state) =>
+        state.Rules == RuledTopics.HashOf(caller, state.Subscriptions.SelectMany(stored => broker.Space.TablesOf(TopicFilter.Parse(stored.Filter))));
 
     private static async Task<bool> IsWholeAsync(MqttBroker broker, StoredSession session)
     {

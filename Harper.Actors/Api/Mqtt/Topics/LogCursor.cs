@@ -10,6 +10,9 @@ namespace Harper.Actors.Mqtt.Topics;
 /// <summary>One subscriber's way through a feed: fed while it keeps up, and reading by itself, at its own pace, while it is behind.</summary>
 internal abstract class LogCursor(TopicFeed feed, (LogPlace Place, double After) start, Func<string, bool> wants, Action wake) : IDisposable
 {
+    /// <summary>Each rest moves the filters out of the feed's tree, and each event back.</summary>
+    private const int MostResting = 16;
+
     private readonly FeedListener _listener = new(wake);
     private readonly Dictionary<string, FeedInterest> _interests = [];
     private readonly Queue<Publication> _held = new();
@@ -53,8 +56,23 @@ internal abstract class LogCursor(TopicFeed feed, (LogPlace Place, double After)
 
     protected Action Wake => _listener.Wake;
 
-    /// <inheritdoc cref="FeedListener.Sieve"/>
-    public void SiftBy(Func<Publication, bool> sieve) => _listener.Sieve = sieve;
+    /// <summary>Lets the feed pass over this subscriber for the records that its rules by row hide.</summary>
+    public void Rest(object session, Func<TopicTable, Core.Permissions.RowTest?> ruleOf)
+    {
+        if (!IsUpToDate || _listener.Resting is not null || _interests.Count > MostResting) return;
+        var ruled = new RuledInterests(session, Feed.Broker.Space, [], []);
+        foreach (var interest in Interests)
+        {
+            var tables = ruled.Space.TablesOf(interest.Filter).Where(table => table.Database == Database).Select(table => (table.Name, Rule: ruleOf(table)))
+                .ToList();
+            if (tables.Exists(table => table.Rule is null)) continue;
+            ruled.Interests.Add(interest);
+            foreach (var (name, rule) in tables) ruled.Rules[name] = rule!;
+        }
+        if (ruled.Interests.Count > 0) Feed.Rest(_listener, ruled);
+    }
+
+    public void Rouse() => Feed.Rouse(_listener);
 
     public bool Follows(TopicFilter filter) => _interests.ContainsKey(filter.Text);
 

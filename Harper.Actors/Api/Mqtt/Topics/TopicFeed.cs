@@ -20,6 +20,7 @@ internal abstract class TopicFeed(MqttBroker broker, IDatabaseHandle database, T
     private readonly FilterTree<FeedInterest> _interests = new();
     private readonly TaskCompletionSource _ended = new();
     private LogPlace _place = start;
+    private RestingListeners? _resting;
 
     public MqttBroker Broker => broker;
 
@@ -66,12 +67,26 @@ internal abstract class TopicFeed(MqttBroker broker, IDatabaseHandle database, T
 
     public void Add(FeedInterest interest)
     {
+        Rouse(interest.Listener);
         lock (_gate) _interests.Add(interest.Filter, interest);
     }
 
     public void Remove(FeedInterest interest)
     {
+        Rouse(interest.Listener);
         lock (_gate) _interests.Remove(interest.Filter, interest);
+    }
+
+    /// <summary>Called when the subscriber has dealt with all that it has taken.</summary>
+    public void Rest(FeedListener listener, RuledInterests ruled)
+    {
+        lock (_gate)
+            if (listener.Waiting.Count == 0) (_resting ??= new(broker, _interests)).Add(listener, ruled);
+    }
+
+    public void Rouse(FeedListener listener)
+    {
+        lock (_gate) _resting?.Rouse(listener);
     }
 
     /// <summary>Hands a listener all that follows a position. False: the feed has passed that position.</summary>
@@ -100,7 +115,6 @@ internal abstract class TopicFeed(MqttBroker broker, IDatabaseHandle database, T
             var (after, stopped) = (listener.After, listener.StoppedAt);
             listener.Clear();
             if (stopped is null) listener.After = after;
-            listener.IsResting = into.Count == 0 && stopped is null;
             return (stopped ?? _place, stopped is null);
         }
     }
@@ -156,19 +170,20 @@ internal abstract class TopicFeed(MqttBroker broker, IDatabaseHandle database, T
     private void HandOut(LoggedTransaction transaction, List<FeedInterest> found, List<FeedListener> woken)
     {
         var space = broker.Space;
+        _resting?.Heed(space);
         for (var index = 0; index < transaction.Changes.Length; index++)
         {
             var change = transaction.Changes[index].Change;
             if (space.Find(Database.Name, change.Table) is not { } table || !Publication.IsTold(transaction, index)) continue;
             if (space.TopicOf(table, change.Key) is not { } topic) continue;
+            Publication? publication = null;
+            if (_resting?.AreIn(table) == true) _resting.RouseFor(publication = new(broker, table, topic, _place, transaction, index) { Feed = Name });
             found.Clear();
             _interests.Match(topic, found);
             if (found.Count == 0) continue;
-            var publication = new Publication(broker, table, topic, _place, transaction, index) { Feed = Name };
+            publication ??= new Publication(broker, table, topic, _place, transaction, index) { Feed = Name };
             foreach (var (listener, _) in found)
             {
-                if (listener.IsResting && listener.Sieve?.Invoke(publication) == false) continue;
-                listener.IsResting = false;
                 listener.Offer(publication);
                 if (!listener.IsWoken) woken.Add(listener);
                 listener.IsWoken = true;
@@ -199,11 +214,8 @@ internal sealed class FeedListener(Action wake)
 
     public bool IsWoken { get; set; }
 
-    /// <summary>The subscriber has dealt with all that it was handed, so its <see cref="Sieve"/> knows all records that it holds.</summary>
-    public bool IsResting { get; set; }
-
-    /// <summary>Whether a publication is worth waking the subscriber; null: each is.</summary>
-    public Func<Publication, bool>? Sieve { get; set; }
+    /// <summary>Null: all its filters are in the feed's tree.</summary>
+    public RuledInterests? Resting { get; set; }
 
     public List<Publication> Waiting { get; } = [];
 

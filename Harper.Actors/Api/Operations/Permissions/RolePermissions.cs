@@ -28,13 +28,15 @@ public sealed class RolePermissions(IDatabaseDirectory databases, IUserStore? us
         // As in the original, these tell every user that no role would help.
         if (!caller.SuperUser && entry.Name is "update" or "upsert" or "delete" or "drop_attribute" or "drop_table" or "drop_database" && call.Fields.Text("database") == "system")
             return new OperationError(403, DatabaseLookup.SystemIsInternal);
-        return caller.SuperUser ? null : entry.Access switch
+        var ofRole = caller.SuperUser ? null : entry.Access switch
         {
-            OperationAccess.SuperUser => (ListedOperations.Decide(caller.Role, entry.Name, call.Fields, TablesOf)
-                ?? ListedOperations.DecideForRows(entry.Name, call.Fields, RuledFor(caller)))?.ToError(),
+            OperationAccess.SuperUser => ListedOperations.Decide(caller.Role, entry.Name, call.Fields, TablesOf)?.ToError(),
             OperationAccess.User => _roles.Check(caller, entry.Demand!(call), (entry.Name, entry.Function)),
             _ => null,
         };
+        var passesNoSession = entry.Access == OperationAccess.SuperUser || entry.Name is "drop_table" or "drop_attribute" or "drop_database";
+        return ofRole is not null || !passesNoSession || caller.Rules is null ? ofRole
+            : ListedOperations.DecideForRows(entry.Name, call.Fields, RuledFor(caller))?.ToError();
     }
 
     /// <summary>Whether a user may call an operation at all. Work on data also needs the rights on its tables.</summary>

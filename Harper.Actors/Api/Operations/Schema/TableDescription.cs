@@ -40,7 +40,7 @@ internal static class TableDescription
     private static void Write(
         Utf8JsonWriter json, IDatabaseHandle database, IReadView view, TableDefinition table, RolePermission sight, RecordCounts counts, bool computed)
     {
-        var (statistics, hidesRows) = (database.Engine.Statistics, counts.HidesRows(view, table));
+        var (statistics, hidesRows) = (database.Engine.Statistics, counts.HidesRows(view));
         json.WriteStartObject();
         json.WriteString("schema", database.Name.Value);
         json.WriteString("name", table.Name.Value);

@@ -92,7 +92,8 @@ internal sealed class SpreadWrites(SpreadTables tables) : WritePolicy
 
     /// <summary>A routed table borrows whole rows for all its writes, on its own way.</summary>
     private static bool NeedsValues(LocalWrite write, WriteList writes, DatabaseCatalog catalog) =>
-        write.Mode != WriteMode.Publish && catalog.Find(write.Table) is { Residency: not null, IsRouted: false } table
+        RuledWrites.NeedsRow(write, writes.Rights?.ContainsKey(write.Table) == true)
+        && catalog.Find(write.Table) is { Residency: not null, IsRouted: false } table
 
         && (WriteNeeds.HasNeedOfValues(write, table) || writes.Rights?.ContainsKey(write.Table) == true);
 }

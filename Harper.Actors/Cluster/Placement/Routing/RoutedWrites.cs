@@ -77,7 +77,7 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
         var (tables, last) = (new List<TableDefinition>(1), default(TableName));
         foreach (ref readonly var write in request.Writes.AsSpan())
         {
-            if (write.Mode == WriteMode.Publish || write.Table == last) continue;
+            if (!RuledWrites.NeedsRow(write, request.RightsOn(write.Table) is not null) || write.Table == last) continue;
             if (catalog.Find(last = write.Table) is { IsRouted: true } table && !tables.Exists(known => known.Id == table.Id)) tables.Add(table);
         }
 
@@ -129,7 +129,7 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
         for (var i = 0; i < request.Writes.Length; i++)
         {
             ref readonly var write = ref request.Writes.ItemRef(i);
-            if (write.Table != table.Name || write.Mode == WriteMode.Publish || write.HasRandomKey) continue;
+            if (write.Table != table.Name || !RuledWrites.NeedsRow(write, request.RightsOn(write.Table) is not null) || write.HasRandomKey) continue;
             Add(write.Key, i);
             foreach (var other in new KeyName(write.Key, request.SentKeys?.GetValueOrDefault(i) ?? default).Others(keyType)) Add(other.Key, i);
         }

@@ -20,6 +20,9 @@ internal sealed class RuledView(IReadView whole, RuleBinding rules, Action tick)
 
     public double Now => whole.Now;
 
+    /// <summary>The view was asked about a table with a rule.</summary>
+    public bool HasMetRule { get; private set; }
+
     public bool HasBlobs => whole.HasBlobs;
 
     /// <summary>Null: the view shows every row of the table.</summary>
@@ -66,7 +69,12 @@ internal sealed class RuledView(IReadView whole, RuleBinding rules, Action tick)
 
     private static OperationError Refusal() => OperationError.Forbidden("This way of reading cannot apply a rule by row");
 
-    private RowTest? RuleOf(TableDefinition table) => rules.On(Catalog.Database, Catalog.Find(table.Name) ?? table)?.Shown;
+    private RowTest? RuleOf(TableDefinition table)
+    {
+        var rule = rules.On(Catalog.Database, Catalog.Find(table.Name) ?? table)?.Shown;
+        HasMetRule |= rule is not null;
+        return rule;
+    }
 
     private IRecordCursor Sifted(TableDefinition table, IRecordCursor records) => RuleOf(table) is { } rule ? new Cursor(records, rule, tick) : records;
 

@@ -38,6 +38,7 @@ internal static class LocalResolution
         {
             if (write.Mode == WriteMode.Publish)
             {
+                if (ruled?.RefuseMessage(write) is { } stranger) return stranger;
                 done.Add(ruled?.LeavesOut(write, followsWrite: done is [.., true]) != true);
                 if (done[^1]) changes.AddMessage(new Change(write.Table, write.Key, ChangeKind.Message, write.Value));
                 continue;

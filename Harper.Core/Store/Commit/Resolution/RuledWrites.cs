@@ -21,10 +21,19 @@ internal sealed class RuledWrites(CommitGroup group, CommitRequest.Local request
         if (!row.IsVisible(group.Now)) return RefuseUnknown(write);
         if (Read(row, out var record) is { } lacking) return lacking;
         isHidden = !rights.Read.Passes(record);
-        var changesRow = write.Mode is WriteMode.Put or WriteMode.Upsert or WriteMode.Patch
+        var changesRow = write.Mode is WriteMode.Put or WriteMode.Upsert or WriteMode.Patch or WriteMode.Publish
             || (!isHidden && write.Mode is WriteMode.Update or WriteMode.Delete);
         return changesRow && (isHidden || !rights.Write.Passes(record)) ? Refusal(row.Table, "record") : null;
     }
+
+    /// <summary>
+    /// Whether the writer needs the row of a write. A message needs it only under a rule, because its subscribers take it for news of that row.
+    /// </summary>
+    public static bool NeedsRow(in LocalWrite write, bool isRuled) =>
+        write.Mode != WriteMode.Publish || (isRuled && write.Key != Message.TableKey && !Message.Of(write.Value).IsNote);
+
+    public CommitResult.Rejected? RefuseMessage(in LocalWrite write) => NeedsRow(write, request.RightsOn(write.Table) is not null)
+        ? RefuseBefore(write, group.Find(group.State.Tables[write.Table], write.Key), out _) : null;
 
     /// <summary>Called when the changes are applied.</summary>
     public CommitResult.Rejected? RefuseAfter(TransactionChanges changes)

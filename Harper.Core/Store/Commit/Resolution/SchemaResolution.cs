@@ -60,6 +60,7 @@ internal static class SchemaResolution
     private static CommitResult.Rejected? Declare(CommitGroup group, TableSpec spec)
     {
         if (Invalid(spec) is { } invalid) return invalid;
+        spec = TableRules.WithRowsOfFile(group, spec);
         if (!group.State.Tables.TryGetValue(spec.Name, out var table))
         {
             TableChanges.MakeAnew(group, spec, declared: true);
@@ -90,6 +91,7 @@ internal static class SchemaResolution
     private static CommitResult.Rejected? Announce(CommitGroup group, TableSpec spec)
     {
         if (Invalid(spec) is { } invalid) return invalid;
+        spec = TableRules.TakeRowsOfPeer(group, spec);
         if (!group.State.Tables.TryGetValue(spec.Name, out var table))
         {
             if (!group.State.Dropped.TryGetValue(spec.Name, out var dropped)) TableChanges.Create(group, spec, declared: false);

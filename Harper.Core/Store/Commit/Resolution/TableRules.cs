@@ -1,3 +1,4 @@
+using Harper.Core.Permissions;
 using Harper.Core.Schema;
 
 namespace Harper.Core.Commit;
@@ -26,6 +27,24 @@ internal static class TableRules
     {
         Definition = table.Definition with { Ruled = Math.Max(group.NextVersion, Math.BitIncrement(table.Definition.Ruled)) },
     });
+
+    /// <summary>The declaration with the rule by row that holds after it.</summary>
+    public static TableSpec WithRowsOfFile(CommitGroup group, TableSpec spec)
+    {
+        var known = DeclaredRule.Of(group.State.Tables.GetValueOrDefault(spec.Name)?.Definition.NestedTypes);
+        return spec with { NestedTypes = known.AfterFile(DeclaredRule.Of(spec.NestedTypes), group.NextVersion).In(spec.NestedTypes) };
+    }
+
+    /// <summary>Takes a peer's rule by row, also for a table that is declared here. Returns the announcement with the rule that holds then.</summary>
+    public static TableSpec TakeRowsOfPeer(CommitGroup group, TableSpec announced)
+    {
+        var table = group.State.Tables.GetValueOrDefault(announced.Name);
+        var known = DeclaredRule.Of(table?.Definition.NestedTypes);
+        var next = known.AfterPeer(DeclaredRule.Of(announced.NestedTypes));
+        if (table is { Definition: var own } && next != known)
+            TableChanges.Become(group, table, table.Stored with { Definition = own with { NestedTypes = next.In(own.NestedTypes) } });
+        return announced with { NestedTypes = next.In(announced.NestedTypes) };
+    }
 
     /// <summary>Takes over a peer's newer rules. Its path is left out, because the classes that guard the path run only where they were deployed.</summary>
     public static void Follow(CommitGroup group, TableState table, TableSpec announced)

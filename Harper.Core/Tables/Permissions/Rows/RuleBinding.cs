@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Harper.Core.Identity;
 using Harper.Core.Json;
+using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Values;
 
@@ -22,11 +23,14 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
         user, role.Id, claims is { } given ? JsonObject.Create(given) : null,
         new JsonArray([.. role.Rows.Select(rule => new JsonArray(rule.Key.Database, rule.Key.Table, rule.Value.Json.GetRawText()))])).ToJsonString();
 
-    public static RuleBinding Parse(string text)
+    /// <summary>What is read will be kept for all callers, so a table with a rule is refused.</summary>
+    private bool IsShared { get; init; }
+
+    public static RuleBinding Parse(string text, bool isShared)
     {
         var parts = JsonElement.Parse(text);
         var rows = parts[3].EnumerateArray().ToFrozenDictionary(rule => ($"{rule[0]}", $"{rule[1]}"), rule => new TableRule(JsonElement.Parse($"{rule[2]}")));
-        return new(new RolePermission { Id = parts[1].GetString(), Rows = rows }, parts[0].GetString(), parts[2]);
+        return new(new RolePermission { Id = parts[1].GetString(), Rows = rows }, parts[0].GetString(), parts[2]) { IsShared = isShared };
     }
 
     public bool IsOf(RolePermission other, string? name) => ReferenceEquals(role, other) && user == name;
@@ -64,6 +68,8 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
     {
         var rules = new[] { role.Rows.GetValueOrDefault((database.Value, table.Name.Value)), TableRule.DeclaredIn(table.NestedTypes) }.OfType<TableRule>();
         var read = RowTest.Join(needsAll: true, rules.Select(rule => Bind(rule.Read, table)));
+        if (IsShared && read != RowTest.Always)
+            throw new OperationError(403, $"A cache without a rule would show rows of '{table.Name}' to all: give it one, or use transaction.withAllRows");
         var write = RowTest.Join(needsAll: true, rules.Select(rule => Bind(rule.Write, table)));
         return read == RowTest.Always && write == RowTest.Always ? null : new RowRights(read, write);
     }

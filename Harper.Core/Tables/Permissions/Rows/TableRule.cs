@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 
@@ -54,13 +53,6 @@ internal sealed class TableRule
         Catalogues.GetValue(catalog, static all => new(all.Tables.Values.Any(table => DeclaredIn(table.NestedTypes) is not null))).Value;
 
     public static bool AreSame(TableRule? one, TableRule? other) => one is null || other is null ? one == other : JsonElement.DeepEquals(one.Json, other.Json);
-
-    public TableSpec AddTo(TableSpec table)
-    {
-        var root = JsonNode.Parse(table.NestedTypes ?? """{"attributes":{},"types":{}}""")!;
-        root[Field] = JsonNode.Parse(Json.GetRawText());
-        return table with { NestedTypes = root.ToJsonString() };
-    }
 
     /// <summary>Null: the rule means something for a table with these attributes.</summary>
     /// <param name="isDeclared">False: the table gets its attributes from its records, so the rule may name one that is yet to come.</param>

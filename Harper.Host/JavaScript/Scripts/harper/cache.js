@@ -4,11 +4,13 @@ const { logger } = require('harper/logger');
 const { Resource } = require('harper/resource');
 const { Table, STORE } = require('harper/table');
 const { openTransaction, transact } = require('harper/transactions');
-const { currentContext, inContext, when } = require('harper/turns');
+const { currentAsker, currentContext, inContext, when } = require('harper/turns');
 const { encode, encodeAnswer, decode } = require('harper/values');
 const { setTimeout } = require('web/timers');
 
 const FOLLOW_AGAIN_MS = 5000;
+
+const isRuled = (store, forWrites = false) => currentAsker() !== undefined && host.isRuled(store.database, store.name, forWrites);
 
 class Cache {
 	#store;
@@ -21,10 +23,6 @@ class Cache {
 		if (this.#has('subscribe') && (source.subscribeOnThisThread?.(host.facts.isolate) ?? host.facts.isolate === 0)) this.#follow();
 	}
 
-	get #isRuled() {
-		return host.isRuled(this.#store.database, this.#store.name);
-	}
-
 	#has(method) {
 		const source = this.#source;
 		if (source[method] !== Resource[method]) return typeof source[method] === 'function';
@@ -33,6 +31,9 @@ class Cache {
 	}
 
 	read(context, id, isTarget) {
+		const hasRule = isRuled(this.#store);
+		if (!hasRule && this.#source[STORE] && isRuled(this.#source[STORE]))
+			throw new HarperError(403, `${this.#store.name} has no rule for its rows, but its source has: give it the same`);
 		return when(this.#store.read(context, id, { isTarget }), (entry) => {
 			if (context?.cache === this || !this.#has('get')) return entry;
 			const wishes = (isTarget && context.headers.get('cache-control')) || '';
@@ -42,12 +43,14 @@ class Cache {
 			}
 			if (context?.onlyIfCached || wishes.includes('only-if-cached')) throw new HarperError(504, 'Entry is not cached');
 			if (isTarget) context.responseHeaders.append('server-timing', 'miss');
-			// All callers share the copy, so it is made without the rules by row of the first, and each reads it under its own.
-			const loading = inContext(currentContext(), () => this.#loadOnce(id, entry, context, wishes.includes('no-store')), null);
+			// All callers share the copy. Each reads it under the cache's own rule; without one, the source may read no table that has a rule.
+			const asker = hasRule || !currentAsker() ? null : `!${currentAsker()}`;
+			const loading = inContext(currentContext(), () => this.#loadOnce(id, entry, context, !hasRule && wishes.includes('no-store')), asker);
 			return loading.then(async ({ text, isStored }) => {
 				openTransaction(context)?.resetReadSnapshot();
 				const stored = isStored && (await this.#store.read(context, id, { isTarget }));
-				if (!stored && this.#isRuled) return undefined;
+				if (hasRule && text && !isStored) throw new HarperError(403, `The rule of ${this.#store.name} judges only records that are stored`);
+				if (hasRule && !stored) return undefined;
 				return text && { ...(stored || { record: decode(text)[0], version: Date.now(), text }), isFromSource: true };
 			}, (error) => (entry && wishes.includes('stale-if-error') ? entry : Promise.reject(error)));
 		});
@@ -98,7 +101,8 @@ class Cache {
 		if (context?.cache === this) return undefined;
 		this.#outdate(id);
 		if (!method || !this.#has(method)) return undefined;
-		if (this.#isRuled) throw new HarperError(403, `The source of ${this.#store.name} would take the write before the rule for its rows is judged`);
+		if (isRuled(this.#store, true))
+			throw new HarperError(403, `The source of ${this.#store.name} would take the write before the rule for its rows is judged`);
 		const passed = { cache: this, requestContext: context, transaction: openTransaction(context) };
 		return method === 'delete' ? this.#source.delete(id, passed) : this.#source[method](id, record, passed);
 	}

@@ -103,8 +103,8 @@ async function request(id, path, text, username, isSuperUser, body, asker) {
 	isFirst = false;
 	const head = text.split('\n');
 	const context = new RequestContext(path, head, username, isSuperUser);
-	const transaction = new Transaction(context, id);
 	const call = beginCall(id, `${context.method} /${path}`, context, asker);
+	const transaction = new Transaction(context, id);
 	const undo = () => {
 		transaction.fail();
 		close(id);

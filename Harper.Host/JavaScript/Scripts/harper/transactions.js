@@ -1,6 +1,6 @@
 // Transactions. That of a request has the number of its call, and the host commits it with the reply; all others have negative numbers.
 const { HarperError } = require('harper/errors');
-const { currentContext, currentScope, inContext, when } = require('harper/turns');
+const { currentAsker, currentContext, currentScope, inContext, when } = require('harper/turns');
 
 let lastId = 0;
 const unfinished = new Set();
@@ -28,6 +28,9 @@ class Transaction {
 	#hasPlainWrites = false;
 	open = true;
 	failed = false;
+
+	/** The host holds a transaction to the rules by row of one asker, so code that works for another does not join it. */
+	asker = currentAsker();
 	/** Set by checked.js, whose commit depends on what was read. */
 	commitChecked;
 
@@ -99,7 +102,8 @@ class Transaction {
 			this.#tellWishes();
 			const id = this.id;
 			this.id = --lastId;
-			return when(host.commit(id, this.id, this.#replicateTo), () => this.resetReadSnapshot());
+			return when(inContext(this.#context, () => host.commit(id, this.id, this.#replicateTo), this.asker ?? null),
+				() => this.resetReadSnapshot());
 		})));
 	}
 
@@ -107,7 +111,7 @@ class Transaction {
 	abort() {
 		const watched = this.#watched;
 		[this.#watched, this.#wishes, this.#hasPlainWrites] = [undefined, undefined, false];
-		host.abort(this.id, this.open);
+		inContext(this.#context, () => host.abort(this.id, this.open), this.asker ?? null);
 		if (!this.open || !watched) return;
 		for (const { reset } of [...watched.values()].flat()) reset();
 		this.#watched = watched;
@@ -154,6 +158,8 @@ class Observed extends Promise {
 	}
 }
 
+const mayJoin = (transaction) => transaction?.open && transaction.asker === currentAsker();
+
 const rolledBack = () => new HarperError(500, 'The transaction has failed and was rolled back: use transaction(callback) to write outside of it');
 
 /** The context that a call names by an instance, a transaction or an object of options; otherwise that of the running request. */
@@ -168,15 +174,15 @@ function contextOf(given) {
 /** Within transaction.checked, a call that names the request's context would otherwise go unnoticed. */
 function checkedTransaction() {
 	const current = currentContext()?.transaction;
-	return current?.commitChecked && current.open ? current : undefined;
+	return current?.commitChecked && mayJoin(current) ? current : undefined;
 }
 
 function openTransaction(context) {
 	const checked = checkedTransaction();
 	if (checked) return checked;
-	if (context?.transaction?.open) return context.transaction;
+	if (mayJoin(context?.transaction)) return context.transaction;
 	const current = currentContext()?.transaction;
-	return current?.open ? current : undefined;
+	return mayJoin(current) ? current : undefined;
 }
 
 function transact(context, action) {

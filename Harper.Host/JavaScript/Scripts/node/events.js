@@ -1,5 +1,6 @@
 // node:events. EventEmitter is a function, because older packages call it without `new`.
 const check = require('checks');
+const { currentScope, inContext } = require('harper/turns');
 
 const LISTENERS = Symbol('listeners');
 const all = (emitter) => (Object.hasOwn(emitter, LISTENERS) ? emitter[LISTENERS] : (emitter[LISTENERS] = new Map()));
@@ -7,10 +8,20 @@ const keyOf = (name) => (typeof name === 'symbol' ? name : String(name));
 const listOf = (emitter, name) => all(emitter).get(keyOf(name)) ?? [];
 const unwrapped = (listener) => listener.listener ?? listener;
 
+/** A listener has the rules by row of the caller for whom it was added, whoever emits. */
+function forAsker(listener) {
+	const { context, asker } = currentScope() ?? {};
+	if (!asker) return listener;
+	function bound(...values) {
+		return inContext(context, () => listener.apply(this, values), asker);
+	}
+	return Object.assign(bound, { listener: unwrapped(listener), added: listener });
+}
+
 function add(emitter, name, listener, at) {
 	check.typed(listener, 'listener', 'function');
 	if (all(emitter).has('newListener')) emitter.emit('newListener', name, unwrapped(listener));
-	all(emitter).set(keyOf(name), listOf(emitter, name).toSpliced(at, 0, listener));
+	all(emitter).set(keyOf(name), listOf(emitter, name).toSpliced(at, 0, forAsker(listener)));
 	return emitter;
 }
 
@@ -40,7 +51,7 @@ Object.assign(EventEmitter.prototype, {
 	off(name, listener) {
 		check.typed(listener, 'listener', 'function');
 		const listeners = listOf(this, name);
-		const at = listeners.findLastIndex((known) => known === listener || known.listener === listener);
+		const at = listeners.findLastIndex((known) => known === listener || known.listener === listener || known.added === listener);
 		if (at < 0) return this;
 		if (listeners.length === 1) all(this).delete(keyOf(name));
 		else all(this).set(keyOf(name), listeners.toSpliced(at, 1));

@@ -51,7 +51,10 @@ internal sealed class RecordCounts(bool isExact, Caller reader, Dictionary<(Data
         }
     }
 
-    public bool HidesRows(IReadView view, TableDefinition table) => reader.Rules?.On(view.Catalog.Database, table)?.Shown is not null;
+    /// <summary>The sizes of a description are those of the whole database, or shares of them.</summary>
+    public bool HidesRows(IReadView view) => reader.Rules?.MayLimit(view.Catalog) == true && view.Catalog.Tables.Values.Any(table => HidesRows(view, table));
+
+    private bool HidesRows(IReadView view, TableDefinition table) => reader.Rules?.On(view.Catalog.Database, table)?.Shown is not null;
 
     public long Of(IReadView view, TableDefinition table) =>
         routed.TryGetValue((view.Catalog.Database, table.Name), out var asked) ? asked.Count : HidesRows(view, table) ? 0 : view.Count(table, isExact);
