@@ -3,7 +3,7 @@ using Harper.Tests.Components;
 using Harper.Tests.Support;
 using Xunit;
 
-namespace Harper.Tests.Rows;
+namespace Harper.Tests.RowRules;
 
 /// <summary>Two nodes on which Ann and Bob have only their own rows: of <c>Doc</c> by their role, and of the other tables by the schema.</summary>
 [CollectionDefinition(nameof(RuledShop))]

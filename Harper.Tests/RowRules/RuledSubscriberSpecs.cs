@@ -5,7 +5,7 @@ using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Mqtt.MqttProbe;
 
-namespace Harper.Tests.Rows;
+namespace Harper.Tests.RowRules;
 
 /// <summary>A row that leaves a rule is a delete for those who had seen it, and nothing for others.</summary>
 [Collection(nameof(RuledShop))]

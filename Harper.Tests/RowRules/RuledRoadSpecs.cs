@@ -6,7 +6,7 @@ using Harper.Tests.Releases;
 using Harper.Tests.Support;
 using Xunit;
 
-namespace Harper.Tests.Rows;
+namespace Harper.Tests.RowRules;
 
 /// <summary>The roads and sizes that the model does not reach.</summary>
 [Collection(nameof(RuledShop))]

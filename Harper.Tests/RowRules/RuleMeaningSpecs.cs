@@ -9,7 +9,7 @@ using Harper.Core.Storage.Layout;
 using Harper.Core.Values;
 using Xunit;
 
-namespace Harper.Tests.Rows;
+namespace Harper.Tests.RowRules;
 
 public sealed class RuleMeaningSpecs
 {
