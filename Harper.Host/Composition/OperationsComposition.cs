@@ -61,7 +61,7 @@ internal static class OperationsComposition
         };
         OperationCatalog? composed = null;
         var parts = new UserParts(users, new UserChanges(), tokens, sessions, name => composed!.Has(name));
-        resumable = new ResumableJobs(node.Running.Jobs, Path.Combine(RootFolder.KeysOf(config), "jobs"));
+        resumable = new ResumableJobs(node.Running.Jobs, Path.Combine(RootFolder.KeysOf(config), "jobs")) { Users = users };
         var sql = new SqlSettings(settings, RootFolder.SpoolOf(config), new PlaneShapes(), TimeProvider.System);
         var exporting = data.With(settings with { ReadDeadline = LongestExport });
         var exported = new OperationCatalog([new SearchOperations(exporting), new SqlOperation(exporting, sql)]);

@@ -2,6 +2,7 @@ using System.Text.Json;
 using GraphQLParser.AST;
 using Harper.Core.Permissions;
 using Harper.Core.Schema;
+using Harper.Host.Configuration;
 
 namespace Harper.Host.Schema;
 
@@ -20,4 +21,19 @@ internal static class GraphQlRows
         table = table with { Spec = table.Spec with { NestedTypes = new DeclaredRule(rule, 0, IsOfPeer: false).In(table.Spec.NestedTypes) } };
         return rule.ProblemWith(table.Spec.Attributes, isDeclared: true);
     }
+
+    /// <summary>The directives that were meant as a rule, but are misspelt or stand where none has an effect.</summary>
+    public static IEnumerable<GraphQLDirective> Strays(GraphQLDocument document) =>
+        from definition in document.Definitions
+        from node in FieldsOf(definition).Prepend(definition).OfType<IHasDirectivesNode>()
+        from directive in node.Directives?.Items ?? []
+        where LooksLikeRule(directive)
+        where directive.Name.StringValue != TableRule.Field || node is not GraphQLObjectTypeDefinition || !GraphQlDirectives.Has(node, "table")
+        select directive;
+
+    /// <summary>A second edit would reach <c>@roles</c>, which files have for other tools.</summary>
+    private static bool LooksLikeRule(GraphQLDirective directive) => NearestName.Distance(directive.Name.StringValue, TableRule.Field) <= 1
+        && (directive.Arguments?.Items ?? []).Exists(argument => argument.Name.StringValue.ToUpperInvariant() is "READ" or "WRITE");
+
+    private static IEnumerable<ASTNode> FieldsOf(ASTNode definition) => (definition as IHasFieldsDefinitionNode)?.Fields?.Items ?? [];
 }

@@ -29,9 +29,12 @@ public sealed class GraphQlSchemaReader : IGraphQlSchemaReader
         {
             return Refused(error.Location.Line, $"line {error.Location.Line}, column {error.Location.Column}: {error.Description}{Hint(error.Description)}");
         }
+        int LineOf(GraphQLLocation at) => text.AsSpan(0, Math.Min(at.Start, text.Length)).Count('\n') + 1;
+        if (GraphQlRows.Strays(document).FirstOrDefault() is { } stray)
+            return Refused(LineOf(stray.Location), $"@{stray.Name.StringValue} would protect no rows here: write @rows on the type, beside @table");
         var tables = new List<DeclaredTable>();
         var found = new List<SchemaProblem>();
-        void Found(GraphQLLocation at, string problem) => found.Add(new SchemaProblem(text.AsSpan(0, Math.Min(at.Start, text.Length)).Count('\n') + 1, problem));
+        void Found(GraphQLLocation at, string problem) => found.Add(new SchemaProblem(LineOf(at), problem));
         var problems = new List<string>();
         foreach (var type in document.Definitions.OfType<GraphQLObjectTypeDefinition>())
         {
@@ -40,10 +43,11 @@ public sealed class GraphQlSchemaReader : IGraphQlSchemaReader
             {
                 // A slip must not open a table that was meant to have a rule.
                 if (GraphQlRows.AddTo(ref declared, type) is { } fault)
-                    return Refused(text.AsSpan(0, type.Location.Start).Count('\n') + 1, $"type {type.Name.StringValue}: @rows: {fault}");
-                if (tables.Exists(other => other.Database == declared.Database && other.Spec.Name == declared.Spec.Name))
-                    problems.Add($"type {type.Name.StringValue}: table '{declared.Database}.{declared.Spec.Name}' is declared twice");
-                else tables.Add(declared);
+                    return Refused(LineOf(type.Location), $"type {type.Name.StringValue}: @rows: {fault}");
+                var twice = $"type {type.Name.StringValue}: table '{declared.Database}.{declared.Spec.Name}' is declared twice";
+                if (!tables.Exists(other => other.Database == declared.Database && other.Spec.Name == declared.Spec.Name)) tables.Add(declared);
+                else if (GraphQlDirectives.Has(type, "rows")) return Refused(LineOf(type.Location), $"{twice}, so this @rows has no effect: keep one type");
+                else problems.Add(twice);
             }
             foreach (var problem in problems) Found(type.Location, problem);
             problems.Clear();

@@ -33,6 +33,10 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
                 return await Get();
             }
         }
+        [Resource] public class Mine(ITable<Cat> cats, ResourceCall call)
+        {
+            public async Task<string> Get() => $"{call.Claims?.GetProperty("lives")} {await cats.CountAsync()}";
+        }
         """;
 
     private static readonly string Page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "guides", "applications.md"));
@@ -122,7 +126,8 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
     public async Task A_class_should_get_its_arguments_and_rights_finish_its_requests_and_leave_memory_when_it_is_replaced()
     {
         var app = Application.InCSharp(Probe).With("config.yaml", "dotnetResource: {files: bin/*.dll}\nloadEnv: {files: [.env.local, .env]}\nroles: {files: roles.yaml}")
-            .With(".env", "WORD=one").With("roles.yaml", "guest: {super_user: false}").With("s.graphql", "type Cat @table { id: ID @primaryKey lives: Int }");
+            .With(".env", "WORD=one").With("roles.yaml", "guest: {super_user: false}\nvet: {data: {Cat: {read: true, insert: true, update: true}}}")
+            .With("s.graphql", """type Cat @table @rows(read: "lives = $claims.lives") { id: ID @primaryKey lives: Int }""");
         await _node.DoAsync(app.Deployment("probe"));
         await _node.DoAsync(new { operation = "add_user", role = "guest", username = "guest", password = SecuredNode.Password, active = true });
         foreach (var (method, path, body, user, answer) in ((string, string, string?, string?, string)[])
@@ -136,6 +141,7 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
         ])
             Assert.StartsWith(answer, await _node.AskAsync(path, method, body, user));
 
+        await KeepsTheRuleUnlessItIsSuperUserAsync();
         var library = (WeakReference)AppContext.GetData("probe")!;
         AppContext.SetData("probe", new Func<Task>(() => _node.DoAsync(app.With(".env.local", "WORD=two").Deployment("probe"))));
         Assert.Equal("202 \"one admin 1\"", await _node.AskAsync("/Open", "POST"));
@@ -147,6 +153,18 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
             GC.Collect();
             return !library.IsAlive;
         }, "the first version is unloaded");
+    }
+
+    private async Task KeepsTheRuleUnlessItIsSuperUserAsync()
+    {
+        var key = (await _node.DoAsync(new { operation = "create_api_key", name = "vet", role = "vet", claims = new { lives = 7 } }))["key"];
+        foreach (var (path, body, answer) in ((string, string?, string)[])
+        [
+            ("/my/cats/kit", """{"id":"x","lives":7}""", "^204"), ("/my/cats/tom", """{"id":"x","lives":7}""", "^403"), ("/my/cats/tom", null, "^404"),
+            ("/my/cats/?least=0", null, """^200 .{"id":"kit","lives":7}.$"""), ("/Mine", null, "^200 \"7 1\""), ("/Open", null, "^202 .*vet 2\""),
+        ])
+            Assert.Matches(answer, await _node.AskAsync(path, body is null ? "GET" : "PUT", body, user: null, headers: ("Authorization", $"Bearer {key}")));
+        await _node.DoAsync(new { operation = "sql", sql = "DELETE FROM data.Cat WHERE id = 'kit'" });
     }
 
     [GeneratedRegex(@"^\| `([A-Z]+) (/\S+)` \| (?:`(.+?)` )?\| `(.+)` \|$", RegexOptions.Multiline)]

@@ -20,6 +20,9 @@ public interface IJobs
     internal Task<string> StartAsync(string? id, string type, string? user, Func<IJobProgress, CancellationToken, Task<string>> work, Func<Task> dropped) =>
         id is null ? StartAsync(type, user, work) : ResumeAsync(id, type, user, work);
 
+    /// <summary>Starts the jobs of one token (<see cref="TokenOwners"/>).</summary>
+    internal IJobs Of(string? owner) => this;
+
     /// <summary>Cancels a job for good, and waits a moment for its end. The job's row tells what became of it.</summary>
     internal Task CancelAsync(string id, string by) => Task.CompletedTask;
 }

@@ -35,7 +35,7 @@ public sealed class JobMemory
         File.Move(beside, StatePath, overwrite: true);
     }
 
-    internal static JobMemory Create(string folder, string type, string? user, OperationFields call)
+    internal static JobMemory Create(string folder, string type, string? user, string? rules, OperationFields call)
     {
         if (OperatingSystem.IsWindows()) Directory.CreateDirectory(folder);
         else Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
@@ -45,6 +45,7 @@ public sealed class JobMemory
             json.WriteStartObject();
             json.WriteString("type", type);
             json.WriteString("user", user);
+            json.WriteString("rules", rules);
             json.WritePropertyName("call");
             call.WriteTo(json);
             json.WriteEndObject();
@@ -55,12 +56,14 @@ public sealed class JobMemory
     }
 
     /// <summary>Null: the folder holds no call, so its job cannot be resumed.</summary>
-    internal static (JobMemory Memory, string Type, string? User, OperationFields Call)? Open(string folder)
+    internal static (JobMemory Memory, string Type, string? User, string? Rules, OperationFields Call)? Open(string folder)
     {
         if (!File.Exists(CallPath(folder))) return null;
         using var json = JsonDocument.Parse(File.ReadAllBytes(CallPath(folder)));
         var call = OperationFields.ParseObject(JsonSerializer.SerializeToUtf8Bytes(json.RootElement.GetProperty("call")));
-        return (new JobMemory(folder, isResumed: true), json.RootElement.GetProperty("type").GetString()!, json.RootElement.GetProperty("user").GetString(), call);
+        return (new JobMemory(folder, isResumed: true), Text("type")!, Text("user"), Text("rules"), call);
+
+        string? Text(string name) => json.RootElement.TryGetProperty(name, out var text) ? text.GetString() : null;
     }
 
     internal void Forget()

@@ -15,6 +15,9 @@ internal static class JobProtocol
 
         /// <summary>Runs in place of the work if the job is cancelled before that begins.</summary>
         public Func<Task>? Dropped { get; init; }
+
+        /// <inheritdoc cref="JobRow.Owner"/>
+        public string? Owner { get; init; }
     }
 
     /// <summary>To JobsActor, which passes it on to the job: end for good. <c>Ended</c> completes when no such job runs or waits.</summary>

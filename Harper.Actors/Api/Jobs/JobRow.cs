@@ -19,6 +19,9 @@ public sealed record JobRow(
     /// <summary>The user who cancelled the job; null: nobody did.</summary>
     internal string? CancelledBy { get; init; }
 
+    /// <inheritdoc cref="TokenOwners.Of"/>
+    internal string? Owner { get; init; }
+
     /// <summary>The row of a job that ends before its work does.</summary>
     /// <param name="message">Why, unless the job was cancelled.</param>
     internal JobRow CutOff(double now, string message) =>

@@ -4,7 +4,7 @@ using Harper.Core.Operations;
 namespace Harper.Actors.Jobs;
 
 /// <summary>Starts jobs for callers outside of the actor system.</summary>
-internal sealed class JobStarter(ActorSelection jobs) : IJobs
+internal sealed class JobStarter(ActorSelection jobs, string? tokenOwner = null) : IJobs
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
@@ -18,6 +18,8 @@ internal sealed class JobStarter(ActorSelection jobs) : IJobs
     Task<string> IJobs.StartAsync(string? id, string type, string? user, Func<IJobProgress, CancellationToken, Task<string>> work, Func<Task> dropped) =>
         StartAsync(id, type, user, work, dropped);
 
+    IJobs IJobs.Of(string? owner) => new JobStarter(jobs, owner);
+
     async Task IJobs.CancelAsync(string id, string by)
     {
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -28,7 +30,7 @@ internal sealed class JobStarter(ActorSelection jobs) : IJobs
     private async Task<string> StartAsync(string? id, string type, string? user, Func<IJobProgress, CancellationToken, Task<string>> work, Func<Task>? dropped)
     {
         var started = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        jobs.Tell(new JobProtocol.Start(type, user, work, started) { Id = id, Dropped = dropped });
+        jobs.Tell(new JobProtocol.Start(type, user, work, started) { Id = id, Dropped = dropped, Owner = tokenOwner });
         try
         {
             return await started.Task.WaitAsync(Deadline).ConfigureAwait(false);

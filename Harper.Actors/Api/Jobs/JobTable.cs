@@ -33,6 +33,7 @@ public sealed class JobTable(IDatabaseHandle system)
         if (row.EndTime is { } ended) builder.SetNumber("end_datetime", ended);
         if (row.Message is not null) builder.SetText("message", row.Message);
         if (row.CancelledBy is not null) builder.SetText("cancelled_by", row.CancelledBy);
+        if (row.Owner is not null) builder.SetText("__owner", row.Owner);
         if (!row.Result.IsEmpty) builder.Set("result", ValueOf(row.Result));
         var record = builder.Build();
         var write = new LocalWrite(Name, KeyCodec.FromText(row.Id), WriteMode.Put, record);
@@ -83,6 +84,7 @@ public sealed class JobTable(IDatabaseHandle system)
             times.TryGetValue("start_datetime", out var started) ? started : null, null, texts.GetValueOrDefault("message"))
         {
             CancelledBy = texts.GetValueOrDefault("cancelled_by"),
+            Owner = texts.GetValueOrDefault("__owner"),
         };
     }
 }

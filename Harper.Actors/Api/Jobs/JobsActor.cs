@@ -94,10 +94,12 @@ internal sealed class JobsActor : DescribedActor, IWithTimers
 
     private void Begin(JobProtocol.Start job)
     {
+        var earlier = job.Id is null ? null : _table.Find(job.Id);
         var row = new JobRow(job.Id ?? Guid.NewGuid().ToString(), job.Type, job.User, JobStatus.Created, _services.Clock.NowMs)
         {
             // The node may have ended before a cancelled job had removed what resumes it.
-            CancelledBy = job.Id is null ? null : _table.Find(job.Id)?.CancelledBy,
+            CancelledBy = earlier?.CancelledBy,
+            Owner = job.Owner ?? earlier?.Owner,
         };
         // Clients of the original poll only while a job is in progress, so a job that need not wait is that from its first row on.
         var hasPlace = _alive.Count == _running.Count && _alive.Count < _settings.MaxRunning;

@@ -1,5 +1,7 @@
 using Harper.Actors.Operations;
+using Harper.Actors.Users;
 using Harper.Core.Operations;
+using Harper.Core.Permissions;
 
 namespace Harper.Actors.Jobs;
 
@@ -15,6 +17,9 @@ public sealed class ResumableJobs(IJobs jobs, string folder)
     /// <summary>The work of one operation's jobs.</summary>
     public delegate Task<string> JobWork(OperationCall call, JobMemory memory, IJobProgress progress, CancellationToken stopping);
 
+    /// <summary>Null: a resumed job has the rules that its role had when it began.</summary>
+    internal IUserStore? Users { get; init; }
+
     public void Add(string operation, JobWork work) => _works.Add(operation, work);
 
     public async ValueTask<OperationAnswer> StartAsync(OperationCall call)
@@ -22,11 +27,12 @@ public sealed class ResumableJobs(IJobs jobs, string folder)
         // The call is stored in a folder named after the job's id, which exists only once the job has started. So the work waits until the call is stored.
         var remembered = new TaskCompletionSource<JobMemory>(TaskCreationOptions.RunContinuationsAsynchronously);
         string? id = null;
-        var answer = await OperationAnswer.AsJobAsync(new Named(jobs, given => id = given, ForgetAsync), call, async (progress, stopping) =>
+        var named = new Named(jobs.Of(TokenOwners.Of(call.Caller)), given => id = given, ForgetAsync);
+        var answer = await OperationAnswer.AsJobAsync(named, call, async (progress, stopping) =>
             await RunAsync(call, await remembered.Task.ConfigureAwait(false), progress, stopping).ConfigureAwait(false)).ConfigureAwait(false);
         try
         {
-            remembered.SetResult(JobMemory.Create(Path.Combine(folder, id!), call.Operation, call.Caller.User, call.Fields));
+            remembered.SetResult(JobMemory.Create(Path.Combine(folder, id!), call.Operation, call.Caller.User, call.Caller.Rules?.Text, call.Fields));
         }
         catch (Exception failure)
         {
@@ -49,12 +55,23 @@ public sealed class ResumableJobs(IJobs jobs, string folder)
                 continue;
             }
             found.Memory.Remember(found.Memory.Progress with { Starts = found.Memory.Progress.Starts + 1 });
-            // Only super_users start such jobs.
-            var call = new OperationCall(found.Type, found.Call, new Caller(found.User, SuperUser: true), CallOrigin.Job);
+            // The caller's rights were checked when the job began, but a rule by row may have come since.
+            var caller = new Caller(found.User, SuperUser: true).HeldTo(RulesNow(found.User, found.Rules));
+            var call = new OperationCall(found.Type, found.Call, caller, CallOrigin.Job);
             await jobs.StartAsync(
                 Path.GetFileName(path), found.Type, found.User, (progress, stopping) => RunAsync(call, found.Memory, progress, stopping),
                 () => Task.Run(found.Memory.Forget)).ConfigureAwait(false);
         }
+    }
+
+    /// <param name="stored">Null: a super_user began the job, or an earlier release stored it.</param>
+    private RuleBinding? RulesNow(string? user, string? stored)
+    {
+        var before = stored is null ? null : RuleBinding.Parse(stored, isShared: false);
+        var role = Limited(user is null ? null : Users?.Find(user)?.Role) ?? Limited(before?.RoleId);
+        return role is null ? before : before?.Under(role) ?? new RuleBinding(role, user, null);
+
+        RolePermission? Limited(string? id) => id is not null && Users?.FindRole(id) is { IsSuperUser: false } found ? found.Allows : null;
     }
 
     private async Task<string> RunAsync(OperationCall call, JobMemory memory, IJobProgress progress, CancellationToken stopping)

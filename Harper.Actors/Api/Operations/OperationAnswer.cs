@@ -60,7 +60,7 @@ public sealed record OperationAnswer(int Status, Action<Utf8JsonWriter> Write)
     /// <summary>Continues the operation as a job of the same name, and answers with the job's id (R-JOB-01).</summary>
     public static async Task<OperationAnswer> AsJobAsync(IJobs jobs, OperationCall call, Func<IJobProgress, CancellationToken, Task<string>> work)
     {
-        var job = await jobs.StartAsync(call.Operation, call.Caller.User, work).ConfigureAwait(false);
+        var job = await jobs.Of(TokenOwners.Of(call.Caller)).StartAsync(call.Operation, call.Caller.User, work).ConfigureAwait(false);
         return new OperationAnswer(200, writer =>
         {
             writer.WriteStartObject();

@@ -13,7 +13,7 @@ public static class SecretAttributes
         "hdb_user" => attribute is "password" or "refresh_token",
         "hdb_nodes" => attribute is "authorization",
         "hdb_certificate" => attribute is "private_key",
-        "hdb_job" => attribute is "request",
+        "hdb_job" => attribute is "request" or "__owner",
         "hdb_shared_account" => attribute is "changes",
         _ => false,
     };

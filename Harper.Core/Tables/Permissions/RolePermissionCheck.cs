@@ -17,6 +17,9 @@ public sealed class RolePermissionCheck(Func<string, DatabaseCatalog?> find, Fun
     private readonly List<string> _main = [];
     private readonly Dictionary<string, List<string>> _tables = new(StringComparer.Ordinal);
 
+    /// <summary>What <see cref="Check"/> has found, for a reader who is shown only a message.</summary>
+    internal IEnumerable<string> Causes => _main.Concat(_tables.SelectMany(table => table.Value.Select(problem => $"{table.Key}: {problem}")));
+
     /// <param name="name">The field that names the role: <c>role</c> when it is made, <c>id</c> when it is changed.</param>
     /// <exception cref="OperationError">400, with <c>main_permissions</c> and <c>schema_permissions</c>.</exception>
     public void Check(OperationFields fields, string name)

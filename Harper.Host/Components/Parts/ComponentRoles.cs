@@ -41,14 +41,15 @@ internal sealed class ComponentRoles(IUserStore users, IDatabaseDirectory databa
 
     private void Check(UserRole role, string place)
     {
+        var check = new RolePermissionCheck(name => databases.Find(new DatabaseName(name))?.Engine.Catalog, isOperation);
         try
         {
             var fields = OperationFields.ParseObject(JsonSerializer.SerializeToUtf8Bytes(new { role = role.Name, permission = role.Permission }));
-            new RolePermissionCheck(name => databases.Find(new DatabaseName(name))?.Engine.Catalog, isOperation).Check(fields, "role");
+            check.Check(fields, "role");
         }
         catch (OperationError error)
         {
-            throw new OperationError(400, $"{place}: {error.Message}") { Details = error.Details };
+            throw new OperationError(400, string.Join("; ", [$"{place}: {error.Message}", .. check.Causes])) { Details = error.Details };
         }
     }
 

@@ -83,7 +83,7 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
     public IEnumerable<string> Alarms() => databases.All.SelectMany(database => database.Engine.Catalog.Tables.Values)
         .Where(table => table.Replicate != false && TableRule.DeclaredIn(table.NestedTypes) is not null).Select(table => Unkept(table.Name)).OfType<string>();
 
-    /// <summary>Gives the tables the rules of a version. Returns warnings about stored records that do not follow them.</summary>
+    /// <summary>Gives the tables the rules of a version. Returns warnings about stored records that do not follow them, and about a lost rule by row.</summary>
     public async Task<List<string>> AlterAsync(string component, IReadOnlyList<DeclaredTable> tables)
     {
         var all = tables.Concat(Running.Where(other => other.Component != component).Select(other => other.Table)).ToLookup(table => (table.Database, table.Spec.Name));
@@ -97,6 +97,9 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
             if (before is null || databases.Find(table.Database) is not { } database) continue;
             using var view = database.OpenView();
             if (view.Catalog.Find(table.Spec.Name) is { } after) warnings.AddRange(SchemaFit.Review(view, before, after));
+            if (DeclaredRule.Of(before.NestedTypes) is { Rule: not null, IsOfPeer: false } && TableRule.DeclaredIn(table.Spec.NestedTypes) is null)
+                warnings.Add($"this version takes @rows away from {table.Database}.{table.Spec.Name}: every role with rights on the table now has all its "
+                    + "rows, unless the role or the schema file of another node has a rule");
         }
         return warnings;
     }

@@ -31,6 +31,9 @@ internal sealed class Upload
 
     public string? User { get; }
 
+    /// <inheritdoc cref="Actors.Jobs.TokenOwners.Of"/>
+    public string? Owner { get; init; }
+
     public string Name { get; }
 
     public long Size { get; private set; }

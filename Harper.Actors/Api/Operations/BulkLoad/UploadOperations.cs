@@ -46,8 +46,11 @@ internal sealed class UploadOperations(Uploads uploads, IWorkbooks workbooks, IC
         var check = new FieldCheck(call.Fields);
         var id = check.Required("upload_id");
         check.Throw();
-        return uploads.Require(id, call.Caller.User);
+        return Require(id, call.Caller);
     }
+
+    private Upload Require(string id, Caller caller) =>
+        uploads.Require(id, caller.User) is var upload && TokenOwners.Admits(upload.Owner, caller, databases) ? upload : throw Upload.Gone();
 
     private async ValueTask<OperationAnswer> UploadAsync(OperationCall call, CancellationToken cancellation)
     {
@@ -57,7 +60,7 @@ internal sealed class UploadOperations(Uploads uploads, IWorkbooks workbooks, IC
         if (offset < 0 || !double.IsInteger(offset) || (isFirst && offset > 0))
             throw OperationError.Bad("'offset' must be the number of bytes that were sent before, and stands beside 'upload_id'");
         var name = call.Fields.Text("name") ?? "";
-        var upload = isFirst ? uploads.Begin(call.Caller.User, name[..Math.Min(name.Length, MaxName)]) : Require(call);
+        var upload = isFirst ? uploads.Begin(call.Caller.User, TokenOwners.Of(call.Caller), name[..Math.Min(name.Length, MaxName)]) : Require(call);
         try
         {
             var size = await upload.WriteAsync((long)offset, piece, cancellation).ConfigureAwait(false);
@@ -110,7 +113,7 @@ internal sealed class UploadOperations(Uploads uploads, IWorkbooks workbooks, IC
         // The attributes of a JSON file are known only at its end.
         if (!call.Caller.On(load.Database, load.Table).HasWhole(DataOperations.Needed(load.Mode)))
             throw OperationError.Forbidden("A file is imported only by a role that may write all attributes of the table. Others load with csv_data_load");
-        var upload = uploads.Require(id, call.Caller.User);
+        var upload = Require(id, call.Caller);
         databases.Require(load.Database, 400).Require(load.Table, 400);
         var check = new FieldCheck(call.Fields);
         var sheet = SheetChoice.Parse(check);

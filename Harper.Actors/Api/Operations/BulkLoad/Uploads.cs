@@ -12,14 +12,14 @@ internal sealed class Uploads(string folder, TimeProvider time)
     private readonly Dictionary<string, Upload> _open = [];
 
     /// <exception cref="OperationError">429: too many are open.</exception>
-    public Upload Begin(string? user, string name)
+    public Upload Begin(string? user, string? owner, string name)
     {
         lock (_open)
         {
             if (_open.Count >= MaxOfAll || _open.Values.Count(open => open.User == user) >= MaxOfUser)
                 throw new OperationError(429, "Too many uploads are open: import them, remove them with delete_upload, or wait an hour");
             var id = Guid.NewGuid().ToString("N");
-            return _open[id] = new Upload(id, user, name, Path.Combine(folder, "upload-" + id), time, Forget);
+            return _open[id] = new Upload(id, user, name, Path.Combine(folder, "upload-" + id), time, Forget) { Owner = owner };
         }
     }
 

@@ -32,7 +32,8 @@ public sealed class JobOperations(IDatabaseDirectory databases) : IOperationFami
         .. Jobs is null ? (OperationEntry[])[] : [OperationEntry.OfRole("cancel_job", ParseId, _ => AccessDemand.Nothing, CancelAsync)],
     ];
 
-    private static bool MaySee(Caller caller, JobRow job) => caller.SuperUser || (job.User is not null && job.User == caller.User);
+    private bool MaySee(Caller caller, JobRow job) =>
+        caller.SuperUser || (job.User is not null && job.User == caller.User && TokenOwners.Admits(job.Owner, caller, databases));
 
     private async ValueTask<OperationAnswer> CancelAsync(string id, OperationCall call, CancellationToken cancellation)
     {

@@ -23,6 +23,8 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
         user, role.Id, claims is { } given ? JsonObject.Create(given) : null,
         new JsonArray([.. role.Rows.Select(rule => new JsonArray(rule.Key.Database, rule.Key.Table, rule.Value.Json.GetRawText()))])).ToJsonString();
 
+    public string? RoleId => role.Id;
+
     /// <summary>What is read will be kept for all callers, so a table with a rule is refused.</summary>
     private bool IsShared { get; init; }
 
@@ -32,6 +34,9 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
         var rows = parts[3].EnumerateArray().ToFrozenDictionary(rule => ($"{rule[0]}", $"{rule[1]}"), rule => new TableRule(JsonElement.Parse($"{rule[2]}")));
         return new(new RolePermission { Id = parts[1].GetString(), Rows = rows }, parts[0].GetString(), parts[2]) { IsShared = isShared };
     }
+
+    /// <summary>The same name and claims with the rules of another role.</summary>
+    public RuleBinding Under(RolePermission other) => new(other, user, claims) { IsShared = IsShared };
 
     public bool IsOf(RolePermission other, string? name) => ReferenceEquals(role, other) && user == name;
 

@@ -97,6 +97,8 @@ internal sealed partial class RuleParser
             "NOT" => throw OperationError.Bad("a rule has no NOT: use != or IS NOT NULL"),
             "NULL" => throw OperationError.Bad("nothing is compared with NULL: use IS NULL or IS NOT NULL"),
             "TRUE" or "FALSE" or ['-', _, ..] or [>= '0' and <= '9', ..] => new RuleOperand.Literal(JsonElement.Parse(_words.Dequeue().ToLowerInvariant())),
+            "'$USER'" or "'$ROLE'" => throw QuotedVariable(),
+            var word when word.StartsWith("'$CLAIMS.", StringComparison.Ordinal) => throw QuotedVariable(),
             ['\'', _, ..] => new RuleOperand.Literal(JsonOf(Unquoted(_words.Dequeue()))),
             _ => new RuleOperand.Stored(Name("an attribute, a value, $user, $role or $claims.NAME")),
         };
@@ -112,6 +114,8 @@ internal sealed partial class RuleParser
     private RuleTerm Closed(RuleTerm term) => Take(")") ? term : throw Expected("a closing bracket");
 
     private bool Take(string word) => Next.Equals(word, StringComparison.OrdinalIgnoreCase) && _words.TryDequeue(out _);
+
+    private OperationError QuotedVariable() => OperationError.Bad($"{Next} is a plain text, the same for every caller: write {Unquoted(Next)} without quotes");
 
     private OperationError Expected(string wanted) => OperationError.Bad($"expected {wanted}, but found {(Next.Length == 0 ? "the end" : Next)}");
 }
