@@ -94,6 +94,5 @@ internal sealed class SpreadWrites(SpreadTables tables) : WritePolicy
     private static bool NeedsValues(LocalWrite write, WriteList writes, DatabaseCatalog catalog) =>
         RuledWrites.NeedsRow(write, writes.Rights?.ContainsKey(write.Table) == true)
         && catalog.Find(write.Table) is { Residency: not null, IsRouted: false } table
-
         && (WriteNeeds.HasNeedOfValues(write, table) || writes.Rights?.ContainsKey(write.Table) == true);
 }
