@@ -22,7 +22,7 @@ internal sealed record OidcConfig(string Issuer, string Audience, ClaimRules Rul
     public static OidcConfig? Read(ConfigValues values, List<string> errors)
     {
         var (issuer, audience, roles) = (values.Get<string>(OidcIssuer), values.Get<string>(OidcAudience), NodeOf(OidcRoles));
-        if (issuer is null && audience is null && roles is null && !values.IsSet(OidcClientId)) return null;
+        if (Array.Find([OidcIssuer, OidcAudience, OidcRoles, OidcClientId], key => NodeOf(key) is not null) is not { } given) return null;
         var (algorithms, claim) = (values.Get<ImmutableArray<string>?>(OidcAlgorithms) ?? Asymmetric, values.Get<ImmutableArray<string>>(OidcRoleClaim));
         var rules = new ClaimRules(values.Get<string>(OidcUserClaim)!, claim, roles is ConfigNode.List list ? [.. list.Items.Select(RoleOf)] : []);
         var parameters = (NodeOf(OidcParameters) ?? ConfigNode.Map.Empty) as ConfigNode.Map;
@@ -50,7 +50,7 @@ internal sealed record OidcConfig(string Issuer, string Audience, ClaimRules Rul
         void Demand(ConfigKey key, bool holds, string allowed)
         {
             if (holds) return;
-            var found = NodeOf(key) is { } node ? $"'{node.Display()}' ({values.SourceOf(key)})" : "missing";
+            var found = NodeOf(key) is { } node ? $"'{node.Display()}' ({values.SourceOf(key)})" : $"missing beside {given.Path} ({values.SourceOf(given)})";
             errors.Add($"{key.Path} is {found}; allowed is {allowed}");
         }
     }
