@@ -138,6 +138,11 @@ public sealed class TreeSpecs : ClusterSpecBase
         await using var cluster = await Routing.RoutedCluster.StartAsync(3, new { copies = 1 }, settings);
         var ids = Enumerable.Range(0, 20).ToArray();
         await cluster[1].CallAsync(new { operation = "insert", table = "dog", records = ids.Select(id => new { id, name = "rex" }) });
+        var layout = Routing.RoutedCluster.Routed(cluster[0]).Layout;
+        await Wait.UntilAsync(
+            () => ids.All(id => cluster.Nodes.Exists(node => Routing.RoutedCluster.Stored(node, id) is { } row
+                && layout.Holds(new NodeName(node.Name), Harper.Core.Keys.KeyCodec.FromNumber(id), row))),
+            "each record has reached its holder");
         var leaf = await cluster.AddAsync(options => options with { Hubs = [A] });
         await Wait.UntilAsync(
             async () =>
