@@ -81,8 +81,6 @@ install() {
 }
 
 build() {
-  # The compiler makes much garbage, and by default collects it often, on threads that spin. The size is 256 MB in hex.
-  local -x DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=10000000
   local plain=(-c Release -warnaserror -p:RunAnalyzers=false)
   [ $quick = 0 ] || { dotnet build Harper.Tests "${plain[@]}"; return; }
   install & local installing=$!
