@@ -141,7 +141,7 @@ public sealed class RuledSubscriberSpecs(RuledShop shop)
     }
 
     /// <summary>A stream of events that fails at the record of another owner, and at the delete of one that it does not hold.</summary>
-    private sealed class Events(HttpClient client, StreamReader lines, string user) : IDisposable
+    internal sealed class Events(HttpClient client, StreamReader lines, string user) : IDisposable
     {
         public string? Place { get; private set; }
 

@@ -18,15 +18,18 @@ internal sealed class AskerCalls(ScriptServices services) : IHostCalls
     /// <summary>What the code of a request carries along, also beyond its end; null: no rule limits the caller.</summary>
     /// <param name="lasts">The request may outlast the deployment of a first rule.</param>
     public static string? AskerOf(Caller caller, ScriptServices services, bool lasts) =>
-        caller.Rules is { } rules && (lasts || services.Databases.All.Any(database => rules.MayLimit(database.Engine.Catalog))) ? rules.Text : null;
+        caller.Rules is { } rules && (lasts || MayLimit(rules, services)) ? rules.Text : null;
 
     public void AddTo(Dictionary<string, HostCall> host)
     {
         host["actFor"] = (in a) => (Rules = a.TextOrNull(0) is { } asker ? Find(asker) : null) is not null;
+        host["mayLimit"] = (in a) => MayLimit(Find(a.GetString(0)), services);
         host["isRuled"] = (in a) => services.Databases.Find(new DatabaseName(a.GetString(0)))?.Engine.Catalog is { } catalog
             && catalog.Find(new TableName(a.GetString(1))) is { } table && Rules?.On(catalog.Database, table) is { } rights
             && (a.IsTruthy(2) || rights.Shown is not null);
     }
+
+    private static bool MayLimit(RuleBinding rules, ScriptServices services) => services.Databases.All.Any(database => rules.MayLimit(database.Engine.Catalog));
 
     /// <summary><c>cache.js</c> puts a mark before the asker for whom a source runs.</summary>
     private RuleBinding Find(string asker)

@@ -1,6 +1,6 @@
 // Transactions. That of a request has the number of its call, and the host commits it with the reply; all others have negative numbers.
 const { HarperError } = require('harper/errors');
-const { currentAsker, currentContext, currentScope, inContext, when } = require('harper/turns');
+const { currentAsker, currentContext, currentScope, hasRowsOf, inContext, when } = require('harper/turns');
 
 let lastId = 0;
 const unfinished = new Set();
@@ -158,7 +158,7 @@ class Observed extends Promise {
 	}
 }
 
-const mayJoin = (transaction) => transaction?.open && transaction.asker === currentAsker();
+const mayJoin = (transaction) => transaction?.open && hasRowsOf(transaction.asker);
 
 const rolledBack = () => new HarperError(500, 'The transaction has failed and was rolled back: use transaction(callback) to write outside of it');
 

@@ -34,6 +34,9 @@ class Work {
 /** Stands for the caller whose rules by row hold for the running code, if there is one. */
 const currentAsker = () => currentScope()?.asker;
 
+/** Whether the running code has the rows of this asker. A connection has an asker even while no rule limits it, since one may come. */
+const hasRowsOf = (asker) => asker === currentAsker() || ![asker, currentAsker()].some((one) => one && host.mayLimit(one));
+
 function beginTurn(scope) {
 	running = scope?.work;
 	setScope(scope);
@@ -77,7 +80,7 @@ function settle(ticket, succeeded, value) {
 }
 
 module.exports = {
-	Work, beginTurn, beginCall, currentScope, currentAsker, inContext, settle,
+	Work, beginTurn, beginCall, currentScope, currentAsker, hasRowsOf, inContext, settle,
 	currentContext: () => currentScope()?.context,
 	promiseOf: (ticket) => new Promise((resolve, reject) => promises.set(ticket, { resolve, reject, scope: currentScope(), place: new Error() })),
 	stopped: (reason) => running?.stop(reason),

@@ -1,6 +1,6 @@
 // node:events. EventEmitter is a function, because older packages call it without `new`.
 const check = require('checks');
-const { currentScope, inContext } = require('harper/turns');
+const { currentScope, hasRowsOf, inContext } = require('harper/turns');
 
 const LISTENERS = Symbol('listeners');
 const all = (emitter) => (Object.hasOwn(emitter, LISTENERS) ? emitter[LISTENERS] : (emitter[LISTENERS] = new Map()));
@@ -13,7 +13,7 @@ function forAsker(listener) {
 	const { context, asker } = currentScope() ?? {};
 	if (!asker) return listener;
 	function bound(...values) {
-		return inContext(context, () => listener.apply(this, values), asker);
+		return hasRowsOf(asker) ? listener.apply(this, values) : inContext(context, () => listener.apply(this, values), asker);
 	}
 	return Object.assign(bound, { listener: unwrapped(listener), added: listener });
 }
