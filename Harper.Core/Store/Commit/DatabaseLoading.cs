@@ -72,9 +72,9 @@ internal static class DatabaseLoading
         {
             case MetaKind.Format:
                 var format = state.Format = parser.Byte();
-                if (format is >= MetaKeys.Format and <= MetaKeys.RoutedFormat) break;
+                if (format is >= MetaKeys.Format and <= MetaKeys.RuledFormat) break;
                 throw new StoreException(StoreFault.UnknownFormat,
-                    $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} to {MetaKeys.RoutedFormat}");
+                    $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} to {MetaKeys.RuledFormat}");
             case MetaKind.Table:
                 state.ById[first] = new TableState(TableCodec.Read(first, value), state.Origins);
                 state.LastTableId = Math.Max(state.LastTableId, first);

@@ -39,6 +39,15 @@ public sealed class StoredFormatSpecs : ExpiryScenes
         Assert.Null(node.Row("k"));
     }
 
+    [Fact]
+    public void A_rule_by_row_in_a_schema_should_raise_the_format()
+    {
+        using var node = new TestDatabase(withTable: false);
+        node.CreateTable(TestDatabase.Dogs, static spec => spec with { NestedTypes = """{"rows":{"read":"id = $user"}}""" });
+        node.Reopen();
+        Assert.Equal(7, FormatOf(node));
+    }
+
     private static int FormatOf(TestDatabase node)
     {
         var value = new ByteBuilder();

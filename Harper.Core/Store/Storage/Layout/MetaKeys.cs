@@ -62,6 +62,9 @@ internal static class MetaKeys
     /// <summary>The format of a database that has had a routed table. Earlier versions would take its share of the rows for all of them.</summary>
     public const byte RoutedFormat = 6;
 
+    /// <summary>The format of a database that has had a table with <c>@rows</c>. Earlier versions would serve all its rows to everybody.</summary>
+    public const byte RuledFormat = 7;
+
     public static void Write(ByteBuilder to, MetaKind kind, int first = 0, int second = 0)
     {
         to.Byte((byte)kind);
