@@ -210,9 +210,9 @@ public sealed class DeliverySpecs(BrokerNode broker) : IClassFixture<BrokerNode>
         using var wide = await WorkerAsync("", "+/export");
         const string Schema = "type Later @table @export { id: ID @primaryKey }";
         await broker.Node.CallAsync(new { operation = "set_component_file", project = "later", file = "schema.graphql", payload = Schema });
-        await broker.Node.CallAsync(new { operation = "restart_service", service = "http_workers" });
+        var id = (await broker.Node.CallAsync(new { operation = "restart_service", service = "http_workers" })).GetProperty("job_id");
         await Wait.UntilAsync(
-            async () => $"{await broker.Node.CallAsync(new { operation = "describe_all" })}".Contains("Later", StringComparison.Ordinal), "the table is there");
+            async () => (await broker.Node.CallAsync(new { operation = "get_job", id }))[0].GetProperty("status").ValueEquals("COMPLETE"), "it is exported");
 
         using var writer = await ConnectAsync(broker.Address);
         int[] numbers = [.. Enumerable.Range(0, 20)];

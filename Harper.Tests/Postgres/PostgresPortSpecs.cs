@@ -255,7 +255,8 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         var authorization = new { username = "admin", password = SecuredNode.Password };
         await asked.CallAsync(new { operation = "add_node", url = $"ws://{other.Address}:9933", authorization });
         await asked.CallAsync(new { operation = "set_residency", table = "t", replicateTo = 1 });
-        await Wait.UntilAsync(() => TableOf(asked, "t")!.IsRouted && TableOf(other, "t")!.IsRouted, "the table is routed");
+        await Wait.UntilAsync(
+            () => new[] { asked, other }.All(node => TableOf(node, "t")!.Routing is { Filters: true, Relied: [{ Nodes.Length: 2 }] }), "the table is routed");
         using var probe = await LogInAsync(asked.Address);
         await other.CallAsync(new { operation = "insert", table = "t", records = Enumerable.Range(1, 100).Select(id => new { id, n = id % 10 }) });
         await Wait.UntilAsync(async () => await RowsAsync(probe, "SELECT count(*) FROM t") == "100", "the holders have the records");

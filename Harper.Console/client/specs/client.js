@@ -221,7 +221,7 @@ test('a token should be renewed for reads and live queries, and a gap should be 
   await Promise.all([seen.shows([]), table.count(), table.count()]);
   isAway = true;
   await operate('alter_user', Object.assign(user, { password: 'second' }));
-  await things.put('t', { group: 'token' });
+  await open({ url: a }).table('all/things').put('t', { group: 'token' });
   await eventually(() => assert.equal(seen.stale.at(-1), true));
   isAway = false;
   await seen.shows([await table.get('t')]);
