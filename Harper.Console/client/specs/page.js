@@ -97,7 +97,7 @@ step('two people should sign in, and each see only their own orders change', asy
   await bob.page.getByText('Records in the table: 2.').waitFor();
   await bob.page.getByLabel('owner').fill('alice');
   await bob.press('Add');
-  await bob.page.getByRole('alert').getByText(/not authorized/).waitFor();
+  await bob.page.getByRole('alert').getByText(/does not let this user write/).waitFor();
   await bob.page.reload();
   await trade('baked');
 });
