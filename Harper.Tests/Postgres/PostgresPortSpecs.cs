@@ -246,6 +246,67 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Equal("error 22000; ready I", await probe.AskAsync(sql));
     }
 
+    [Theory]
+    [InlineData("passed", "'9'", "SELECT id FROM passed WHERE n = 9", "error 22000")]
+    [InlineData("below", "'9'", "SELECT id FROM below WHERE n > 1099", "error 22000")]
+    [InlineData("paired", "'2'", "SELECT count(*) FROM dog a JOIN paired b ON b.n = a.id WHERE a.id = 2", "error 22000")]
+    [InlineData("worded", "9", "SELECT count(*) FROM worded WHERE n = '9'", "count:20; 2; SELECT 1")]
+    public async Task A_search_should_not_pass_over_a_value_of_another_kind_that_came_after_its_check(string table, string late, string sql, string answer)
+    {
+        await _node.CallAsync(new { operation = "create_table", table, primary_key = "id", residency = new { replicateTo = 0 } });
+        var records = Enumerable.Range(1, 1100).Select(id => new { id, n = late[0] == '\'' ? (object)id : $"{id}" });
+        await _node.CallAsync(new { operation = "insert", table, records });
+        using var probe = await LogInAsync(_node.Address);
+        await RowsAsync(probe, sql);
+        await OverHttpAsync($"UPDATE {table} SET n = {late} WHERE id = 1050");
+        Assert.Equal($"{answer}; ready I", await probe.AskAsync(sql));
+
+        await OverHttpAsync($"DELETE FROM {table} WHERE id = 1050");
+        Assert.DoesNotContain("whole table", await RowsAsync(probe, $"EXPLAIN SELECT id FROM {table} WHERE n = '9'"));
+    }
+
+    [Fact]
+    public async Task A_user_with_a_rule_should_not_pass_over_a_misfit_among_its_rows()
+    {
+        await DeclareAsync("Any");
+        var records = Enumerable.Range(1, 1100).Select(id => new { id, owner = id == 9 ? "bob" : "cy", n = id == 1050 ? new[] { 700 } : (object)id });
+        await _node.CallAsync(new { operation = "insert", table = "ruled", records });
+        await DeclareAsync("Float");
+        await _node.CallAsync(new { operation = "add_role", role = "ruled", permission = RowRules.RuledShop.Role("ruled", new { read = "owner = $user" }) });
+        foreach (var username in (string[])["bob", "cy"])
+            await _node.CallAsync(new { operation = "add_user", role = "ruled", username, password = SecuredNode.Password, active = true });
+        using PgProbe bob = await LogInAsync(_node.Address, "bob"), cy = await LogInAsync(_node.Address, "cy");
+        Assert.Equal("error 22000; ready I", await cy.AskAsync("SELECT id FROM ruled WHERE n = 9"));
+        Assert.Equal("9", await RowsAsync(bob, "SELECT id FROM ruled WHERE n = 9"));
+
+        Task DeclareAsync(string type) => _node.CallAsync(Writing.WritingNode
+            .Declaring($$"""type ruled @table { id: Long @primaryKey  owner: String  n: {{type}} @indexed }""").Deployment("ruled"));
+    }
+
+    [Theory]
+    [InlineData("true")]
+    [InlineData("false")]
+    public async Task A_search_should_not_pass_over_a_misfit_that_only_another_node_holds(string routes)
+    {
+        var (prefix, routing) = (Loopback.TakePrefix(), ("REPLICATION_ROUTETOHOLDERS", routes));
+        await using LocalNode asked = new(prefix + ".1", ("POSTGRES_PORT", "5432"), routing), other = new(prefix + ".2", routing);
+        await Task.WhenAll(StartAsync(asked, "Int"), StartAsync(other, "Any"));
+        var authorization = new { username = "admin", password = SecuredNode.Password };
+        await other.CallAsync(new { operation = "insert", table = "t", records = Enumerable.Range(1, 1100).Select(id => new { id, n = id }) });
+        await other.CallAsync(new { operation = "set_residency", table = "t", residency = new { nodes = new[] { other.Address } } });
+        await asked.CallAsync(new { operation = "add_node", url = $"ws://{other.Address}:9933", authorization });
+        using var probe = await LogInAsync(asked.Address);
+        const string Search = "SELECT id FROM t WHERE n = 9";
+        await Wait.UntilAsync(
+            async () => (await probe.AskAsync(Search)).Contains("; 9; ") && !(await RowsAsync(probe, "EXPLAIN " + Search)).Contains("whole table")
+                && asked.Databases.Find(new("data"))!.Engine.Catalog.Find(new("t")) is { Residency: not null } table && table.IsRouted == (routes == "true"),
+            "the index of the other node serves", seen: () => probe.Complaint);
+        await other.CallAsync(new { operation = "upsert", table = "t", records = new[] { new { id = 1050, n = "9" } } });
+        await Wait.UntilAsync(async () => await probe.AskAsync(Search) == "error 22000; ready I", "the text is an error");
+
+        static async Task StartAsync(LocalNode node, string type) => await Kennel.CreateAsync(await node.StartAndWaitAsync(), "t", $"id:Int n:{type}*");
+    }
+
     [Fact]
     public async Task A_summary_should_find_the_misfits_that_its_condition_leaves_out_and_run_on_the_holders()
     {
@@ -289,19 +350,24 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     {
         var prefix = Loopback.TakePrefix();
         await using LocalNode newer = new(prefix + ".1", ("POSTGRES_PORT", "5432")), older = new(prefix + ".2");
-        await Task.WhenAll(StartAsync(newer, "Int"), StartAsync(older, "Float"));
+        await Task.WhenAll(StartAsync(newer, "Int"), StartAsync(older, "Any"));
         var authorization = new { username = "admin", password = SecuredNode.Password };
         await newer.CallAsync(new { operation = "add_node", url = $"ws://{older.Address}:9933", authorization });
         using var probe = await LogInAsync(newer.Address);
-        await probe.AskAsync("INSERT INTO late SELECT g, g, g, g FROM generate_series(1, 1100) g");
+        await probe.AskAsync("INSERT INTO late SELECT g, g, g, g, g FROM generate_series(1, 1100) g");
         Assert.Equal("7", await RowsAsync(probe, "SELECT id FROM late WHERE a = 7 AND b = 7 AND c = 7"));
         await older.CallAsync(new { operation = "insert", table = "late", records = new[] { new { id = 2000, a = 7.5, b = 7.5, c = 7.5 } } });
         await Wait.UntilAsync(async () => await RowsAsync(probe, "SELECT id FROM late WHERE id = 2000") == "2000", "the record has crossed");
         foreach (var sql in (string[])["id FROM late WHERE a BETWEEN 7 AND 8", "id FROM late ORDER BY b LIMIT 9", "count(*) FROM late GROUP BY c"])
             Assert.Equal((sql, "error 22000; ready I"), (sql, await probe.AskAsync("SELECT " + sql)));
 
-        static async Task StartAsync(LocalNode node, string type) => await (await node.StartAndWaitAsync()).CallAsync(Writing.WritingNode
-            .Declaring($"type late @table {{ id: Long @primaryKey  a: {type} @indexed  b: {type} @indexed  c: {type} }}").Deployment("late"));
+        Assert.Equal("9", await RowsAsync(probe, "SELECT id FROM late WHERE d = 9"));
+        await older.CallAsync(new { operation = "insert", table = "late", records = new[] { new { id = 2001, d = "9" } } });
+        await Wait.UntilAsync(async () => await RowsAsync(probe, "SELECT id FROM late WHERE id = 2001") == "2001", "the text has crossed");
+        Assert.Equal("error 22000; ready I", await probe.AskAsync("SELECT id FROM late WHERE d = 9"));
+
+        static async Task StartAsync(LocalNode node, string type) => await (await node.StartAndWaitAsync()).CallAsync(Writing.WritingNode.Declaring(
+            $"type late @table {{ id: Long @primaryKey  a: {type} @indexed  b: {type} @indexed  c: {type}  d: {type} @indexed }}").Deployment("late"));
     }
 
     [LongRunFact]

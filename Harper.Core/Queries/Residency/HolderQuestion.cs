@@ -38,6 +38,9 @@ public enum HolderTopic : byte
 
     /// <summary>As <see cref="IndexAndCoverage"/>, for an index over several attributes, a computed one, or vectors.</summary>
     MergedIndex = 24,
+
+    /// <summary>Whether some attributes of the node's rows are free of some kinds of values.</summary>
+    Kinds = 25,
 }
 
 /// <summary>What one node asks another about spread tables. docs/internals/wire-protocol.md has the bytes; <see cref="HolderAnswer"/> has those of the answers.</summary>
@@ -57,13 +60,15 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
     /// <summary>A <see cref="Routing.RoutingPoll"/>, a <see cref="Routing.RoutedQuestion"/> or a write.</summary>
     internal ReadOnlyMemory<byte> Body { get; init; }
 
+    private bool HasBody =>
+        Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write or HolderTopic.Attached or HolderTopic.MergedIndex or HolderTopic.Kinds;
+
     /// <exception cref="InvalidDataException">The bytes are no question.</exception>
     public static HolderQuestion Read(ReadOnlyMemory<byte> bytes)
     {
         var from = new StoredReader(bytes);
         var question = new HolderQuestion((HolderTopic)from.Byte(), new DatabaseName(from.Text()), new TableName(from.Text()));
-        if (question.Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write or HolderTopic.Attached or HolderTopic.MergedIndex)
-            return question with { Body = from.Rest() };
+        if (question.HasBody) return question with { Body = from.Rest() };
         var keys = new RecordKey[Bounded(from.Count())];
         for (var i = 0; i < keys.Length; i++) keys[i] = new RecordKey(from.Counted());
         if (question.Topic is not (HolderTopic.Index or HolderTopic.IndexAndCoverage)) return question with { Keys = keys, Sieve = question.Topic == HolderTopic.Misfits ? Sieve.Read(from.Rest()) : null };
@@ -81,7 +86,7 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
         to.Byte((byte)Topic);
         to.Text(Database.Value);
         to.Text(Table.Value);
-        if (Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write or HolderTopic.Attached or HolderTopic.MergedIndex)
+        if (HasBody)
         {
             to.Bytes(Body.Span);
             return bytes.WrittenMemory;

@@ -81,6 +81,9 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
         while (await records.MoveNextAsync().ConfigureAwait(false)) yield return records.Current;
     }
 
+    public ValueTask<List<KindCheck>> PassedAsync(DatabaseName database, Core.Schema.TableDefinition table, List<KindCheck> checks) =>
+        KindChecks.PassedAsync(Scope.ViewWithHiddenRows(database), table, checks, _slices, _cancellation);
+
     public Guid NewId() => Guid.NewGuid();
 
     public async Task SleepAsync(double seconds)

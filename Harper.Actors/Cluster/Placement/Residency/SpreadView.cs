@@ -85,6 +85,10 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
         return _routed[table.Id] = new RoutedView(this, reader, search?.Plan, search?.Query);
     }
 
+    /// <inheritdoc cref="ReplicaKinds"/>
+    public Task<KindVerdict[]> CheckAsync(TableDefinition table, List<KindCheck> checks, CancellationToken cancellation) => Routed(table) is { } routed
+        ? ReplicaKinds.AskAsync(routed.Reader, checks, cancellation) : ReplicaKinds.AskAsync(tables!.Of(database, table), checks, cancellation);
+
     /// <inheritdoc cref="LentRecords.Wait"/>
     public void Wait(Func<CancellationToken, Task> fetch)
     {

@@ -51,6 +51,7 @@ internal static class RoutedAnswers
 
         // 40 to 49: reads.
         >= ReadAnswers.Rows and <= ReadAnswers.MergedTally => ReadAnswers.AnswerAsync(table, question),
+        ReadAnswers.Kinds => Task.FromResult(ReplicaKinds.Answer(table.Table, question.Body)),
 
         // 50 to 59: subscribers.
         >= 50 and < 60 => Following.FollowAnswers.AnswerAsync(table, question, cancellation),

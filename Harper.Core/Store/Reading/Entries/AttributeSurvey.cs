@@ -127,7 +127,9 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
         try
         {
             var value = RecordReader.TryFind(Counter.Visible(row), attribute.Name, out var found) ? found : default;
-            kinds |= KindOf(value);
+
+            // The replicas survey a value that lies on them.
+            if (!Residency.PartialRow.IsElsewhere(value)) kinds |= KindOf(value);
             if (attribute.IsPrimaryKey && (value.IsEmpty || !KeyCodec.FromValue(value, scratch.Clear()) || !scratch.Written.SequenceEqual(key)))
                 kinds |= ValueKinds.Unsure;
         }

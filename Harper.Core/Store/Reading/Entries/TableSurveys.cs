@@ -94,23 +94,28 @@ internal sealed class TableSurveys
         }
     }
 
+    /// <summary>Null: there is no room. Attributes without an index have room of their own, so that they displace none that a plan needs.</summary>
+    public AttributeSurvey? Begin(AttributeDefinition attribute, TableDefinition table)
+    {
+        lock (_lock)
+        {
+            if (Find(attribute) is { } begun) return begun;
+            if (IsFull())
+                (_all, _hasNews) = ([.. _all.Where(survey => table.Find(survey.Attribute.Name)?.Id == survey.Attribute.Id)], true);
+            if (IsFull()) return null;
+            _all = [.. _all, new AttributeSurvey(attribute) { Since = _commit }];
+            return _all[^1];
+        }
+
+        bool IsFull() => _all.Count(survey => HasOrder(survey.Attribute) == HasOrder(attribute)) >= MaxSurveys;
+
+        static bool HasOrder(AttributeDefinition one) => one.Indexed || one.IsPrimaryKey;
+    }
+
     private AttributeSurvey? Find(AttributeDefinition attribute)
     {
         foreach (var survey in Volatile.Read(ref _all))
             if (survey.Attribute.Id == attribute.Id) return survey;
         return null;
-    }
-
-    private AttributeSurvey? Begin(AttributeDefinition attribute, TableDefinition table)
-    {
-        lock (_lock)
-        {
-            if (Find(attribute) is { } begun) return begun;
-            if (_all.Length >= MaxSurveys)
-                (_all, _hasNews) = ([.. _all.Where(survey => table.Find(survey.Attribute.Name)?.Id == survey.Attribute.Id)], true);
-            if (_all.Length >= MaxSurveys) return null;
-            _all = [.. _all, new AttributeSurvey(attribute) { Since = _commit }];
-            return _all[^1];
-        }
     }
 }

@@ -76,6 +76,10 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
         return new(places.Order(question.Walk).Select(place => new ScannedRow(place, null)));
     }
 
+    /// <summary><see cref="AtLeast"/>, and the writes of this node that are on their way to another.</summary>
+    public ImmutableDictionary<NodeName, double>? WithOwnWrites(NodeName node) => node != routed.Self && routed.Deliveries.OwedTo(node) is > 0 and var owed
+        ? (AtLeast ?? ImmutableDictionary<NodeName, double>.Empty).SetItem(routed.Self, owed) : AtLeast;
+
     /// <summary>Without a header the node has not answered. Without an answer it is not as calm as the question needs.</summary>
     public async Task<(RoutedHeader? Header, T? Answer, string? Failure)> AskAsync<T>(
         NodeName node, byte topic, StretchQuestion question, Layout layout, Func<ReadOnlyMemory<byte>, T> read, TimeSpan patience,
@@ -83,9 +87,7 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
         where T : class
     {
         // Where holders answer for themselves, they must have this node's writes. Otherwise its passing rows stand in.
-        var atLeast = AtLeast;
-        if (!question.Among.IsEmpty && node != routed.Self && routed.Deliveries.OwedTo(node) is > 0 and var owed)
-            atLeast = (atLeast ?? ImmutableDictionary<NodeName, double>.Empty).SetItem(routed.Self, owed);
+        var atLeast = question.Among.IsEmpty ? AtLeast : WithOwnWrites(node);
         topic = ReadAnswers.TopicOf(topic, question);
         var (answer, failure) = await routed.AskAsync(node, topic, question.Write(), patience, cancellation, atLeast, layout).ConfigureAwait(false);
         try

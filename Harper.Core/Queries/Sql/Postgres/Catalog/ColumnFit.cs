@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using Harper.Core.Operations;
+using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
 
@@ -8,7 +8,8 @@ namespace Harper.Core.Sql.Postgres;
 
 /// <summary>
 /// Finds out whether the values beyond a table's sample fit their columns. The engine orders values by their sorts, so the least and the greatest show a
-/// mixture, and it gets these from an index, from kept columns or from the holders. A column that is not known to fit is checked as it is read.
+/// mixture, and it gets these from an index or from kept columns. Where such a finding is outdated or cannot be made, the surveys of the writers say whether
+/// a search could pass over a value of another kind. A column that is not known to fit is checked as it is read.
 /// </summary>
 /// <param name="asking">Runs the queries, in the snapshot of the statement.</param>
 internal sealed class ColumnFit(PgTable table, PgLowering asking)
@@ -16,7 +17,7 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
     /// <summary>No index shows a fraction, and a search by an index must not wait for the scan of more records.</summary>
     private const int MostRecordsForFractions = 200_000;
 
-    private static readonly TimeSpan LifeWhenSpread = TimeSpan.FromMinutes(1), PauseAfterDeadline = TimeSpan.FromMinutes(10), Rest = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan PauseAfterDeadline = TimeSpan.FromMinutes(10), Rest = TimeSpan.FromMinutes(1);
     private static readonly ConditionalWeakTable<TableDefinition, ConcurrentDictionary<string, Finding>> Findings = [];
 
     private readonly ConcurrentDictionary<string, Finding> _findings = Findings.GetOrCreateValue(table.Definition);
@@ -29,23 +30,36 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
         var summary = SummaryIn(statement, tested);
         var showsEnds = summary is { Where: null, Having: null, Groups: [], From: PgFrom.Table } && summary.Items.TrueForAll(item =>
             item.Value is PgTerm.Function { Name: "min" or "max", Arguments: [PgTerm.Named], Filter: null, Over: null });
+
+        // Findings serve all callers, so none is made from the rows of one.
+        var (mayFind, unproven) = (_commits is not null && !table.HidesRows, new List<PgColumn>());
         foreach (var column in table.Columns.Where(column => !column.IsGenerated && !column.Attribute.IsPrimaryKey && column.Fits(Sorts.None)))
         {
             var isTested = tested.Contains(column.Name) && table.MayRead(column);
             var found = _findings.TryGetValue(column.Name, out var known) && Holds(known, column) ? known : null;
             var isCertain = IsCertain(found);
-            if (isTested && !isCertain && (found is null || (found.Sorts is not null && (AsksAgain(summary, column) || HasRested(found, column)))))
+            if (mayFind && isTested && !isCertain && (found is null || (found.Sorts is not null && (summary is not null || HasRested(found, column)))))
             {
                 var skipsFractions = summary is null ? table.Records > MostRecordsForFractions : showsEnds;
                 found = await FindAsync(column, skipsFractions).ConfigureAwait(false);
-                isCertain = summary is null || _commits is null ? IsCertain(found) : found.Sorts is not null;
+                isCertain = summary is not null || IsCertain(found);
             }
 
-            // If the holders could not tell, a scan in place of their index would fail too.
-            var mayFit = found?.Sorts is { } sorts ? column.Fits(sorts) : found is not null && column.Attribute.Indexed;
+            var mayFit = found?.Sorts is not { } sorts || column.Fits(sorts);
             column.IsDoubted = !mayFit || !(isCertain || isTested);
             column.Guard = column.IsDoubted || isCertain ? null : new ColumnGuard(value => Check(column, value), summary);
+            if (column.Guard is not null && (found?.Sorts is null || found.Commits != _commits)) unproven.Add(column);
         }
+
+        if (unproven.Count > 0) await DoubtMixturesAsync(unproven).ConfigureAwait(false);
+    }
+
+    /// <summary>A guard sees only the rows that are taken. That does for a fraction, which compares rightly, but not for a text among numbers.</summary>
+    private async Task DoubtMixturesAsync(List<PgColumn> columns)
+    {
+        var checks = columns.ConvertAll(column => new KindCheck(column.Name, column.ForeignKinds));
+        var passed = await asking.Context.Host.Node.PassedAsync(table.Database, table.Definition, checks).ConfigureAwait(false);
+        foreach (var column in columns.Where((_, place) => !passed.Contains(checks[place]))) (column.IsDoubted, column.Guard) = (true, null);
     }
 
     private static bool IsAggregate(PgTerm term) => term is PgTerm.Function call
@@ -61,16 +75,9 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
         _ => null,
     };
 
-    /// <summary>
-    /// In a snapshot that costs a summary less than a guard. A spread table needs the guard anyway, which misses what a join leaves out, and fails for a
-    /// number that a text could show.
-    /// </summary>
-    private bool AsksAgain(PgQuery.Select? summary, PgColumn column) =>
-        summary is not null && (_commits is not null || summary.From is PgFrom.Join || column.Type == PgType.Text);
-
     private IEnumerable<string> Searchable() => table.Indexes.Select(index => index.Columns[0].Name);
 
-    private bool IsCertain(Finding? found) => found is { Sorts: not null, Commits: not null, IsPartial: false } && found.Commits == _commits;
+    private bool IsCertain(Finding? found) => found is { Sorts: not null, IsPartial: false } && found.Commits == _commits;
 
     /// <summary>Whether statements have seen no commit for a while, so that a new finding is likely to last.</summary>
     private bool HasRested(Finding found, PgColumn column)
@@ -117,13 +124,11 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
 
     /// <summary>This node's writes keep to a checked type, so a column that has fitted it once is likely to fit still.</summary>
     private bool Holds(Finding found, PgColumn column) => found.Sorts is not { } sorts ? _now < found.Until
-        : (column.IsChecked && column.Fits(sorts)) || (_commits is null ? _now < found.Until : found.Commits == _commits);
+        : (column.IsChecked && column.Fits(sorts)) || found.Commits == _commits;
 
     private async Task<Finding> FindAsync(PgColumn column, bool skipsFractions)
     {
-        // Findings serve all callers, so none is made from the rows of one.
-        if (table.HidesRows) return new Finding(null, _commits, _now);
-        var (use, sorts, isIndexed) = (new TableUse(table, asking), Sorts.None, column.Attribute.Indexed && _commits is not null);
+        var (use, sorts, isIndexed) = (new TableUse(table, asking), Sorts.None, column.Attribute.Indexed);
         var value = use.Stored(column.Name);
         List<Expression> ends = [new Call(0, "MIN", [value]), new Call(0, "MAX", [value])];
         var isPartial = column.Type.Form == PgForm.Whole && isIndexed && skipsFractions;
@@ -137,11 +142,6 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
                     sorts = row.Aggregate(sorts, (all, end) => all | ValueSample.SortOf(SqlCodec.Encode(end)));
             }
         }
-        catch (OperationError away) when (away.Status is 502 or 503 && _commits is null)
-        {
-            // The statement itself may need none of the holders that are away.
-            return _findings[column.Name] = new Finding(null, _commits, _now + LifeWhenSpread);
-        }
         catch when (!isIndexed)
         {
             // Only the survey of an index goes on where a deadline has ended it. Any other scan would end each statement in the same way.
@@ -149,7 +149,7 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
             throw;
         }
 
-        return _findings[column.Name] = new Finding(sorts, _commits, _now + LifeWhenSpread, isPartial);
+        return _findings[column.Name] = new Finding(sorts, _commits, _now + Rest, isPartial);
     }
 
     /// <param name="Sorts">Null: no query has seen all records.</param>

@@ -1,6 +1,7 @@
 using System.Numerics;
 using System.Text;
 using Harper.Core.Operations;
+using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Syntax;
@@ -17,6 +18,9 @@ internal sealed record ColumnGuard(Action<object> Check, PgQuery.Select? Summary
 /// <param name="sample">Is asked only when the type is.</param>
 internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, Func<Sorts> sample)
 {
+    private static readonly (ValueKinds Kind, Sorts Sort)[] SortsOfKinds =
+        [(ValueKinds.Numbers, Sorts.Whole), (ValueKinds.Dates, Sorts.Date), (ValueKinds.Texts, Sorts.Text), (ValueKinds.Booleans, Sorts.Truth)];
+
     private Sorts? _sorts;
 
     public string Name => attribute.Name;
@@ -72,6 +76,10 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
 
     /// <summary>This node refuses a write of a value that does not fit.</summary>
     public bool IsChecked => attribute.Type is not (null or "Any");
+
+    /// <summary>The kinds of which no value fits. A survey does not tell fractions from whole numbers.</summary>
+    public ValueKinds ForeignKinds =>
+        SortsOfKinds.Where(one => !Fits(one.Sort)).Aggregate(ValueKinds.Others, (kinds, one) => kinds | one.Kind);
 
     /// <summary>Neither a declaration nor an index tells of the values beyond the sample.</summary>
     private bool IsUnsure => !IsChecked && attribute is { Indexed: false, IsPrimaryKey: false };
