@@ -59,6 +59,18 @@ internal sealed class RequestLedger(long mostBytes, long completeFrom)
         lock (_lock) return _entries.ContainsKey(id) || id.Began <= _barredTo ? null : Add(id, Stage.Running);
     }
 
+    /// <summary>Whether the node would know of an earlier attempt that has come here.</summary>
+    public bool Covers(in RequestId id)
+    {
+        lock (_lock) return id.Began >= _completeFrom;
+    }
+
+    /// <summary>Gives the first attempt of a write to the node that asks; false: this node or another has it already, or may have.</summary>
+    public bool TryYield(in RequestId id)
+    {
+        lock (_lock) return !_entries.ContainsKey(id) && !Add(id, Stage.Barred).IsInDoubt;
+    }
+
     /// <summary>A member has left, and what it knew of its writes has gone with it.</summary>
     public void NoteLeaving()
     {

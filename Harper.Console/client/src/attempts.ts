@@ -10,6 +10,8 @@ export class Attempts {
   /** An attempt may have run, so all further ones keep its name. */
   inDoubt = false;
   #name?: string;
+  /** The node that lets only one of the nodes run the write, to which the browser may send it. */
+  #arbiter?: string;
   #began = 0;
   #sentAt = 0;
   #isOut = false;
@@ -23,7 +25,16 @@ export class Attempts {
       [this.#began, this.#sentAt] = [Date.now() + this.clock.aheadMs, Date.now()];
       this.#name = `${this.#began}-${Array.from(crypto.getRandomValues(new Uint32Array(4)), part => part.toString(36)).join('')}`;
     }
-    return { 'x-harper-request': this.#name, 'x-harper-attempt': this.inDoubt ? 'repeat' : resendsUnseen ? 'browser' : 'first' };
+    const unseen = this.#arbiter ? `browser ${this.#arbiter}` : 'browser';
+    return { 'x-harper-request': this.#name, 'x-harper-attempt': this.inDoubt ? 'repeat' : resendsUnseen ? unseen : 'first' };
+  }
+
+  /** Whether a node has done nothing but name an arbiter, so that the write is sent again at once. */
+  takesArbiter(outcome: string | null): boolean {
+    const [word, node] = outcome?.split(' ') ?? [];
+    if (word !== 'arbiter' || !node || this.#arbiter) return false;
+    [this.#arbiter, this.#isOut] = [node, false];
+    return true;
   }
 
   /** Notes a failure after which the write is sent again. `outcome` is that of `X-Harper-Outcome`. */
@@ -39,7 +50,7 @@ export class Attempts {
   #late(nodeTime: number): void {
     this.clock.aheadMs = nodeTime - Date.now();
     const wasNeverFresh = this.#began > nodeTime + freshMs || this.#began < this.#sentAt + this.clock.aheadMs - freshMs;
-    if (wasNeverFresh || !resendsUnseen) this.#name = undefined;
+    if (wasNeverFresh || !resendsUnseen) this.#name = this.#arbiter = undefined;
     else this.inDoubt = true;
   }
 }

@@ -28,6 +28,7 @@ export class Requests {
       const result = await this.#attempt(url, call, late, failures);
       if (!('error' in result)) return result;
       const { error, outcome } = result;
+      if (attempts?.takesArbiter(outcome)) continue;
       const hasRun = outcome === 'ran' || outcome === 'replayed';
       if (hasRun || outcome === 'unknown' || !isPassing(error.status))
         throw attempts && (error.status >= 500 || error.status === 410 || (attempts.inDoubt && !hasRun)) ? doubtful(error) : error;

@@ -26,6 +26,9 @@ internal enum WriteOutcomeKind
 
     /// <summary>No node can tell whether an earlier attempt has run.</summary>
     Unknown,
+
+    /// <summary>A browser may send this write to several nodes, so it runs only when it names the node that lets one of them go on.</summary>
+    NeedsArbiter,
 }
 
 /// <summary>What a client knows of earlier attempts of its write.</summary>

@@ -6,6 +6,7 @@ using Harper.Actors.Operations;
 using Harper.Actors.Resources;
 using Harper.Core.Agreement;
 using Harper.Core.Callers;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Host.Http.Callers;
 using Microsoft.AspNetCore.Http;
@@ -21,6 +22,8 @@ internal sealed class NamedRestWrite(HttpContext context, RequestId name, Attemp
     /// <summary>What became of this attempt; null: it has not run.</summary>
     private (OperationAnswer Kept, ResourceAnswer? Answer, OperationError? Error)? _own;
 
+    private NodeName? Arbiter { get; init; }
+
     /// <summary>Null: the request has no name.</summary>
     /// <exception cref="OperationError">400: the headers do not fit. 408: the request is late, or the client's clock differs.</exception>
     public static NamedRestWrite? Of(HttpContext context, Func<CancellationToken> admit)
@@ -29,14 +32,18 @@ internal sealed class NamedRestWrite(HttpContext context, RequestId name, Attemp
         if (!request.Headers.ContainsKey(NamedRequest.Header)) return null;
         if (request.Method is not ("POST" or "PUT" or "PATCH" or "DELETE"))
             throw OperationError.Bad($"Only a write can be repeated: leave {NamedRequest.Header} out");
-        var attempt = request.Headers[Header].ToString() switch
+        var words = request.Headers[Header].ToString().Split(' ');
+        var attempt = words switch
         {
-            "first" => Attempt.First,
-            "browser" => Attempt.PerhapsResent,
-            "repeat" => Attempt.Repeat,
+            ["first"] => Attempt.First,
+            ["browser"] or ["browser", _] => Attempt.PerhapsResent,
+            ["repeat"] => Attempt.Repeat,
             _ => throw OperationError.Bad($"Beside {NamedRequest.Header} this port needs {Header}: first, browser or repeat"),
         };
-        return new NamedRestWrite(context, NamedRequest.Of(request, attempt == Attempt.Repeat).Admit(context.Response), attempt, admit);
+        return new NamedRestWrite(context, NamedRequest.Of(request, attempt == Attempt.Repeat).Admit(context.Response), attempt, admit)
+        {
+            Arbiter = words is [_, var node] ? new NodeName(node) : null,
+        };
     }
 
     /// <param name="write">Runs and commits the request, also if its client leaves.</param>
@@ -51,10 +58,11 @@ internal sealed class NamedRestWrite(HttpContext context, RequestId name, Attemp
         var id = name.For(request.Data.Caller.User, Encoding.UTF8.GetBytes(line));
         var repeat = await RepeatOfAsync(id, resource, request).ConfigureAwait(false);
         var named = await writes.RunAsync(
-            id, attempt, () => repeat?.Way ?? DoubtfulRepeat.Refused, body.Length, given => AttemptAsync(request, given, repeat, write), context.RequestAborted)
-            .ConfigureAwait(false);
+            id, attempt, () => repeat?.Way ?? DoubtfulRepeat.Refused, body.Length, given => AttemptAsync(request, given, repeat, write), context.RequestAborted,
+            Arbiter).ConfigureAwait(false);
         session?.Elsewhere = named.Elsewhere;
-        context.Response.Headers[RequestSession.OutcomeHeader] = NamedRequest.TextOf(named.Kind);
+        context.Response.Headers[RequestSession.OutcomeHeader] =
+            named.Kind == WriteOutcomeKind.NeedsArbiter ? $"arbiter {writes.Self}" : NamedRequest.TextOf(named.Kind);
         return _own is { } own && ReferenceEquals(own.Kept, named.Answer) ? own.Answer ?? throw own.Error! : Unpack(named.Answer);
     }
 

@@ -25,9 +25,12 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
     private const int MostAnswerBetweenNodes = 1 << 20;
 
     private static readonly TimeSpan AskDeadline = TimeSpan.FromSeconds(4), RunningPatience = TimeSpan.FromSeconds(2);
+    private static readonly JsonElement Yielded = JsonElement.Parse("""{"outcome":"yielded"}""");
     private static readonly JsonWriterOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 
     public RequestLedger Ledger => ledger;
+
+    public NodeName Self => others.Self;
 
     public IEnumerable<OperationEntry> Entries => [new(Question, OperationAccess.Node, TellAsync)];
 
@@ -48,10 +51,17 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
         RunAsync(id, isRepeat ? Attempt.Repeat : Attempt.First, () => Judge(fields), fields.All.Values.Sum(field => field.Length), run, cancellation);
 
     /// <param name="judge">Says what may be done if no node can tell whether the write has run.</param>
+    /// <param name="arbiter">Lets one of the nodes to which a browser has sent the write take it for a first attempt (ADR 28).</param>
     public async Task<NamedAnswer> RunAsync(
-        RequestId id, Attempt attempt, Func<DoubtfulRepeat> judge, int bodyBytes, Func<WriteName, Task<OperationAnswer>> run, CancellationToken cancellation)
+        RequestId id, Attempt attempt, Func<DoubtfulRepeat> judge, int bodyBytes, Func<WriteName, Task<OperationAnswer>> run, CancellationToken cancellation,
+        NodeName? arbiter = null)
     {
-        var isFirst = attempt == Attempt.First || (attempt == Attempt.PerhapsResent && judge() != DoubtfulRepeat.Refused);
+        var isFirst = attempt != Attempt.Repeat;
+        if (attempt == Attempt.PerhapsResent && judge() == DoubtfulRepeat.Refused)
+        {
+            if (arbiter is not { } named) return NeedsArbiter();
+            isFirst = named == Self ? ledger.Covers(id) : await ClaimAsync(named, id, cancellation).ConfigureAwait(false);
+        }
         if (isFirst && ledger.TryBegin(id) is { } first) return await RunAsync(first, From(id.Began), null, default).ConfigureAwait(false);
         var asker = new object();
         if (ledger.Bar(id, asker, out var entry) is { } earlier)
@@ -60,9 +70,7 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
 
         var doubt = entry.IsInDoubt ? $"{others.Self} {Forgetful}" : others.Ready.IsCompleted ? null : $"{others.Self} is starting";
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        // Otherwise no browser could add to a number while any member is away.
-        var members = attempt == Attempt.PerhapsResent ? others.SeenSince(id.Began - RequestLedger.FreshMs) : others.All;
-        await foreach (var asked in Task.WhenEach(members.Select(peer => AskAsync(peer, id, enough.Token)).ToList()).ConfigureAwait(false))
+        await foreach (var asked in Task.WhenEach(others.All.Select(peer => AskAsync(peer, id, enough.Token)).ToList()).ConfigureAwait(false))
         {
             var (found, why) = await asked.ConfigureAwait(false);
             doubt ??= why;
@@ -125,14 +133,30 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
         }
     }
 
+    private async Task<bool> ClaimAsync(NodeName arbiter, RequestId id, CancellationToken cancellation)
+    {
+        try
+        {
+            var told = await others.CallAsync(arbiter, QuestionOf(id, claim: true), AskDeadline, cancellation).ConfigureAwait(false);
+            return told.GetProperty("outcome").ValueEquals("yielded");
+        }
+        catch (PeerCallException)
+        {
+            // The write goes on as a repeat, which says who cannot be asked.
+            return false;
+        }
+    }
+
+    private static object QuestionOf(RequestId id, bool? claim = null) =>
+        new { Operation = Question, Request = id.Name, Writer = id.User, Checksum = id.Body, Claim = claim };
+
     /// <returns>What the caller is to be told, or why the peer leaves a doubt; neither: it has not run the write, and will not.</returns>
     private async Task<(NamedAnswer? Found, string? Doubt)> AskAsync(NodeName peer, RequestId id, CancellationToken cancellation)
     {
         if (others.IsOriginal(peer)) return (null, $"{peer} is an original, which remembers no writes");
         try
         {
-            var question = new { Operation = Question, Request = id.Name, Writer = id.User, Checksum = id.Body };
-            var told = await others.CallAsync(peer, question, AskDeadline, cancellation).ConfigureAwait(false);
+            var told = await others.CallAsync(peer, QuestionOf(id), AskDeadline, cancellation).ConfigureAwait(false);
             return told.GetProperty("outcome").GetString() switch
             {
                 "none" => (null, null),
@@ -154,7 +178,9 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
     {
         if (RequestId.Parse(Encoding.UTF8.GetBytes(call.Fields.Text("request") ?? "")) is not { } named || call.Fields.Number("checksum") is not { } checksum)
             throw OperationError.Bad("'request' and 'checksum' must name a write");
-        var earlier = ledger.Bar(named with { User = call.Fields.Text("writer"), Body = (uint)checksum }, null, out var entry);
+        named = named with { User = call.Fields.Text("writer"), Body = (uint)checksum };
+        if (call.Fields.Flag("claim") && ledger.TryYield(named)) return OperationAnswer.Json(Yielded);
+        var earlier = ledger.Bar(named, null, out var entry);
         if (earlier is not null) await ((Task)earlier.WaitAsync(RunningPatience, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var (isRunning, kept) = earlier is { IsCompleted: true } ? (false, await earlier.ConfigureAwait(false)) : (earlier is not null, null);
         var isInDoubt = entry.IsInDoubt || ledger.MayHaveRunOnFormerMember(named);
@@ -187,6 +213,10 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
 
     private static NamedAnswer Untouched(string reason) =>
         new(OperationAnswer.Error(new OperationError(503, $"{reason}: repeat it again") { RetryAfterSeconds = 1 }), WriteOutcomeKind.Untouched);
+
+    private static NamedAnswer NeedsArbiter() => new(
+        OperationAnswer.Error(new OperationError(428, "Nothing was done, since this write must not run twice: send it with the arbiter of X-Harper-Outcome")),
+        WriteOutcomeKind.NeedsArbiter);
 
     private static NamedAnswer Unknown(string doubt) => new(
         OperationAnswer.Error(new OperationError(502,

@@ -40,10 +40,6 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
     /// <summary>The members that may decide for the cluster: no originals, and no leaves.</summary>
     internal IEnumerable<NodeName> Deciding => All.Where(peer => !IsOriginal(peer) && view.Current.Plan.Find(peer) is not { IsLeaf: true });
 
-    /// <summary>Those of <see cref="Deciding"/> with which a socket has been open at some moment since a time.</summary>
-    internal IEnumerable<NodeName> SeenSince(double timeMs) =>
-        Deciding.Where(peer => board.Find(peer) is { } status && (status.IsReachable || status.AwaySinceMs >= timeMs));
-
     /// <summary>Unknown until the peer has connected once.</summary>
     public PeerKind KindOf(NodeName peer) => SocketsOf(peer).Select(socket => socket.PeerKind).FirstOrDefault(kind => kind != PeerKind.Unknown);
 
