@@ -46,4 +46,32 @@ public sealed class FirstHubSpecs
             await Wait.UntilAsync(() => engine.Positions.Confirmed.GetValueOrDefault(new NodeName(original.Address)) > head, "the original has confirmed");
         }
     }
+
+    [LongRunFact]
+    public async Task A_second_hub_should_keep_the_tombstone_of_a_leaf_until_an_original_has_the_delete()
+    {
+        await using var links = new CuttableLinks();
+        await using var cluster = new MixedCluster();
+        var (original, first, second) = (cluster.Original(1), cluster.Ours(2, [], cluster.Behind(2)), cluster.Ours(3));
+        var leaf = cluster.Ours(4, [], ("REPLICATION_HUBS", $"{first.Address},{second.Address}"));
+        links.Open(first.Address);
+        await cluster.StartAsync();
+        foreach (var node in new TestNode[] { original, first, leaf }) await MixedCluster.IntroduceAsync(node, second);
+        await cluster.CreateTableAsync(second, "sale");
+        await MixedCluster.InsertAsync(leaf, "sale", 1);
+        await cluster.UntilHasAsync(original, "sale", 1);
+
+        links.Cut(first.Address, original.Address);
+        await leaf.CallAsync(new { operation = "delete", table = "sale", ids = (int[])[1] });
+        await cluster.UntilCountsAsync(second, "sale", 0);
+        var (engine, members) = (second.Databases.Find(DatabaseName.Data)!.Engine, second.Running.Life.Parts.View);
+        var head = engine.Positions.Head;
+        await MixedCluster.InsertAsync(second, "sale", 2);
+        await Wait.UntilAsync(() => engine.Positions.Confirmed.GetValueOrDefault(new NodeName(original.Address)) > head, "the original has confirmed");
+        Assert.False(await members.FarHaveAsync(DatabaseName.Data));
+
+        links.Mend(first.Address, original.Address);
+        await cluster.UntilAsync("the second hub may settle", () => members.FarHaveAsync(DatabaseName.Data));
+        Assert.Null(await MixedCluster.ReadAsync(original, "data", "sale", 1));
+    }
 }

@@ -33,12 +33,14 @@ internal static class Tree
         (from leaf in plan.Peers.Values where leaf.IsFar from hub in leaf.Hubs group leaf.Peer by hub)
         .ToImmutableDictionary(leaves => leaves.Key, leaves => leaves.ToImmutableHashSet());
 
-    /// <summary>Whether this node speaks for a leaf or an edge. Only one hub does, since an original may count an addition twice that it gets again.</summary>
-    public static bool IsFirstHub(DialPlan plan, NodeName node, DatabaseName database)
+    public static bool IsFirstHub(DialPlan plan, NodeName node, DatabaseName database) => FirstHub(plan, node, database) == plan.Self;
+
+    /// <summary>The hub that speaks for a leaf or an edge. Only one does, since an original may count an addition twice that it gets again.</summary>
+    internal static NodeName? FirstHub(DialPlan plan, NodeName node, DatabaseName database)
     {
-        if (plan.Find(node) is not { } peer || !(peer.IsLeaf || peer.Links.GetValueOrDefault(database)?.Rows?.Filter.Edge == node)) return false;
+        if (plan.Find(node) is not { } peer || !(peer.IsLeaf || peer.Links.GetValueOrDefault(database)?.Rows?.Filter.Edge == node)) return null;
         IEnumerable<NodeName> hubs = peer.IsLeaf ? peer.Hubs : Edges.EdgeLinks.HubsOf(peer.Record, database).OfType<NodeName>().Append(plan.Self).Order();
-        return hubs.FirstOrDefault(hub => hub == plan.Self || plan.Find(hub) is not null) == plan.Self;
+        return hubs.Where(hub => hub == plan.Self || plan.Find(hub) is not null).Select(NodeName? (hub) => hub).FirstOrDefault();
     }
 
     /// <summary>The neighbours that can pass something on towards a far member, the nearest first.</summary>

@@ -13,6 +13,7 @@ namespace Harper.Actors.Peers;
 /// <summary>
 /// Finds out for settlement what far members have, since they confirm nothing to this node. A hub that is asked waits until the members beyond it
 /// have confirmed its log as it stands and have nothing on its way, and then until the asker has what came meanwhile. It answers with their names.
+/// Originals count as beyond it too, because 4.7 gets the changes of a leaf from the first hub alone, whatever it confirms to the others.
 /// </summary>
 internal sealed class TreeSettlement(MembershipView view, OtherNodes others, IDatabaseDirectory databases)
 {
@@ -26,9 +27,10 @@ internal sealed class TreeSettlement(MembershipView view, OtherNodes others, IDa
     /// <summary>Called when the neighbours have confirmed a mark. True: all far members have it too, and what they wrote before is here.</summary>
     public async Task<bool> FarHaveAsync(DatabaseName database)
     {
+        if (CarriersOf(database) is not { } carriers) return false;
         try
         {
-            var covered = await AskHubsAsync(database, CancellationToken.None).ConfigureAwait(false);
+            var covered = await AskHubsAsync(database, carriers, CancellationToken.None).ConfigureAwait(false);
             return view.FarOf(database).All(covered.Contains);
         }
         catch (PeerCallException)
@@ -44,9 +46,9 @@ internal sealed class TreeSettlement(MembershipView view, OtherNodes others, IDa
         if (plan.Find(asker) is not { IsFar: false } from || view.Settings.IsLeaf || name is null || databases.Find(new DatabaseName(name)) is not { } database)
             throw new PeerCallException("this node is no hub for that node and database");
         var beyond = (view.Of(database.Name) ?? []).Select(member => member.Name)
-            .Where(member => member != asker && (from.IsLeaf || plan.Find(member) is { IsLeaf: true })).ToHashSet();
+            .Where(member => member != asker && (from.IsLeaf || plan.Find(member) is { IsLeaf: true } || others.IsOriginal(member))).ToHashSet();
         await ConfirmedAsync(database, [.. beyond], mustBeInStep: true, cancellation).ConfigureAwait(false);
-        if (from.IsLeaf) beyond.UnionWith(await AskHubsAsync(database.Name, cancellation).ConfigureAwait(false));
+        if (from.IsLeaf) beyond.UnionWith(await AskHubsAsync(database.Name, [], cancellation).ConfigureAwait(false));
 
         // Nobody waits for an edge but its own hubs, and an edge waits only for those.
         var apart = plan.Peers.Values.Where(peer => peer.Links.GetValueOrDefault(database.Name) is { IsApart: true }).Select(peer => peer.Peer).ToList();
@@ -55,13 +57,25 @@ internal sealed class TreeSettlement(MembershipView view, OtherNodes others, IDa
         return JsonSerializer.SerializeToUtf8Bytes(new { members = beyond.Select(member => member.Value) });
     }
 
+    /// <summary>The hubs that give an original what this node's streams have left out. Null: it is this node's duty now, and a copy is owed.</summary>
+    private List<NodeName>? CarriersOf(DatabaseName database)
+    {
+        if (databases.Find(database)?.Engine.Positions is not { } positions) return [];
+        var neighbours = (view.Of(database) ?? []).Select(member => member.Name).ToHashSet();
+        var leftOut = positions.LeftOut.Where(original => neighbours.Contains(original.Key)).ToList();
+        var hubs = leftOut.SelectMany(original => original.Value)
+            .Select(origin => Tree.FirstHub(view.Current.Plan, origin, database)).OfType<NodeName>().ToList();
+        var owesCopy = hubs.Contains(view.Settings.Self) || leftOut.Exists(original => positions.Given.GetValueOrDefault(original.Key) is { IsNone: true });
+        return owesCopy ? null : hubs.FindAll(neighbours.Contains);
+    }
+
     /// <summary>Each hub through which far members are heard is asked, because their changes may be on their way through any of them.</summary>
-    private async Task<ImmutableHashSet<NodeName>> AskHubsAsync(DatabaseName database, CancellationToken cancellation)
+    private async Task<ImmutableHashSet<NodeName>> AskHubsAsync(DatabaseName database, List<NodeName> further, CancellationToken cancellation)
     {
         var known = view.Current;
         var hubs = known.Plan.Peers.Values.Where(peer => peer.IsFar).SelectMany(far => Tree.Towards(known.Settings, known.Plan, far)).Select(hub => hub.Peer);
         var question = new { Operation, Database = database.Value };
-        var answers = await Task.WhenAll(hubs.Distinct().Select(hub => others.CallAsync(hub, question, CallDeadline, cancellation))).ConfigureAwait(false);
+        var answers = await Task.WhenAll(hubs.Union(further).Select(hub => others.CallAsync(hub, question, CallDeadline, cancellation))).ConfigureAwait(false);
         return [.. answers.SelectMany(answer => answer.TryGetProperty("members", out var names) ? TextList.Of(names) : []).Select(name => new NodeName(name))];
     }
 
