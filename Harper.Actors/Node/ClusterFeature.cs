@@ -188,7 +188,11 @@ public sealed class ClusterFeature
         var membership = new MembershipClient(View);
         var introduction = new NodeIntroduction(
             membership, _calls, _parts.Certificates is { } certificates ? new IntroductionCertificates(certificates.Client) : null, _parts.Retained,
-            _parts.Loggers.CreateLogger<NodeIntroduction>());
+            _parts.Loggers.CreateLogger<NodeIntroduction>())
+        {
+            RuledTables = () => databases.All.Where(database => View.Settings.Databases.Includes(database.Name))
+                .SelectMany(database => Core.Permissions.TableRule.ReplicatedIn(database.Engine.Catalog)),
+        };
         var removal = new NodeRemoval(membership, _calls, Board, Spread, _parts.Loggers.CreateLogger<NodeRemoval>())
         {
             Retire = Consensus.RetireAsync,

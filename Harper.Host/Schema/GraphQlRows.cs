@@ -32,7 +32,8 @@ internal static class GraphQlRows
         select directive;
 
     /// <summary>A second edit would reach <c>@roles</c>, which files have for other tools.</summary>
-    private static bool LooksLikeRule(GraphQLDirective directive) => NearestName.Distance(directive.Name.StringValue, TableRule.Field) <= 1
+    private static bool LooksLikeRule(GraphQLDirective directive) => directive.Name.StringValue.ToLowerInvariant() is var name
+        && (name is ['r', 'o', 'w', ..] or "rls" || NearestName.Distance(name, TableRule.Field) <= 1)
         && (directive.Arguments?.Items ?? []).Exists(argument => argument.Name.StringValue.ToUpperInvariant() is "READ" or "WRITE");
 
     private static IEnumerable<ASTNode> FieldsOf(ASTNode definition) => (definition as IHasFieldsDefinitionNode)?.Fields?.Items ?? [];

@@ -16,6 +16,8 @@ public sealed class RuleSlipSpecs(TransferNode shared) : IClassFixture<TransferN
     [Theory]
     [InlineData("""type A @table @row(read: "id = $user") { id: ID }""", "write @rows")]
     [InlineData("""type B @table @Rows(write: "id = $user") { id: ID }""", "write @rows")]
+    [InlineData("""type K @table @rowRules(read: "id = $user") { id: ID }""", "write @rows")]
+    [InlineData("""type L @table @RLS(write: "id = $user") { id: ID }""", "write @rows")]
     [InlineData("""type C @table { id: ID @rows(read: "id = $user") }""", "beside @table")]
     [InlineData("""type D @table { id: ID } type E @rows(read: "id = $user") { id: ID }""", "beside @table")]
     [InlineData("""type F @table { id: ID } extend type F @rows(read: "id = $user")""", "beside @table")]

@@ -79,9 +79,9 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
         }
     }
 
-    /// <summary>Such a member may have joined later, or have been away at the deployment.</summary>
-    public IEnumerable<string> Alarms() => databases.All.SelectMany(database => database.Engine.Catalog.Tables.Values)
-        .Where(table => table.Replicate != false && TableRule.DeclaredIn(table.NestedTypes) is not null).Select(table => Unkept(table.Name)).OfType<string>();
+    /// <summary>Such a member may have come by a route, or have been away at the deployment.</summary>
+    public IEnumerable<string> Alarms() =>
+        databases.All.SelectMany(database => TableRule.ReplicatedIn(database.Engine.Catalog)).Select(Unkept).OfType<string>();
 
     /// <summary>Gives the tables the rules of a version. Returns warnings about stored records that do not follow them, and about a lost rule by row.</summary>
     public async Task<List<string>> AlterAsync(string component, IReadOnlyList<DeclaredTable> tables)
@@ -137,8 +137,7 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
     private static DeclaredTable WithPathOf(TableDefinition? now, DeclaredTable table) =>
         table with { Spec = table.Spec with { Exported = now?.Exported ?? false, ExportPath = now?.ExportPath, HasNoTopics = now?.HasNoTopics ?? false } };
 
-    private string? Unkept(TableName table) => WithoutRules() is not [_, ..] older ? null
-        : $"{string.Join(", ", older)} would serve all rows of {table} in spite of its @rows: upgrade there, or put the rule into the roles";
+    private string? Unkept(TableName table) => WithoutRules() is [_, ..] older ? TableRule.Unkept(string.Join(", ", older), table) : null;
 
     private TableDefinition? Find(DeclaredTable table) => databases.Find(table.Database)?.Engine.Catalog.Find(table.Spec.Name);
 }

@@ -148,6 +148,7 @@ internal sealed record NodeChange(
         // must not bring along.
         if (removed) writer.WriteBoolean("removed", true);
         writer.WriteBoolean("emptied", emptied);
+        writer.WriteBoolean(NodeIntroduction.KeepsRules, true);
         writer.WritePropertyName("subscriptions");
         if (Subscriptions is { } subscriptions) ExplicitSubscription.WriteList(writer, [.. subscriptions.Select(item => item.Mirror())]);
         else writer.WriteNullValue();

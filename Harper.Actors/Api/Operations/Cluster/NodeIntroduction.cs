@@ -9,6 +9,7 @@ using Harper.Actors.Operations;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
+using Harper.Core.Permissions;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Cluster;
@@ -46,12 +47,18 @@ internal sealed partial class NodeIntroduction(
     MembershipClient membership, PeerCalls calls, IntroductionCertificates? certificates, RetainedCredentials? retained,
     ILogger<NodeIntroduction> log)
 {
+    /// <summary>Says in both directions of <c>add_node_back</c> that the node holds its users to <c>@rows</c>.</summary>
+    public const string KeepsRules = "keeps_rules";
+
     private static readonly TimeSpan CallDeadline = TimeSpan.FromSeconds(20);
 
     /// <summary>How long an introduction is repeated while one of the nodes asks for that. The last try still ends within the operation's deadline.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The tables with <c>@rows</c> that a new member would get.</summary>
+    public Func<IEnumerable<TableName>> RuledTables { get; init; } = () => [];
 
     /// <summary>Adds the node and returns the original's text.</summary>
     public async Task<Introduced> AddAsync(JsonElement body, CancellationToken cancellation)
@@ -110,6 +117,7 @@ internal sealed partial class NodeIntroduction(
         var records = membership.View.Current.Records;
         if (caller.Joins is not null && FlagOf(body, "removed") == true)
             throw new OperationError(403, $"{change.Target.Name} has removed {Settings.Self} from its cluster, and cannot join it with a token");
+        if (!IsTaken(change.Target.Name, records) && UnkeptBy(change.Target.Name, body) is { } unkept) throw new OperationError(409, unkept);
         if (caller.JoinsFrom is { } source && !IsTaken(change.Target.Name, records))
             await RefuseRoutedNameAsync(change.Target.Name, source, cancellation).ConfigureAwait(false);
         caller.Joins?.Use(change.Target.Name, TextOf(body, "csr"), isMember: IsTaken(change.Target.Name, records));
@@ -142,9 +150,14 @@ internal sealed partial class NodeIntroduction(
 
             // Only nodes of this system use this field: whether this node had been removed without knowing it, and has now set its databases aside (rule 25).
             writer.WriteBoolean("emptied", emptied);
+            writer.WriteBoolean(KeepsRules, true);
             writer.WriteEndObject();
         });
     }
+
+    /// <summary>Null: the node keeps rules by row, or no table has one.</summary>
+    private string? UnkeptBy(NodeName node, JsonElement said) =>
+        FlagOf(said, KeepsRules) == true ? null : RuledTables().Select(table => TableRule.Unkept(node.Value, table)).FirstOrDefault();
 
     /// <summary>A certificate for another spelling of a member's name or address would pass for that member's.</summary>
     private bool IsTaken(NodeName name, NodeRecords records) =>
@@ -253,6 +266,7 @@ internal sealed partial class NodeIntroduction(
         var joining = await PrepareAsync(change, known, cancellation).ConfigureAwait(false);
         var wasRemoved = membership.View.Current.Records.IsRemoved(change.Target.Name);
         JsonElement answer;
+        string? unkept;
         try
         {
             answer = await CallAsync(emptied: false).ConfigureAwait(false);
@@ -271,13 +285,15 @@ internal sealed partial class NodeIntroduction(
             if (ownName != change.Target.Name && change.Flow is { IsDirectional: true } && FlagOf(answer, "emptied") is null)
                 answer = await CallAsync(emptied: false, ownName).ConfigureAwait(false);
 
-            await CompleteAsync(answer, joining, cancellation).ConfigureAwait(false);
+            unkept = IsTaken(ownName, membership.View.Current.Records) ? null : UnkeptBy(ownName, answer);
+            if (unkept is null) await CompleteAsync(answer, joining, cancellation).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is PeerCallException or OperationError)
         {
             var ending = joining?.Csr is null || JoinToken.SecretIn(change.Authorization) is not null ? "" : " and connection was required to sign certificate";
             throw new PeerCallException($"Error returned from {url}: {failure.Message}{ending}", failure is PeerCallException { Answered: true });
         }
+        if (unkept is not null) throw new OperationError(409, $"{unkept}. It was not added, and dials this node in vain until you run remove_node there");
         var target = TargetOf(answer, change.Target);
         if (target.Name == Settings.Self) throw OperationError.Bad($"{Settings.Self} is this node");
         Warn(change, target.Name);

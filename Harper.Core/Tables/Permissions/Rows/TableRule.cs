@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 
@@ -48,6 +49,14 @@ internal sealed class TableRule
 
     /// <summary>The rule of the schema file; null: it gives none.</summary>
     public static TableRule? DeclaredIn(string? nestedTypes) => nestedTypes is null ? null : Declared.GetValue(nestedTypes, ReadDeclared).Value;
+
+    /// <summary>The tables whose rule every member must keep.</summary>
+    public static IEnumerable<TableName> ReplicatedIn(DatabaseCatalog catalog) =>
+        catalog.Tables.Values.Where(table => table.Replicate != false && DeclaredIn(table.NestedTypes) is not null).Select(table => table.Name);
+
+    /// <summary>The words for members that know no rules.</summary>
+    public static string Unkept(string nodes, TableName table) =>
+        $"{nodes} would serve all rows of {table} in spite of its @rows: upgrade there, or put the rule into the roles";
 
     public static bool IsAnyIn(DatabaseCatalog catalog) =>
         Catalogues.GetValue(catalog, static all => new(all.Tables.Values.Any(table => DeclaredIn(table.NestedTypes) is not null))).Value;
