@@ -141,6 +141,7 @@ public sealed class RuledRoadSpecs(RuledShop shop)
     [InlineData("return server.operation({ operation: 'sql', sql: 'SELECT COUNT(*) AS c FROM Doc' })", """200 [{"c":3}]""")]
     [InlineData("await Doc.patch('d8', {}); const { text } = await Doc.get('d8'); transaction.abort(); return [text]", "200 [null]")]
     [InlineData("await transaction({}, () => Doc.put('d8', { owner: 'ann', n: 8 }))", "403")]
+    [InlineData("await Doc.delete('d8'); await Doc.create({ id: 'd8', owner: 'ann', n: 8 })", "409")]
     [InlineData("return [await tables.Copy.get('bob'), await tables.Copy.get('bob'), (await tables.Copy.get('ann')).id]", """200 [null,null,"ann"]""")]
     [InlineData("await tables.Copy.put('ann', { owner: 'ann' })", "403")]
     [InlineData("return [await transaction.withAllRows(async () => (await Doc.get('d8')).n), await Doc.get('d8')]", "200 [8,null]")]
@@ -260,6 +261,41 @@ public sealed class RuledRoadSpecs(RuledShop shop)
         process.Program = null;
         await process.StartAndWaitAsync();
         Assert.Equal("200 []", await earlier.AskAsync("/", "POST", All, "ann", 9925));
+    }
+
+    [Fact]
+    public async Task A_node_that_knows_no_rules_should_not_join_beside_a_table_with_one()
+    {
+        var stranger = shop.Node.Address[..^1] + "9";
+        var joining = new { operation = "add_node_back", hostname = stranger, url = $"ws://{stranger}:9933", emptied = false };
+        await shop.Node.RefusesAsync(joining, 409, "would serve all rows");
+        Assert.DoesNotContain(stranger, await shop.Node.TryAsync(new { operation = "cluster_status" }));
+    }
+
+    [LongRunFact]
+    [StartsProcesses]
+    public async Task A_node_of_an_earlier_release_should_be_refused_in_both_directions_until_it_is_upgraded()
+    {
+        var prefix = Loopback.TakePrefix();
+        await using var node = await new ComponentNode(prefix + ".1").StartAsync();
+        await using var process = new HostProcess(prefix + ".2", ("REPLICATION_PORT", "9933")) { Program = await ReleasedNode.BuildAsync("355cc100") };
+        await process.StartAndWaitAsync();
+        var earlier = new NodeAt(prefix + ".2");
+        await node.DoAsync(Declaring("Live", RuledShop.Own));
+        await node.DoAsync(new { operation = "insert", table = "Live", records = new[] { new { id = "k", owner = "ann" } } });
+        foreach (var (who, target) in new (NodeAt, NodeAt)[] { (earlier, node), (node, earlier) })
+        {
+            var authorization = new { username = "admin", password = SecuredNode.Password };
+            var answer = await who.TryAsync(new { operation = "add_node", url = $"ws://{target.Address}:9933", authorization });
+            Assert.Contains("would serve all rows of Live", answer);
+        }
+
+        Assert.Empty((await node.DoAsync(new { operation = "cluster_status" }))["connections"]!.AsArray());
+        await process.StopAsync();
+        process.Program = null;
+        await process.StartAndWaitAsync();
+        await node.JoinAsync(earlier);
+        await earlier.UntilAsync("/Live/k", """200 {"id":"k","owner":"ann"}""");
     }
 
     private static object Declaring(string table, string rule) =>

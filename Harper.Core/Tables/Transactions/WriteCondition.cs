@@ -14,6 +14,9 @@ public sealed record WriteCondition
     /// <summary>There must be no record yet: the client creates one.</summary>
     public static readonly WriteCondition New = new() { NoneMatch = [], Refusal = UnmetCondition.Exists };
 
+    /// <summary>The key must be free after the earlier writes of the transaction, whatever it held before them.</summary>
+    internal static readonly WriteCondition Freed = new() { Refusal = UnmetCondition.Exists };
+
     /// <summary>There must be a record, and nothing else is asked.</summary>
     public static readonly WriteCondition Known = new() { MayCreate = false };
 

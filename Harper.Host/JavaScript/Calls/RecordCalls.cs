@@ -142,7 +142,8 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         var (table, mode) = (code.Session.Table(seen.DatabaseName, seen.Definition.Name, Grants.All), Enum.Parse<WriteMode>(a.GetString(4)));
         var key = a.TextOrNull(5) is { } named ? KeyOf(named, table) : (KeyName?)null;
         // The committer checks conditions against the record as it was before the transaction.
-        var condition = mode == WriteMode.Insert && !(key is { } known && transaction.WrittenTo(table)?.HasDeleted(known.Key) == true) ? WriteCondition.New : null;
+        var condition = mode != WriteMode.Insert ? null
+            : key is { } known && transaction.WrittenTo(table)?.HasDeleted(known.Key) == true ? WriteCondition.Freed : WriteCondition.New;
         if (mode == WriteMode.Delete) transaction.Writes.Delete(table, key!.Value);
         else transaction.Writes.Write(a.IsTruthy(8) ? table.WithoutChecks() : table, mode, key, _values.FromScript(a.GetString(6)), condition);
         if (!a.IsAbsent(7)) transaction.Writes.ExpireLastWrite(table, a.GetDouble(7));
