@@ -12,6 +12,7 @@ public sealed class DatabaseDirectory : IDatabaseDirectory
     private ImmutableDictionary<DatabaseName, IDatabaseHandle> _open = ImmutableDictionary<DatabaseName, IDatabaseHandle>.Empty;
     private ImmutableDictionary<DatabaseName, string> _closed = ImmutableDictionary<DatabaseName, string>.Empty;
     private ImmutableArray<(DatabaseName Name, double Time)> _dropped = [];
+    private Listed? _listed;
     private IActorRef? _owner;
 
     private readonly System.Collections.Concurrent.ConcurrentDictionary<string, DiskRoom> _rooms = new();
@@ -22,7 +23,15 @@ public sealed class DatabaseDirectory : IDatabaseDirectory
 
     internal Commit.WriteFence Fence { get; } = new();
 
-    public IReadOnlyCollection<IDatabaseHandle> All => [.. Volatile.Read(ref _open).Values];
+    public IReadOnlyCollection<IDatabaseHandle> All
+    {
+        get
+        {
+            // Many requests ask for the list, and it seldom changes.
+            var (open, listed) = (Volatile.Read(ref _open), _listed);
+            return (ReferenceEquals(listed?.Open, open) ? listed : _listed = new Listed(open, [.. open.Values])).All;
+        }
+    }
 
     public IDatabaseHandle? Find(DatabaseName name) => Volatile.Read(ref _open).GetValueOrDefault(name);
 
@@ -87,4 +96,6 @@ public sealed class DatabaseDirectory : IDatabaseDirectory
     }
 
     private IActorRef Owner() => Volatile.Read(ref _owner) ?? throw new OperationError(503, "The node is starting or stopping. Try again in a moment.");
+
+    private sealed record Listed(object Open, IReadOnlyCollection<IDatabaseHandle> All);
 }
