@@ -13,4 +13,7 @@ public interface IWriteConfirmation
     /// <summary>Waits until the wished number of distinct nodes has durably stored what this node wrote at the position.</summary>
     /// <exception cref="Core.Operations.OperationError">504: too few nodes confirmed in time. The write stays, and goes on replicating.</exception>
     Task WaitAsync(DatabaseName database, double position, ConfirmationWish wish, CancellationToken cancellation);
+
+    /// <summary>See <see cref="ConfirmationWish.Bystanders"/>. Null: every peer gets the write.</summary>
+    internal List<HashSet<NodeName>>? BystandersOf(Databases.IDatabaseHandle database, Core.Records.Stamp written) => null;
 }

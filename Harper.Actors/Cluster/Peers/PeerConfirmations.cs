@@ -60,8 +60,8 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
         await WaitAsync(database, new Waiter(wish.Nodes, () => Count(database, position, wish)), wish, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>See <see cref="ConfirmationWish.Bystanders"/>. The log is read only if a link keeps something back.</summary>
-    internal List<HashSet<NodeName>>? BystandersOf(IDatabaseHandle database, Stamp written)
+    /// <summary>The log is read only if a link keeps something back.</summary>
+    List<HashSet<NodeName>>? IWriteConfirmation.BystandersOf(IDatabaseHandle database, Stamp written)
     {
         if (members is not MembershipView view || written.Version <= 0) return null;
         List<(NodeName, DatabaseLink)>? narrow = null;

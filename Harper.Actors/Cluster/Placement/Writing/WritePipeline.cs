@@ -183,7 +183,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
 
     private Task ConfirmAsync(WritePolicy[] policies, PendingWrite write, CommitResult.Written written)
     {
-        if ((confirmation as Peers.PeerConfirmations)?.BystandersOf(write.Database, written.Stamp) is [_, ..] bystanders)
+        if (confirmation.BystandersOf(write.Database, written.Stamp) is [_, ..] bystanders)
             write = write with { Wish = write.Wish with { Bystanders = bystanders } };
         foreach (var policy in policies)
             if (policy.ConfirmAsync(write, written, confirmation) is { } confirming) return confirming;
