@@ -56,7 +56,7 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
 
     public bool IsComplete => _isComplete;
 
-    /// <summary>The key of the last row that a search has looked at. Only the search that has taken the survey uses it.</summary>
+    /// <summary>The least key after the last row that a search has looked at. Only the search that has taken the survey uses it.</summary>
     public byte[]? Reached { get; set; }
 
     public bool HasChanged { get; set; }

@@ -81,7 +81,7 @@ internal sealed class TableSurveys
                 {
                     survey.Note(walk.Key, RowCodec.Read(stored.Clear().Bytes(cursor.Value).WrittenMemory, store.Names), scratch);
                     var isLast = Threshold.SurveyedRows.IsReached(read, rows);
-                    if (read % 1024 == 0 || isLast) survey.Reached = cursor.Key.ToArray();
+                    if (read % 1024 == 0 || isLast) survey.Reached = [.. cursor.Key, 0];
                     yield return true;
                     if (isLast) break;
                 }
