@@ -70,6 +70,14 @@ public sealed class FirstHubSpecs
         await Wait.UntilAsync(() => engine.Positions.Confirmed.GetValueOrDefault(new NodeName(original.Address)) > head, "the original has confirmed");
         Assert.False(await members.FarHaveAsync(DatabaseName.Data));
 
+        // After a start the first hub does not know which of its peers are originals.
+        await first.StopAsync();
+        await first.StartAndWaitAsync();
+        await MixedCluster.InsertAsync(first, "sale", 3);
+        await cluster.UntilHasAsync(leaf, "sale", 3);
+        await Wait.UntilAsync(() => first.Running.Life.Parts.View.Of(DatabaseName.Data)!.Value.Count(member => member.InStep) == 2, "the hub is back");
+        Assert.False(await members.FarHaveAsync(DatabaseName.Data));
+
         links.Mend(first.Address, original.Address);
         await cluster.UntilAsync("the second hub may settle", () => members.FarHaveAsync(DatabaseName.Data));
         Assert.Null(await MixedCluster.ReadAsync(original, "data", "sale", 1));

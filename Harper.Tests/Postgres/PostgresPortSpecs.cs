@@ -308,6 +308,29 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task A_search_that_names_its_place_should_answer_while_another_place_is_down()
+    {
+        var prefix = Loopback.TakePrefix();
+        await using LocalNode asked = new(prefix + ".1", ("POSTGRES_PORT", "5432")), other = new(prefix + ".2");
+        await Task.WhenAll(asked.StartAndWaitAsync(), other.StartAndWaitAsync());
+        var authorization = new { username = "admin", password = SecuredNode.Password };
+        await asked.CallAsync(new { operation = "add_node", url = $"ws://{other.Address}:9933", authorization });
+        await Kennel.CreateAsync(asked, "t", "id:Int region:String* n:Int*");
+        var places = new[] { new { value = "eu", nodes = new[] { asked.Address } }, new { value = "us", nodes = new[] { other.Address } } };
+        await asked.CallAsync(new { operation = "set_residency", table = "t", residency = new { by = "region", places } });
+        await Wait.UntilAsync(
+            () => asked.Running.Data!.RoutedOf(asked.Databases.Find(new("data"))!, new("t"))
+                is { IsProven: true, Routing.Filters: true, Layout.Nodes.Length: 2 },
+            "the table is routed");
+        using var probe = await LogInAsync(asked.Address);
+        await probe.AskAsync("INSERT INTO t VALUES (1, 'eu', 7), (2, 'us', 7)");
+        const string Search = "SELECT id FROM t WHERE region = 'eu' AND n = 7";
+        Assert.Equal("1", await RowsAsync(probe, Search));
+        await other.StopAsync();
+        Assert.Equal("1", await RowsAsync(probe, Search));
+    }
+
+    [Fact]
     public async Task A_summary_should_find_the_misfits_that_its_condition_leaves_out_and_run_on_the_holders()
     {
         var prefix = Loopback.TakePrefix();

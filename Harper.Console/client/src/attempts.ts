@@ -33,7 +33,8 @@ export class Attempts {
   takesArbiter(outcome: string | null): boolean {
     const [word, node] = outcome?.split(' ') ?? [];
     if (word !== 'arbiter' || !node || this.#arbiter) return false;
-    [this.#arbiter, this.#isOut] = [node, false];
+    // Nothing can run under the old name, and a slow upload may have used up its two seconds.
+    [this.#arbiter, this.#name, this.#isOut] = [node, undefined, false];
     return true;
   }
 

@@ -57,7 +57,7 @@ internal sealed partial class NodeIntroduction(
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The tables with <c>@rows</c> that a new member would get.</summary>
+    /// <summary>The replicated tables with <c>@rows</c>. Directions do not count, since they can change later.</summary>
     public Func<IEnumerable<TableName>> RuledTables { get; init; } = () => [];
 
     /// <summary>Adds the node and returns the original's text.</summary>
@@ -246,6 +246,11 @@ internal sealed partial class NodeIntroduction(
         {
             LogStaysOut(route.Peer, failure.Message);
             return $"{route.Peer} was removed from the cluster and could not be told to begin empty ({failure.Message}): it stays out until add_node is run here or there";
+        }
+        catch (OperationError refused) when (refused.Status == 409)
+        {
+            LogStaysOut(route.Peer, refused.Message);
+            return refused.Message;
         }
 
         return null;

@@ -75,7 +75,7 @@ public sealed class PeerOperations : IPeerOperations, IPeerCallOperations
         fields.Text("operation") switch
         {
             RelayedCalls.Operation => Relay?.PassOnAsync(caller, fields, relayed => catalog.Has(relayed) && catalog.Find(relayed).Forwardable, cancellation),
-            TreeSettlement.Operation => Settlement?.AnswerAsync(caller, fields.Text("database"), cancellation),
+            TreeSettlement.Operation => Settlement?.AnswerAsync(caller, fields.Text("database"), fields.Element("originals"), cancellation),
             _ => null,
         };
 

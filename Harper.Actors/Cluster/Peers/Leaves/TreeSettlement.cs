@@ -13,7 +13,7 @@ namespace Harper.Actors.Peers;
 /// <summary>
 /// Finds out for settlement what far members have, since they confirm nothing to this node. A hub that is asked waits until the members beyond it
 /// have confirmed its log as it stands and have nothing on its way, and then until the asker has what came meanwhile. It answers with their names.
-/// Originals count as beyond it too, because 4.7 gets the changes of a leaf from the first hub alone, whatever it confirms to the others.
+/// The asker may name originals to wait for too, because 4.7 gets the changes of a leaf from the first hub alone, whatever it confirms to the others.
 /// </summary>
 internal sealed class TreeSettlement(MembershipView view, OtherNodes others, IDatabaseDirectory databases)
 {
@@ -30,7 +30,9 @@ internal sealed class TreeSettlement(MembershipView view, OtherNodes others, IDa
         if (CarriersOf(database) is not { } carriers) return false;
         try
         {
-            var covered = await AskHubsAsync(database, carriers, CancellationToken.None).ConfigureAwait(false);
+            await Task.WhenAll(carriers.Select(hub => AskAsync(hub.Key, database, hub.Distinct(), CancellationToken.None))).ConfigureAwait(false);
+            if (view.FarOf(database).IsEmpty) return true;
+            var covered = await AskHubsAsync(database, CancellationToken.None).ConfigureAwait(false);
             return view.FarOf(database).All(covered.Contains);
         }
         catch (PeerCallException)
@@ -40,15 +42,17 @@ internal sealed class TreeSettlement(MembershipView view, OtherNodes others, IDa
     }
 
     /// <exception cref="PeerCallException">A member is away or behind.</exception>
-    public async Task<ReadOnlyMemory<byte>> AnswerAsync(NodeName asker, string? name, CancellationToken cancellation)
+    public async Task<ReadOnlyMemory<byte>> AnswerAsync(NodeName asker, string? name, JsonElement? originals, CancellationToken cancellation)
     {
         var plan = view.Current.Plan;
         if (plan.Find(asker) is not { IsFar: false } from || view.Settings.IsLeaf || name is null || databases.Find(new DatabaseName(name)) is not { } database)
             throw new PeerCallException("this node is no hub for that node and database");
         var beyond = (view.Of(database.Name) ?? []).Select(member => member.Name)
-            .Where(member => member != asker && (from.IsLeaf || plan.Find(member) is { IsLeaf: true } || others.IsOriginal(member))).ToHashSet();
-        await ConfirmedAsync(database, [.. beyond], mustBeInStep: true, cancellation).ConfigureAwait(false);
-        if (from.IsLeaf) beyond.UnionWith(await AskHubsAsync(database.Name, [], cancellation).ConfigureAwait(false));
+            .Where(member => member != asker && (from.IsLeaf || plan.Find(member) is { IsLeaf: true })).ToHashSet();
+        var served = (view.Of(database.Name) ?? []).Select(member => member.Name).Where(member => originals is { } named
+            && TextList.Of(named).Contains(member.Value) && plan.Find(member)?.Links.GetValueOrDefault(database.Name) is { Sends.IsNone: false });
+        await ConfirmedAsync(database, [.. beyond, .. served], mustBeInStep: true, cancellation).ConfigureAwait(false);
+        if (from.IsLeaf) beyond.UnionWith(await AskHubsAsync(database.Name, cancellation).ConfigureAwait(false));
 
         // Nobody waits for an edge but its own hubs, and an edge waits only for those.
         var apart = plan.Peers.Values.Where(peer => peer.Links.GetValueOrDefault(database.Name) is { IsApart: true }).Select(peer => peer.Peer).ToList();
@@ -57,25 +61,29 @@ internal sealed class TreeSettlement(MembershipView view, OtherNodes others, IDa
         return JsonSerializer.SerializeToUtf8Bytes(new { members = beyond.Select(member => member.Value) });
     }
 
-    /// <summary>The hubs that give an original what this node's streams have left out. Null: it is this node's duty now, and a copy is owed.</summary>
-    private List<NodeName>? CarriersOf(DatabaseName database)
+    /// <summary>The originals by the hub that gives them what this node's streams leave out. Null: that is this node now, and it owes a copy.</summary>
+    private ILookup<NodeName, NodeName>? CarriersOf(DatabaseName database)
     {
-        if (databases.Find(database)?.Engine.Positions is not { } positions) return [];
-        var neighbours = (view.Of(database) ?? []).Select(member => member.Name).ToHashSet();
-        var leftOut = positions.LeftOut.Where(original => neighbours.Contains(original.Key)).ToList();
-        var hubs = leftOut.SelectMany(original => original.Value)
-            .Select(origin => Tree.FirstHub(view.Current.Plan, origin, database)).OfType<NodeName>().ToList();
-        var owesCopy = hubs.Contains(view.Settings.Self) || leftOut.Exists(original => positions.Given.GetValueOrDefault(original.Key) is { IsNone: true });
-        return owesCopy ? null : hubs.FindAll(neighbours.Contains);
+        var (positions, neighbours) = (databases.Find(database)?.Engine.Positions, (view.Of(database) ?? []).Select(member => member.Name).ToHashSet());
+        var leftOut = (positions?.LeftOut ?? []).Where(original => neighbours.Contains(original.Key)).ToList();
+        var carriers = (
+            from original in leftOut
+            from hub in original.Value.Select(origin => Tree.FirstHub(view.Current.Plan, origin, database)).OfType<NodeName>()
+            where hub == view.Settings.Self || neighbours.Contains(hub)
+            select (Hub: hub, Original: original.Key)).ToLookup(each => each.Hub, each => each.Original);
+        var isCopying = leftOut.Exists(original => positions!.Given.GetValueOrDefault(original.Key) is { IsNone: true });
+        return isCopying || carriers.Contains(view.Settings.Self) ? null : carriers;
     }
 
+    private Task<JsonElement> AskAsync(NodeName hub, DatabaseName database, IEnumerable<NodeName>? originals, CancellationToken cancellation) =>
+        others.CallAsync(hub, new { Operation, Database = database.Value, Originals = originals?.Select(each => each.Value) }, CallDeadline, cancellation);
+
     /// <summary>Each hub through which far members are heard is asked, because their changes may be on their way through any of them.</summary>
-    private async Task<ImmutableHashSet<NodeName>> AskHubsAsync(DatabaseName database, List<NodeName> further, CancellationToken cancellation)
+    private async Task<ImmutableHashSet<NodeName>> AskHubsAsync(DatabaseName database, CancellationToken cancellation)
     {
         var known = view.Current;
         var hubs = known.Plan.Peers.Values.Where(peer => peer.IsFar).SelectMany(far => Tree.Towards(known.Settings, known.Plan, far)).Select(hub => hub.Peer);
-        var question = new { Operation, Database = database.Value };
-        var answers = await Task.WhenAll(hubs.Union(further).Select(hub => others.CallAsync(hub, question, CallDeadline, cancellation))).ConfigureAwait(false);
+        var answers = await Task.WhenAll(hubs.Distinct().Select(hub => AskAsync(hub, database, null, cancellation))).ConfigureAwait(false);
         return [.. answers.SelectMany(answer => answer.TryGetProperty("members", out var names) ? TextList.Of(names) : []).Select(name => new NodeName(name))];
     }
 

@@ -16,21 +16,24 @@ internal static class ReplicaKinds
             routed.AskAsync(node, ReadAnswers.Kinds, question, RowBorrowing.Patience, cancellation, reader.WithOwnWrites(node)))).ConfigureAwait(false);
         var answers = asked.Select(each => each.Answer).OfType<RoutedAnswer>().Where(answer => answer.Header.HasReached).ToList();
 
-        // The other replicas speak for a node that has just fallen silent, but not for one of an earlier version, which the search will ask.
-        var areEnough = answers.Count == asked.Length || (!Array.Exists(asked, each => each.Failure == HolderAnswers.UnknownTopic)
-            && Completeness.OfTable([.. answers.Select(answer => answer.Header)], areAll: false));
-        return Worst(areEnough ? answers.ConvertAll(answer => answer.Body.ToArray()) : [], checks.Count);
+        // A search also asks nodes of an earlier version, and in the end those that seem to be away, unless it names its place.
+        var hasEarlier = Array.Exists(asked, each => each.Failure == HolderAnswers.UnknownTopic);
+        var verdicts = Worst(hasEarlier ? [] : answers.ConvertAll(answer => answer.Body.ToArray()), checks);
+        if (answers.Count == routed.Members.Length || Completeness.OfTable([.. answers.Select(answer => answer.Header)], areAll: false)) return verdicts;
+        return [.. checks.Select((check, place) => check.Attribute == reader.Table.Residency!.Rule.By ? verdicts[place] : KindVerdict.Doubted)];
     }
 
     /// <summary>For a table that is not routed. No node of ours has the values of a referral.</summary>
     public static async Task<KindVerdict[]> AskAsync(SpreadTable table, List<KindCheck> checks, CancellationToken cancellation)
     {
-        if (table.Status.HasReferrals) return Worst([], checks.Count);
+        var all = table.Share().Map.Nodes;
+        var present = all.Where(node => node.State == HolderState.Present).ToList();
+        var areEnough = present.Count == all.Length || table.Coverage?.IsMetBy(present.Select(node => (node.Name, node.Life))) == true;
+        if (!areEnough || table.Status.HasReferrals) return Worst([], checks);
         var question = table.Question(HolderTopic.Kinds) with { Body = KindCheck.Write(checks) };
-        var nodes = table.Share().Map.Nodes.Where(node => node.State == HolderState.Present).Select(node => node.Name).Union([table.Self]);
-        var asked = await Task.WhenAll(nodes.Select(node => table.AskAsync(node, question, body => body.ToArray(), RowBorrowing.Patience, cancellation)))
-            .ConfigureAwait(false);
-        return Worst([.. asked.Select(each => each.Answer ?? [])], checks.Count);
+        var asked = await Task.WhenAll(present.Select(node => node.Name).Union([table.Self])
+            .Select(node => table.AskAsync(node, question, body => body.ToArray(), RowBorrowing.Patience, cancellation))).ConfigureAwait(false);
+        return Worst([.. asked.Select(each => each.Answer ?? [])], checks);
     }
 
     public static ReadOnlyMemory<byte> Answer(SpreadTable table, ReadOnlyMemory<byte> question)
@@ -41,10 +44,10 @@ internal static class ReplicaKinds
     }
 
     /// <summary>Each question gets a new snapshot, so one that came too early is asked again.</summary>
-    private static KindVerdict[] Worst(List<byte[]> answers, int checks) =>
+    private static KindVerdict[] Worst(List<byte[]> answers, List<KindCheck> checks) =>
     [
-        .. Enumerable.Range(0, checks).Select(place =>
-            answers.Count == 0 || answers.Exists(answer => answer.Length != checks || answer[place] == (byte)KindVerdict.Doubted) ? KindVerdict.Doubted
+        .. checks.Select((_, place) =>
+            answers.Count == 0 || answers.Exists(answer => answer.Length != checks.Count || answer[place] == (byte)KindVerdict.Doubted) ? KindVerdict.Doubted
             : answers.TrueForAll(answer => answer[place] == (byte)KindVerdict.Fits) ? KindVerdict.Fits : KindVerdict.Unfinished),
     ];
 }

@@ -261,7 +261,7 @@ internal static class ClusterPages
         exchange_bucket: Tells a peer of the bucket, and asks it to say there how far it has written.
         offer_accounts: Gives a peer the changes of users and roles.
         agreed_versions: Tells a peer which decided changes this node has.
-        request_outcome: Tells a peer whether this node has run a write that a client repeats.
+        request_outcome: Tells a peer whether this node has run a repeated write, or lets it run a first attempt.
         node_time: Tells a peer the time of this node.
         range_digest: Gives a peer the digests of ranges of rows.
         exchange_rows: Merges a range of rows with a peer.
