@@ -39,9 +39,10 @@ internal sealed record WriteAndMove(char Node, Write Write, char Other) : WriteA
         var name = ("X-Harper-Request", $"{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}-{Guid.NewGuid():N}");
         var first = await world.Real[Node].ExchangeAsync("/", operation, name);
 
-        // A busy machine makes a request late, and the holders of a spread table may be out of reach.
-        if (first.Status == 408 || (first.Status == 502 && Write.Table.IsSpread)) return;
-        if (first.Status != 200) throw new Refusal(first.Status, Write.ToString(), first.Body);
+        // A busy machine makes a request late, a tiny queue may be full, and the holders of a spread table may be out of reach.
+        var refusal = first.Status == 200 ? null : new Refusal(first.Status, Write.ToString(), first.Body);
+        if (refusal is { Status: 408 } or { IsCrowded: true } || (first.Status == 502 && Write.Table.IsSpread)) return;
+        if (refusal is not null) throw refusal;
         world.Expected.Apply(Node, Write);
 
         var read = first;
