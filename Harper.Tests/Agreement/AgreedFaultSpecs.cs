@@ -120,10 +120,13 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
     [Fact]
     public async Task A_leader_that_lacks_the_table_should_leave_the_lead_to_a_node_that_has_it()
     {
-        var leader = await office.LeaderAsync();
+        // After its next start such a node refuses current reads, so other specs must not meet it.
+        await using var own = new BoxOffice();
+        await own.InitializeAsync();
+        var leader = await own.LeaderAsync();
         await leader.DoAsync(new { operation = "drop_table", table = "Ticket", replicated = false });
 
-        await PutAsync(office.Nodes.First(node => node != leader), "/Ticket/1", new { });
+        await PutAsync(own.Nodes.First(node => node != leader), "/Ticket/1", new { });
     }
 
     [Fact]
