@@ -56,19 +56,18 @@ public sealed class FirstHubSpecs
         var leaf = cluster.Ours(4, [], ("REPLICATION_HUBS", $"{first.Address},{second.Address}"));
         links.Open(first.Address);
         await cluster.StartAsync();
-        foreach (var node in new TestNode[] { original, first, leaf }) await MixedCluster.IntroduceAsync(node, second);
-        await cluster.CreateTableAsync(second, "sale");
+        await JoinAfterOriginalAsync(cluster, original, second, first, leaf);
         await MixedCluster.InsertAsync(leaf, "sale", 1);
         await cluster.UntilHasAsync(original, "sale", 1);
 
         links.Cut(first.Address, original.Address);
         await leaf.CallAsync(new { operation = "delete", table = "sale", ids = (int[])[1] });
-        await cluster.UntilCountsAsync(second, "sale", 0);
+        await cluster.UntilCountsAsync(second, "sale", 2);
         var (engine, members) = (second.Databases.Find(DatabaseName.Data)!.Engine, second.Running.Life.Parts.View);
         var head = engine.Positions.Head;
         await MixedCluster.InsertAsync(second, "sale", 2);
         await Wait.UntilAsync(() => engine.Positions.Confirmed.GetValueOrDefault(new NodeName(original.Address)) > head, "the original has confirmed");
-        await AssertNotEarlyAsync();
+        Assert.False(await members.FarHaveAsync(DatabaseName.Data));
 
         // The first hub still waits for the original after a start.
         await first.StopAsync();
@@ -76,16 +75,47 @@ public sealed class FirstHubSpecs
         await MixedCluster.InsertAsync(first, "sale", 3);
         await cluster.UntilHasAsync(leaf, "sale", 3);
         await Wait.UntilAsync(() => first.Running.Life.Parts.View.Of(DatabaseName.Data)!.Value.Count(member => member.InStep) >= 2, "the hub is back");
-        await AssertNotEarlyAsync();
+        Assert.False(await members.FarHaveAsync(DatabaseName.Data));
 
         links.Mend(first.Address, original.Address);
         await cluster.UntilAsync("the second hub may settle", () => members.FarHaveAsync(DatabaseName.Data));
         Assert.Null(await MixedCluster.ReadAsync(original, "data", "sale", 1));
+    }
 
-        // The cut does not keep the delete from the original in every run, and then the hub may settle.
-        async Task AssertNotEarlyAsync()
+    [LongRunFact]
+    public async Task An_original_that_gave_the_first_copy_should_count_the_additions_of_later_nodes_once()
+    {
+        await using var cluster = new MixedCluster();
+        var (original, first, second) = (cluster.Original(1), cluster.Ours(2), cluster.Ours(3));
+        var leaf = cluster.Ours(4, [], ("REPLICATION_HUBS", $"{first.Address},{second.Address}"));
+        await cluster.StartAsync();
+        await JoinAfterOriginalAsync(cluster, original, second, first, leaf);
+        await MixedCluster.InsertAsync(leaf, "sale", 1);
+        foreach (var node in cluster.Nodes) await cluster.UntilHasAsync(node, "sale", 1);
+
+        var add = new { operation = "update", table = "sale", records = new[] { new { id = 1, n = new { __op__ = "add", value = 1 } } } };
+        for (var round = 0; round < 50; round++) await Task.WhenAll(first.CallAsync(add), leaf.CallAsync(add));
+
+        // Each stream has brought its additions once it has brought a later row.
+        foreach (var (node, id) in new[] { (first, 2), (leaf, 3), (second, 4) })
         {
-            if (await members.FarHaveAsync(DatabaseName.Data)) Assert.Null(await MixedCluster.ReadAsync(original, "data", "sale", 1));
+            await MixedCluster.InsertAsync(node, "sale", id);
+            foreach (var reader in cluster.Nodes) await cluster.UntilHasAsync(reader, "sale", id);
         }
+
+        Assert.Equal(100, (await MixedCluster.ReadAsync(original, "data", "sale", 1))!.Value.GetProperty("n").GetInt32());
+    }
+
+    /// <summary>A hub that has all its rows from the original answers it from the log, on a stream that lasts while the others join.</summary>
+    private static async Task JoinAfterOriginalAsync(MixedCluster cluster, OriginalNode original, LocalNode hub, params LocalNode[] others)
+    {
+        await original.CallAsync(new { operation = "create_table", table = "sale", primary_key = "id" });
+        await MixedCluster.InsertAsync(original, "sale", 100);
+        await MixedCluster.IntroduceAsync(original, hub);
+        await cluster.UntilHasAsync(hub, "sale", 100);
+        await MixedCluster.InsertAsync(hub, "sale", 101);
+        await cluster.UntilHasAsync(original, "sale", 101);
+        foreach (var node in others) await MixedCluster.IntroduceAsync(node, hub);
+        foreach (var node in others) await cluster.UntilHasAsync(node, "sale", 101);
     }
 }

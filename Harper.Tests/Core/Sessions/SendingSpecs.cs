@@ -128,6 +128,9 @@ public sealed class SendingSpecs
 
         var plan = Of<SendingEffect.Stream>(Everything(positions, null, Peer)).Plan;
         Assert.Equal((0.0, false, true), (plan.After, plan.Wants(Peer), plan.Wants(Self)));
+
+        // A node that comes later sends its changes itself, but what the cluster decides goes with those of this node.
+        Assert.Equal((false, true), (plan.Wants(Third), plan.Wants(Harper.Core.Agreement.AgreedOrigin.Of(Ours))));
         Of<SendingEffect.Stream>(Everything(positions with { Copy = new CopyCursor(Peer, Guid.NewGuid(), Vector(), 0, null, default, 0, 0, false) }, null, Peer));
 
         // It may have lost what it gave, others gave or wrote too, the log is no more whole, it had everything once, or it is about node records.

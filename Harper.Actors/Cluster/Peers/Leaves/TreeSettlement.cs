@@ -47,10 +47,10 @@ internal sealed class TreeSettlement(MembershipView view, OtherNodes others, IDa
         var plan = view.Current.Plan;
         if (plan.Find(asker) is not { IsFar: false } from || view.Settings.IsLeaf || name is null || databases.Find(new DatabaseName(name)) is not { } database)
             throw new PeerCallException("this node is no hub for that node and database");
-        var beyond = (view.Of(database.Name) ?? []).Select(member => member.Name)
-            .Where(member => member != asker && (from.IsLeaf || plan.Find(member) is { IsLeaf: true })).ToHashSet();
-        var served = (view.Of(database.Name) ?? []).Select(member => member.Name).Where(member => originals is { } named
-            && TextList.Of(named).Contains(member.Value) && plan.Find(member)?.Links.GetValueOrDefault(database.Name) is { Sends.IsNone: false });
+        var members = (view.Of(database.Name) ?? []).Select(member => member.Name).ToList();
+        var beyond = members.Where(member => member != asker && (from.IsLeaf || plan.Find(member) is { IsLeaf: true })).ToHashSet();
+        var served = members.IntersectBy(originals is { } named ? TextList.Of(named) : [], member => member.Value)
+            .Where(member => plan.Find(member)?.Links.GetValueOrDefault(database.Name) is { Sends.IsNone: false });
         await ConfirmedAsync(database, [.. beyond, .. served], mustBeInStep: true, cancellation).ConfigureAwait(false);
         if (from.IsLeaf) beyond.UnionWith(await AskHubsAsync(database.Name, cancellation).ConfigureAwait(false));
 

@@ -18,11 +18,15 @@ internal sealed class SendingToOriginal4 : SendingToOriginal
         state.Asked.Request is { Entries: [{ ReplicateByDefault: false }, ..] } request
         && !SendingRequests.Agreed(state.Context, request).Includes(state.Context.Filter);
 
-    /// <summary>Streams all that is in the log except for the peer's own changes.</summary>
+    /// <summary>
+    /// Streams from the beginning of the log what the peer asks for. The stream lasts, and other nodes send their later changes themselves. If it had those
+    /// too, 4.7 might count an addition twice.
+    /// </summary>
     public static SendAnswer Rest(SendingContext context, NodeName peer, ControlFrame.SubscriptionRequest request)
     {
         var starts = request.Entries.ToImmutableDictionary(entry => entry.Name, _ => 0.0);
-        return new SendAnswer.Stream(new SendPlan(0, starts, ByVersion: false, OnlyStarts: false, [peer], Ends: [], SendingRequests.Agreed(context, request)));
+        var plan = new SendPlan(0, starts, ByVersion: false, OnlyStarts: true, [peer], Ends: [], SendingRequests.Agreed(context, request));
+        return new SendAnswer.Stream(plan with { Carrier = context.Self, Carries = context.IsFirstHubOf });
     }
 
     /// <summary>Before 5.2.1 v5 announces no capabilities. It shows by its list of exclusions, which 4.7 never sends.</summary>
@@ -56,12 +60,12 @@ internal sealed class SendingToOriginal4 : SendingToOriginal
     }
 
     /// <summary>
-    /// The stream goes on when 4.7 takes only what this node wrote, or all but what this node copied from that very original, because both are in the log. If
-    /// the socket closed even for a moment, 4.7 would not find another way to a node that it just lost.
+    /// The stream goes on when 4.7 takes only what this node wrote, because that is in the log. If the socket closed even for a moment, 4.7 would not find
+    /// another way to a node that it just lost.
     /// </summary>
     public override void OnOwnCopy(SendingSteps step, bool copying)
     {
-        if (step.State.Serving is { } serving && (serving.OnlyStarts ? serving.Starts.Keys.All(origin => origin == step.Context.Self) : IsSource(step))) return;
+        if (step.State.Serving is { OnlyStarts: true } serving && serving.Starts.Keys.All(origin => origin == step.Context.Self)) return;
         base.OnOwnCopy(step, copying);
     }
 
