@@ -231,7 +231,12 @@ public sealed class ReplayedChangeSpecs : IDisposable
         Assert.Equal(Additions, CountReceipts());
         Trim(afterDays: 4);
         Assert.Equal(1, CountReceipts());
-        _database.Commit(By("relay", 400, One));
+
+        // The first is new, and the second was counted. Nothing tells them apart any more.
+        foreach (var version in (double[])[400, 500]) _database.Commit(By("relay", version, One));
+        Assert.Equal($"id=sum n={Additions}", _database.Read("sum"));
+        Assert.Equal([400, 500], _database.Engine.ReadQuarantine(9).Select(held => held.Transaction.Stamp.Version));
+        _database.Commit(By("relay", 500 + Additions, One));
         Assert.Equal($"id=sum n={Additions + 1}", _database.Read("sum"));
     }
 

@@ -114,6 +114,13 @@ internal static class QuarantineResolution
         else Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), copied.Change.Key);
     }
 
+    /// <summary>Keeps one change that may have been applied before. Its key differs from that of a refused change, which counts as not applied.</summary>
+    public static void SetDoubtedAside(CommitGroup group, in CopiedChange copied, NodeName source, string reason)
+    {
+        var entry = new QuarantinedTransaction(new Transaction(copied.Stamp, null, [copied.Change]), source, reason, group.Now, null);
+        Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), new Keys.RecordKey((byte[])[byte.MaxValue, .. copied.Change.Key.Span]));
+    }
+
     /// <summary>
     /// Applies the transactions whose time has come, in version order. Runs once per group, because the store still holds those that this group has released.
     /// </summary>

@@ -134,7 +134,8 @@ internal static class RemoteResolution
                 guard.OnReceived(group, row!, transaction.Stamp);
             }
 
-            if (row is null || RepeatedChanges.WasTaken(group, row, change.Kind, transaction.Stamp, request)) changes.AddUnapplied(change);
+            if (row is null || RepeatedChanges.WasTaken(group, row, change.Kind, transaction.Stamp, request)
+                || RepeatedChanges.SetAsideIfInDoubt(group, row, change, transaction.Stamp, request)) changes.AddUnapplied(change);
             else if (!RepeatedChanges.IsEcho(group, changes, row, change, request)) changes.Add(row, change);
         }
 

@@ -4,6 +4,7 @@ using Harper.Core.Records;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
+using Harper.Core.Values;
 
 namespace Harper.Core.Commit;
 
@@ -27,6 +28,22 @@ internal static class RepeatedChanges
         // The vector also passes over a change of an edge that this hub has refused. Without a row, a delete has beaten it since.
         var wasSettled = request is not null && WasSettled(group, request, row.Table.Name) && (row.Current is null || !IsSetAside(group, stamp, row.Key));
         return wasSettled || group.Receipts.Has(stamp, row);
+    }
+
+    /// <summary>
+    /// Sets an addition aside that a full counter may have added up long ago, when its receipt has gone with the log. Applying it might count it twice, and
+    /// dropping it might lose it. False: the change is no such addition.
+    /// </summary>
+    public static bool SetAsideIfInDoubt(CommitGroup group, PendingRow row, in Change change, Stamp stamp, CommitRequest.Remote? request)
+    {
+        if (request is null || row.Current is not { Adds.Length: >= Counter.MaxAdds } current || change.Kind != ChangeKind.Patch) return false;
+        if (stamp.Version > group.Positions.Floor.GetValueOrDefault(stamp.Origin) || current.Has(stamp) || !HasAddition(change.Value)) return false;
+
+        // Trimming leaves the newest of the old receipts, and none before it.
+        if (group.Receipts.Newest(stamp.Origin, stamp.Version) > 0 || group.Receipts.Newest(stamp.Origin, group.Now - ReceiptMs) == 0) return false;
+        const string Reason = "an addition came more than three days late, and its counter may have counted it before";
+        QuarantineResolution.SetDoubtedAside(group, new CopiedChange(change, stamp), request.Via, Reason);
+        return true;
     }
 
     /// <summary>Gives receipts for changes that the vector will not vouch for, also for those that lost: the tombstone that beat them will go.</summary>
@@ -117,6 +134,13 @@ internal static class RepeatedChanges
             // The newest version keeps its receipts, so that a later settlement learns from them how far the others have aged.
             group.Receipts.Remove(origin, Math.BitDecrement(group.Receipts.Newest(origin, old)));
         }
+    }
+
+    private static bool HasAddition(EncodedRecord patch)
+    {
+        for (var reader = new RecordReader(patch); reader.MoveNext();)
+            if (Counter.TryReadAdd(reader.Value, out _)) return true;
+        return false;
     }
 
     /// <summary>Another node of ours may pass an original's addition on out of order, and then the vector cannot vouch for it.</summary>
