@@ -15,7 +15,11 @@ internal sealed class SessionComposition
     public SessionComposition(HarperConfig config, NodeComposition node, bool isFirstStart)
     {
         var (databases, cluster) = (node.Running.Databases, node.Cluster);
-        Tokens = new SessionTokens(databases, cluster.View, node.Running.Services.Clock) { Spread = cluster.Spread, Hidden = MqttTables.Name };
+        var marks = new MemberMarks(cluster.Others, cluster.View, databases, node.Running.Services.Clock);
+        Tokens = new SessionTokens(databases, cluster.View, node.Running.Services.Clock)
+        {
+            Spread = cluster.Spread, Hidden = MqttTables.Name, GatherAsync = marks.GatherAsync,
+        };
 
         // The run before this one took writes whose time was a little ahead of its clock.
         var completeFrom = RequestLedger.Now + (isFirstStart ? 0 : RequestLedger.FreshMs);
@@ -23,7 +27,7 @@ internal sealed class SessionComposition
         Writes = new RepeatedWrites(ledger, cluster.Others, databases, Tokens);
         Writes.Watch(cluster.View);
         string?[] urls = [UrlOf("https", config.OperationsApi.SecurePort, config.NodeName), UrlOf("http", config.OperationsApi.Port, config.NodeName)];
-        Families = [Writes, new MemberList([.. urls.OfType<string>()], cluster.Others, cluster.View, databases)];
+        Families = [Writes, marks, new MemberList([.. urls.OfType<string>()], cluster.Others, cluster.View, databases)];
     }
 
     public SessionTokens Tokens { get; }

@@ -1,5 +1,7 @@
+using System.Text;
 using System.Text.Json;
 using Harper.Client;
+using Harper.Core.Callers;
 using Harper.Tests.Host;
 using Harper.Tests.Support;
 using Xunit;
@@ -54,6 +56,31 @@ public sealed class MovingCallerSpecs(ThreeNodes nodes) : IClassFixture<ThreeNod
             nodes.Rejoin(nodes.C);
         }
         Assert.Equal("""[{"count":7}]""", (await AskPatientlyAsync(nodes.C, Read(_key), answers[0].Session)).Body);
+    }
+
+    [Fact]
+    public async Task A_full_token_should_be_met_only_by_a_node_that_has_what_it_may_have_lost()
+    {
+        await AskAsync(nodes.A, Upsert(_key, 1));
+        await nodes.UntilAllHaveAsync(_key, 1);
+        await nodes.C.CallAsync(new { operation = "pause_link", hostname = "*" });
+        string full;
+        try
+        {
+            await AskAsync(nodes.A, Upsert(_key, 2));
+
+            // The newer marks are all met at the third node, and have pushed out that of the write above.
+            var newer = SessionToken.Parse(Encoding.ASCII.GetBytes((await AskAsync(nodes.C, Upsert(_key + "x", 0))).Session!))!;
+            full = new SessionToken(0, [.. Enumerable.Repeat(newer.Marks.MaxBy(mark => mark.Time), SessionToken.MostMarks)]).Text;
+            var refusal = await AskAsync(nodes.C, Read(_key), full);
+            Assert.Equal((503, "behind"), (refusal.Status, refusal.Outcome));
+            Assert.Contains($"lacks changes of the node {nodes.A.Address}", refusal.Body, StringComparison.Ordinal);
+        }
+        finally
+        {
+            await nodes.C.CallAsync(new { operation = "resume_link", hostname = "*" });
+        }
+        Assert.Equal("""[{"count":2}]""", (await AskPatientlyAsync(nodes.C, Read(_key), full)).Body);
     }
 
     [Fact]

@@ -17,6 +17,10 @@ internal readonly record struct SessionScope(DatabaseName? Database, bool IsAll 
     public static readonly SessionScope All = new(null, IsAll: true);
 }
 
+/// <summary>What the other members have.</summary>
+/// <param name="AreAllUpTo">No member has a change up to this time that the marks do not name; 0: some have not said so.</param>
+internal sealed record GatheredMarks(SessionMark[] Marks, double AreAllUpTo);
+
 /// <summary>Gives out the tokens of <c>X-Harper-Session</c>, and lets a request wait until this node has what its token names.</summary>
 internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView members, IClock clock)
 {
@@ -27,6 +31,12 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
 
     private readonly SessionToken _empty = new((ulong)Random.Shared.NextInt64(1, long.MaxValue), []);
     private readonly ConditionalWeakTable<IDatabaseHandle, StrongBox<Issued>> _issued = [];
+
+    /// <summary>This node has all changes that any member has up to this time.</summary>
+    private double _hasAllUpTo;
+
+    /// <summary>Stands in for the marks that a full token has lost. Its result is null when no member answers.</summary>
+    public required Func<CancellationToken, Task<GatheredMarks?>> GatherAsync { get; init; }
 
     /// <summary>Null: the node has no routed tables.</summary>
     public Residency.SpreadTables? Spread { get; init; }
@@ -71,14 +81,18 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
                 token = token.With([new SessionMark(SessionMark.KeyOf(name, created), -clock.NowMs)]);
         }
         if (brought is null) return token;
+
+        // A token that has lost marks must stay full.
         foreach (ref readonly var mark in brought.Marks.AsSpan())
-            if (!IsVoid(mark)) token = token.With(new ReadOnlySpan<SessionMark>(in mark));
+            if (brought.IsFull || !IsVoid(mark)) token = token.With(new ReadOnlySpan<SessionMark>(in mark));
         return token;
     }
 
     /// <summary>Null: the request can read no routed table.</summary>
     public SessionReads? ReadsOf(SessionToken? brought, in SessionScope scope)
     {
+        if (brought is { IsFull: true } && databases.All.Where(one => one.Engine.Catalog.HasRoutedTables).ToList() is [_, ..] routed)
+            brought = brought.WithLost(routed.SelectMany(one => Of(one).Marks));
         if (!scope.IsAll) return scope.Database is { } name ? SessionReads.OfRequest(databases.Find(name)?.Engine.Catalog, brought) : null;
         foreach (var database in databases.All)
             if (SessionReads.OfRequest(database.Engine.Catalog, brought) is { } reads) return reads;
@@ -89,10 +103,28 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
     public SessionToken With(SessionToken token, SessionReads reads) => token.With(reads.Marks((database, origin) =>
         members.Current.Plan.Find(origin) is not null && databases.Find(database)?.Engine.Positions.Cursors.ContainsKey(origin) == false));
 
-    public bool IsMet(SessionToken token) => token.Issuer == _empty.Issuer || Lacking(token, out _) is null;
+    public bool IsMet(SessionToken token) => token.Issuer == _empty.Issuer || (!MayLackLost(token) && Lacking(token, out _) is null);
 
     /// <returns>Null: this node has what the token names. Otherwise the refusal, which says what it lacks.</returns>
     public async Task<OperationError?> WaitAsync(SessionToken token, CancellationToken cancellation)
+    {
+        if (!MayLackLost(token)) return await WaitForMarksAsync(token, cancellation).ConfigureAwait(false);
+        if (await GatherAsync(cancellation).ConfigureAwait(false) is not { } gathered)
+            return Refusal("The session has seen more than its token can name, and no other node says what this one may lack");
+        if (await WaitForMarksAsync(token.WithLost(gathered.Marks), cancellation).ConfigureAwait(false) is { } refusal) return refusal;
+        Volatile.Write(ref _hasAllUpTo, Math.Max(Volatile.Read(ref _hasAllUpTo), Math.Min(gathered.AreAllUpTo, token.LostUpTo)));
+        return null;
+    }
+
+    private static OperationError Refusal(string reason) =>
+        new(503, $"{reason}, so nothing was done: try again or at another node, or send the request without X-Harper-Session to use what is here")
+        {
+            RetryAfterSeconds = 1,
+        };
+
+    private bool MayLackLost(SessionToken token) => token.IsFull && token.LostUpTo > Volatile.Read(ref _hasAllUpTo);
+
+    private async Task<OperationError?> WaitForMarksAsync(SessionToken token, CancellationToken cancellation)
     {
         for (var started = Stopwatch.GetTimestamp(); ;)
         {
@@ -170,13 +202,7 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
     {
         var origin = members.Current.Records.All.Select(record => record.Name.Value).FirstOrDefault(name => SessionMark.Hash(name) == (uint)mark.Key);
         var lacking = database is null ? "a database" : mark.IsTable ? "a new table" : origin is null ? "changes" : $"changes of the node {origin}";
-        return new OperationError(
-            503,
-            $"This node lacks {lacking} that the session has written or seen, and has waited {Patience.TotalSeconds:0} s, so nothing was done: "
-            + "try again or at another node, or send the request without X-Harper-Session to use what is here")
-        {
-            RetryAfterSeconds = 1,
-        };
+        return Refusal($"This node lacks {lacking} that the session has written or seen, and has waited {Patience.TotalSeconds:0} s");
     }
 
     private sealed record Issued(ReplicationPositions Positions, SessionToken Token);

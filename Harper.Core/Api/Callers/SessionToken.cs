@@ -49,6 +49,13 @@ internal sealed class SessionToken(ulong issuer, SessionMark[] marks)
 
     public SessionMark[] Marks => marks;
 
+    /// <summary>The token may have lost marks.</summary>
+    public bool IsFull => marks.Length >= MostMarks;
+
+    /// <summary>No lost mark was newer. The newest mark of each origin stays however old it is, so it tells nothing of that.</summary>
+    public double LostUpTo => marks.OrderByDescending(mark => mark.Time).GroupBy(mark => (uint)mark.Key).SelectMany(ofOrigin => ofOrigin.Skip(1))
+        .Select(mark => mark.Time).DefaultIfEmpty(marks.Max(mark => mark.Time)).Min();
+
     public byte[] Utf8 => field ??= Encode();
 
     public string Text => field ??= Encoding.ASCII.GetString(Utf8);
@@ -92,6 +99,14 @@ internal sealed class SessionToken(ulong issuer, SessionMark[] marks)
             else if (merged[at].Time < other.Time) (merged = merged == marks ? [.. marks] : merged)[at] = other;
         }
         return merged == marks ? this : Bounded(issuer, merged);
+    }
+
+    /// <summary>A full token with those of these marks that it may have lost. It is too long to be sent.</summary>
+    public SessionToken WithLost(IEnumerable<SessionMark> known)
+    {
+        var upTo = LostUpTo;
+        var all = marks.Concat(known.Select(mark => mark with { Version = Math.Min(mark.Version, upTo) }));
+        return new(issuer, [.. all.OrderByDescending(mark => mark.Time).DistinctBy(mark => mark.Key)]);
     }
 
     private static SessionToken Bounded(ulong issuer, SessionMark[] marks) =>

@@ -47,6 +47,9 @@ internal sealed class RequestSession
         session._isBehind = true;
         if (await tokens.WaitAsync(brought, context.RequestAborted).ConfigureAwait(false) is { } refusal) throw refusal;
         session._isBehind = false;
+
+        // Replicas must have what has come meanwhile in place of the marks that a full token has lost.
+        if (brought.IsFull) session.Reads = tokens.ReadsOf(brought, scope);
         return session;
     }
 

@@ -21,11 +21,10 @@ internal sealed record NamedAnswer(OperationAnswer Answer, WriteOutcomeKind Kind
 /// </summary>
 internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, IDatabaseDirectory databases, SessionTokens sessions) : IOperationFamily
 {
-    private const string Question = "request_outcome";
+    private const string Question = "request_outcome", Yielded = "yielded";
     private const int MostAnswerBetweenNodes = 1 << 20;
 
     private static readonly TimeSpan AskDeadline = TimeSpan.FromSeconds(4), RunningPatience = TimeSpan.FromSeconds(2);
-    private static readonly JsonElement Yielded = JsonElement.Parse("""{"outcome":"yielded"}""");
     private static readonly JsonWriterOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 
     public RequestLedger Ledger => ledger;
@@ -138,7 +137,7 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
         try
         {
             var told = await others.CallAsync(arbiter, QuestionOf(id, claim: true), AskDeadline, cancellation).ConfigureAwait(false);
-            return told.GetProperty("outcome").ValueEquals("yielded");
+            return told.GetProperty("outcome").ValueEquals(Yielded);
         }
         catch (PeerCallException)
         {
@@ -179,7 +178,7 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
         if (RequestId.Parse(Encoding.UTF8.GetBytes(call.Fields.Text("request") ?? "")) is not { } named || call.Fields.Number("checksum") is not { } checksum)
             throw OperationError.Bad("'request' and 'checksum' must name a write");
         named = named with { User = call.Fields.Text("writer"), Body = (uint)checksum };
-        if (call.Fields.Flag("claim") && ledger.TryYield(named)) return OperationAnswer.Json(Yielded);
+        if (call.Fields.Flag("claim") && ledger.TryYield(named)) return OperationAnswer.Json(JsonSerializer.SerializeToElement(new { outcome = Yielded }));
         var earlier = ledger.Bar(named, null, out var entry);
         if (earlier is not null) await ((Task)earlier.WaitAsync(RunningPatience, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var (isRunning, kept) = earlier is { IsCompleted: true } ? (false, await earlier.ConfigureAwait(false)) : (earlier is not null, null);

@@ -262,6 +262,7 @@ internal static class ClusterPages
         offer_accounts: Gives a peer the changes of users and roles.
         agreed_versions: Tells a peer which decided changes this node has.
         request_outcome: Tells a peer whether this node has run a repeated write, or lets it run a first attempt.
+        session_marks: Tells a peer which changes of each database this node has, for a session whose token is full.
         node_time: Tells a peer the time of this node.
         range_digest: Gives a peer the digests of ranges of rows.
         exchange_rows: Merges a range of rows with a peer.
