@@ -158,7 +158,7 @@ internal sealed class Authentication(
 
     private Caller CallerOf(UserAccount account)
     {
-        var role = users.FindRole(account.Role)?.Allows ?? RolePermission.None;
+        var role = passes.RightsOf(account.Role) ?? RolePermission.None;
         return new Caller(account.Username, role.SuperUser) { Role = role };
     }
 

@@ -105,7 +105,7 @@ internal sealed class Passes(UserStore users, ProviderTokens? provider, IClock c
     }
 
     /// <summary>Thousands may have one role, so they share what is read from it.</summary>
-    private RolePermission? RightsOf(string name) => users.FindRole(name) is not { Permission.ValueKind: JsonValueKind.Object } role ? null
+    public RolePermission? RightsOf(string name) => users.FindRole(name) is not { Permission.ValueKind: JsonValueKind.Object } role ? null
         : _roles.TryGetValue(name, out var known) && JsonElement.DeepEquals(known.Permission, role.Permission) ? known.Allows
         : (_roles[name] = (role.Permission, role.Allows)).Allows;
 
