@@ -63,12 +63,19 @@ public sealed class SpreadWriteBackSpecs : ClusterSpecBase
             () => Stored(other) is { } record ? !routes && !PartialRow.IsWhole(record) : other.Spread.All.Any(table => table.Routed.IsProven),
             "the other node has given up the values");
 
-        var read = await other.CallAsync(new { operation = "search_by_id", table = "dog", ids = (int[])[1], get_attributes = (string[])["*"] });
+        var read = await holder.CallAsync(new { operation = "search_by_id", table = "dog", ids = (int[])[1], get_attributes = (string[])["*"] });
         var kept = read[0].GetProperty("kept");
         await other.CallAsync(new { operation = "upsert", table = "dog", records = (object[])[new { id = 1, kept, name = "Rex" }] });
         await Wait.UntilAsync(() => Stored(holder)?.Shape.IndexOf("name") >= 0, "the holder has the update");
         Assert.True(RecordReader.TryFind(Stored(holder)!.Value, "kept", out var value));
         Assert.Equal(encoded, value.ToArray());
+
+        // Without a replica nobody can tell whether the text stands for the stored value. Texts in other attributes are only texts.
+        await Wait.UntilAsync(() => Stored(other) is not { } own || !PartialRow.IsWhole(own), "the other node has given up the values again");
+        await holder.DisposeAsync();
+        var (status, refusal) = await other.TryCallAsync(new { operation = "upsert", table = "dog", records = (object[])[new { id = 1, kept }] });
+        Assert.True(status == 502, $"{status} {refusal}");
+        await other.CallAsync(new { operation = "upsert", table = "dog", records = (object[])[new { id = 1, name = kept }] });
     }
 
     private static EncodedRecord? Stored(ClusterNode node)

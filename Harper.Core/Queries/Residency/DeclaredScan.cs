@@ -33,6 +33,8 @@ internal sealed class DeclaredScan : MergedScan
 
     public override bool NeedsCalm => true;
 
+    public override IEnumerable<string> Attributes => Index.Attributes;
+
     private bool IsOrder { get; init; }
 
     /// <param name="stretches">In the wanted order. They do not overlap.</param>

@@ -41,6 +41,9 @@ public enum HolderTopic : byte
 
     /// <summary>Whether some attributes of the node's rows are free of some kinds of values.</summary>
     Kinds = 25,
+
+    /// <summary>A question of a search, with one for the rows that the node has replaced meanwhile.</summary>
+    Watched = 26,
 }
 
 /// <summary>What one node asks another about spread tables. docs/internals/wire-protocol.md has the bytes; <see cref="HolderAnswer"/> has those of the answers.</summary>
@@ -61,7 +64,8 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
     internal ReadOnlyMemory<byte> Body { get; init; }
 
     private bool HasBody =>
-        Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write or HolderTopic.Attached or HolderTopic.MergedIndex or HolderTopic.Kinds;
+        Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write or HolderTopic.Attached or HolderTopic.MergedIndex or HolderTopic.Kinds
+            or HolderTopic.Watched;
 
     /// <exception cref="InvalidDataException">The bytes are no question.</exception>
     public static HolderQuestion Read(ReadOnlyMemory<byte> bytes)

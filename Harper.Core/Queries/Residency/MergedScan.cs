@@ -39,6 +39,9 @@ internal abstract class MergedScan : IPlaceOrder
     /// <summary>A place depends on several attributes, so the union of two rows may stand where neither of them does.</summary>
     public virtual bool NeedsCalm => false;
 
+    /// <summary>The attributes that a place depends on.</summary>
+    public abstract IEnumerable<string> Attributes { get; }
+
     public ScanObstacle Obstacle { get; set; }
 
     /// <summary>Up to here the scan has given its records; null: it has given none.</summary>

@@ -14,6 +14,8 @@ internal sealed class NearScan(NearSearch search) : MergedScan
 
     public override string Text => search.Text;
 
+    public override IEnumerable<string> Attributes => search.Distance.Path.Take(1);
+
     public static NearScan ReadRest(ref StoredReader from) =>
         new(new NearSearch(DistanceTo.Read(ref from), from.Double(), IsOrder: true) { KeepsOthers = from.Byte() != 0 });
 

@@ -8,7 +8,8 @@ internal sealed class UnionCursor(IReadView view, SearchPlan plan, AccessPath.Un
     /// <summary>Up to this number, testing a record with the earlier branches is cheaper than remembering its key.</summary>
     private const int FewBranches = 4;
 
-    private readonly KeyNotes<bool>? _returned = Threshold.UnionBranches.IsExceeded(union.Branches.Length, FewBranches) ? new(new NoteRoom()) : null;
+    private readonly KeyNotes<bool>? _returned =
+        Threshold.UnionBranches.IsExceeded(union.Branches.Length, FewBranches) || view is IMergingView { AsksOthers: true } ? new(new NoteRoom()) : null;
     private IRecordCursor? _branch;
     private int _index = -1;
     private bool _isUntested;
@@ -42,14 +43,21 @@ internal sealed class UnionCursor(IReadView view, SearchPlan plan, AccessPath.Un
     /// <summary>Whether the record matches this branch and none before it.</summary>
     private bool IsOwn(in VisibleRecord record)
     {
-        if (_returned?.Has(record.Key) == true || !union.Branches[_index].Condition.Matches(record.Record)) return false;
-        if (_returned?.TryAdd(record.Key, true) == true) return true;
+        if (_returned?.Has(record.Key) == true) return false;
+        if (union.Branches[_index].Condition.Matches(record.Record)) return _returned?.TryAdd(record.Key, true) == true || !MatchesEarlier(record);
+
+        // Other nodes answer as of now, so the record may have come to an earlier branch after that was read.
+        return view is IMergingView { AsksOthers: true } && MatchesEarlier(record) && _returned!.TryAdd(record.Key, true);
+    }
+
+    private bool MatchesEarlier(in VisibleRecord record)
+    {
         for (var earlier = 0; earlier < _index; earlier++)
         {
             plan.Watch?.Tick();
-            if (union.Branches[earlier].Condition.Matches(record.Record)) return false;
+            if (union.Branches[earlier].Condition.Matches(record.Record)) return true;
         }
 
-        return true;
+        return false;
     }
 }

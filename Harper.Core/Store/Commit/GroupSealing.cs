@@ -112,6 +112,7 @@ internal sealed class GroupSealing
             row.Table.Touches(row.Key);
             row.Table.Columns.Note(row.Key, group.State.Commits + 1);
             row.Table.Surveys.Note(row, group.State.Commits + 1);
+            row.Table.Rules.OnSealed(group, row);
             _index.Add(row);
             foreach (var declared in row.Table.Definition.Indexes)
                 (_declared ??= new(group.State.Settings.Computed)).Add(row.Table, declared, row.Key, row.Stored, row.Current, _index);

@@ -60,8 +60,9 @@ internal sealed record Meanwhile(Question Question, Commit Commit) : StepAt(Ques
 
     public override bool NeedsMajority => Commit.NeedsMajority;
 
-    /// <summary>A read of a spread table is no snapshot.</summary>
-    public override bool Applies(World world) => base.Applies(world) && Commit.Applies(world) && !Question.Table.IsSpread
+    /// <summary>A search of a spread table can show a part of a transaction, and a record that changes its replicas may be in two forms.</summary>
+    public override bool Applies(World world) => base.Applies(world) && Commit.Applies(world)
+        && (!Question.Table.IsSpread || (Question.Table == Shop.Spread && Commit.Writes is [_] && world.Expected.IsWhole))
         && (!NeedsMajority || world.Expected.HasMajority(Commit.Node));
 
     public override async Task RunAsync(World world)
@@ -73,7 +74,10 @@ internal sealed record Meanwhile(Question Question, Commit Commit) : StepAt(Ques
         var after = Question.Expect(world.Expected);
         foreach (var (via, road, answers) in await asking)
         {
-            if (answers.SkipWhile(answer => before(road, answer) is null).Select(answer => after(road, answer)).FirstOrDefault(IsSome) is { } difference)
+            // Without a session, the next answer may come from a replica that is further behind.
+            var later = Question.Table.IsSpread
+                ? answers.Where(answer => before(road, answer) is not null) : answers.SkipWhile(answer => before(road, answer) is null);
+            if (later.Select(answer => after(road, answer)).FirstOrDefault(IsSome) is { } difference)
                 throw new Difference(Law.RoadsAgree, $"by {via}, neither as before the write nor as after it: {difference}");
         }
 

@@ -28,6 +28,7 @@ internal static class HolderAnswers
             HolderAnswer.WithCoverage(await WalkAsync(table, asked.Walk, asked.Limit).ConfigureAwait(false)),
         HolderTopic.Misfits => HolderAnswer.Of(Sift(table, question)),
         HolderTopic.Kinds => ReplicaKinds.Answer(table, question.Body),
+        HolderTopic.Watched => await EarlierRecords.AnswerAsync(table, WatchedQuestion.Read(question.Body), cancellation).ConfigureAwait(false),
         HolderTopic.Routed when RoutedQuestion.Read(question.Body) is var routed =>
             (await RoutedAnswers.AnswerAsync(table.Routed, routed, cancellation).ConfigureAwait(false)).Write(routed.LayoutId),
         _ => throw OperationError.Bad(UnknownTopic),

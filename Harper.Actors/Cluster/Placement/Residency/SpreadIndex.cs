@@ -12,7 +12,7 @@ namespace Harper.Actors.Residency;
 /// One scan of an index of a spread table. Each node indexes the values that it has, so the scan merges the places of all nodes. Where the nodes that answer are
 /// not known to have every record, it reads the whole table instead: a search is complete or fails.
 /// </summary>
-internal sealed class SpreadIndex(SpreadView view, SpreadTable table, TableDefinition definition, IndexWalk walk)
+internal sealed class SpreadIndex(SpreadView view, SpreadTable table, TableDefinition definition, IndexWalk walk, EarlierRecords? earlier)
 {
     /// <summary>The most places that one reading of the whole table keeps.</summary>
     private const int MostScanned = 100_000;
@@ -29,6 +29,7 @@ internal sealed class SpreadIndex(SpreadView view, SpreadTable table, TableDefin
     {
         if (_walk.Order is MergedScan scan) return await NextAsync(scan, wanted, cancellation).ConfigureAwait(false);
         var found = await AskAsync(wanted, isPatient: false, cancellation).ConfigureAwait(false) ?? await AskAsync(wanted, isPatient: true, cancellation).ConfigureAwait(false);
+        if (found is null && _walk.Range.After is not null) earlier?.RefuseIfChanging();
         var most = found is null ? MostScanned : wanted;
         var places = (found ?? await ScanAsync(cancellation).ConfigureAwait(false)).Take(most).ToList();
         if (places.Count > 0) _walk = _walk with { Range = _walk.Range with { After = places[^1] } };
@@ -50,6 +51,7 @@ internal sealed class SpreadIndex(SpreadView view, SpreadTable table, TableDefin
 
         (List<IndexPlace>, bool) GiveUp(ScanObstacle obstacle)
         {
+            if (scan.Reached is not null) earlier?.RefuseIfChanging();
             scan.Obstacle = obstacle;
             return ([], true);
         }
@@ -96,7 +98,7 @@ internal sealed class SpreadIndex(SpreadView view, SpreadTable table, TableDefin
     {
         var question = _walk.Order is null ? table.Question(HolderTopic.IndexAndCoverage) with { Walk = _walk, Limit = wanted }
             : table.Question(HolderTopic.MergedIndex) with { Body = new StretchQuestion(_walk) { Limit = wanted }.Write() };
-        var (stretch, failure) = await table.AskAsync(node, question, HolderAnswer.ReadIndexAndCoverage, patience, cancellation).ConfigureAwait(false);
+        var (stretch, failure) = await table.AskAsync(node, question, HolderAnswer.ReadIndexAndCoverage, patience, cancellation, earlier).ConfigureAwait(false);
         return failure != HolderAnswers.UnknownTopic || _walk.Order is not null ? stretch
             : (await table.AskAsync(node, question with { Topic = HolderTopic.Index }, HolderAnswer.ReadIndex, patience, cancellation).ConfigureAwait(false)).Answer;
     }

@@ -78,6 +78,9 @@ internal sealed class SpreadTable(
     /// <summary>Null: the table was dropped.</summary>
     public TableDefinition? Definition => In(database.Engine.Catalog);
 
+    /// <summary>Null: the table is gone.</summary>
+    public KeeperNotes? Notes => database.Engine.NotesOf(first);
+
     public string Life => $"{database.Engine.Positions.Incarnation:N}{first.Incarnation:N}"
         + (Definition?.Routing is { Joined: > 0 and var joined } ? $"{BitConverter.DoubleToUInt64Bits(joined):x}" : "");
 
@@ -96,6 +99,7 @@ internal sealed class SpreadTable(
     /// </summary>
     public Task<bool> StepAsync(CancellationToken cancellation)
     {
+        Notes?.Replaced.Forget(database.Engine.Counts.Commits, Now);
         var isRouted = Definition is { IsRouted: true };
         if (isRouted != _wasRouted) (_wasRouted, _keeper, Status) = (isRouted, null, new KeeperStatus { Fetched = Status.Fetched, Released = Status.Released });
         return isRouted ? Routed.StepAsync(cancellation) : Keeper.StepAsync(cancellation);
@@ -114,15 +118,23 @@ internal sealed class SpreadTable(
     public HolderQuestion Question(HolderTopic topic) => new(topic, database.Name, Name);
 
     /// <summary>Asks a node, which may be this one. Without an answer, it says why there is none.</summary>
-    public async Task<(T? Answer, string? Failure)> AskAsync<T>(
-        NodeName node, HolderQuestion question, Func<ReadOnlyMemory<byte>, T> read, TimeSpan patience, CancellationToken cancellation)
+    /// <param name="earlier">Hears of the rows that the node has replaced during a search.</param>
+    public Task<(T? Answer, string? Failure)> AskAsync<T>(
+        NodeName node, HolderQuestion question, Func<ReadOnlyMemory<byte>, T> read, TimeSpan patience, CancellationToken cancellation,
+        EarlierRecords? earlier = null)
+        where T : class =>
+        TryAsync(() => earlier?.AskAsync(node, question, patience, cancellation) ?? SendAsync(node, question, patience, cancellation), read);
+
+    /// <exception cref="OperationError">The node did not answer in time, or refused.</exception>
+    public Task<ReadOnlyMemory<byte>> SendAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation) =>
+        node == Self ? HolderAnswers.AnswerAsync(this, question, cancellation) : HubQuestions.AskAsync(this, node, question, patience, cancellation);
+
+    public static async Task<(T? Answer, string? Failure)> TryAsync<T>(Func<Task<ReadOnlyMemory<byte>>> ask, Func<ReadOnlyMemory<byte>, T> read)
         where T : class
     {
         try
         {
-            var asking = node == Self ? HolderAnswers.AnswerAsync(this, question, cancellation)
-                : HubQuestions.AskAsync(this, node, question, patience, cancellation);
-            return (read(await asking.ConfigureAwait(false)), null);
+            return (read(await ask().ConfigureAwait(false)), null);
         }
         catch (Exception failure) when (failure is OperationError or InvalidDataException or ValueFormatException)
         {

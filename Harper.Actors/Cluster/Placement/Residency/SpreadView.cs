@@ -27,6 +27,9 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     private readonly Dictionary<int, VisibleRecords> _visible = [];
     private Dictionary<int, RoutedView>? _routed;
 
+    /// <summary>Shared by the scans of a search that has several.</summary>
+    private MovedRecords? _moved;
+
     public IReadView Local => local;
 
     /// <summary>Null: the request has no session.</summary>
@@ -83,6 +86,25 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
         var reader = new RoutedReader(tables.Of(database, table).Routed, Stored(table), Now) { Session = Session, Watch = Expiries };
         var search = Search?.Plan.Table.Id == table.Id ? Search : null;
         return _routed[table.Id] = new RoutedView(this, reader, search?.Plan, search?.Query);
+    }
+
+    /// <summary>Begins a scan of a spread table. Null: no record can move within the search.</summary>
+    /// <param name="walk">Null: the scan goes by the keys.</param>
+    public MovedRecords? MovedIn(TableDefinition table, IndexWalk? walk)
+    {
+        if (tables is null) return null;
+        var plan = Search?.Plan.Table.Id == table.Id ? Search.Value.Plan : null;
+        var attributes = plan?.Path switch
+        {
+            AccessPath.Ordered ordered => [ordered.Attribute.Name],
+            AccessPath.Union union => union.Branches.SelectMany(branch => branch.Condition.Attributes),
+            _ => null,
+        };
+        if (attributes is not null) _moved ??= new(EarlierRecords.Of(tables.Of(database, table), table, attributes, plan!.Filter, Now), plan.Path);
+        if (walk is null) return attributes is null ? null : _moved;
+        if (attributes is not null) return _moved!.Begin(walk);
+        var earlier = EarlierRecords.Of(tables.Of(database, table), table, walk, plan?.Filter, Now);
+        return earlier is null ? null : new MovedRecords(earlier, whole: null).Begin(walk);
     }
 
     /// <inheritdoc cref="ReplicaKinds"/>
@@ -144,7 +166,7 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) => Stored(table).Residency is null
         ? Own(local.Scan(table, after, descending))
         : Scan(table, new(table.Incarnation, null, Copy(after?.Bytes), null, default, descending),
-            () => Routed(table)?.Scan(after, descending) ?? Over(table, local.Scan(table, after, descending), Sieve));
+            () => Routed(table)?.Scan(after, descending) ?? Over(table, local.Scan(table, after, descending), Sieve, MovedIn(table, walk: null)));
 
     /// <summary>Other readers may share the scan of a spread table, so the deadline of one must not end it.</summary>
     public IRecordCursor Scan(TableDefinition table, RecordKey? after, bool descending, ScanWatch? watch) =>
@@ -164,12 +186,10 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
         // Other readers may share the scan, so it leaves out nothing that only this one knows.
         var walk = new IndexWalk(attribute.Name, new IndexRange(name.From?.Bytes, range.FromInclusive, name.To?.Bytes, range.ToInclusive), descending);
         return Scan(table, name, () => Routed(table) is { } routed ? routed.Scan(walk) : tables is null
-            ? Over(table, local.ScanIndex(table, attribute, walk.Range, descending))
-            : new SpreadCursor(this, table, new SpreadIndex(this, tables.Of(database, table), table, walk).NextAsync, null, walk) { Sieve = Sieve });
+            ? Over(table, local.ScanIndex(table, attribute, walk.Range, descending)) : Merged(table, walk));
     }
 
-    public IRecordCursor Open(TableDefinition table, MergedScan scan) => Own(Routed(table)?.Scan(scan.Walk)
-        ?? new SpreadCursor(this, table, new SpreadIndex(this, tables!.Of(database, table), table, scan.Walk).NextAsync, null, scan.Walk) { Sieve = Sieve });
+    public IRecordCursor Open(TableDefinition table, MergedScan scan) => Own(Routed(table)?.Scan(scan.Walk) ?? Merged(table, scan.Walk));
 
     /// <summary>The entries of a spread table are those of this node's records alone, so they serve only for estimates.</summary>
     public TableStore? StoreOf(TableDefinition table) => local.StoreOf(table);
@@ -193,8 +213,8 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     }
 
     /// <summary>The records that a cursor of the snapshot gives, whole.</summary>
-    public SpreadCursor Over(TableDefinition table, IRecordCursor records, Sieve? sieve = null) =>
-        new(this, table, Keys(() => records.MoveNext() ? records.Current.Key : null), records) { Sieve = sieve };
+    public SpreadCursor Over(TableDefinition table, IRecordCursor records, Sieve? sieve = null, MovedRecords? moved = null) =>
+        new(this, table, Keys(() => records.MoveNext() ? records.Current.Key : null), records) { Sieve = sieve, Moved = moved };
 
     /// <summary>Null: the table is not spread, so its records need not be read in batches.</summary>
     public IFetchingCursor? Fetching(TableDefinition table, List<KeyName> names) => table.Residency is null ? null : Over(table, names);
@@ -243,6 +263,14 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     private bool IsRouted(TableDefinition table) => Catalog.HasRoutedTables && Stored(table).IsRouted;
 
     private bool IsPassing(TableDefinition table, RecordKey key) => IsRouted(table) && local.ReadRow(table, key) is { IsPassing: true };
+
+    /// <summary>The indexes of all nodes, for a table that is not routed.</summary>
+    private SpreadCursor Merged(TableDefinition table, IndexWalk walk)
+    {
+        var moved = MovedIn(table, walk);
+        var index = new SpreadIndex(this, tables!.Of(database, table), table, walk, moved?.Earlier);
+        return new SpreadCursor(this, table, index.NextAsync, null, walk) { Sieve = Sieve, Moved = moved };
+    }
 
     private IRecordCursor Own(IRecordCursor records) => OwnScans?.Invoke(records) ?? records;
 

@@ -43,7 +43,7 @@ internal sealed class SpreadWrites(SpreadTables tables) : WritePolicy
     private async Task<CommitRequest.FillValues?> BorrowAsync(IDatabaseHandle database, WriteList writes, CancellationToken cancellation)
     {
         var catalog = database.Engine.Catalog;
-        var needy = Enumerable.Range(0, writes.Count).Where(index => NeedsValues(writes[index], writes, catalog)).ToList();
+        var needy = Enumerable.Range(0, writes.Count).Where(index => NeedsValues(writes[index], writes, database.Engine)).ToList();
         var shown = Enumerable.Range(0, writes.Count).Where(index => MayWriteBack(writes[index], catalog)).Except(needy).ToList();
         if (needy.Count == 0 && shown.Count == 0) return null;
 
@@ -56,7 +56,7 @@ internal sealed class SpreadWrites(SpreadTables tables) : WritePolicy
             foreach (var loan in loans) Add(table, loan);
         }
 
-        // Most of these texts are only texts, so their writes are taken also if no holder answers.
+        // No such value is known in these attributes, so their writes are taken also if no holder answers.
         foreach (var (table, loans) in LoansOf(shown, writes, view))
         {
             var (spread, started) = (tables.Of(database, table), Stopwatch.GetTimestamp());
@@ -91,8 +91,9 @@ internal sealed class SpreadWrites(SpreadTables tables) : WritePolicy
         && catalog.Find(write.Table) is { Residency: not null, IsRouted: false } table && KeptValues.MayBeShownIn(write.Value, table);
 
     /// <summary>A routed table borrows whole rows for all its writes, on its own way.</summary>
-    private static bool NeedsValues(LocalWrite write, WriteList writes, DatabaseCatalog catalog) =>
+    private static bool NeedsValues(LocalWrite write, WriteList writes, IDatabaseEngine engine) =>
         RuledWrites.NeedsRow(write, writes.Rights?.ContainsKey(write.Table) == true)
-        && catalog.Find(write.Table) is { Residency: not null, IsRouted: false } table
-        && (WriteNeeds.HasNeedOfValues(write, table) || writes.Rights?.ContainsKey(write.Table) == true);
+        && engine.Catalog.Find(write.Table) is { Residency: not null, IsRouted: false } table
+        && (WriteNeeds.HasNeedOfValues(write, table) || writes.Rights?.ContainsKey(write.Table) == true
+            || engine.NotesOf(table)?.Disguised.SentBackIn(write, table) is not null);
 }

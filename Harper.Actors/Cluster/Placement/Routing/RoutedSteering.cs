@@ -127,6 +127,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
             IsBehind = routing is { IsRouted: true } && routed.IsBehind,
             PlacedTo = routed.PlacedTo,
             Delivered = routed.Delivered,
+            Disguised = Table.Notes?.Disguised.Known ?? seen.Disguised,
             Records = Table.Database.Engine.Counts.Rows.GetValueOrDefault(Table.Name),
         };
     }

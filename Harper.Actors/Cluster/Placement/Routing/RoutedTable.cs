@@ -3,6 +3,7 @@ using Harper.Actors.Residency;
 using Harper.Actors.Routing.Keeping;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
 using Harper.Core.Values;
@@ -93,8 +94,11 @@ internal sealed class RoutedTable
     public void Changed() => Table.Holders.Wake();
 
     /// <param name="report">Null: the peer no longer shares the table.</param>
-    public void Hear(NodeName peer, RoutingReport? report) =>
+    public void Hear(NodeName peer, RoutingReport? report)
+    {
+        foreach (var (attribute, disguises) in report?.Disguised ?? Disguises.None) Table.Notes?.Disguised.Add(attribute, disguises);
         ImmutableInterlocked.Update(ref _reports, reports => report is null ? reports.Remove(peer) : reports.SetItem(peer, report));
+    }
 
     /// <summary>Stands around each commit that drops rows, so that a reader who may have missed them on their way asks again.</summary>
     public IDisposable Dropping()
@@ -117,16 +121,18 @@ internal sealed class RoutedTable
 
     /// <summary>Asks a node, which may be this one. Without an answer, it says why there is none.</summary>
     /// <param name="under">The layout that the question names; null: the stored one.</param>
+    /// <param name="earlier">Hears of the rows that the node has replaced during a search.</param>
     public async Task<(RoutedAnswer? Answer, string? Failure)> AskAsync(
         NodeName node, byte topic, ReadOnlyMemory<byte> body, TimeSpan patience, CancellationToken cancellation,
-        ImmutableDictionary<NodeName, double>? atLeast = null, Layout? under = null)
+        ImmutableDictionary<NodeName, double>? atLeast = null, Layout? under = null, EarlierRecords? earlier = null)
     {
         var (layout, wasApart) = (under ?? Layout, Reunion.Awaits(node));
         var question = new RoutedQuestion(topic, Self, layout.Id, atLeast ?? Nothing, body);
         try
         {
-            if (node == Self) return (await RoutedAnswers.AnswerAsync(this, question, cancellation).ConfigureAwait(false), null);
-            var asking = HubQuestions.AskAsync(Table, node, Table.Question(HolderTopic.Routed) with { Body = question.Write() }, patience, cancellation);
+            if (node == Self && earlier is null) return (await RoutedAnswers.AnswerAsync(this, question, cancellation).ConfigureAwait(false), null);
+            var sent = Table.Question(HolderTopic.Routed) with { Body = question.Write() };
+            var asking = earlier?.AskAsync(node, sent, patience, cancellation) ?? Table.SendAsync(node, sent, patience, cancellation);
             var answer = RoutedAnswer.Read(await asking.ConfigureAwait(false), node, layout);
             return (wasApart ? answer with { Header = answer.Header with { IsReturning = true } } : answer, null);
         }

@@ -94,7 +94,8 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
         var areCountedFree = generated.KnowsGreatest(table);
         var isRuled = request.RightsOn(table.Name) is not null;
         bool MayBeBlind(int write) => BlindWrites.MayBeBlind(request.Writes.ItemRef(write), table, areCountedFree)
-            && !(isRuled && request.Writes[write].KeyOrigin == KeyOrigin.Given);
+            && !(isRuled && request.Writes[write].KeyOrigin == KeyOrigin.Given) && SentBackIn(write) is null;
+        string? SentBackIn(int write) => spread.Notes?.Disguised.SentBackIn(request.Writes.ItemRef(write), table);
         var options = new LookupOptions { OthersOnly = true, Patience = writes.TrueForAll(MayBeBlind) ? BlindPatience : null, Takes = room.Take };
         var found = await RoutedLookup.FindAsync(spread, keys, options, cancellation).ConfigureAwait(false);
         var rows = new List<(RecordKey Key, Core.Records.Row Row)>();
@@ -105,7 +106,8 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
             if (found.IsKnown(i)) continue;
             var write = request.Writes[writes[i]];
             if (layout.IsScattered && !isRuled && IsKnownByPlace(spread, table, write, keys[i], found, i)) continue;
-            var remedy = isRuled ? "Nothing was written, because the rule for the rows must be judged on the stored record" : BlindWrites.Remedy(write);
+            var remedy = isRuled ? "Nothing was written, because the rule for the rows must be judged on the stored record"
+                : SentBackIn(writes[i]) is { } attribute ? BlindWrites.RemedyForUntyped(attribute) : BlindWrites.Remedy(write);
             if (!MayBeBlind(writes[i])) throw new OperationError(502, $"{found.Failure!.Message.TrimEnd('.')}. {remedy}");
             if (keys[i] == write.Key && write.KeyOrigin == KeyOrigin.Given) (blind ??= []).Add(write.Key);
         }

@@ -62,6 +62,11 @@ internal abstract class RowRules
 
     public virtual EntryForm EntryOf(TableDefinition table, DeclaredIndex index, Row row) => EntryForm.Values;
 
+    /// <summary>Called for each changed row as it is put into the batch.</summary>
+    public virtual void OnSealed(CommitGroup group, PendingRow row)
+    {
+    }
+
     /// <summary>Called when a row goes without a tombstone.</summary>
     public virtual void OnRemoved(CommitGroup group, PendingRow row)
     {

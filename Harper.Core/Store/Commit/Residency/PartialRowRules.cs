@@ -32,6 +32,13 @@ internal sealed class PartialRowRules : RowRules
         bool MayCount(string name) => index.Attributes.Any(part => part == name || table.Derived.Find(part) is not null);
     }
 
+    public override void OnSealed(CommitGroup group, PendingRow row)
+    {
+        var notes = row.Table.Keeping;
+        notes.Replaced.Note(row, group.State.Commits + 1, group.Now);
+        if (row.Current is { } current) notes.Disguised.Note(current.Value, row.Table.Definition);
+    }
+
     public override long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
     {
         // A member may still be routed. It confirms the log without having its deletes (rule 45).

@@ -38,7 +38,8 @@ internal sealed class KeptValues(CommitGroup group)
     public static bool MayBeShownIn(EncodedRecord written, TableDefinition table)
     {
         for (var reader = new RecordReader(written); reader.MoveNext();)
-            if (reader.Name != table.PrimaryKey && !IsConverted(table.Find(reader.Name)) && HasShownText(reader.Value)) return true;
+            if (reader.Name != table.PrimaryKey && !IsConverted(table.Find(reader.Name))
+                && (DisguisesIn(reader.Value, isStored: false) & (Disguise.DateText | Disguise.Base64)) != 0) return true;
         return false;
     }
 
@@ -50,30 +51,41 @@ internal sealed class KeptValues(CommitGroup group)
         return false;
     }
 
-    private static bool HasShownText(ReadOnlySpan<byte> value)
+    /// <summary>What a read shows for the parts of a stored value, or what the parts of a written one look like.</summary>
+    public static Disguise DisguisesIn(ReadOnlySpan<byte> value, bool isStored)
     {
+        var found = Disguise.None;
         for (var reader = new ValueReader(value); !reader.AtEnd;)
         {
+            found |= (reader.Kind, isStored) switch
+            {
+                (ValueKind.Date, true) => Disguise.DateText,
+                (ValueKind.Binary, true) => Disguise.Base64,
+                (ValueKind.Blob, true) => Disguise.AnyText,
+                (ValueKind.BigInteger, true) or (ValueKind.Number, false) => Disguise.Number,
+                _ => Disguise.None,
+            };
             switch (reader.Kind)
             {
-                case ValueKind.Text:
-                    var text = reader.ReadText();
-                    if (text is [.., (byte)':', _, _, (byte)'.', _, _, _, (byte)'Z'] || (!text.Contains((byte)' ') && Base64.IsValid(text))) return true;
-                    break;
+                case ValueKind.Text when !isStored: found |= DisguisesOf(reader.ReadText()); break;
                 case ValueKind.Array: reader.ReadArray(); break;
                 case ValueKind.Record: reader.ReadRecord(); break;
                 case ValueKind.Map: reader.ReadMap(); break;
                 default: reader.Skip(); break;
             }
         }
-        return false;
+        return found;
+
+        static Disguise DisguisesOf(ReadOnlySpan<byte> text) => Disguise.AnyText
+            | (text is [.., (byte)':', _, _, (byte)'.', _, _, _, (byte)'Z'] ? Disguise.DateText
+                : !text.Contains((byte)' ') && Base64.IsValid(text) ? Disguise.Base64 : Disguise.None);
     }
 
     /// <summary>The declared type has given a written value its kind already.</summary>
-    private static bool IsConverted(AttributeDefinition? attribute) =>
+    public static bool IsConverted(AttributeDefinition? attribute) =>
         (attribute?.Elements ?? attribute?.Type) is "String" or "ID" or "Int" or "Long" or "Float" or "BigInt" or "Boolean" or "Date" or "Bytes";
 
-    private static bool IsShownOtherwise(ReadOnlySpan<byte> value)
+    public static bool IsShownOtherwise(ReadOnlySpan<byte> value)
     {
         if (value[0] is < Token.FirstInlineRecord or (>= Token.FixText and <= Token.True) or Token.Text8 or Token.Float64) return false;
         for (var reader = new ValueReader(value); !reader.AtEnd;)

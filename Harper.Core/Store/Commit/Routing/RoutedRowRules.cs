@@ -78,6 +78,8 @@ internal sealed class RoutedRowRules : RowRules
         return true;
     }
 
+    public override void OnSealed(CommitGroup group, PendingRow row) => PartialRowRules.Instance.OnSealed(group, row);
+
     public override void OnRemoved(CommitGroup group, PendingRow row) =>
         group.State.DroppedKeys.Note(row.Table.Id, row.Key, group.State.Commits + 1, group.Now);
 

@@ -34,6 +34,10 @@ internal static class BlindWrites
         return holders.Take(layout.HoldersOf(write.Key, write.Value, holders)).Any(index => hasAnswered(layout.Nodes[index].Name));
     }
 
+    public static string RemedyForUntyped(string attribute) =>
+        $"Nothing was written, because '{attribute}' has no type, and the write might replace a date, bytes, a blob or a big integer by what a read shows for "
+        + "it: declare its type, or leave it out";
+
     public static string Remedy(in LocalWrite write) => write switch
     {
         { KeyOrigin: not KeyOrigin.Given } => "Nothing was written, because a generated key might be taken: 'upsert' the records with keys of their own",

@@ -44,6 +44,9 @@ internal sealed record RoutingReport(TableName Table, string Life)
     /// <summary>The records that the node stores.</summary>
     public long Records { get; init; }
 
+    /// <summary>The attributes without a type that have had values which JSON shows as something else.</summary>
+    public ImmutableSortedDictionary<string, Disguise> Disguised { get; init; } = Disguises.None;
+
     /// <summary>Changes with all that peers must hear at once, and not with the figures that every write moves.</summary>
     public ulong News => StableHash.Of((this with { PlacedTo = 0, Delivered = Delivered.Clear(), Records = 0 }).Write().Span);
 
@@ -64,6 +67,7 @@ internal sealed record RoutingReport(TableName Table, string Life)
             PlacedTo = from.Double(),
             Records = (long)from.Double(),
             Delivered = RoutingBytes.ReadVector(ref from),
+            Disguised = Disguises.ReadRest(ref from),
         };
     }
 
@@ -81,6 +85,7 @@ internal sealed record RoutingReport(TableName Table, string Life)
         to.Double(PlacedTo);
         to.Double(Records);
         RoutingBytes.Write(to, Delivered);
+        Disguises.Write(to, Disguised);
         return bytes.WrittenMemory;
     }
 }

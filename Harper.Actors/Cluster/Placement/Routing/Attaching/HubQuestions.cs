@@ -14,6 +14,8 @@ internal static class HubQuestions
 {
     public const byte Centre = 1, Links = 2, Relayed = 3, Keys = 4;
 
+    public const string NotPassedOn = "passes no such question on";
+
     /// <summary>Nodes that know other links may pass a question in a circle.</summary>
     private const int MostHops = 16, LongestPatienceMs = 600_000;
 
@@ -41,8 +43,8 @@ internal static class HubQuestions
 
         // The next node judges the question by its link with this one, so this one must judge the asker's.
         var isAllowed = mayRead && !table.Holders.Keeps(table, peer) && (question.Database, question.Table) == (table.Database.Name, table.Name)
-            && question.Topic is HolderTopic.Routed or HolderTopic.Reports or HolderTopic.Rows;
-        if (!isAllowed) throw new OperationError(403, $"{table.Self} passes no such question on for {peer}");
+            && question.Topic is HolderTopic.Routed or HolderTopic.Reports or HolderTopic.Rows or HolderTopic.Watched;
+        if (!isAllowed) throw new OperationError(403, $"{table.Self} {NotPassedOn} for {peer}");
         if (hops >= MostHops) throw new OperationError(502, $"it is more than {MostHops} links away");
         var patience = TimeSpan.FromMilliseconds(Math.Min(patienceMs, LongestPatienceMs));
         return await AskAsync(table, node, question, patience, cancellation, hops + 1).ConfigureAwait(false);

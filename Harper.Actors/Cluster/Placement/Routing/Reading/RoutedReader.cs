@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Actors.Callers;
+using Harper.Actors.Residency;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
@@ -16,10 +17,13 @@ namespace Harper.Actors.Routing;
 internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, double now)
 {
     private readonly VisibleRecords _visible = new(now);
+    private readonly Core.Commit.DisguisedAttributes? _disguised = routed.Table.Notes?.Disguised;
 
     public RoutedTable Routed => routed;
 
     public TableDefinition Table => table;
+
+    public double Now => now;
 
     /// <summary>Null: the request has no session.</summary>
     public SessionReads? Session { get; init; }
@@ -55,12 +59,20 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
         return found.Failure is { } failure ? throw failure : found;
     }
 
+    /// <summary>The records that there are under these keys.</summary>
+    public async Task<List<VisibleRecord>> ReadAsync(List<RecordKey> keys, CancellationToken cancellation)
+    {
+        var rows = await FindAsync(keys, own: null, cancellation).ConfigureAwait(false);
+        return [.. keys.Select((key, at) => See(key, rows[at])).OfType<VisibleRecord>()];
+    }
+
     /// <summary>Null: readers do not see the row.</summary>
     public VisibleRecord? See(RecordKey key, Row? row)
     {
         if (row is null) return null;
         Session?.Saw(routed.Table.Database.Name, row);
         if (!_visible.TrySee(table, key, row, out var record)) return null;
+        _disguised?.Note(row.Value, table);
         if (BlobValue.Files(row.Value) is { } files) Following.RoutedBlobs.Require(routed, key, files);
         if (Watch is not null && record.ExpiresAt is { } expiry && !(Watch.First <= expiry)) Watch.First = expiry;
         return record;
@@ -83,13 +95,13 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
     /// <summary>Without a header the node has not answered. Without an answer it is not as calm as the question needs.</summary>
     public async Task<(RoutedHeader? Header, T? Answer, string? Failure)> AskAsync<T>(
         NodeName node, byte topic, StretchQuestion question, Layout layout, Func<ReadOnlyMemory<byte>, T> read, TimeSpan patience,
-        CancellationToken cancellation)
+        EarlierRecords? earlier, CancellationToken cancellation)
         where T : class
     {
         // Where holders answer for themselves, they must have this node's writes. Otherwise its passing rows stand in.
         var atLeast = question.Among.IsEmpty ? AtLeast : WithOwnWrites(node);
         topic = ReadAnswers.TopicOf(topic, question);
-        var (answer, failure) = await routed.AskAsync(node, topic, question.Write(), patience, cancellation, atLeast, layout).ConfigureAwait(false);
+        var (answer, failure) = await routed.AskAsync(node, topic, question.Write(), patience, cancellation, atLeast, layout, earlier).ConfigureAwait(false);
         try
         {
             return answer is null ? (null, null, failure) : (answer.Header, answer.Body.IsEmpty ? null : read(answer.Body), null);

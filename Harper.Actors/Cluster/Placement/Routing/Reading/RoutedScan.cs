@@ -14,7 +14,8 @@ namespace Harper.Actors.Routing;
 /// its holders. Otherwise every node names all that it has, and the records are read by their keys. A scan is complete, or it fails.
 /// </summary>
 /// <param name="condition">All that the reader keeps match it.</param>
-internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, SearchCondition? condition)
+/// <param name="moved">Null: no record can move within the search.</param>
+internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, SearchCondition? condition, MovedRecords? moved = null)
 {
     private const int FewestAsked = 16;
 
@@ -25,6 +26,7 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
     private Layout _layout = reader.Routed.Layout;
     private SoughtPlace? _place;
     private ImmutableArray<int> _among = [];
+    private List<NodeName> _asked = [];
     private Queue<ScannedRow> _passing = [];
 
     /// <summary>Up to here the scan has given its records.</summary>
@@ -42,7 +44,7 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
         {
             if (_sources.Count == 0) Begin();
             if (_among.IsEmpty && _merged is { NeedsCalm: true, Obstacle: ScanObstacle.None }) _merged.Obstacle = ScanObstacle.Unsettled;
-            if (_merged is { Obstacle: not ScanObstacle.None }) return ([], true);
+            if (_merged is { Obstacle: not ScanObstacle.None }) return GiveUp();
         }
         while (!await FillAsync(wanted, cancellation).ConfigureAwait(false));
 
@@ -50,27 +52,46 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
         if (taken is [var first, ..] && _merged?.BreaksOrder(first.Place) == true)
         {
             _merged.Obstacle = ScanObstacle.OddRecord;
-            return ([], true);
+            return GiveUp();
         }
 
+        var found = await RecordsOfAsync(taken, cancellation).ConfigureAwait(false);
+        if (found.Count > 0) _merged?.Reached = taken.TakeLast(1).Select(each => each.Place).Append(found[^1].Place).Max(question.Walk);
+        return question.IsByKey && moved is not null
+            ? ([.. found.Select(each => moved.BesideIndex(each.Record)).OfType<VisibleRecord>()], areLast) : (found.ConvertAll(each => each.Record), areLast);
+    }
+
+    /// <summary>The plan that takes over leaves out the records by their places.</summary>
+    private (List<VisibleRecord>, bool) GiveUp()
+    {
+        if (_merged!.Reached is not null) moved?.Earlier.RefuseIfChanging();
+        return ([], true);
+    }
+
+    private async Task<List<PlacedRecord>> RecordsOfAsync(List<ScannedRow> taken, CancellationToken cancellation)
+    {
         List<RecordKey> doubtful = [.. taken.Where(each => each.Row is null).Select(each => each.Place.Key)];
         var (united, next) = (doubtful.Count == 0 ? null : await reader.FindAsync(doubtful, own: null, cancellation).ConfigureAwait(false), 0);
-        var records = new List<VisibleRecord>(taken.Count);
+        var (found, strays) = (new List<PlacedRecord>(taken.Count), new List<PlacedRecord>());
         foreach (var (place, row) in taken)
         {
             // The united record may stand at another place of the index than a node's own row.
-            if (reader.See(place.Key, row ?? united![next++]) is { } record && (row is not null || question.PlaceOf(record) == place)) records.Add(record);
+            if (reader.See(place.Key, row ?? united![next++]) is { } record)
+                (row is not null || question.PlaceOf(record) == place ? found : strays).Add(new PlacedRecord(place, record));
         }
 
-        if (records.Count > 0) _merged?.Reached = taken[^1].Place;
-        return (records, areLast);
+        if (moved is null || question.IsByKey) return found;
+        var late = await moved.LateAsync(strays, _after, reader.ReadAsync, cancellation).ConfigureAwait(false);
+        return late.Count == 0 ? found : [.. found.Concat(late).OrderBy(each => each.Place, question.Walk)];
     }
 
     private void Begin()
     {
+        var senders = _after is null || _among.IsEmpty ? [] : _asked;
         (_layout, _among, _passing) = (_routed.Layout, [], []);
         _place = _mayBeNarrow && _routed.IsProven ? SoughtPlace.Of(_layout, reader.Table, condition, _routed.Steering.ListHolders) : null;
-        var asked = reader.NodesToAsk(_place, node => !_failures.ContainsKey(node) && (_isPatient || _routed.IsPresent(node)));
+        var asked = _asked = reader.NodesToAsk(_place, node => !_failures.ContainsKey(node) && (_isPatient || _routed.IsPresent(node)));
+        if (!question.IsByKey && !senders.TrueForAll(asked.Contains)) moved?.Earlier.RefuseIfChanging();
         _sources.AddRange(asked.Select(node => new Source(node)));
 
         // The old holder of a strict record is not told at once that it has moved, so for a session it cannot answer alone.
@@ -131,7 +152,7 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
         var (now, patience) = (_routed.Table.Now, _isPatient ? RoutedReads.LongPatience : RowBorrowing.Patience);
         var answers = await Task.WhenAll(sources.Select(source => reader.AskAsync(
             source.Node, ReadAnswers.Stretch, question.After(isAgain ? _after : source.Horizon ?? _after) with { Limit = limit, Among = _among }, _layout,
-            ScannedStretch.Read, patience, cancellation))).ConfigureAwait(false);
+            ScannedStretch.Read, patience, moved?.Earlier, cancellation))).ConfigureAwait(false);
         var goesOn = true;
         foreach (var (source, (header, stretch, failure)) in sources.Zip(answers))
         {

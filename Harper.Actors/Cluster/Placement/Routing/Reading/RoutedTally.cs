@@ -75,11 +75,13 @@ internal static class RoutedTally
         if (place?.IsCoveredBy(nodes) != true && !layout.IsCoveredBy(node => nodes.Contains(node.Name))) return null;
         question = question with { Among = RoutedReader.Among(layout, nodes) };
         var (open, count) = (nodes.ConvertAll(node => (Node: node, After: default(IndexPlace?))), 0d);
+        var earlier = EarlierRecords.Of(routed.Table, reader.Table, question.Walk, condition, reader.Now);
         while (open.Count > 0)
         {
             tick();
             var answers = await Task.WhenAll(open.Select(each => reader.AskAsync(
-                each.Node, topic, question.After(each.After), layout, TalliedStretch.Read, RowBorrowing.Patience, cancellation))).ConfigureAwait(false);
+                each.Node, topic, question.After(each.After), layout, TalliedStretch.Read, RowBorrowing.Patience, earlier, cancellation)))
+                .ConfigureAwait(false);
 
             // Nothing has been added up after the first round, so another plan can still begin.
             if (question.Merged is { } merged && open[0].After is null
@@ -102,12 +104,16 @@ internal static class RoutedTally
             }
 
             if (groups?.Bytes > MostGroupBytes) return null;
+
+            // A record that has moved in the index between two rounds may have been counted in both, or in neither.
+            if (open[0].After is not null && earlier is not null && (earlier.AreLost || earlier.Take().Any(was => question.PlaceOf(was) is not null)))
+                return null;
             open = further;
             if (open.Count > 0 || topic != ReadAnswers.Tally || !layout.IsScattered) continue;
 
             // Only when all have answered can each tell that no record has moved meanwhile.
             (open, topic) = (nodes.ConvertAll(node => (node, default(IndexPlace?))), ReadAnswers.Rest);
-            question = StretchQuestion.OfKeys(default, descending: false);
+            (question, earlier) = (StretchQuestion.OfKeys(default, descending: false), null);
         }
 
         return (long)Math.Round(count);

@@ -83,7 +83,9 @@ internal sealed class RoutedView(SpreadView view, RoutedReader reader, SearchPla
         var best = isWhole && query is { Statement: null } && (plan!.Filter is null || sieve is { IsExact: true })
             ? BestRecords.Of(plan.SortInMemory, query) : null;
         question = question with { Sieve = sieve, Best = best, Statement = statement, Needs = Needs() };
-        return new RoutedCursor(view, new RoutedScan(reader, question, query?.Condition ?? plan?.Filter).NextAsync) { Given = question.IsByKey ? null : new() };
+        var moved = view.MovedIn(reader.Table, question.IsByKey ? null : question.Walk);
+        var scan = new RoutedScan(reader, question, query?.Condition ?? plan?.Filter, moved);
+        return new RoutedCursor(view, scan.NextAsync) { Given = question.IsByKey ? null : moved?.Given ?? new() };
     }
 
     /// <summary>Computed attributes and relationships may read any attribute.</summary>

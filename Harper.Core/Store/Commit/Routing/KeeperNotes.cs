@@ -26,6 +26,10 @@ internal sealed class KeeperNotes
 
     public DecidingLists Lists { get; } = new();
 
+    public Commit.ReplacedRows Replaced { get; } = new();
+
+    public Commit.DisguisedAttributes Disguised { get; } = new();
+
     /// <summary>Notes a row with many adds. One that finds no room is noted by its next add.</summary>
     public void NoteCrowded(RecordKey key)
     {

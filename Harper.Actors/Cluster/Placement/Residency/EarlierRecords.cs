@@ -1,0 +1,121 @@
+using System.Collections.Concurrent;
+using Harper.Actors.Routing;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Reading;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+using Harper.Core.Search;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>
+/// What the records of a spread table were before they changed during one search. Replicas answer each round as of now, so a record may move from the part
+/// of an index that is still to be read into the part that was read. With each answer they say which rows they have replaced since their last one.
+/// </summary>
+/// <param name="attributes">Those that decide where a record stands. Empty: any may.</param>
+/// <param name="sieve">All records that the search finds pass it.</param>
+internal sealed class EarlierRecords(SpreadTable table, TableDefinition definition, string[] attributes, Sieve? sieve, double now)
+{
+    private readonly ConcurrentDictionary<NodeName, CommitMark?> _marks = new(concurrencyLevel: 1, capacity: 4);
+    private readonly VisibleRecords _visible = new(now);
+    private readonly List<VisibleRecord> _heard = [];
+    private volatile bool _hasChangedLately;
+
+    /// <summary>A replica no longer had all the rows that it has replaced.</summary>
+    public bool AreLost { get; private set; }
+
+    /// <summary>Null: no record can move within the walk, since all its records have one value, or it goes by the keys.</summary>
+    public static EarlierRecords? Of(SpreadTable table, TableDefinition definition, IndexWalk walk, SearchCondition? filter, double now) =>
+        walk.Attribute.Length == 0 || (walk.Range is { From: { } from, To: { } to } && from.Span.SequenceEqual(to.Span)) ? null
+        : Of(table, definition, (walk.Order as MergedScan)?.Attributes ?? [walk.Attribute], filter, now);
+
+    /// <summary>A computed attribute may read any other.</summary>
+    public static EarlierRecords Of(SpreadTable table, TableDefinition definition, IEnumerable<string> attributes, SearchCondition? filter, double now) => new(
+        table, definition, attributes.Any(name => definition.Derived.Find(name) is not null) ? [] : [.. attributes.Distinct()],
+        filter is null ? null : Sieve.Of(filter, isRouted: true), now);
+
+    /// <summary>The replica's side. The mark is read before the rows, so that the next answer names all that this one may lack.</summary>
+    public static async Task<ReadOnlyMemory<byte>> AnswerAsync(SpreadTable table, WatchedQuestion question, CancellationToken cancellation)
+    {
+        var inner = question.Inner.IsEmpty ? null : HolderQuestion.Read(question.Inner);
+        if (inner?.Topic is not (null or HolderTopic.Routed or HolderTopic.IndexAndCoverage or HolderTopic.MergedIndex))
+            throw OperationError.Bad(HolderAnswers.UnknownTopic);
+        var replaced = table.Notes?.Replaced ?? throw OperationError.NotFound("it has dropped the table");
+        var mask = question.Attributes.Length == 0 ? ReplacedRows.Any : question.Attributes.Aggregate(0UL, (all, name) => all | ReplacedRows.MaskOf(name));
+        var mark = new CommitMark(replaced.Want(mask, table.Now), table.Database.Engine.Counts.Commits);
+        var answer = inner is null ? default : await HolderAnswers.AnswerAsync(table, inner, cancellation).ConfigureAwait(false);
+        var rows = question.Since == default ? [] : question.Since.Life == mark.Life ? replaced.After(question.Since.Commit, mask) : null;
+        return new WatchedAnswer(mark, rows, replaced.HasChangedLately(mask, table.Now), answer).Write();
+    }
+
+    /// <summary>Asks a node, which may be this one. Several may be asked at once.</summary>
+    /// <param name="question">Null: the node is only asked for its replaced rows.</param>
+    /// <exception cref="OperationError">It did not answer in time, or refused.</exception>
+    public async Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, HolderQuestion? question, TimeSpan patience, CancellationToken cancellation)
+    {
+        if (_marks.GetValueOrDefault(node, default(CommitMark)) is { } since)
+        {
+            var watched = table.Question(HolderTopic.Watched) with { Body = new WatchedQuestion(since, attributes, question?.Write() ?? default).Write() };
+            try
+            {
+                return Hear(node, WatchedAnswer.Read(await table.SendAsync(node, watched, patience, cancellation).ConfigureAwait(false)));
+            }
+            catch (OperationError refusal) when (since == default && IsOfEarlierVersion(refusal))
+            {
+                _marks[node] = null;
+            }
+        }
+
+        return question is null ? default : await table.SendAsync(node, question, patience, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Asks the nodes that have answered before. One that is silent adds nothing.</summary>
+    public Task AskAllAsync(CancellationToken cancellation) => Task.WhenAll(_marks.Keys.Select(node =>
+        SpreadTable.TryAsync(() => AskAsync(node, null, RowBorrowing.Patience, cancellation), static _ => "")));
+
+    /// <summary>Those that were heard of since the last call, the oldest of each node first.</summary>
+    /// <exception cref="OperationError">502: some are lost.</exception>
+    public VisibleRecord[] Take()
+    {
+        lock (_heard)
+        {
+            if (AreLost) throw TooMany();
+            VisibleRecord[] heard = [.. _heard];
+            _heard.Clear();
+            return heard;
+        }
+    }
+
+    public bool MayMatch(in VisibleRecord record) => sieve?.Passes(record.Record) != false;
+
+    /// <summary>Called when the search goes on without a node or without its index. The records that moved just before may be known only there.</summary>
+    /// <exception cref="OperationError">502: records have moved lately.</exception>
+    public void RefuseIfChanging()
+    {
+        if (_hasChangedLately) throw Refusal("changed while a replica or its index went away");
+    }
+
+    public OperationError TooMany() => Refusal("changed in more records than the nodes keep track of");
+
+    public OperationError Refusal(string what) =>
+        new(502, $"The search may have missed records of {table}, because the attribute by which it went has {what}: try again, or sort by the key");
+
+    private static bool IsOfEarlierVersion(OperationError refusal) => refusal.Message.Contains(HolderAnswers.UnknownTopic, StringComparison.Ordinal)
+        || refusal.Message.Contains(HubQuestions.NotPassedOn, StringComparison.Ordinal);
+
+    private ReadOnlyMemory<byte> Hear(NodeName node, WatchedAnswer answer)
+    {
+        _marks[node] = answer.Mark;
+        if (answer.HasChangedLately) _hasChangedLately = true;
+        lock (_heard)
+        {
+            AreLost |= answer.Replaced is null;
+            foreach (var (key, row) in answer.Replaced ?? [])
+                if (_visible.TrySee(definition, key, row, out var record) && MayMatch(record)) _heard.Add(record);
+        }
+
+        return answer.Inner;
+    }
+}
