@@ -88,13 +88,13 @@ internal sealed record Publish(char Node, Via Via, Table Table, string Key) : St
     public override async Task RunAsync(World world)
     {
         var (node, id, value) = (world.Real[Node], Table.Key(Key), await world.Published.NextAsync(world, Node, Table));
-        if (Via == Via.Rest) await node.RestAsync("POST", $"/{Table}/{Uri.EscapeDataString(Key)}?publish()", value);
-        else if (Via == Via.JavaScript) await node.RestAsync("POST", "/Script/", new { call = "publish", table = Table.Name, id, value });
-        else
+        var second = Via == Via.Operations ? await world.Published.NextAsync(world, Node, Table) : null;
+        await World.DemandAsync(() => Via switch
         {
-            var messages = new[] { new { id, value }, new { id, value = await world.Published.NextAsync(world, Node, Table) } };
-            await node.DoAsync(new { operation = "publish", table = Table.Name, messages });
-        }
+            Via.Rest => node.RestAsync("POST", $"/{Table}/{Uri.EscapeDataString(Key)}?publish()", value),
+            Via.JavaScript => node.RestAsync("POST", "/Script/", new { call = "publish", table = Table.Name, id, value }),
+            _ => node.DoAsync(new { operation = "publish", table = Table.Name, messages = new[] { new { id, value }, new { id, value = second! } } }),
+        });
     }
 
     public static Publish Draw(Dice dice)
