@@ -1,7 +1,10 @@
+using Harper.Actors.Residency;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
 using Harper.Core.Queries;
+using Harper.Core.Residency;
 using Harper.Core.Values;
 using Harper.Tests.Support;
 using Xunit;
@@ -24,6 +27,11 @@ public sealed class MovingRecordSpecs(MovingRecordSpecs.Nodes nodes) : IClassFix
         from query in (string[])["n=ge=-9999&sort(n)", "n=ge=-9999&sort(-n)", "sort(n)", "n=ge=-9999", "kind=a|kind=b|kind=c"]
         select (kind, query));
 
+    public static TheoryData<string, string> SearchesOfTies => new(
+        from kind in (string[])["keyed", "wished"]
+        from query in (string[])["sort(-n,id)", "n=ge=0&sort(-n,id)", "n=ge=0&sort(n,-id)"]
+        select (kind, query));
+
     [Theory]
     [MemberData(nameof(Searches))]
     public async Task Records_that_move_should_be_found_once_and_in_order(string kind, string query)
@@ -43,6 +51,32 @@ public sealed class MovingRecordSpecs(MovingRecordSpecs.Nodes nodes) : IClassFix
         if (query.Contains("sort", StringComparison.Ordinal)) Assert.Equal(order.Order(), order);
     }
 
+    /// <summary>Many records with one value come from a second scan, in the other direction.</summary>
+    [Theory]
+    [MemberData(nameof(SearchesOfTies))]
+    public async Task Records_that_move_among_ties_should_be_found_once_and_in_order(string kind, string query)
+    {
+        var random = new Random(query.Length);
+        await FillAsync(kind, id => new { id, n = id % 4, region = id % 7 });
+        var found = await SearchAsync(query, every: 40, () =>
+            UpdateAsync(Enumerable.Range(0, Size).Where(_ => random.Next(10) == 0).Select(id => new { id, n = random.Next(4) })));
+
+        Assert.Equal(Enumerable.Range(0, Size), found.Select(record => record.Id).Order());
+        var sign = query.Contains("-n", StringComparison.Ordinal) ? -1 : 1;
+        Assert.Equal(found.OrderBy(record => sign * record.N).ThenBy(record => -sign * record.Id), found);
+    }
+
+    [Fact]
+    public void A_record_that_has_moved_should_be_known_also_beyond_the_keys_that_are_kept()
+    {
+        var given = new GivenKeys();
+        for (var id = 2; !given.IsFull; id++) given.Add(KeyCodec.FromNumber(id));
+        IndexPlace passed = new(default, KeyCodec.FromNumber(0)), ahead = new(default, KeyCodec.FromNumber(1));
+        given.NoteMoved(passed, isPassed: true);
+        given.NoteMoved(ahead, isPassed: false);
+        Assert.Equal((false, true, false), (given.Add(passed.Key), given.Add(ahead.Key), given.Add(ahead.Key)));
+    }
+
     [Fact]
     public async Task A_search_should_be_refused_when_more_has_moved_than_the_replicas_keep()
     {
@@ -57,13 +91,26 @@ public sealed class MovingRecordSpecs(MovingRecordSpecs.Nodes nodes) : IClassFix
     }
 
     [Fact]
+    public async Task A_search_should_go_on_over_the_restart_of_a_replica_if_nothing_was_written()
+    {
+        await using var own = _cluster = await RoutedCluster.StartAsync(3, null);
+        await FillAsync("keyed", id => new { id, n = id });
+        var found = await SearchAsync("n=ge=-9999", every: Size, async () =>
+        {
+            await own.StartAgainAsync(own[2]);
+            await own.UntilProvenAsync(_table);
+        });
+        Assert.Equal(Enumerable.Range(0, Size), found.Select(record => record.Id));
+    }
+
+    [Fact]
     public async Task A_search_should_not_go_on_without_a_replica_that_may_know_of_moves()
     {
         await using var own = _cluster = await RoutedCluster.StartAsync(3, null);
         await FillAsync("keyed", id => new { id, n = id });
         await UpdateAsync([new { id = Size - 1, n = -1 }]);
         var refusal = await Assert.ThrowsAsync<OperationError>(() => SearchAsync("n=ge=-9999", every: Size, () => own.StopAsync(own[2])));
-        Assert.Contains("while a replica or its index went away", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("while a replica went away", refusal.Message, StringComparison.Ordinal);
     }
 
     [LongRunFact]

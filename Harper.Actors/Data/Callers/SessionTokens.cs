@@ -29,6 +29,8 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
     /// <summary>A table may be kept from a node for good, so it does not stay in a token.</summary>
     private const double TableMarkMs = 60_000;
 
+    private const int MostTableMarks = 32;
+
     private readonly SessionToken _empty = new((ulong)Random.Shared.NextInt64(1, long.MaxValue), []);
     private readonly ConditionalWeakTable<IDatabaseHandle, StrongBox<Issued>> _issued = [];
 
@@ -82,8 +84,10 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
         }
         if (brought is null) return token;
 
-        // A token that has lost marks must stay full.
-        foreach (ref readonly var mark in brought.Marks.AsSpan())
+        // A token that has lost marks must stay full, so new tables must not fill one that has not.
+        var marks = scope.Created is null || brought.IsFull ? brought.Marks
+            : [.. brought.Marks.Except(brought.Marks.Where(mark => mark.IsTable).OrderByDescending(mark => mark.Time).Skip(MostTableMarks))];
+        foreach (ref readonly var mark in marks.AsSpan())
             if (brought.IsFull || !IsVoid(mark)) token = token.With(new ReadOnlySpan<SessionMark>(in mark));
         return token;
     }

@@ -15,7 +15,8 @@ internal sealed class SpreadWalk
     private readonly CancellationToken _cancellation;
     private readonly Action _step;
     private SearchPlan _plan;
-    private MergedScan? _begun;
+    private SpreadView? _followed;
+    private (MergedScan Scan, MovedRecords Moved)? _begun;
     private IRecordCursor? _cursor;
     private bool _isOnRecord;
     private Outcome _outcome;
@@ -32,9 +33,10 @@ internal sealed class SpreadWalk
     /// <param name="begun">Its records are left out. The replicas do not know them, so they must neither choose a page nor leave attributes out.</param>
     public IReadView Follow(SearchPlan plan, MergedScan? begun)
     {
-        (_plan, _begun) = (plan, begun);
+        if (begun != _begun?.Scan) _begun = begun is null ? null : (begun, _followed!.Moved!);
+        _plan = plan;
         var query = begun is null ? _query : _query with { Needs = null, Limit = null, Statement = _query.Statement?.WithoutPage() };
-        return _view.For(plan, query, _relations is null ? null : records => new PagedCursor(records, this));
+        return _followed = _view.For(plan, query, _relations is null ? null : records => new PagedCursor(records, this));
     }
 
     /// <summary>Null: the search reads no spread table.</summary>
@@ -62,8 +64,8 @@ internal sealed class SpreadWalk
 
         // A record stays partial where its holder has found that it does not match.
         var record = _cursor!.Current.Record;
-        _outcome = PartialRow.IsWhole(record) && _plan.Filter?.Matches(record) != false && _begun?.HasGiven(_cursor.Current) != true
-            ? Outcome.Found : Outcome.Passed;
+        _outcome = PartialRow.IsWhole(record) && _plan.Filter?.Matches(record) != false
+            && !(_begun is var (scan, moved) && moved.IsDoneWith(_cursor.Current, scan)) ? Outcome.Found : Outcome.Passed;
         if (_outcome == Outcome.Found && _relations is not null)
         {
             foreach (var term in _plan.SortInMemory) term.Value?.Invoke(record);

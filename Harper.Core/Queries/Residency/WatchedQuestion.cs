@@ -1,19 +1,25 @@
 using System.Buffers;
 using Harper.Core.Keys;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Routing;
 
 namespace Harper.Core.Residency;
 
 /// <summary>A commit in one run of a node.</summary>
-internal readonly record struct CommitMark(double Life, long Commit)
+/// <param name="Versions">Tells a later run whether anything was written since.</param>
+internal readonly record struct CommitMark(double Life, long Commit, ulong Versions)
 {
-    public static CommitMark Read(ref StoredReader from) => new(from.Double(), (long)from.Double());
+    public static ulong HashOf(ReplicationPositions positions) =>
+        positions.Through.Values.Concat(positions.Seen.Values).Aggregate(0UL, (all, version) => all + StableHash.Mix(BitConverter.DoubleToUInt64Bits(version)));
+
+    public static CommitMark Read(ref StoredReader from) => new(from.Double(), (long)from.Double(), RoutingBytes.ReadId(ref from));
 
     public void Write(StoredWriter to)
     {
         to.Double(Life);
         to.Double(Commit);
+        RoutingBytes.WriteId(to, Versions);
     }
 }
 

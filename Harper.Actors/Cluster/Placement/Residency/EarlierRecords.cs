@@ -15,9 +15,13 @@ namespace Harper.Actors.Residency;
 /// of an index that is still to be read into the part that was read. With each answer they say which rows they have replaced since their last one.
 /// </summary>
 /// <param name="attributes">Those that decide where a record stands. Empty: any may.</param>
-/// <param name="sieve">All records that the search finds pass it.</param>
-internal sealed class EarlierRecords(SpreadTable table, TableDefinition definition, string[] attributes, Sieve? sieve, double now)
+/// <param name="filter">All records that the search finds match it.</param>
+internal sealed class EarlierRecords(SpreadTable table, TableDefinition definition, string[] attributes, SearchCondition? filter, double now)
 {
+    /// <summary>A write that is this much older than the search may have come to a replica only during the search.</summary>
+    private const double OnItsWayMs = 1000;
+
+    private readonly Lazy<Sieve?> _sieve = new(() => filter is null ? null : Sieve.Of(filter, isRouted: true));
     private readonly ConcurrentDictionary<NodeName, CommitMark?> _marks = new(concurrencyLevel: 1, capacity: 4);
     private readonly VisibleRecords _visible = new(now);
     private readonly List<VisibleRecord> _heard = [];
@@ -32,9 +36,8 @@ internal sealed class EarlierRecords(SpreadTable table, TableDefinition definiti
         : Of(table, definition, (walk.Order as MergedScan)?.Attributes ?? [walk.Attribute], filter, now);
 
     /// <summary>A computed attribute may read any other.</summary>
-    public static EarlierRecords Of(SpreadTable table, TableDefinition definition, IEnumerable<string> attributes, SearchCondition? filter, double now) => new(
-        table, definition, attributes.Any(name => definition.Derived.Find(name) is not null) ? [] : [.. attributes.Distinct()],
-        filter is null ? null : Sieve.Of(filter, isRouted: true), now);
+    public static EarlierRecords Of(SpreadTable table, TableDefinition definition, IEnumerable<string> attributes, SearchCondition? filter, double now) =>
+        new(table, definition, attributes.Any(name => definition.Derived.Find(name) is not null) ? [] : [.. attributes.Distinct()], filter, now);
 
     /// <summary>The replica's side. The mark is read before the rows, so that the next answer names all that this one may lack.</summary>
     public static async Task<ReadOnlyMemory<byte>> AnswerAsync(SpreadTable table, WatchedQuestion question, CancellationToken cancellation)
@@ -44,9 +47,10 @@ internal sealed class EarlierRecords(SpreadTable table, TableDefinition definiti
             throw OperationError.Bad(HolderAnswers.UnknownTopic);
         var replaced = table.Notes?.Replaced ?? throw OperationError.NotFound("it has dropped the table");
         var mask = question.Attributes.Length == 0 ? ReplacedRows.Any : question.Attributes.Aggregate(0UL, (all, name) => all | ReplacedRows.MaskOf(name));
-        var mark = new CommitMark(replaced.Want(mask, table.Now), table.Database.Engine.Counts.Commits);
+        var mark = new CommitMark(replaced.Want(mask, table.Now), table.Database.Engine.Counts.Commits, CommitMark.HashOf(table.Database.Engine.Positions));
         var answer = inner is null ? default : await HolderAnswers.AnswerAsync(table, inner, cancellation).ConfigureAwait(false);
-        var rows = question.Since == default ? [] : question.Since.Life == mark.Life ? replaced.After(question.Since.Commit, mask) : null;
+        var since = question.Since;
+        var rows = since.Life == mark.Life ? replaced.After(since.Commit, mask) : since == default || since.Versions == mark.Versions ? [] : null;
         return new WatchedAnswer(mark, rows, replaced.HasChangedLately(mask, table.Now), answer).Write();
     }
 
@@ -88,16 +92,18 @@ internal sealed class EarlierRecords(SpreadTable table, TableDefinition definiti
         }
     }
 
-    public bool MayMatch(in VisibleRecord record) => sieve?.Passes(record.Record) != false;
+    public bool MayMatch(in VisibleRecord record) => _sieve.Value?.Passes(record.Record) != false;
 
-    /// <summary>Called when the search goes on without a node or without its index. The records that moved just before may be known only there.</summary>
+    public bool IsNew(in VisibleRecord record) => record.Version > now - OnItsWayMs;
+
+    /// <summary>Called when the search goes on without a node. The records that moved just before may be known only there.</summary>
     /// <exception cref="OperationError">502: records have moved lately.</exception>
     public void RefuseIfChanging()
     {
-        if (_hasChangedLately) throw Refusal("changed while a replica or its index went away");
+        if (_hasChangedLately) throw Refusal("changed while a replica went away");
     }
 
-    public OperationError TooMany() => Refusal("changed in more records than the nodes keep track of");
+    public OperationError TooMany() => Refusal("changed in more records than the nodes keep track of, or while a replica restarted");
 
     public OperationError Refusal(string what) =>
         new(502, $"The search may have missed records of {table}, because the attribute by which it went has {what}: try again, or sort by the key");

@@ -2,6 +2,7 @@ using Harper.Core.Keys;
 using Harper.Core.Reading;
 using Harper.Core.Residency;
 using Harper.Core.Search;
+using Harper.Core.Values;
 
 namespace Harper.Actors.Residency;
 
@@ -11,36 +12,47 @@ internal readonly record struct PlacedRecord(IndexPlace Place, VisibleRecord Rec
 /// Adds the records to the scans of one search that they would miss because these have moved. When a scan comes to a place that a record has left, the record
 /// is read by its key. If it now stands where the scan has been, it is given as it was, so the order holds. Used by one thread at a time.
 /// </summary>
-/// <param name="whole">A union or an order, which scans several times; null: the search has one scan.</param>
-internal sealed class MovedRecords(EarlierRecords earlier, AccessPath? whole)
+/// <param name="plan">Null: the scan belongs to no search.</param>
+internal sealed class MovedRecords(EarlierRecords earlier, SearchPlan? plan)
 {
-    private const long MostBytes = 32 << 20, EntryBytes = 200;
+    private const long MostBytes = 32 << 20, MostPassedBytes = 8 << 20, EntryBytes = 200;
 
     /// <summary>For each record: a form of it whose place the current scan has yet to reach.</summary>
     private readonly Dictionary<RecordKey, PlacedRecord> _ahead = [];
 
-    /// <summary>The forms that a later scan may need.</summary>
+    /// <summary>The forms that a later scan of a union or an order may need.</summary>
     private readonly Dictionary<RecordKey, List<VisibleRecord>> _forLater = [];
+
+    /// <summary>The last forms whose places the scan had passed. A scan of ties may come to those again.</summary>
+    private readonly Queue<VisibleRecord> _passed = new();
+    private GivenKeys _given = new();
     private IndexWalk? _walk;
     private IndexPlace? _reached;
     private bool _hasEnded;
-    private long _bytes;
+    private long _bytes, _passedBytes;
+
+    /// <summary>The last scan of ties, which gives all records with one value in the place of this scan; and the scan to which one of ties belongs.</summary>
+    private MovedRecords? _ties, _outer;
 
     /// <summary>Reads the records that exist under these keys, as they are now.</summary>
     public delegate Task<List<VisibleRecord>> Reader(List<RecordKey> keys, CancellationToken cancellation);
 
     public EarlierRecords Earlier => earlier;
 
-    /// <summary>The records that the last scan of an index has given.</summary>
-    public GivenKeys Given { get; private set; } = new();
-
-    /// <summary>Begins the next scan of an index.</summary>
+    /// <summary>Begins the next scan of an index. In a search that takes its order from the index, each but the first is one of ties.</summary>
     public MovedRecords Begin(IndexWalk walk)
     {
-        (_walk, _reached, _hasEnded, Given) = (walk, null, false, new GivenKeys());
+        if (_walk is not null && plan?.Order is not null)
+        {
+            _ties = new MovedRecords(earlier, plan: null) { _walk = walk, _outer = this };
+            foreach (var form in _passed.Concat(_ahead.Values.Select(each => each.Record))) _ties.NoteIfAhead(form);
+            return _ties;
+        }
+
+        (_walk, _reached, _hasEnded, _given) = (walk, null, false, new GivenKeys());
         foreach (var left in _ahead.Values) _bytes -= BytesOf(left.Record);
         _ahead.Clear();
-        foreach (var forms in _forLater.Values) forms.ForEach(NoteIfAhead);
+        foreach (var form in _forLater.Values.SelectMany(forms => forms)) NoteIfAhead(form);
         return this;
     }
 
@@ -53,8 +65,9 @@ internal sealed class MovedRecords(EarlierRecords earlier, AccessPath? whole)
         strays.RemoveAll(stray => !IsOwed(stray.Record));
 
         // Such a record may have moved since the nodes answered.
-        if (strays.Exists(stray => _walk!.PlaceOf(stray.Record) is { } place && !IsAhead(place))) await earlier.AskAllAsync(cancellation).ConfigureAwait(false);
-        TakeHeard();
+        if (strays.Exists(stray => _walk!.PlaceOf(stray.Record) is { } place ? !IsAhead(place) : _outer is not null))
+            await earlier.AskAllAsync(cancellation).ConfigureAwait(false);
+        (_outer ?? this).TakeHeard();
         var (due, late) = (TakeDue(upTo), new List<PlacedRecord>());
         foreach (var keys in due.Keys.Chunk(HolderQuestion.MaxKeys))
         {
@@ -68,6 +81,19 @@ internal sealed class MovedRecords(EarlierRecords earlier, AccessPath? whole)
         return late;
     }
 
+    /// <summary>Called for each record as the scan of an index gives it. False: the search has had it before.</summary>
+    public bool Give(PlacedRecord found)
+    {
+        var (place, record) = found;
+
+        // The reader drops the ties that this scan brings after their own scan.
+        if (IsTie(place)) return !_given.Has(record.Key);
+        if (_outer is not null && _outer._given.HasAtOtherValue(place)) return false;
+        if (_outer is not null && RecordReader.TryFind(record.Record, _walk!.Attribute, out var value) && SortPlaces.Of(value) == SortPlace.Single)
+            _outer._given.Add(record.Key, place.Value);
+        return _given.Add(record.Key, place.Value);
+    }
+
     /// <summary>
     /// An order ends with scans of the keys for the records that its index lacks. Returns a record of such a scan as it was while the index was read;
     /// null: the index has given it.
@@ -75,49 +101,76 @@ internal sealed class MovedRecords(EarlierRecords earlier, AccessPath? whole)
     public VisibleRecord? BesideIndex(VisibleRecord record)
     {
         TakeHeard();
-        if (whole is not AccessPath.Ordered) return record;
-        if (Given.Has(record.Key)) return null;
+        if (plan?.Path is not AccessPath.Ordered) return record;
+        if (_given.Has(record.Key)) return null;
         if (!_forLater.TryGetValue(record.Key, out var forms) || _walk!.PlaceOf(record) is null) return record;
-        return Given.IsFull ? throw earlier.TooMany() : forms[0];
+        return _given.IsFull ? throw earlier.TooMany() : forms[0];
+    }
+
+    /// <summary>Whether the plan that takes over from a scan that was given up must leave a record out.</summary>
+    /// <exception cref="Core.Operations.OperationError">502: the record may have moved to where the scan has been.</exception>
+    public bool IsDoneWith(in VisibleRecord record, MergedScan scan)
+    {
+        if (_given.Has(record.Key)) return true;
+        if (!scan.HasGiven(record) || (plan?.Path is AccessPath.Merged { IsOrder: false } && !_given.IsFull)) return false;
+        var mayHaveMoved = _ahead.ContainsKey(record.Key) || earlier.IsNew(record);
+        return mayHaveMoved ? throw earlier.Refusal("changed while the replicas could not go on in its index") : true;
     }
 
     private static long BytesOf(in VisibleRecord record) => EntryBytes + record.Record.Values.Length;
 
-    private bool IsOwed(VisibleRecord record) => !Given.Has(record.Key) && earlier.MayMatch(record);
+    private bool IsOwed(VisibleRecord record) => !_given.Has(record.Key) && earlier.MayMatch(record);
 
-    private bool IsAhead(IndexPlace place) =>
-        !_hasEnded && (_reached is not { } reached || _walk!.Compare(place, reached) > 0) && (_walk!.Order as MergedScan)?.BreaksOrder(place) != true;
+    private bool IsTie(IndexPlace place) => _ties?._walk!.Range.From is { } value && value.Span.SequenceEqual(place.Value.Span);
+
+    private bool IsAhead(IndexPlace place) => !_hasEnded && !IsTie(place) && (_reached is not { } reached || _walk!.Compare(place, reached) > 0)
+        && (_walk!.Order as MergedScan)?.BreaksOrder(place) != true;
 
     private bool IsWithin(IndexPlace place, IndexPlace? upTo) => upTo is not { } end || _walk!.Compare(place, end) <= 0;
 
     /// <summary>Null: the record is given later, or does not belong to this scan.</summary>
     private PlacedRecord? Settle(PlacedRecord stray, Dictionary<RecordKey, PlacedRecord> due, IndexPlace? upTo)
     {
-        var record = stray.Record;
-        if (_walk!.PlaceOf(record) is not { } place)
+        var (record, place) = (stray.Record, _walk!.PlaceOf(stray.Record));
+        if (place is { } ahead && IsAhead(ahead))
         {
-            // A union takes the record here if an earlier branch has missed it.
-            if (whole is not AccessPath.Union) return null;
+            if (IsWithin(ahead, upTo)) return new PlacedRecord(ahead, record);
+            NoteIfAhead(record);
+            return null;
+        }
+
+        if (place is null && plan?.Path is AccessPath.Union)
+        {
+            // The union takes the record here if an earlier branch has missed it.
             KeepForLater(record);
             return stray;
         }
 
-        if (IsAhead(place) && IsWithin(place, upTo)) return new PlacedRecord(place, record);
-        if (IsAhead(place)) NoteIfAhead(record);
-        else if (due.TryGetValue(record.Key, out var was)) return was;
-        else if (!_ahead.ContainsKey(record.Key) && !Given.IsFull) throw earlier.Refusal("just changed in a record that its replicas do not have yet");
-        return null;
+        if (place is null && _outer?.Gives(stray) != false) return null;
+        if (due.TryGetValue(record.Key, out var was)) return was;
+        return _ahead.ContainsKey(record.Key) || (_outer ?? this)._given.IsFull ? null
+            : throw earlier.Refusal("just changed in a record that its replicas do not have yet");
     }
+
+    /// <summary>Whether this scan has given, or will give, a record that has left the ties.</summary>
+    private bool Gives(PlacedRecord left) => _given.Has(left.Record.Key) ? _given.HasAtOtherValue(left.Place)
+        : _walk!.PlaceOf(left.Record) is null || NoteIfAhead(left.Record);
 
     private void TakeHeard()
     {
         foreach (var record in earlier.Take())
         {
             var place = _walk?.PlaceOf(record);
-            if (place is null ? whole is not null : whole is AccessPath.Union && _bytes < MostBytes / 2) KeepForLater(record);
-            if (place is null) continue;
-            if (IsAhead(place.Value)) NoteIfAhead(record);
-            else if (Given.IsFull && !Given.AddMoved(record.Key)) throw earlier.TooMany();
+
+            // A form with a place in this branch is seldom needed by a later one, so it may take only half of the room.
+            var mayBeNeeded = place is null ? plan?.Path is AccessPath.Union or AccessPath.Ordered : plan?.Path is AccessPath.Union && _bytes < MostBytes / 2;
+            if (mayBeNeeded) KeepForLater(record);
+            if (place is not { } left) continue;
+            if (!_given.NoteMoved(left, isPassed: !IsAhead(left))) throw earlier.TooMany();
+            _ties?.NoteIfAhead(record);
+            if (NoteIfAhead(record) || plan?.Order is null) continue;
+            _passed.Enqueue(record);
+            for (_passedBytes += BytesOf(record); _passedBytes > MostPassedBytes;) _passedBytes -= BytesOf(_passed.Dequeue());
         }
     }
 
@@ -129,18 +182,20 @@ internal sealed class MovedRecords(EarlierRecords earlier, AccessPath? whole)
             if (!IsWithin(form.Place, upTo)) continue;
             _ahead.Remove(key);
             _bytes -= BytesOf(form.Record);
-            if (!Given.Has(key)) due.Add(key, form);
+            if (!_given.Has(key) && !IsTie(form.Place)) due.Add(key, form);
         }
 
         return due;
     }
 
-    private void NoteIfAhead(VisibleRecord record)
+    private bool NoteIfAhead(VisibleRecord record)
     {
-        if (_walk!.PlaceOf(record) is not { } place || !IsAhead(place)) return;
+        if (_walk!.PlaceOf(record) is not { } place || !IsAhead(place)) return false;
         if (_ahead.Remove(record.Key, out var older)) _bytes -= BytesOf(older.Record);
         _ahead.Add(record.Key, new PlacedRecord(place, record));
+        if (!_given.NoteMoved(place, isPassed: false)) throw earlier.TooMany();
         Count(record);
+        return true;
     }
 
     private void KeepForLater(VisibleRecord record)

@@ -152,8 +152,8 @@ internal sealed class SpreadCursor : IFetchingCursor, IRowCursor
         if (seen is not { } record) return false;
 
         // A node that is behind may have the record at another place of its index.
-        if (_walk is not null && !_at.Loan.IsRuledOut
-            && ((_at.Late is null && _walk.PlaceOf(record) != _at.Place) || !(_given ??= Moved?.Given ?? new()).Add(Key))) return false;
+        if (_walk is not null && !_at.Loan.IsRuledOut && _at.Late is null && _walk.PlaceOf(record) != _at.Place) return false;
+        if (_walk is not null && !_at.Loan.IsRuledOut && !(Moved?.Give(new PlacedRecord(_at.Place, record)) ?? (_given ??= new()).Add(Key))) return false;
         _hadMisfits = _hadMisfits || _at.Loan.IsRuledOut || Sieve?.Passes(record.Record) == false;
         Current = record;
         return true;

@@ -51,7 +51,6 @@ internal sealed class SpreadIndex(SpreadView view, SpreadTable table, TableDefin
 
         (List<IndexPlace>, bool) GiveUp(ScanObstacle obstacle)
         {
-            if (scan.Reached is not null) earlier?.RefuseIfChanging();
             scan.Obstacle = obstacle;
             return ([], true);
         }

@@ -27,9 +27,6 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     private readonly Dictionary<int, VisibleRecords> _visible = [];
     private Dictionary<int, RoutedView>? _routed;
 
-    /// <summary>Shared by the scans of a search that has several.</summary>
-    private MovedRecords? _moved;
-
     public IReadView Local => local;
 
     /// <summary>Null: the request has no session.</summary>
@@ -58,6 +55,9 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     private (SearchPlan Plan, SearchQuery? Query)? Search { get; init; }
 
     public bool AsksOthers => tables is not null;
+
+    /// <summary>Shared by the scans of this view's search; null: none has needed it.</summary>
+    public MovedRecords? Moved { get; private set; }
 
     /// <summary>The view for the cursor of one search, whose condition the holders test if they can. It shares this view's snapshot, and is not disposed.</summary>
     public SpreadView For(SearchPlan plan, SearchQuery? query = null, Func<IRecordCursor, IRecordCursor>? scans = null) => new(local, database, tables, Lent)
@@ -94,17 +94,18 @@ internal sealed class SpreadView(IReadView local, IDatabaseHandle database, Spre
     {
         if (tables is null) return null;
         var plan = Search?.Plan.Table.Id == table.Id ? Search.Value.Plan : null;
-        var attributes = plan?.Path switch
+        var spread = tables.Of(database, table);
+        if (plan is null) return walk is null ? null : Watching(EarlierRecords.Of(spread, table, walk, filter: null, Now))?.Begin(walk);
+        Moved ??= Watching(plan.Path switch
         {
-            AccessPath.Ordered ordered => [ordered.Attribute.Name],
-            AccessPath.Union union => union.Branches.SelectMany(branch => branch.Condition.Attributes),
-            _ => null,
-        };
-        if (attributes is not null) _moved ??= new(EarlierRecords.Of(tables.Of(database, table), table, attributes, plan!.Filter, Now), plan.Path);
-        if (walk is null) return attributes is null ? null : _moved;
-        if (attributes is not null) return _moved!.Begin(walk);
-        var earlier = EarlierRecords.Of(tables.Of(database, table), table, walk, plan?.Filter, Now);
-        return earlier is null ? null : new MovedRecords(earlier, whole: null).Begin(walk);
+            AccessPath.Ordered ordered => EarlierRecords.Of(spread, table, [ordered.Attribute.Name], plan.Filter, Now),
+            AccessPath.Union union when new SearchCondition.Or([.. union.Branches.Select(branch => branch.Condition)]) is var any =>
+                EarlierRecords.Of(spread, table, any.Attributes, plan.Filter is { } filter ? new SearchCondition.And([any, filter]) : any, Now),
+            _ => walk is null ? null : EarlierRecords.Of(spread, table, walk, plan.Filter, Now),
+        });
+        return walk is null ? Moved : Moved?.Begin(walk);
+
+        MovedRecords? Watching(EarlierRecords? earlier) => earlier is null ? null : new MovedRecords(earlier, plan);
     }
 
     /// <inheritdoc cref="ReplicaKinds"/>

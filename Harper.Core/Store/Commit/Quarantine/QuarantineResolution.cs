@@ -118,7 +118,8 @@ internal static class QuarantineResolution
     public static void SetDoubtedAside(CommitGroup group, in CopiedChange copied, NodeName source, string reason)
     {
         var entry = new QuarantinedTransaction(new Transaction(copied.Stamp, null, [copied.Change]), source, reason, group.Now, null);
-        Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), new Keys.RecordKey((byte[])[byte.MaxValue, .. copied.Change.Key.Span]));
+        var key = new ByteBuilder(64).Byte(byte.MaxValue).Text(copied.Change.Table.Value).Bytes(copied.Change.Key.Span);
+        Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), new Keys.RecordKey(key.Written.ToArray()));
     }
 
     /// <summary>

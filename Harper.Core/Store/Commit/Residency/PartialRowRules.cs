@@ -35,7 +35,7 @@ internal sealed class PartialRowRules : RowRules
     public override void OnSealed(CommitGroup group, PendingRow row)
     {
         var notes = row.Table.Keeping;
-        notes.Replaced.Note(row, group.State.Commits + 1, group.Now);
+        notes.Replaced.Note(group, row);
         if (row.Current is { } current) notes.Disguised.Note(current.Value, row.Table.Definition);
     }
 

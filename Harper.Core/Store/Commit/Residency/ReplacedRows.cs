@@ -1,4 +1,5 @@
 using System.Numerics;
+using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Residency;
@@ -31,9 +32,11 @@ internal sealed class ReplacedRows
     public static ulong MaskOf(string attribute) => 1UL << (int)(StableHash.Of(attribute) % 64);
 
     /// <summary>Called before the batch of the commit is written.</summary>
-    public void Note(PendingRow row, long commit, double now)
+    public void Note(CommitGroup group, PendingRow row)
     {
-        if (row.Stored is not { IsListed: true } old || ChangedIn(row, old) is not (not 0 and var mask) || !PartialRow.IsWhole(old.Value)) return;
+        if (row.Stored is not { IsListed: true } old || !PartialRow.IsWhole(old.Value)) return;
+        var (mask, commit, now) = (ChangedIn(row, old, group.State.Self), group.State.Commits + 1, group.Now);
+        if (mask == 0) return;
         lock (_lock)
         {
             if (_ofLastCommit > 0 && _entries[^1].Commit != commit) KeepWanted(_entries.Count - _ofLastCommit, now);
@@ -88,10 +91,11 @@ internal sealed class ReplacedRows
             if (_entries is [var oldest, ..] && _entries[^1].Commit <= written && !IsWanted(oldest.Mask, now)) KeepWanted(0, now);
     }
 
-    private static ulong ChangedIn(PendingRow row, Row old)
+    private static ulong ChangedIn(PendingRow row, Row old, NodeName self)
     {
-        // A replica that a record leaves may get none of its new values.
-        if (row.Current is null or { IsGoneHere: true }) return row.Table.Definition.Routing is { Layout.IsScattered: true } ? Any : 0;
+        // A replica that a record leaves for another strict place gets none of its new values, so by its row it is still a holder.
+        if (row.Current is null or { IsGoneHere: true })
+            return row.Table.Definition.Routing?.Layout is { IsScattered: true } layout && layout.Holds(self, row.Key, old) ? Any : 0;
 
         // A row that only gives its values up stays the same record.
         if (!row.Current.Exists || (!PartialRow.IsWhole(row.Current.Value) && row.Current.Latest == old.Latest)) return 0;

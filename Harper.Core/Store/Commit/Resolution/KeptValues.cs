@@ -62,11 +62,12 @@ internal sealed class KeptValues(CommitGroup group)
                 (ValueKind.Date, true) => Disguise.DateText,
                 (ValueKind.Binary, true) => Disguise.Base64,
                 (ValueKind.Blob, true) => Disguise.AnyText,
-                (ValueKind.BigInteger, true) or (ValueKind.Number, false) => Disguise.Number,
+                (ValueKind.Number, false) => Disguise.Number,
                 _ => Disguise.None,
             };
             switch (reader.Kind)
             {
+                case ValueKind.BigInteger when isStored: found |= Math.Abs(reader.ReadNumber()) < JsonNumber.FirstInexact ? Disguise.Number : 0; break;
                 case ValueKind.Text when !isStored: found |= DisguisesOf(reader.ReadText()); break;
                 case ValueKind.Array: reader.ReadArray(); break;
                 case ValueKind.Record: reader.ReadRecord(); break;

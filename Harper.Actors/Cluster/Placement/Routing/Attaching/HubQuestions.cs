@@ -68,7 +68,7 @@ internal static class HubQuestions
     private static async Task<ReadOnlyMemory<byte>> AskThroughAsync(
         SpreadTable table, ImmutableArray<NodeName> hubs, HolderQuestion question, TimeSpan patience, CancellationToken cancellation)
     {
-        for (var (next, began) = (0, table.Now); ; next++)
+        for (var (next, began, failures) = (0, table.Now, new List<string>()); ; next++)
         {
             try
             {
@@ -76,8 +76,8 @@ internal static class HubQuestions
             }
             catch (OperationError failure)
             {
-                if (next == hubs.Length - 1 || table.Now - began > patience.TotalMilliseconds / 4)
-                    throw new OperationError(502, $"through {hubs[next]}: {failure.Message}");
+                failures.Add($"through {hubs[next]}: {failure.Message}");
+                if (next == hubs.Length - 1 || table.Now - began > patience.TotalMilliseconds / 4) throw new OperationError(502, string.Join("; ", failures));
             }
         }
     }

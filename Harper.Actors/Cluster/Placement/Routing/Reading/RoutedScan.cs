@@ -44,7 +44,7 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
         {
             if (_sources.Count == 0) Begin();
             if (_among.IsEmpty && _merged is { NeedsCalm: true, Obstacle: ScanObstacle.None }) _merged.Obstacle = ScanObstacle.Unsettled;
-            if (_merged is { Obstacle: not ScanObstacle.None }) return GiveUp();
+            if (_merged is { Obstacle: not ScanObstacle.None }) return ([], true);
         }
         while (!await FillAsync(wanted, cancellation).ConfigureAwait(false));
 
@@ -52,20 +52,13 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
         if (taken is [var first, ..] && _merged?.BreaksOrder(first.Place) == true)
         {
             _merged.Obstacle = ScanObstacle.OddRecord;
-            return GiveUp();
+            return ([], true);
         }
 
         var found = await RecordsOfAsync(taken, cancellation).ConfigureAwait(false);
         if (found.Count > 0) _merged?.Reached = taken.TakeLast(1).Select(each => each.Place).Append(found[^1].Place).Max(question.Walk);
         return question.IsByKey && moved is not null
             ? ([.. found.Select(each => moved.BesideIndex(each.Record)).OfType<VisibleRecord>()], areLast) : (found.ConvertAll(each => each.Record), areLast);
-    }
-
-    /// <summary>The plan that takes over leaves out the records by their places.</summary>
-    private (List<VisibleRecord>, bool) GiveUp()
-    {
-        if (_merged!.Reached is not null) moved?.Earlier.RefuseIfChanging();
-        return ([], true);
     }
 
     private async Task<List<PlacedRecord>> RecordsOfAsync(List<ScannedRow> taken, CancellationToken cancellation)
@@ -82,7 +75,7 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
 
         if (moved is null || question.IsByKey) return found;
         var late = await moved.LateAsync(strays, _after, reader.ReadAsync, cancellation).ConfigureAwait(false);
-        return late.Count == 0 ? found : [.. found.Concat(late).OrderBy(each => each.Place, question.Walk)];
+        return (late.Count == 0 ? found : [.. found.Concat(late).OrderBy(each => each.Place, question.Walk)]).FindAll(moved.Give);
     }
 
     private void Begin()

@@ -85,7 +85,7 @@ internal sealed class RoutedView(SpreadView view, RoutedReader reader, SearchPla
         question = question with { Sieve = sieve, Best = best, Statement = statement, Needs = Needs() };
         var moved = view.MovedIn(reader.Table, question.IsByKey ? null : question.Walk);
         var scan = new RoutedScan(reader, question, query?.Condition ?? plan?.Filter, moved);
-        return new RoutedCursor(view, scan.NextAsync) { Given = question.IsByKey ? null : moved?.Given ?? new() };
+        return new RoutedCursor(view, scan.NextAsync) { Given = question.IsByKey || moved is not null ? null : new() };
     }
 
     /// <summary>Computed attributes and relationships may read any attribute.</summary>
