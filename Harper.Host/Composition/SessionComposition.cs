@@ -18,7 +18,9 @@ internal sealed class SessionComposition
         var marks = new MemberMarks(cluster.Others, cluster.View, databases, node.Running.Services.Clock);
         Tokens = new SessionTokens(databases, cluster.View, node.Running.Services.Clock)
         {
-            Spread = cluster.Spread, Hidden = MqttTables.Name, GatherAsync = marks.GatherAsync,
+            Spread = cluster.Spread,
+            Hidden = MqttTables.Name,
+            GatherAsync = marks.GatherAsync,
         };
 
         // The run before this one took writes whose time was a little ahead of its clock.

@@ -95,12 +95,14 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
     /// <summary>Null: the request can read no routed table.</summary>
     public SessionReads? ReadsOf(SessionToken? brought, in SessionScope scope)
     {
-        if (brought is { IsFull: true } && databases.All.Where(one => one.Engine.Catalog.HasRoutedTables).ToList() is [_, ..] routed)
-            brought = brought.WithLost(routed.SelectMany(one => Of(one).Marks));
-        if (!scope.IsAll) return scope.Database is { } name ? SessionReads.OfRequest(databases.Find(name)?.Engine.Catalog, brought) : null;
-        foreach (var database in databases.All)
-            if (SessionReads.OfRequest(database.Engine.Catalog, brought) is { } reads) return reads;
-        return null;
+        var reads = scope.Database is { } name ? SessionReads.OfRequest(databases.Find(name)?.Engine.Catalog, brought) : null;
+        foreach (var database in scope.IsAll ? databases.All : [])
+            reads ??= SessionReads.OfRequest(database.Engine.Catalog, brought);
+
+        // What this node has stands in for the marks that a full token has lost.
+        return reads is not null && brought is { IsFull: true } ? new(brought.WithLost(Lost())) : reads;
+
+        IEnumerable<SessionMark> Lost() => databases.All.SelectMany(database => Of(database).Marks);
     }
 
     /// <summary>The token with what holders have shown. Only members are named: the last changes of a node that has left may never reach every node.</summary>
