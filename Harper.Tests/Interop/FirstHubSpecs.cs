@@ -74,7 +74,10 @@ public sealed class FirstHubSpecs
         await first.StartAndWaitAsync();
         await MixedCluster.InsertAsync(first, "sale", 3);
         await cluster.UntilHasAsync(leaf, "sale", 3);
-        await Wait.UntilAsync(() => first.Running.Life.Parts.View.Of(DatabaseName.Data)!.Value.Count(member => member.InStep) >= 2, "the hub is back");
+        await Wait.UntilAsync(
+            () => first.Running.Life.Parts.View.Of(DatabaseName.Data)!.Value.Where(member => member.InStep).Select(member => member.Name.Value)
+                .ToHashSet().SetEquals([second.Address, leaf.Address]),
+            "the hub is back, and still cut off from the original");
         Assert.False(await members.FarHaveAsync(DatabaseName.Data));
 
         links.Mend(first.Address, original.Address);

@@ -1,11 +1,9 @@
 using Harper.Actors.Residency;
+using Harper.Actors.Routing;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
-using Harper.Core.Permissions;
-using Harper.Core.Queries;
 using Harper.Core.Residency;
-using Harper.Core.Values;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -107,8 +105,14 @@ public sealed class MovingRecordSpecs(MovingRecordSpecs.Nodes nodes) : IClassFix
     public async Task A_search_should_not_go_on_without_a_replica_that_may_know_of_moves()
     {
         await using var own = _cluster = await RoutedCluster.StartAsync(3, null);
+        await own.UntilStreamingAsync();
         await FillAsync("keyed", id => new { id, n = id });
         await UpdateAsync([new { id = Size - 1, n = -1 }]);
+
+        // Until all are calm, each replica names all its records, and the search needs none of them alone.
+        await Wait.UntilAsync(
+            () => own.Nodes.Select(node => RoutedCluster.Routed(node, _table)).All(routed => RoutedReads.IsCalm(routed.Header(), routed.Layout)),
+            "each record comes from one replica");
         var refusal = await Assert.ThrowsAsync<OperationError>(() => SearchAsync("n=ge=-9999", every: Size, () => own.StopAsync(own[2])));
         Assert.Contains("while a replica went away", refusal.Message, StringComparison.Ordinal);
     }
@@ -165,26 +169,8 @@ public sealed class MovingRecordSpecs(MovingRecordSpecs.Nodes nodes) : IClassFix
         double Through(ClusterNode node) => node.Databases.Find(DatabaseName.Data)?.Engine.Positions.Through.GetValueOrDefault(new NodeName(writer.Name)) ?? 0;
     }
 
-    /// <summary>A missing number counts as the greatest.</summary>
-    /// <param name="meanwhile">Runs after the first record, and again after so many.</param>
-    private async Task<List<(int Id, double N)>> SearchAsync(string query, int every, Func<Task> meanwhile)
-    {
-        using var session = _cluster[0].Data.Open(OperationNode.Admin);
-        var (access, found) = (session.Table(DatabaseName.Data, new TableName(_table), Grants.Read), new List<(int, double)>());
-        var bound = new QueryBinding(access.DatabaseName, access.Definition, session).Bind(UrlQueryParser.Parse(query));
-        using var records = session.Search(access, bound with { MissingLast = true }, TestContext.Current.CancellationToken);
-        while (await records.MoveNextAsync())
-        {
-            found.Add(((int)NumberOf(records.Current.Record, "id"), NumberOf(records.Current.Record, "n")));
-            if (found.Count % every == 1) await meanwhile();
-        }
-
-        return found;
-
-        static double NumberOf(EncodedRecord record, string name) =>
-            RecordReader.TryFind(record, name, out var value) && new ValueReader(value) is { Kind: ValueKind.Number } number
-                ? number.ReadNumber() : double.PositiveInfinity;
-    }
+    private Task<List<(int Id, double N)>> SearchAsync(string query, int every, Func<Task> meanwhile) =>
+        InterruptedSearch.RunAsync(_cluster[0].Data, _table, query, every, meanwhile);
 
     public sealed class Nodes : IAsyncLifetime
     {
