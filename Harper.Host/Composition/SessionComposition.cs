@@ -15,8 +15,8 @@ internal sealed class SessionComposition
     public SessionComposition(HarperConfig config, NodeComposition node, bool isFirstStart)
     {
         var (databases, cluster) = (node.Running.Databases, node.Cluster);
-        var marks = new MemberMarks(cluster.Others, cluster.View, databases, node.Running.Services.Clock);
-        Tokens = new SessionTokens(databases, cluster.View, node.Running.Services.Clock)
+        var marks = new MemberMarks(cluster.Others, cluster.View, databases, node.Running.Services.Clock, config.Replication.PingTimeout);
+        Tokens = new SessionTokens(databases, cluster.View, node.Running.Services.Clock, marks.Issuer)
         {
             Spread = cluster.Spread,
             Hidden = MqttTables.Name,

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Harper.Client;
 using Harper.Core.Callers;
+using Harper.Core.Identity;
 using Harper.Tests.Host;
 using Harper.Tests.Support;
 using Xunit;
@@ -81,6 +82,43 @@ public sealed class MovingCallerSpecs(ThreeNodes nodes) : IClassFixture<ThreeNod
             await nodes.C.CallAsync(new { operation = "resume_link", hostname = "*" });
         }
         Assert.Equal("""[{"count":2}]""", (await AskPatientlyAsync(nodes.C, Read(_key), full)).Body);
+    }
+
+    [Fact]
+    public async Task A_full_token_should_be_refused_while_a_node_is_silent_that_alone_may_have_what_it_has_lost()
+    {
+        await AskAsync(nodes.A, Upsert(_key, 1));
+        await nodes.UntilAllHaveAsync(_key, 1);
+        var (issuer, mark) = await WriteAtSecondAsync();
+        await nodes.UntilAllHaveAsync(_key + "x", 0);
+        await Wait.UntilAsync(() => nodes.C.Running.Life.Parts.Others.BehindFor(new NodeName(nodes.A.Address)) == TimeSpan.Zero, "all links are level");
+        nodes.Isolate(nodes.A);
+        try
+        {
+            await AskAsync(nodes.A, Upsert(_key, 2));
+            var refusal = await AskAsync(nodes.C, Read(_key), Full(0, mark));
+            Assert.Equal((503, "behind"), (refusal.Status, refusal.Outcome));
+            Assert.Contains($"{nodes.A.Address} does not say", refusal.Body, StringComparison.Ordinal);
+
+            // The silent node does not count for changes from long before, nor when another node has surely made the token.
+            Assert.Equal(200, (await AskPatientlyAsync(nodes.C, Read(_key), Full(0, mark with { Version = mark.Version - 3_600_000 }))).Status);
+            Assert.Equal(200, (await AskPatientlyAsync(nodes.C, Read(_key), Full(issuer, mark))).Status);
+            await Wait.UntilAsync(
+                async () => (await AskAsync(nodes.C, Read(_key), Full(0, (await WriteAtSecondAsync()).Mark))).Status == 200, "a later token is met");
+        }
+        finally
+        {
+            nodes.Rejoin(nodes.A);
+        }
+        await nodes.UntilAllHaveAsync(_key, 2);
+
+        static string Full(ulong issuer, SessionMark mark) => new SessionToken(issuer, [.. Enumerable.Repeat(mark, SessionToken.MostMarks)]).Text;
+
+        async Task<(ulong Issuer, SessionMark Mark)> WriteAtSecondAsync()
+        {
+            var token = SessionToken.Parse(Encoding.ASCII.GetBytes((await AskAsync(nodes.B, Upsert(_key + "x", 0))).Session!))!;
+            return (token.Issuer, token.Marks.MaxBy(each => each.Time));
+        }
     }
 
     [Fact]

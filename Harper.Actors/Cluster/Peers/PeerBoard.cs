@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Diagnostics;
 using Harper.Core.Identity;
 
 namespace Harper.Actors.Peers;
@@ -8,6 +9,7 @@ namespace Harper.Actors.Peers;
 public sealed class PeerBoard
 {
     private readonly ConcurrentDictionary<NodeName, PeerStatus> _peers = new();
+    private readonly ConcurrentDictionary<NodeName, long> _levelUntil = new();
 
     public ImmutableArray<PeerStatus> All => [.. _peers.Values.OrderBy(status => status.Peer)];
 
@@ -16,8 +18,13 @@ public sealed class PeerBoard
     /// <summary>Raised on the thread of the peer's actor, so handlers must only post a message.</summary>
     internal event Action<PeerStatus>? Shown;
 
+    /// <summary>For how long this node may have lacked changes of the peer; null: ever since its start.</summary>
+    internal TimeSpan? BehindFor(NodeName peer) => Find(peer) is { IsLevel: true } ? TimeSpan.Zero
+        : _levelUntil.TryGetValue(peer, out var left) ? Stopwatch.GetElapsedTime(left) : null;
+
     internal void Show(PeerStatus status)
     {
+        if (!status.IsLevel && Find(status.Peer) is { IsLevel: true }) _levelUntil[status.Peer] = Stopwatch.GetTimestamp();
         _peers[status.Peer] = status;
         Shown?.Invoke(status);
     }

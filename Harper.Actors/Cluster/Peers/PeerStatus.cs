@@ -21,6 +21,9 @@ public sealed record PeerStatus(NodeName Peer, PeerPlan Plan, ImmutableSortedDic
     /// <summary>Since when no socket has been open, in milliseconds since 1970; null while one is open.</summary>
     public double? AwaySinceMs => IsReachable ? null : Databases.Values.Max(database => database.DisconnectedSinceMs);
 
+    /// <inheritdoc cref="ConnectionStatus.IsLevel"/>
+    internal bool IsLevel => Plan.Dialled.All(link => Databases.GetValueOrDefault(link.Database.Value) is { Connected: true, Receiving.IsLevel: true });
+
     /// <summary>How long messages have waited for the rate limit.</summary>
     internal TimeSpan Throttled { get; init; }
 

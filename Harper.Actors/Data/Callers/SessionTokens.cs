@@ -18,11 +18,13 @@ internal readonly record struct SessionScope(DatabaseName? Database, bool IsAll 
 }
 
 /// <summary>What the other members have.</summary>
-/// <param name="AreAllUpTo">No member has a change up to this time that the marks do not name; 0: some have not said so.</param>
-internal sealed record GatheredMarks(SessionMark[] Marks, double AreAllUpTo);
+/// <param name="AreAllUpTo">No member has a change up to this time that the marks do not name.</param>
+/// <param name="Silent">Those that have not answered, and may alone have a change that the token has lost.</param>
+internal sealed record GatheredMarks(SessionMark[] Marks, double AreAllUpTo, NodeName[] Silent);
 
 /// <summary>Gives out the tokens of <c>X-Harper-Session</c>, and lets a request wait until this node has what its token names.</summary>
-internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView members, IClock clock)
+/// <param name="issuer">Names this run of the node.</param>
+internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView members, IClock clock, ulong issuer)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
@@ -31,14 +33,14 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
 
     private const int MostTableMarks = 32;
 
-    private readonly SessionToken _empty = new((ulong)Random.Shared.NextInt64(1, long.MaxValue), []);
+    private readonly SessionToken _empty = new(issuer, []);
     private readonly ConditionalWeakTable<IDatabaseHandle, StrongBox<Issued>> _issued = [];
 
     /// <summary>This node has all changes that any member has up to this time.</summary>
     private double _hasAllUpTo;
 
-    /// <summary>Stands in for the marks that a full token has lost. Its result is null when no member answers.</summary>
-    public required Func<CancellationToken, Task<GatheredMarks?>> GatherAsync { get; init; }
+    /// <summary>Stands in for the marks that a full token has lost.</summary>
+    public required Func<SessionToken, CancellationToken, Task<GatheredMarks>> GatherAsync { get; init; }
 
     /// <summary>Null: the node has no routed tables.</summary>
     public Residency.SpreadTables? Spread { get; init; }
@@ -115,8 +117,9 @@ internal sealed class SessionTokens(IDatabaseDirectory databases, MembershipView
     public async Task<OperationError?> WaitAsync(SessionToken token, CancellationToken cancellation)
     {
         if (!MayLackLost(token)) return await WaitForMarksAsync(token, cancellation).ConfigureAwait(false);
-        if (await GatherAsync(cancellation).ConfigureAwait(false) is not { } gathered)
-            return Refusal("The session has seen more than its token can name, and no other node says what this one may lack");
+        var gathered = await GatherAsync(token, cancellation).ConfigureAwait(false);
+        if (gathered.Silent is [var silent, ..])
+            return Refusal($"The session has seen more than its token can name, and {silent} does not say what this node may lack");
         if (await WaitForMarksAsync(token.WithLost(gathered.Marks), cancellation).ConfigureAwait(false) is { } refusal) return refusal;
         Volatile.Write(ref _hasAllUpTo, Math.Max(Volatile.Read(ref _hasAllUpTo), Math.Min(gathered.AreAllUpTo, token.LostUpTo)));
         return null;

@@ -53,8 +53,8 @@ internal sealed class SessionToken(ulong issuer, SessionMark[] marks)
     public bool IsFull => marks.Length >= MostMarks;
 
     /// <summary>No lost mark was newer. The newest mark of each origin stays however old it is, so it tells nothing of that.</summary>
-    public double LostUpTo => marks.OrderByDescending(mark => mark.Time).GroupBy(mark => (uint)mark.Key).SelectMany(ofOrigin => ofOrigin.Skip(1))
-        .Select(mark => mark.Time).DefaultIfEmpty(marks.Max(mark => mark.Time)).Min();
+    public double LostUpTo => field > 0 ? field : field = marks.OrderByDescending(mark => mark.Time).GroupBy(mark => (uint)mark.Key)
+        .SelectMany(ofOrigin => ofOrigin.Skip(1)).Select(mark => mark.Time).DefaultIfEmpty(marks.Max(mark => mark.Time)).Min();
 
     public byte[] Utf8 => field ??= Encode();
 

@@ -15,7 +15,8 @@ namespace Harper.Actors.Callers;
 /// A full session token has lost its oldest marks, and nobody can tell which. Whatever they named is on some member, so a node asks its neighbours for their
 /// vectors, and waits for those.
 /// </summary>
-internal sealed class MemberMarks(OtherNodes others, MembershipView view, IDatabaseDirectory databases, IClock clock) : IOperationFamily
+/// <param name="unnoticed">For so long a link can be dead before it is closed.</param>
+internal sealed class MemberMarks(OtherNodes others, MembershipView view, IDatabaseDirectory databases, IClock clock, TimeSpan unnoticed) : IOperationFamily
 {
     private const string Question = "session_marks";
 
@@ -24,31 +25,50 @@ internal sealed class MemberMarks(OtherNodes others, MembershipView view, IDatab
 
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
 
+    private readonly double _startedAt = clock.NowMs;
+
     public IEnumerable<OperationEntry> Entries => [new(Question, OperationAccess.Node, (call, _) => new(Tell(call.Caller.Node)))];
 
-    /// <summary>Null: this node has neighbours, and none answers.</summary>
-    public async Task<GatheredMarks?> GatherAsync(CancellationToken cancellation)
+    /// <summary>Names this run of the node in the tokens that it gives out.</summary>
+    public ulong Issuer { get; } = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+
+    public async Task<GatheredMarks> GatherAsync(SessionToken token, CancellationToken cancellation)
     {
-        var neighbours = others.All.Where(peer => !others.IsOriginal(peer) && view.Current.Plan.Find(peer) is { IsFar: false }).ToList();
+        var neighbours = others.All.Where(peer => !others.IsOriginal(peer) && view.Current.Plan.Find(peer) is { IsFar: false });
         var answers = await Task.WhenAll(neighbours.Select(peer => AskAsync(peer, cancellation))).ConfigureAwait(false);
-        return neighbours.Count > 0 && answers.All(answer => answer is null) ? null
-            : new([.. answers.SelectMany(answer => answer?.Marks ?? [])], answers.Select(answer => answer?.AreAllUpTo ?? 0).DefaultIfEmpty().Min());
+
+        // The node that has made the token has all that it stands for. A silent one has not made it if it names a later change of a node that answers.
+        var living = answers.Where(answer => answer.LostAt is null).Select(answer => answer.Peer).Append(others.Self).Select(Hash).ToHashSet();
+        var newest = token.Marks.Where(mark => living.Contains((uint)mark.Key)).Select(mark => mark.Time).DefaultIfEmpty().Max();
+        var silent = answers.Where(answer => answer.Issuer is null && answer.UpTo < token.LostUpTo && !(answer.LostAt < newest)).Select(answer => answer.Peer);
+        var isVouchedFor = Array.Exists(answers, answer => answer.Issuer == token.Issuer);
+        var upTo = answers.Select(answer => answer.UpTo).DefaultIfEmpty().Min();
+        return new([.. answers.SelectMany(answer => answer.Marks)], upTo, isVouchedFor ? [] : [.. silent]);
+
+        static uint Hash(NodeName node) => SessionMark.Hash(node.Value);
     }
 
-    private async Task<GatheredMarks?> AskAsync(NodeName peer, CancellationToken cancellation)
+    private async Task<Told> AskAsync(NodeName peer, CancellationToken cancellation)
     {
-        if (others.ConnectionWith(peer) is null) return null;
+        if (others.ConnectionWith(peer) is null) return Untold(peer, lives: false);
         try
         {
             var told = await others.CallAsync(peer, new { Operation = Question }, Deadline, cancellation).ConfigureAwait(false);
             var marks = told.GetProperty("databases").EnumerateObject().SelectMany(database => MarksOf(peer, database));
-            return new([.. marks], told.GetProperty("now").GetDouble() - UnderWayMs);
+            return new(peer, told.GetProperty("issuer").GetUInt64(), [.. marks], told.GetProperty("now").GetDouble() - UnderWayMs);
         }
         catch (PeerCallException failure)
         {
-            // An earlier version does not know the question, and its changes are known from the others.
-            return failure.Answered ? new([], 0) : null;
+            // An earlier version does not know the question, but its answer shows that the link lives.
+            return Untold(peer, lives: failure.SaysUnknown(Question));
         }
+    }
+
+    /// <summary>This node has what the peer had while their links were level.</summary>
+    private Told Untold(NodeName peer, bool lives)
+    {
+        var levelAt = clock.NowMs - others.BehindFor(peer)?.TotalMilliseconds;
+        return lives ? new(peer, null, [], levelAt ?? 0) : new(peer, null, [], levelAt - unnoticed.TotalMilliseconds ?? 0, levelAt ?? _startedAt);
     }
 
     /// <summary>The changes of a node that has left, of an original, or of one that directions keep from this node may never come.</summary>
@@ -72,6 +92,7 @@ internal sealed class MemberMarks(OtherNodes others, MembershipView view, IDatab
         {
             json.WriteStartObject();
             json.WriteNumber("now", now);
+            json.WriteNumber("issuer", Issuer);
             json.WriteStartObject("databases");
             foreach (var database in sent)
             {
@@ -84,4 +105,9 @@ internal sealed class MemberMarks(OtherNodes others, MembershipView view, IDatab
             json.WriteEndObject();
         });
     }
+
+    /// <param name="Issuer">Null: the peer has told nothing.</param>
+    /// <param name="UpTo">The peer has no change up to this time that neither this node nor the marks have.</param>
+    /// <param name="LostAt">Since when its changes have not come; null: it has answered.</param>
+    private sealed record Told(NodeName Peer, ulong? Issuer, SessionMark[] Marks, double UpTo, double? LostAt = null);
 }

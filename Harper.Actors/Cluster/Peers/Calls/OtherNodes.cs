@@ -49,6 +49,9 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
     public int? ConnectionWith(NodeName peer) => board.Find(peer)?.Databases.Values
         .Min(database => database.Connected ? database.Receiving?.Number : database.Sending is { Connected: true } sending ? sending.Number : null);
 
+    /// <inheritdoc cref="PeerBoard.BehindFor"/>
+    internal TimeSpan? BehindFor(NodeName peer) => board.BehindFor(peer);
+
     /// <summary>Whether the directions let the records of a table come from the peer.</summary>
     public bool Receives(NodeName peer, DatabaseName database, TableName table) =>
         view.Current.Plan.Find(peer)?.Dialled.Any(link => link.Database == database && link.Receives.Allows(table)) == true;

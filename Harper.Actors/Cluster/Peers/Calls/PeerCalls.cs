@@ -19,6 +19,9 @@ public sealed class PeerCallException(string reason, bool answered = false) : Ex
     /// <summary>No socket could be opened, so the operation has surely not run.</summary>
     internal bool NeverSent { get; init; }
 
+    /// <summary>The peer is of a version that does not have the operation.</summary>
+    internal bool SaysUnknown(string operation) => Answered && Message.Contains($"'{operation}' not found", StringComparison.Ordinal);
+
     /// <summary>The peer is starting or busy. Only its words say so, because errors between nodes have no status.</summary>
     internal bool AsksForAnotherTry =>
         Message.Contains("node is starting", StringComparison.OrdinalIgnoreCase)

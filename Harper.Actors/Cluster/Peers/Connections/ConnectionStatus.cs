@@ -70,6 +70,9 @@ public sealed record ConnectionStatus
     /// <summary>A received record waits for the content of its blobs, while later changes pass it.</summary>
     internal bool AwaitsBlobs { get; init; }
 
+    /// <summary>The last message has shown that the peer has no backlog. A new connection has shown nothing yet.</summary>
+    internal bool IsLevel { get; init; }
+
     public long PendingTransactions { get; init; }
 
     public long PendingBytes { get; init; }

@@ -47,6 +47,8 @@ internal static class ReceivingStatus
                 : null,
             LagMs = Lag(state, now),
             AwaitsBlobs = !state.Awaiting.IsEmpty,
+            IsLevel = state.AwaitsDatabase || (state is { Phase: ReceivingPhase.Streaming, CatchUpTo: null }
+                && (state.Drained || state.LastReceivedAt - state.LastReceived <= InStepMs)),
             PendingTransactions = state.Pending,
             PendingBytes = state.PendingBytes,
             BytesIn = traffic.BytesReceived,

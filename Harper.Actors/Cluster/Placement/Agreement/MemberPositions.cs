@@ -50,7 +50,7 @@ internal sealed class MemberPositions(AgreedDatabases all)
             catch (PeerCallException failure)
             {
                 // An older node does not know the operation, and has acknowledged nothing.
-                var isOlder = failure.Answered && failure.Message.Contains($"'{Operation}' not found", StringComparison.Ordinal);
+                var isOlder = failure.SaysUnknown(Operation);
                 return isOlder || !mustHearAll ? null : ($"{peer} may have them, and does not answer ({failure.Message}). Start it, or remove it", false);
             }
 
