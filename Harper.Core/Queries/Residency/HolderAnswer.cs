@@ -130,13 +130,17 @@ public static class HolderAnswer
         return bytes.WrittenMemory;
     }
 
+    /// <summary>The vector with which an answer of rows begins.</summary>
+    internal static ImmutableDictionary<NodeName, double> ReadVector(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new StoredReader(bytes);
+        return Routing.RoutingBytes.ReadVector(ref from);
+    }
+
     public static List<LentRow> ReadRows(ReadOnlyMemory<byte> bytes, HolderQuestion question)
     {
         var from = new StoredReader(bytes);
-        var through = ImmutableDictionary<NodeName, double>.Empty;
-        for (var left = from.Count(); left > 0; left--) through = through.SetItem(new NodeName(from.Text()), from.Double());
-
-        var (rows, names) = (new List<LentRow>(), new RowNames());
+        var (through, rows, names) = (Routing.RoutingBytes.ReadVector(ref from), new List<LentRow>(), new RowNames());
         for (var i = 0; i < question.Keys.Count && !from.AtEnd; i++)
         {
             names.ReadNew(ref from);

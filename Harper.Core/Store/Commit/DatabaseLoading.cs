@@ -63,7 +63,7 @@ internal static class DatabaseLoading
             // When a position is lost, data is fetched again. When a definition is lost, no data can be read.
             if (kind is MetaKind.Format or MetaKind.Table or MetaKind.Origin or MetaKind.Shape)
                 throw new StoreException(StoreFault.Corrupt, $"an entry of database '{state.Name}' ({kind} {first}) is not what was written");
-            unreadable.Add((kind, first));
+            if (kind != MetaKind.Disguised) unreadable.Add((kind, first));
             return;
         }
 
@@ -89,6 +89,9 @@ internal static class DatabaseLoading
                 if (!state.ById.TryGetValue(first, out var table)) break;
                 table.Rows = parser.Number();
                 table.KeyMarks.Read(ref parser);
+                break;
+            case MetaKind.Disguised:
+                state.ById.GetValueOrDefault(first)?.Keeping.Disguised.Load(value);
                 break;
             case MetaKind.LogBytes:
                 state.LogBytes = parser.Number();

@@ -2,11 +2,14 @@ using System.Collections.Concurrent;
 using Harper.Actors.Routing;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Search;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
 
 namespace Harper.Actors.Residency;
 
@@ -21,14 +24,19 @@ internal sealed class EarlierRecords(SpreadTable table, TableDefinition definiti
     /// <summary>A write that is this much older than the search may have come to a replica only during the search.</summary>
     private const double OnItsWayMs = 1000;
 
+    private const int MostChanged = 100_000;
+
     private readonly Lazy<Sieve?> _sieve = new(() => filter is null ? null : Sieve.Of(filter, isRouted: true));
-    private readonly ConcurrentDictionary<NodeName, CommitMark?> _marks = new(concurrencyLevel: 1, capacity: 4);
+    private readonly ConcurrentDictionary<NodeName, (CommitMark Mark, EarlierReplica? Earlier)> _asked = new(concurrencyLevel: 1, capacity: 4);
     private readonly VisibleRecords _visible = new(now);
     private readonly List<VisibleRecord> _heard = [];
+    private HashSet<RecordKey>? _changed;
     private volatile bool _hasChangedLately;
 
     /// <summary>A replica no longer had all the rows that it has replaced.</summary>
     public bool AreLost { get; private set; }
+
+    public bool HasEarlierReplicas => _asked.Values.Any(each => each.Earlier is not null);
 
     /// <summary>Null: no record can move within the walk, since all its records have one value, or it goes by the keys.</summary>
     public static EarlierRecords? Of(SpreadTable table, TableDefinition definition, IndexWalk walk, SearchCondition? filter, double now) =>
@@ -59,7 +67,8 @@ internal sealed class EarlierRecords(SpreadTable table, TableDefinition definiti
     /// <exception cref="OperationError">It did not answer in time, or refused.</exception>
     public async Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, HolderQuestion? question, TimeSpan patience, CancellationToken cancellation)
     {
-        if (_marks.GetValueOrDefault(node, default(CommitMark)) is { } since)
+        var (since, replica) = _asked.GetValueOrDefault(node);
+        if (replica is null)
         {
             var watched = table.Question(HolderTopic.Watched) with { Body = new WatchedQuestion(since, attributes, question?.Write() ?? default).Write() };
             try
@@ -68,15 +77,15 @@ internal sealed class EarlierRecords(SpreadTable table, TableDefinition definiti
             }
             catch (OperationError refusal) when (since == default && IsOfEarlierVersion(refusal))
             {
-                _marks[node] = null;
+                _asked[node] = (default, replica = new EarlierReplica(table, node, Hear));
             }
         }
 
-        return question is null ? default : await table.SendAsync(node, question, patience, cancellation).ConfigureAwait(false);
+        return await replica.AskAsync(question, patience, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Asks the nodes that have answered before. One that is silent adds nothing.</summary>
-    public Task AskAllAsync(CancellationToken cancellation) => Task.WhenAll(_marks.Keys.Select(node =>
+    public Task AskAllAsync(CancellationToken cancellation) => Task.WhenAll(_asked.Keys.Select(node =>
         SpreadTable.TryAsync(() => AskAsync(node, null, RowBorrowing.Patience, cancellation), static _ => "")));
 
     /// <summary>Those that were heard of since the last call, the oldest of each node first.</summary>
@@ -92,6 +101,22 @@ internal sealed class EarlierRecords(SpreadTable table, TableDefinition definiti
         }
     }
 
+    /// <summary>The records that may have moved on an <see cref="EarlierReplica"/> since the last call.</summary>
+    public RecordKey[] TakeChanged()
+    {
+        lock (_heard) return Interlocked.Exchange(ref _changed, null) is { } keys ? [.. keys] : [];
+    }
+
+    /// <summary>Whether the record is still as it was created. Only its time of creation can tell.</summary>
+    public bool IsAsCreated(in VisibleRecord record) =>
+        definition.Attributes.FirstOrDefault(attribute => attribute.Assigned == AssignedTime.Created) is { } created
+        && RecordReader.TryFind(record.Record, created.Name, out var value) && new ValueReader(value) is var time && time.Kind switch
+        {
+            ValueKind.Number => time.ReadNumber() == record.Version,
+            ValueKind.Date => Math.Abs(time.ReadDate() - record.Version) < 1,
+            _ => false,
+        };
+
     public bool MayMatch(in VisibleRecord record) => _sieve.Value?.Passes(record.Record) != false;
 
     public bool IsNew(in VisibleRecord record) => record.Version > now - OnItsWayMs;
@@ -100,7 +125,8 @@ internal sealed class EarlierRecords(SpreadTable table, TableDefinition definiti
     /// <exception cref="OperationError">502: records have moved lately.</exception>
     public void RefuseIfChanging()
     {
-        if (_hasChangedLately) throw Refusal("changed while a replica went away");
+        if (_hasChangedLately || _asked.Values.Any(each => each.Earlier is { HasChangedLately: true }))
+            throw Refusal("changed while a replica went away");
     }
 
     public OperationError TooMany() => Refusal("changed in more records than the nodes keep track of, or while a replica restarted");
@@ -111,9 +137,20 @@ internal sealed class EarlierRecords(SpreadTable table, TableDefinition definiti
     private static bool IsOfEarlierVersion(OperationError refusal) => refusal.Message.Contains(HolderAnswers.UnknownTopic, StringComparison.Ordinal)
         || refusal.Message.Contains(HubQuestions.NotPassedOn, StringComparison.Ordinal);
 
+    private void Hear(Change change)
+    {
+        if (change.Kind is ChangeKind.Delete or ChangeKind.Message || change.Operation == OriginatingOperation.Insert) return;
+        if (change.Kind == ChangeKind.Patch && attributes.Length > 0 && !attributes.Any(name => change.Value.Shape.IndexOf(name) >= 0)) return;
+        lock (_heard)
+        {
+            AreLost |= (_changed ??= []).Count == MostChanged;
+            if (!AreLost) _changed.Add(new RecordKey(change.Key.Span.ToArray()));
+        }
+    }
+
     private ReadOnlyMemory<byte> Hear(NodeName node, WatchedAnswer answer)
     {
-        _marks[node] = answer.Mark;
+        _asked[node] = (answer.Mark, null);
         if (answer.HasChangedLately) _hasChangedLately = true;
         lock (_heard)
         {

@@ -25,6 +25,9 @@ internal sealed class MovedRecords(EarlierRecords earlier, SearchPlan? plan)
 
     /// <summary>The last forms whose places the scan had passed. A scan of ties may come to those again.</summary>
     private readonly Queue<VisibleRecord> _passed = new();
+
+    /// <summary>The branches of a union that have ended. They are kept only while an <see cref="EarlierReplica"/> is asked.</summary>
+    private readonly List<(IndexWalk Walk, GivenKeys Given)> _ended = [];
     private GivenKeys _given = new();
     private IndexWalk? _walk;
     private IndexPlace? _reached;
@@ -49,6 +52,7 @@ internal sealed class MovedRecords(EarlierRecords earlier, SearchPlan? plan)
             return _ties;
         }
 
+        if (_walk is not null && earlier.HasEarlierReplicas) _ended.Add((_walk, _given));
         (_walk, _reached, _hasEnded, _given) = (walk, null, false, new GivenKeys());
         foreach (var left in _ahead.Values) _bytes -= BytesOf(left.Record);
         _ahead.Clear();
@@ -67,7 +71,7 @@ internal sealed class MovedRecords(EarlierRecords earlier, SearchPlan? plan)
         // Such a record may have moved since the nodes answered.
         if (strays.Exists(stray => _walk!.PlaceOf(stray.Record) is { } place ? !IsAhead(place) : _outer is not null))
             await earlier.AskAllAsync(cancellation).ConfigureAwait(false);
-        (_outer ?? this).TakeHeard();
+        await (_outer ?? this).FollowAsync(read, cancellation).ConfigureAwait(false);
         var (due, late) = (TakeDue(upTo), new List<PlacedRecord>());
         foreach (var keys in due.Keys.Chunk(HolderQuestion.MaxKeys))
         {
@@ -79,6 +83,23 @@ internal sealed class MovedRecords(EarlierRecords earlier, SearchPlan? plan)
             if (Settle(stray, due, upTo) is { } placed) late.Add(placed);
         (_reached, _hasEnded) = (upTo, upTo is null);
         return late;
+    }
+
+    /// <summary>Takes what the replicas have told. One of an earlier version names only the keys, so its records cannot be given as they were.</summary>
+    /// <exception cref="Core.Operations.OperationError">502: such a record now stands where the search has been.</exception>
+    public async Task FollowAsync(Reader read, CancellationToken cancellation)
+    {
+        TakeHeard();
+        foreach (var keys in earlier.TakeChanged().Chunk(HolderQuestion.MaxKeys))
+        {
+            foreach (var record in await read([.. keys], cancellation).ConfigureAwait(false))
+            {
+                if (!IsOwed(record) || _ahead.ContainsKey(record.Key) || _ended.Exists(branch => branch.Given.Has(record.Key))) continue;
+                if (_walk?.PlaceOf(record) is null && _ended.TrueForAll(branch => branch.Walk.PlaceOf(record) is null)) continue;
+                if (_ties?.NoteIfAhead(record) != true && !NoteIfAhead(record) && !earlier.IsAsCreated(record))
+                    throw earlier.Refusal("changed on a replica that is not upgraded yet");
+            }
+        }
     }
 
     /// <summary>Called for each record as the scan of an index gives it. False: the search has had it before.</summary>

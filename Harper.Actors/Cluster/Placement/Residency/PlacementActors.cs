@@ -50,6 +50,7 @@ internal sealed class PlacementActors(SpreadTables tables)
         {
             var before = table.Status;
             var hasMore = await table.StepAsync(cancellation).ConfigureAwait(false);
+            hasMore |= await table.DisguiseSearch.StepAsync().ConfigureAwait(false);
             if (table.Routes && before.IsChecking && !table.Status.IsChecking) table.Routed.Changed();
             var moved = table.Definition is { IsRouted: true } ? table.Status.Handed - before.Handed : table.Status.Fetched - before.Fetched;
             if (moved > 0) await Task.Delay(TimeSpan.FromSeconds((double)moved / tables.Settings.RepairRate), cancellation).ConfigureAwait(false);

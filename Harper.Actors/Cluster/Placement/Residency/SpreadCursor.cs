@@ -125,6 +125,7 @@ internal sealed class SpreadCursor : IFetchingCursor, IRowCursor
         {
             var hasChanged = _ready.Any(each => each.Loan.Seen is { } seen && seen.Latest != each.Loan.Own.Latest);
             if (hasChanged) await moved.Earlier.AskAllAsync(cancellation).ConfigureAwait(false);
+            await moved.FollowAsync(ReadAsync, cancellation).ConfigureAwait(false);
             return;
         }
 

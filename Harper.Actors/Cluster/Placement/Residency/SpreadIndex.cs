@@ -99,7 +99,8 @@ internal sealed class SpreadIndex(SpreadView view, SpreadTable table, TableDefin
             : table.Question(HolderTopic.MergedIndex) with { Body = new StretchQuestion(_walk) { Limit = wanted }.Write() };
         var (stretch, failure) = await table.AskAsync(node, question, HolderAnswer.ReadIndexAndCoverage, patience, cancellation, earlier).ConfigureAwait(false);
         return failure != HolderAnswers.UnknownTopic || _walk.Order is not null ? stretch
-            : (await table.AskAsync(node, question with { Topic = HolderTopic.Index }, HolderAnswer.ReadIndex, patience, cancellation).ConfigureAwait(false)).Answer;
+            : (await table.AskAsync(node, question with { Topic = HolderTopic.Index }, HolderAnswer.ReadIndex, patience, cancellation, earlier)
+                .ConfigureAwait(false)).Answer;
     }
 
     private async Task<SortedSet<IndexPlace>> ScanAsync(CancellationToken cancellation)

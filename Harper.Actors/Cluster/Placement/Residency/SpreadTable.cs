@@ -41,6 +41,8 @@ internal sealed class SpreadTable(
 
     public BorderScrub Scrub => LazyInitializer.EnsureInitialized(ref field, () => new BorderScrub(this));
 
+    public DisguiseSearch DisguiseSearch => field ?? LazyInitializer.EnsureInitialized(ref field, () => new DisguiseSearch(this));
+
     public TableKeeper Keeper => LazyInitializer.EnsureInitialized(ref _keeper, () => new TableKeeper(this));
 
     /// <summary>It is there whether or not the table is routed now, which its definition says.</summary>

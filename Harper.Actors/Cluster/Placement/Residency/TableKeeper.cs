@@ -99,7 +99,6 @@ internal sealed class TableKeeper(SpreadTable table)
 
                 await placing.RunAsync(cancellation).ConfigureAwait(false);
                 foreach (var item in placing.Items) Note(walk, item, isOfWalk);
-                foreach (var item in isOfWalk ? placing.Items : []) table.Notes?.Disguised.Note(item.Loan.Own.Value, definition);
             }
         }
     }

@@ -1,14 +1,16 @@
 using System.Collections.Immutable;
 using Harper.Core.Records;
 using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 
 namespace Harper.Core.Commit;
 
 /// <summary>
-/// The attributes of a spread table that have no type, and have had values which JSON shows as something else. Only the record tells whether a write sends
-/// such a value back (<see cref="KeptValues"/>), so such a write needs a replica. Nodes tell each other what they have seen. Not stored. Safe for any thread.
+/// The attributes of a spread table that have had values which JSON shows as something else. Without a type, only the record tells whether a write sends
+/// such a value back (<see cref="KeptValues"/>), so such a write needs a replica. Nodes tell each other what they have seen. Safe for any thread.
 /// </summary>
 internal sealed class DisguisedAttributes
 {
@@ -17,19 +19,42 @@ internal sealed class DisguisedAttributes
     /// <summary>Stands for all attributes that find no room.</summary>
     private const string Others = "";
 
-    private ImmutableSortedDictionary<string, Disguise> _known = Disguises.None;
+    private ImmutableSortedDictionary<string, Disguise> _known = Disguises.None, _stored = Disguises.None;
+    private bool _isSearchStored;
 
     public ImmutableSortedDictionary<string, Disguise> Known => Volatile.Read(ref _known);
 
-    public void Note(EncodedRecord stored, TableDefinition table)
+    /// <summary>The rows have been noted that were stored before the table was spread, or by an earlier version.</summary>
+    public bool IsSearched { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    public bool IsStored => Volatile.Read(ref _stored) == Known && Volatile.Read(ref _isSearchStored) == IsSearched;
+
+    /// <summary>Takes what <see cref="Store"/> has written. Earlier versions ignore that entry.</summary>
+    public void Load(ReadOnlySpan<byte> stored)
+    {
+        var from = new StoredReader(stored.ToArray());
+        IsSearched = _isSearchStored = from.Byte() != 0;
+        _known = _stored = Disguises.ReadRest(ref from);
+    }
+
+    /// <summary>Only the committer may call this.</summary>
+    public void Store(IStoreBatch batch, int table)
+    {
+        if (IsStored) return;
+        var (key, value) = (new ByteBuilder(8), new ByteBuilder(64));
+        (_isSearchStored, _stored) = (IsSearched, Known);
+        Disguises.Write(new StoredWriter(value.Byte(_isSearchStored ? (byte)1 : (byte)0)), _stored);
+        MetaKeys.Write(key, MetaKind.Disguised, table);
+        MetaKeys.Put(batch, key.Written, value);
+    }
+
+    /// <summary>Attributes with a type are noted too, because their declaration may go.</summary>
+    public void Note(EncodedRecord stored)
     {
         try
         {
             for (var reader = new RecordReader(stored); reader.MoveNext();)
-            {
-                if (KeptValues.IsConverted(table.Find(reader.Name)) || !KeptValues.IsShownOtherwise(reader.Value)) continue;
-                Add(reader.Name, KeptValues.DisguisesIn(reader.Value, isStored: true));
-            }
+                if (KeptValues.IsShownOtherwise(reader.Value)) Add(reader.Name, KeptValues.DisguisesIn(reader.Value, isStored: true));
         }
         catch (ValueFormatException)
         {

@@ -36,7 +36,8 @@ internal sealed class PartialRowRules : RowRules
     {
         var notes = row.Table.Keeping;
         notes.Replaced.Note(group, row);
-        if (row.Current is { } current) notes.Disguised.Note(current.Value, row.Table.Definition);
+        if (row.Current is { } current) notes.Disguised.Note(current.Value);
+        notes.Disguised.Store(group.Batch, row.Table.Id);
     }
 
     public override long Settle(CommitGroup group, TableState table, double upTo, double quietTo, int most)

@@ -16,8 +16,11 @@ internal sealed class ReplacedRows
     /// <summary>The mask that has every attribute.</summary>
     public const ulong Any = ulong.MaxValue;
 
+    /// <summary>A change that is younger may not have reached all replicas.</summary>
+    public const double LatelyMs = 10_000;
+
     private const long MostBytes = 8 << 20, EntryBytes = 250;
-    private const double WantedMs = 600_000, LatelyMs = 10_000;
+    private const double WantedMs = 600_000;
 
     private readonly Lock _lock = new();
     private readonly List<Entry> _entries = [];

@@ -48,6 +48,12 @@ internal static class ResidencyResolution
         return new CommitResult.Maintained(0);
     }
 
+    public static CommitResult Store(CommitGroup group, CommitRequest.StoreDisguised request)
+    {
+        if (group.State.Tables.TryGetValue(request.Table, out var table)) table.Keeping.Disguised.Store(group.Batch, table.Id);
+        return new CommitResult.Maintained(0);
+    }
+
     /// <summary>Gives a table the rule of the edit that has just created or described it.</summary>
     public static void Follow(CommitGroup group, SchemaEdit edit)
     {

@@ -84,6 +84,7 @@ internal static class GroupResolution
         CommitRequest.DropRows drop => HandOverResolution.Drop(group, drop),
         Routing.DoubtedRecords.Restored restored => Routing.DoubtedRecords.Resolve(group, restored),
         CommitRequest.StoreCursor cursor => HandOverResolution.Store(group, cursor),
+        CommitRequest.StoreDisguised disguised => ResidencyResolution.Store(group, disguised),
         CommitRequest.Scrub scrub => Scrubbing.Resolve(group, scrub),
         CommitRequest.Sync => ResidencyResolution.Sync(group),
         CommitRequest.FillValues fill => ResidencyResolution.Fill(group, fill),

@@ -2,7 +2,7 @@ using Harper.Core.Keys;
 
 namespace Harper.Core.Routing;
 
-/// <summary>What the writer and the keeper of a routed table tell each other, so that neither has to search for it. Not stored. Safe for any thread.</summary>
+/// <summary>What the writer and the keeper of a routed table tell each other, so that neither has to search for it. Safe for any thread.</summary>
 internal sealed class KeeperNotes
 {
     private const int MostCrowded = 1000;

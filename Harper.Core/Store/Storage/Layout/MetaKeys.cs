@@ -39,6 +39,7 @@ internal enum MetaKind : byte
     LeftOut,
     Survey = 60,
     Seeded = 50,
+    Disguised = 70,
 }
 
 /// <summary>Keys of the meta family, and the checksum around its values.</summary>

@@ -44,7 +44,7 @@ internal sealed record RoutingReport(TableName Table, string Life)
     /// <summary>The records that the node stores.</summary>
     public long Records { get; init; }
 
-    /// <summary>The attributes without a type that have had values which JSON shows as something else.</summary>
+    /// <summary>The attributes that have had values which JSON shows as something else.</summary>
     public ImmutableSortedDictionary<string, Disguise> Disguised { get; init; } = Disguises.None;
 
     /// <summary>Changes with all that peers must hear at once, and not with the figures that every write moves.</summary>

@@ -72,7 +72,7 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
         if (row is null) return null;
         Session?.Saw(routed.Table.Database.Name, row);
         if (!_visible.TrySee(table, key, row, out var record)) return null;
-        _disguised?.Note(row.Value, table);
+        _disguised?.Note(row.Value);
         if (BlobValue.Files(row.Value) is { } files) Following.RoutedBlobs.Require(routed, key, files);
         if (Watch is not null && record.ExpiresAt is { } expiry && !(Watch.First <= expiry)) Watch.First = expiry;
         return record;

@@ -73,6 +73,7 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
                 (row is not null || question.PlaceOf(record) == place ? found : strays).Add(new PlacedRecord(place, record));
         }
 
+        if (moved is not null && question.IsByKey) await moved.FollowAsync(reader.ReadAsync, cancellation).ConfigureAwait(false);
         if (moved is null || question.IsByKey) return found;
         var late = await moved.LateAsync(strays, _after, reader.ReadAsync, cancellation).ConfigureAwait(false);
         return (late.Count == 0 ? found : [.. found.Concat(late).OrderBy(each => each.Place, question.Walk)]).FindAll(moved.Give);

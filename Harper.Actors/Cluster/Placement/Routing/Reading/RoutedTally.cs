@@ -106,8 +106,8 @@ internal static class RoutedTally
             if (groups?.Bytes > MostGroupBytes) return null;
 
             // A record that has moved in the index between two rounds may have been counted in both, or in neither.
-            if (open[0].After is not null && earlier is not null && (earlier.AreLost || earlier.Take().Any(was => question.PlaceOf(was) is not null)))
-                return null;
+            if (open[0].After is not null && earlier is not null
+                && (earlier.AreLost || earlier.TakeChanged().Length > 0 || earlier.Take().Any(was => question.PlaceOf(was) is not null))) return null;
             open = further;
             if (open.Count > 0 || topic != ReadAnswers.Tally || !layout.IsScattered) continue;
 
