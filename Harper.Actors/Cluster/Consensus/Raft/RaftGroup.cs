@@ -13,6 +13,9 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     /// <summary>A follower whose machines are this far behind takes no further entries, since all of them stay in memory.</summary>
     private const int MostUnapplied = 100_000;
 
+    /// <summary>For so long after it has resigned, a voter lets the others stand first.</summary>
+    private const long YieldsMs = 600_000;
+
     private static readonly ElectionTimeout Election = new() { LowerValue = 1500, UpperValue = 3000 };
 
     /// <summary>The library lets a voter vote only if it knows some voter, which a new one does not.</summary>
@@ -27,7 +30,7 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     private volatile Heartbeat? _heartbeat;
     private volatile Exception? _failure;
     private volatile bool _wasTakenOut;
-    private long _standsBackUntil;
+    private long _standsBackUntil = -YieldsMs;
 
     private RaftGroup(NodeName self, VoterLog log, Machines machines, Func<NodeName, VoterLink> linkTo)
         : base(new Timing()) => (_self, Log, Machines, _linkTo) = (self, log, machines, linkTo);
@@ -51,8 +54,12 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     public NodeName? LeaderName => Lead is not null ? _self
         : _heartbeat is { } last && last.Term == Log.Term && Stopwatch.GetElapsedTime(last.At).TotalMilliseconds < Election.UpperValue ? last.From : null;
 
-    /// <summary>This node has just resigned, and asks for no votes. Beside voters that have drawn long timeouts it would win every election again.</summary>
-    public bool StandsBack => Environment.TickCount64 < Volatile.Read(ref _standsBackUntil);
+    /// <summary>
+    /// This node has resigned lately, and asks for votes only when the others have had their turn. Each voter draws its timeout once, so two that resign in
+    /// turn could otherwise win every election.
+    /// </summary>
+    public bool StandsBack => Environment.TickCount64 - Volatile.Read(ref _standsBackUntil) is var since
+        && (since < 0 || (since < YieldsMs && _heartbeat is { } last && Stopwatch.GetElapsedTime(last.At).TotalMilliseconds < 2 * Election.UpperValue));
 
     private RaftLog Trail => (RaftLog)AuditTrail;
 
