@@ -29,5 +29,9 @@ public sealed class PeerBoard
         Shown?.Invoke(status);
     }
 
-    internal void Remove(NodeName peer) => _peers.TryRemove(peer, out _);
+    internal void Remove(NodeName peer)
+    {
+        _peers.TryRemove(peer, out _);
+        _levelUntil.TryRemove(peer, out _);
+    }
 }

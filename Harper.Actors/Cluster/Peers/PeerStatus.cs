@@ -14,9 +14,9 @@ public sealed record PeerStatus(NodeName Peer, PeerPlan Plan, ImmutableSortedDic
     /// <summary>At least one socket is open, in either direction.</summary>
     public bool IsReachable => Databases.Values.Any(database => database.Connected || database.Sending is { Connected: true });
 
-    /// <summary>This node is connected for each database that it receives from the peer, and has everything that the peer has sent.</summary>
+    /// <summary>This node is connected for each database that it receives from the peer, and has everything that the peer had to send.</summary>
     public bool IsInStep => Plan.Dialled.All(link =>
-        Databases.TryGetValue(link.Database.Value, out var database) && database is { Connected: true, Receiving: { LagMs: 0, Copying: false } });
+        Databases.TryGetValue(link.Database.Value, out var database) && database is { Connected: true, Receiving: { LagMs: 0, IsLevel: true } });
 
     /// <summary>Since when no socket has been open, in milliseconds since 1970; null while one is open.</summary>
     public double? AwaySinceMs => IsReachable ? null : Databases.Values.Max(database => database.DisconnectedSinceMs);

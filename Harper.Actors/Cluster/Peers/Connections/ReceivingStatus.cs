@@ -8,6 +8,9 @@ internal static class ReceivingStatus
     /// <summary>A message that is older than this when it arrives belongs to a backlog.</summary>
     private const double InStepMs = 1500;
 
+    /// <summary>An original does not always say that it has nothing to send, so this much silence stands for that. One of ours gets its usual deadline.</summary>
+    private const double SilentOriginalMs = 5000;
+
     public static string Words(ReceivingState state) => state.Phase switch
     {
         ReceivingPhase.Naming => "handshaking",
@@ -47,8 +50,7 @@ internal static class ReceivingStatus
                 : null,
             LagMs = Lag(state, now),
             AwaitsBlobs = !state.Awaiting.IsEmpty,
-            IsLevel = state.AwaitsDatabase || (state is { Phase: ReceivingPhase.Streaming, CatchUpTo: null }
-                && (state.Drained || state.LastReceivedAt - state.LastReceived <= InStepMs)),
+            IsLevel = IsLevel(state, now),
             PendingTransactions = state.Pending,
             PendingBytes = state.PendingBytes,
             BytesIn = traffic.BytesReceived,
@@ -66,6 +68,16 @@ internal static class ReceivingStatus
             LastProgressAt = state.MadeProgress ? state.ProgressAt : null,
             LastError = lastError,
         };
+    }
+
+    /// <inheritdoc cref="ConnectionStatus.IsLevel"/>
+    public static bool IsLevel(ReceivingState state, double now)
+    {
+        if (!state.IsFlowing) return state.AwaitsDatabase;
+
+        // An empty log has no position to state.
+        if (state.Drained || state.LastReceivedAt - state.LastReceived <= InStepMs || state is { Theirs.Head: 0, Transactions: 0 }) return true;
+        return now - state.LastReceivedAt >= (state.Kind == PeerKind.Ours ? state.Context.Deadlines.Progress : SilentOriginalMs);
     }
 
     /// <summary>
