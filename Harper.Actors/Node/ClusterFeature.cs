@@ -94,7 +94,6 @@ public sealed class ClusterFeature
     private readonly PeerCalls _calls;
     private readonly PeerOperations _operations = new();
     private readonly PeerAcceptor _acceptor;
-    private readonly OriginalValues _values;
     private readonly PeerClocks _clocks = new();
     private volatile Func<IEnumerable<string>>[] _alarms = [];
     private DatabaseComparison? _comparison;
@@ -118,11 +117,7 @@ public sealed class ClusterFeature
         AddAlarms(() => EdgeReport.Alarms(View.Current.Plan, Board));
         Missed = new MissedChanges(View, parts.Clock);
         AddAlarms(Missed.Alarms);
-        _values = new OriginalValues(Spread.Referred.LinkTo, peer => View.Current.Plan.Find(peer) is not null, parts.Clock, parts.Loggers.CreateLogger<OriginalValues>())
-        {
-            Self = View.Settings.Self,
-        };
-        AddAlarms(_values.Alarms);
+        AddAlarms(() => _comparison?.Values?.Alarms() ?? []);
         Forwarding = new OperationForwarding(View, _calls) { Missed = Missed };
         if (parts.Retained is { } retained)
         {
@@ -254,7 +249,13 @@ public sealed class ClusterFeature
 
     internal DatabaseComparison ComparisonOf(IDatabaseDirectory databases) => LazyInitializer.EnsureInitialized(ref _comparison, () => new DatabaseComparison(
         databases, Others, () => _parts.Clock.NowMs, _parts.Loggers.CreateLogger<DatabaseComparison>())
-    { Values = _values, Spread = Spread })!;
+    {
+        Values = new OriginalValues(
+            Spread.Referred.LinkTo, peer => View.Current.Plan.Find(peer) is not null, new DifferingTables(databases), _parts.Clock,
+            _parts.Loggers.CreateLogger<OriginalValues>())
+        { Self = View.Settings.Self },
+        Spread = Spread,
+    })!;
 
     internal void AttachConsensus(RunningNode node, string folder) => Consensus.Attach(new ConsensusParts
     {

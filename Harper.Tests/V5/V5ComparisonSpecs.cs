@@ -46,6 +46,27 @@ public sealed class V5ComparisonSpecs : ClusterSpecBase
         Assert.Contains(node.Log.Lines, line => line.Contains($"with their right values: 4, 5, {Rows}", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_lost_change_of_a_list_or_an_object_should_raise_an_alarm_that_outlasts_a_restart()
+    {
+        var node = await StartAsync(TimeSpan.Zero);
+        Change(6, record => record["toys"] = Toys("""{"size":2,"kind":"ball"}"""));
+        Change(7, record => record["toys"] = Toys("""{"kind":"ball","size":3}"""));
+        Change(8, record => record["toys"] = new JsonArray());
+        Change(9, record => record.Remove("toys"));
+        Assert.Equal("differs", (await VerifyAsync(node)).GetProperty("state").GetString());
+        Assert.Contains(node.Log.Lines, line => line.Contains("with their right values: 7, 8, 9", StringComparison.Ordinal));
+
+        node = await RestartAsync(node);
+        Assert.Contains("3 of its records differ", await AlarmsAsync(node), StringComparison.Ordinal);
+        for (var id = 7; id <= 9; id++) Change(id, record => record["toys"] = Toys("""{"kind":"ball","size":2}"""));
+        await Wait.UntilAsync(() => node.Connected.Contains(V5), "the node is connected again");
+        Assert.Equal("counted", (await VerifyAsync(node)).GetProperty("state").GetString());
+        Assert.Equal("", await AlarmsAsync(await RestartAsync(node)));
+    }
+
+    private static JsonArray Toys(string toy) => [JsonNode.Parse(toy)];
+
     private static async Task<JsonElement> VerifyAsync(ClusterNode node) =>
         (await node.CallAsync(new { operation = "verify_database" })).GetProperty("tables")[0];
 
@@ -65,6 +86,7 @@ public sealed class V5ComparisonSpecs : ClusterSpecBase
     {
         var old = V5Node.Now - 3_600_000;
         for (var id = 1; id <= Rows; id++) _peer.Put("dog", id, new JsonObject { ["id"] = id, ["name"] = "rex", ["n"] = 1, ["sum"] = 0.3 }, old);
+        for (var id = 6; id <= 9; id++) _peer.Put("dog", id, new JsonObject { ["id"] = id, ["toys"] = Toys("""{"kind":"ball","size":2}""") }, old + 1);
         _peer.Listen(Network);
         var node = await StartAsync(
             new ClusterNodeOptions(Here) { IsBrisk = true, Network = Network, Databases = ["data"], CompareInterval = interval }.With(V5));

@@ -19,9 +19,6 @@ internal static class OriginalRecords
     private const int StretchBytes = 256 << 10;
     private const long MostLogBytes = 64 << 20;
 
-    /// <summary>Sums differ in their last digits when the additions came in another order.</summary>
-    private const double Rounding = 1e-12;
-
     /// <summary>
     /// The keys that were patched after a position of the log, at most so many of each table. Puts and deletes decide the same on both kinds.
     /// </summary>
@@ -70,7 +67,7 @@ internal static class OriginalRecords
         if (!row.HasValues) return there.Version != row.Latest.Version;
         var here = Counter.Visible(row);
         return here.Shape.Names.Union(there.Value.Shape.Names).Any(
-            name => IsWritten(table, name) && !AreEqual(RowOverlay.Find(here, name).Span, RowOverlay.Find(there.Value, name).Span));
+            name => IsWritten(table, name) && !OriginalValue.MayBeEqual(RowOverlay.Find(here, name).Span, RowOverlay.Find(there.Value, name).Span));
     }
 
     /// <summary>
@@ -78,31 +75,4 @@ internal static class OriginalRecords
     /// </summary>
     private static bool IsWritten(TableDefinition table, string name) =>
         table.Find(name) is { } attribute ? attribute is { IsPrimaryKey: false, Assigned: AssignedTime.None } : table.SchemaDefined;
-
-    /// <summary>Only numbers, texts and booleans are compared, because an original stores some other values in another form than it got them.</summary>
-    private static bool AreEqual(ReadOnlySpan<byte> here, ReadOnlySpan<byte> there)
-    {
-        var (ours, theirs) = (KindOf(here), KindOf(there));
-        if (ours is null || theirs is null) return true;
-        if (ours != theirs) return false;
-        if (ours == ValueKind.Null) return true;
-        var one = new ValueReader(here);
-        var other = new ValueReader(there);
-        if (ours == ValueKind.Boolean) return one.ReadBoolean() == other.ReadBoolean();
-        if (ours == ValueKind.Text) return one.ReadText().SequenceEqual(other.ReadText());
-        var (first, second) = (one.ReadNumber(), other.ReadNumber());
-        return first.Equals(second) || (!(double.IsInteger(first) && double.IsInteger(second)) && Math.Abs(first - second) <= Slack(first, second));
-    }
-
-    /// <summary>A sum near zero keeps the rounding of its much greater parts.</summary>
-    private static double Slack(double first, double second) => Math.Max(1e-6, Rounding * Math.Max(Math.Abs(first), Math.Abs(second)));
-
-    private static ValueKind? KindOf(ReadOnlySpan<byte> value) => (value.IsEmpty ? ValueKind.Null : new ValueReader(value).Kind) switch
-    {
-        ValueKind.Null or ValueKind.Undefined => ValueKind.Null,
-        ValueKind.Number or ValueKind.BigInteger => ValueKind.Number,
-        ValueKind.Text => ValueKind.Text,
-        ValueKind.Boolean => ValueKind.Boolean,
-        _ => null,
-    };
 }

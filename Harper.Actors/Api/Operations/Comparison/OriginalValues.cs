@@ -22,7 +22,8 @@ namespace Harper.Actors.Operations.Verification;
 /// <param name="link">Makes a socket on which an original is asked for the records of one table.</param>
 /// <param name="isMember">An alarm ends with the membership of its node.</param>
 internal sealed partial class OriginalValues(
-    Func<NodeName, DatabaseName, HolderLink<ReferredRecord>> link, Func<NodeName, bool> isMember, IClock clock, ILogger<OriginalValues> log)
+    Func<NodeName, DatabaseName, HolderLink<ReferredRecord>> link, Func<NodeName, bool> isMember, DifferingTables found, IClock clock,
+    ILogger<OriginalValues> log)
 {
     /// <summary>How many patched records of a table, and how many others in turn, a comparison at an interval takes.</summary>
     private const int Sample = 2_500;
@@ -44,10 +45,9 @@ internal sealed partial class OriginalValues(
     public NodeName Self { get; init; }
 
     public IEnumerable<string> Alarms() =>
-        from table in _tables
-        where table.Value.Differing.Count > 0 && isMember(table.Key.Peer) && table.Key.Database.Engine.Catalog.Find(table.Key.Table) is not null
-        orderby table.Key.Database.Name.Value, table.Key.Table.Value, table.Key.Peer.Value
-        select $"Table {table.Key.Database.Name}.{table.Key.Table} is not the same on {table.Key.Peer}: {Describe(table.Value.Differing.Count)}";
+        from each in found.All
+        where isMember(each.Peer)
+        select $"Table {each.Database}.{each.Table} is not the same on {each.Peer}: {Describe(each.Count)}";
 
     /// <summary>Forgets the databases that were dropped.</summary>
     public void Keep(IReadOnlyCollection<IDatabaseHandle> databases)
@@ -72,7 +72,8 @@ internal sealed partial class OriginalValues(
         var (asking, differing, now) = (link(peer, database.Name), new HashSet<RecordKey>(), clock.NowMs);
         try
         {
-            if (patched is not null)
+            // After a restart only the count of differing records is known, so they are sought among all.
+            if (patched is not null && standing.Differing.Count >= found.CountOf(database.Name, table, peer))
             {
                 var next = KeysAfter(database, table, standing.Next);
                 await CompareAllAsync(standing.Differing.Union(patched).Union(next), now - QuietMs).ConfigureAwait(false);
@@ -81,7 +82,7 @@ internal sealed partial class OriginalValues(
             else
             {
                 for (var next = KeysAfter(database, table, null); next.Count > 0; next = KeysAfter(database, table, next[^1]))
-                    await CompareAllAsync(next, now - QuietByHandMs).ConfigureAwait(false);
+                    await CompareAllAsync(next, now - (patched is null ? QuietByHandMs : QuietMs)).ConfigureAwait(false);
             }
 
             // An original does not always say how new its record is, so a change may have been on its way here.
@@ -95,6 +96,7 @@ internal sealed partial class OriginalValues(
         }
 
         _tables[(database, table, peer)] = standing with { Differing = [.. differing] };
+        await found.SetAsync(database.Name, table, peer, differing.Count).ConfigureAwait(false);
         if (differing.Count == 0) return null;
         LogDiffering(database.Name.Value, table.Value, peer.Value, string.Join(", ", differing.Order().Take(MostNamed).Select(Text)));
         return Describe(differing.Count);
