@@ -36,6 +36,36 @@ public sealed class MessageModelSpecs
         Assert.Empty(((Branch[])[Branch.RelayedBy4, Branch.RelayedBy5, Branch.RelayedByOurs]).Except(reached));
     }
 
+    [Fact]
+    public void No_message_should_be_missed_and_no_addition_count_twice_while_a_node_without_messages_relays()
+    {
+        var (reached, failures) = (new HashSet<Branch>(), new List<string>());
+        foreach (var seed in Enumerable.Range(0, LongRun.Scale(10, 500)))
+        {
+            var (world, chance) = (new MixedWorld(seed), new Random(seed));
+            var messages = new SimulatedMessages(world);
+            world.AddOurs().KnowsMessages = false;
+            for (var more = 2 + (seed % 2); more > 0; more--) world.AddOurs();
+            world.Writes.Put(world.All[0], 0, ("n", 0));
+            world.Pass(3 * MixedWorld.Minute);
+            for (var steps = chance.Next(40, 120); steps > 0; steps--)
+            {
+                Step(world, messages, chance);
+                world.Writes.Add(world.All[chance.Next(world.All.Count)], 0, 1);
+                if (chance.Next(40) == 0) world.Settle();
+            }
+
+            world.Heal();
+            world.Pass(3 * MixedWorld.Minute);
+            var wrongs = messages.Wrong(mayRepeat: false).Concat(world.Writes.Wrong().Select(row => row.ToString()));
+            failures.AddRange(wrongs.Select(wrong => $"seed {seed}: {wrong}"));
+            reached.UnionWith(world.Reached.Keys);
+        }
+
+        Assert.True(failures.Count == 0, string.Join('\n', failures));
+        Assert.Contains(Branch.RelayedByOurs, reached);
+    }
+
     private static void Step(MixedWorld world, SimulatedMessages messages, Random chance)
     {
         var (one, other) = (world.All[chance.Next(world.All.Count)], world.All[chance.Next(world.All.Count)]);

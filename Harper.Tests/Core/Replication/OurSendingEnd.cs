@@ -6,6 +6,7 @@ using Harper.Core.Commit;
 using Harper.Core.Membership;
 using Harper.Core.Routing;
 using Harper.Core.Sessions;
+using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
 using Harper.Core.Wire.Dictionaries;
 
@@ -19,7 +20,8 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
     private readonly bool _toOurs = session.Receiver.Kind == PeerKind.Ours;
     private readonly OutgoingChanges _outgoing = new(
         node.Self, session.Receiver.Kind == PeerKind.Ours, session.Receiver.Kind == PeerKind.Ours,
-        held: session.Network.RowsBetween(node, session.Receiver) is not null);
+        held: session.Network.RowsBetween(node, session.Receiver) is not null)
+    { SkipsMessages = session.Receiver is SimulatedNode { KnowsMessages: false } };
     private readonly SubscriptionProgress _progress = new();
     private readonly Queue<byte[]> _unsent = new();
     private readonly SuppliedTables? _supplied = session.Network.SuppliedTo(session.Receiver, node);
@@ -133,6 +135,10 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
         {
             case SendingEffect.Send { Frame: ControlFrame.DbSchema schema } when _supplied is not null:
                 session.ToReceiver.Enqueue(ControlFrameCodec.Encode(_supplied.Announced(schema, node.Engine.Catalog)));
+                break;
+            case SendingEffect.Send { Frame: ControlFrame.PeerName { Announcement: { } said } name } when !node.KnowsMessages:
+                var older = said with { Capabilities = said.Capabilities.Remove(WireCapabilities.Messages).Remove(WireCapabilities.Narrows) };
+                session.ToReceiver.Enqueue(ControlFrameCodec.Encode(name with { Announcement = older }));
                 break;
             case SendingEffect.Send send: session.ToReceiver.Enqueue(ControlFrameCodec.Encode(send.Frame)); break;
             case SendingEffect.SendOriginMap map:

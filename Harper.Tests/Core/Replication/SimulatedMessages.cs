@@ -14,6 +14,7 @@ internal sealed class SimulatedMessages(MixedWorld world)
 
     public void Publish(SimulatedMember member, int key, int count)
     {
+        if (member is SimulatedNode { KnowsMessages: false }) return;
         var numbers = Enumerable.Range(_published.GetValueOrDefault(member.Index), count).ToList();
         _published[member.Index] = numbers[^1] + 1;
         world.Note($"{member.Self} publishes {string.Join(' ', numbers)} to {key}");
@@ -41,6 +42,7 @@ internal sealed class SimulatedMessages(MixedWorld world)
     /// <param name="mayRepeat">Nodes of ours may have a message again.</param>
     public IEnumerable<string> Wrong(bool mayRepeat) =>
         from member in world.All
+        where member is not SimulatedNode { KnowsMessages: false }
         let heard = HeardBy(member).ToLookup(value => (int)V5Table.NumberOf(value["by"]!), value => (int)V5Table.NumberOf(value["n"]!))
         from published in _published
         let numbers = mayRepeat && member is SimulatedNode ? heard[published.Key].Distinct() : heard[published.Key]

@@ -30,6 +30,9 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
 
     public override PeerKind Kind => PeerKind.Ours;
 
+    /// <summary>False: as version 0.1.0, it gets no messages and so passes none on.</summary>
+    public bool KnowsMessages { get; set; } = true;
+
     /// <summary>Grows with each commit group, so that a stream knows when there may be news.</summary>
     public long Commits { get; private set; }
 

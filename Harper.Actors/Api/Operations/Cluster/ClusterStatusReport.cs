@@ -157,7 +157,12 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
     }
 
     private List<string> Alarms(MembershipSnapshot snapshot) =>
-        [.. ClockAlarms(snapshot), .. LinkReport.Alarms(snapshot.Plan, board), .. TrimAlarms(snapshot.Settings.Self), .. OtherAlarms()];
+        [.. ClockAlarms(snapshot), .. LinkReport.Alarms(snapshot.Plan, board), .. MessageAlarms(), .. TrimAlarms(snapshot.Settings.Self), .. OtherAlarms()];
+
+    private IEnumerable<string> MessageAlarms() =>
+        from peer in board.All
+        where peer.Databases.Values.Any(database => database.Sending is { HasSkippedMessages: true })
+        select $"{peer.Peer} is too old for messages: none reaches it, nor a node that gets its changes only through it. Upgrade it";
 
     private IEnumerable<string> TrimAlarms(NodeName self) =>
         from database in databases.All

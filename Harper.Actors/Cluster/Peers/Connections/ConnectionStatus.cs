@@ -70,7 +70,7 @@ public sealed record ConnectionStatus
     /// <summary>A received record waits for the content of its blobs, while later changes pass it.</summary>
     internal bool AwaitsBlobs { get; init; }
 
-    /// <summary>The last message has shown that the peer has no backlog. A new connection has shown nothing yet.</summary>
+    /// <summary>The peer has shown that it has no backlog. A new connection has shown nothing yet.</summary>
     internal bool IsLevel { get; init; }
 
     public long PendingTransactions { get; init; }
@@ -120,6 +120,9 @@ public sealed record ConnectionStatus
 
     /// <summary>See <see cref="SendingState.AsksByEndedList"/>.</summary>
     public bool AsksByEndedList { get; init; }
+
+    /// <summary>Sending: the peer is too old for messages, and one was left out.</summary>
+    internal bool HasSkippedMessages { get; init; }
 
     /// <summary>When something durable last came of this connection. That resets its reconnect delay.</summary>
     public double? LastProgressAt { get; init; }

@@ -103,7 +103,8 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
         {
             if (frame.Frame is ControlFrame.PeerName name) services.Spread?.Peers.Met(connection.Peer, name);
             if (frame.Frame is ControlFrame.PeerName met) services.Met?.Invoke(connection.Peer, met);
-            if (frame.Frame is ControlFrame.PeerName { Announcement: not null }) services.Coordinator.Tell(new SessionProtocol.IgnoresMembers());
+            if (frame.Frame is ControlFrame.PeerName { Announcement: { } theirs } && theirs.Capabilities.Contains(WireCapabilities.Messages))
+                services.Coordinator.Tell(new SessionProtocol.IgnoresMembers());
             On(new ReceivingEvent.FrameReceived(frame.Frame));
         });
         Receive<ReaderProtocol.NotDecoded>(OnNotDecoded);
@@ -171,7 +172,8 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     private void OnTick() => _shell.Timers!.Tick(_connection.Database, () =>
     {
         if (_state.ProgressAt > 0) On(ReceivingEvent.Tick.Instance);
-        return _state.Rests(_services.Clock.NowMs) && ReceivingStatus.Lag(_state, _services.Clock.NowMs) == 0;
+        var now = _services.Clock.NowMs;
+        return _state.Rests(now) && ReceivingStatus.Lag(_state, now) == 0 && ReceivingStatus.IsLevel(_state, now);
     }, Tell);
 
     private void Run(ReceivingEffect effect)

@@ -10,6 +10,7 @@ using Harper.Actors.Transport;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Permissions;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Core.Wire;
@@ -56,7 +57,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     /// change would not make these tables whole at the peer, which would then ask for them again.
     /// </summary>
     private readonly Queue<ControlFrame> _early = new();
-    private readonly bool _knowsBorders;
+    private readonly bool _knowsBorders, _keepsRules;
 
     /// <summary>The tables that the directions let pass.</summary>
     private TableFilter _directed;
@@ -100,7 +101,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         _credit = new CreditGate(capabilities.Contains(WireCapabilities.Credit));
         _link = new OutgoingLink(connection.Link ?? new PeerLink(), name, services.Settings.Compression, capabilities);
         var isReplicated = services.Replicated().Includes(name) || !connection.Sends.IsNone;
-        _knowsBorders = capabilities.Contains(WireCapabilities.Routed);
+        (_knowsBorders, _keepsRules) = (capabilities.Contains(WireCapabilities.Routed), capabilities.Contains(WireCapabilities.Rows));
         _directed = connection.Sends;
         var duty = new HubDuty(services, name, connection.Peer);
         _state = SendingState.Start(new SendingContext(
@@ -197,6 +198,12 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     {
         var before = _state.Phase;
         if (_database is null && happened is SendingEvent.SchemaChanged) _database = _services.Databases.Find(_connection.First.Database);
+        if (!_keepsRules && UnkeptRule(happened) is { } unkept)
+        {
+            End(ConnectionEndKind.Resume, PeerClose.Policy, unkept);
+            return;
+        }
+
         if (!_knowsBorders && happened is not SendingEvent.FilterChanged && Within(_directed, _database) is var within && within != _state.Context.Filter)
             On(new SendingEvent.FilterChanged(within));
         if (_state.Dialect.WatchesRemovals || happened is SendingEvent.FrameReceived { Frame: ControlFrame.SubscriptionRequest })
@@ -216,6 +223,13 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         RunHeld();
         if (before != next.Phase) Tell();
     }
+
+    /// <summary>A route can let a node in that knows no rules by row. It may run operations here, but it is not given the rows.</summary>
+    private string? UnkeptRule(SendingEvent happened) =>
+        _database?.Engine.Catalog is { } catalog && TableRule.IsAnyIn(catalog)
+        && (_state.Request is not null || happened is SendingEvent.FrameReceived { Frame: ControlFrame.SubscriptionRequest or ControlFrame.GetRecord })
+            ? TableRule.ReplicatedIn(catalog).Where(_directed.Allows).Select(table => TableRule.Unkept(_connection.Peer.Value, table)).FirstOrDefault()
+            : null;
 
     /// <summary>An original or an older node would pass the records of a strict table on to anybody, so it gets nothing of it, not even its name.</summary>
     private TableFilter Within(TableFilter filter, IDatabaseHandle? database)
@@ -370,6 +384,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         return SendingStatus.Of(_state, _connection, figures, lag, _pressure.Percent(figures.BlockedTicks), _lastError) with
         {
             Renamed = _changes.Renamed,
+            HasSkippedMessages = _changes.HasSkippedMessages,
             Link = new LinkFigures(_link.SavedBytes, Packs: _link.Packs, Rate: _link.Wish.Rate),
         };
     }

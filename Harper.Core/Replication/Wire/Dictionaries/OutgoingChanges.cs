@@ -176,6 +176,9 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
     /// <summary>The peer is one of ours that has not announced <see cref="WireCapabilities.Messages"/>.</summary>
     internal bool SkipsMessages { get; init; }
 
+    /// <summary>A message was left out for that reason. Any thread may read this.</summary>
+    internal bool HasSkippedMessages { get; private set; }
+
     public bool CarriesHeld => held && batches;
 
     /// <summary>Both sides announced <see cref="WireCapabilities.Traces"/>.</summary>
@@ -265,7 +268,9 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         if (catalog.FindInLog(change.Table) is not { } definition) return;
         if (change.Kind == ChangeKind.Message)
         {
-            if (!isStub && !SkipsMessages) MessageEntry(change, held, version, origin, user, definition, messages);
+            if (isStub) return;
+            if (SkipsMessages) HasSkippedMessages = true;
+            else MessageEntry(change, held, version, origin, user, definition, messages);
             return;
         }
 

@@ -100,7 +100,7 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
             return;
         }
 
-        if (!step.Moment.Positions.RowFilters.IsEmpty && IsNarrowerWay(step, transaction.Stamp.Origin))
+        if (LacksMessages(step, transaction.Stamp.Origin) || (!step.Moment.Positions.RowFilters.IsEmpty && IsNarrowerWay(step, transaction.Stamp.Origin)))
             transaction = transaction with { Previous = RemoteResolution.Unordered };
         var intake = ReceivingData.Examine(step, transaction);
         var files = intake.HasBlobs || intake.Problem is not null ? ReceivingData.FilesOf(transaction) : [];
@@ -131,6 +131,10 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
     public override bool Rests(ReceivingState state, double now) => AwaitsDatabase(state) || (state.IsFlowing && CoveredOrigins.Rests(state, now));
 
     public override double ProgressDeadline(SessionDeadlines deadlines) => deadlines.Progress;
+
+    /// <summary>Version 0.1.0 relays a member's changes without its messages. The vector stays behind, so the member sends those when it is back.</summary>
+    private static bool LacksMessages(ReceivingSteps step, NodeName origin) =>
+        origin != step.Context.Peer && !step.State.Theirs!.Capabilities.Contains(WireCapabilities.Messages) && step.Relay.Members.Contains(origin);
 
     /// <summary>The vector must not follow a peer that overtakes an edge with fewer of its tables, or the others would have to be copied.</summary>
     private static bool IsNarrowerWay(ReceivingSteps step, NodeName origin) => step.Relay.Direct.Contains(origin)
