@@ -78,6 +78,35 @@ public sealed class RestRequestSpecs(RestRequestSpecs.SharedNode shared) : IClas
         Assert.Equal("[]", await _node.ReadAsync("/Cat/?name=Kept"));
     }
 
+    [Fact]
+    public async Task A_reader_with_only_a_date_should_get_a_change_of_the_same_second()
+    {
+        var (path, date) = await ChangedTwiceInOneSecondAsync("read");
+        var answer = await _node.SendAsync("GET", path + ".age", headers: ("If-Modified-Since", date));
+        Assert.Equal((200, "2"), (answer.Status, answer.Text));
+    }
+
+    [Fact]
+    public async Task A_writer_with_only_a_date_should_not_overwrite_a_change_of_the_same_second_and_get_through_with_a_later_read()
+    {
+        var (path, date) = await ChangedTwiceInOneSecondAsync("written");
+        foreach (var method in (string[])["PUT", "PATCH", "DELETE"])
+            Assert.Equal(412, (await _node.SendAsync(method, path, method == "DELETE" ? null : "{}", headers: ("If-Unmodified-Since", date))).Status);
+
+        await Wait.UntilAsync(async () => await DateOfAsync(path) != date, "the date stands for both changes");
+        Assert.Equal(204, (await _node.SendAsync("PATCH", path, """{"age":3}""", headers: ("If-Unmodified-Since", await DateOfAsync(path)))).Status);
+    }
+
+    [Theory, InlineData("PUT", 204), InlineData("DELETE", 200)]
+    public async Task A_date_should_serve_at_once_for_the_only_change_of_its_second(string method, int status)
+    {
+        var path = $"/Cat/once-{method}";
+        await _node.DoAsync("PUT", path + "-other", "{}");
+        await _node.DoAsync("PUT", path, "{}");
+        var answer = await _node.SendAsync(method, path, method == "PUT" ? "{}" : null, headers: ("If-Unmodified-Since", await DateOfAsync(path)));
+        Assert.Equal(status, answer.Status);
+    }
+
     [Theory]
     [InlineData("/Cat/tom?select(name,home{name})")]
     [InlineData("/Cat/tom.home")]
@@ -179,6 +208,22 @@ public sealed class RestRequestSpecs(RestRequestSpecs.SharedNode shared) : IClas
                 if (++count % 5000 == 0) most = Math.Max(most, _node.Process.Memory());
             return count;
         }
+    }
+
+    private async Task<string> DateOfAsync(string path) => (await _node.DoAsync("GET", path)).Header("Last-Modified")!;
+
+    /// <summary>A record, and the date that a reader got between its two changes.</summary>
+    private async Task<(string Path, string Date)> ChangedTwiceInOneSecondAsync(string name)
+    {
+        var (path, date, tries) = ("", "", 0);
+        await Wait.UntilAsync(async () =>
+        {
+            await _node.DoAsync("PUT", path = $"/Cat/{name}{tries++}", """{"age":1}""");
+            date = await DateOfAsync(path);
+            await _node.DoAsync("PUT", path, """{"age":2}""");
+            return date == await DateOfAsync(path);
+        }, "two changes fall into one second");
+        return (path, date);
     }
 
     private async Task<string> AddUserAsync(string name, string permission)

@@ -82,10 +82,10 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         var access = request.Data.Table(Database, Table.Name, Grants.Update);
         if (request.Target.Query.Length > 0 && IgnoredByWrite(request, access) is { } filtered)
             throw OperationError.Bad($"{request.Method} would ignore the condition on {filtered}: read the record, and write it with If-Match");
-        var condition = request.Conditions.OfWrite(access.Readable);
-        if (!access.Permission.Granted.HasFlag(Grants.Insert)) condition = condition is null ? WriteCondition.Known : condition with { MayCreate = false };
         var body = await request.Body.ReadRecordAsync(access.Definition, cancellation).ConfigureAwait(false);
         var key = await NamedRecord.ToWriteAsync(request, access, body, cancellation).ConfigureAwait(false);
+        var condition = DatedWrite.ConditionOf(request.Conditions, access, key);
+        if (!access.Permission.Granted.HasFlag(Grants.Insert)) condition = condition is null ? WriteCondition.Known : condition with { MayCreate = false };
         request.Data.Write(access, mode, key, body, condition, request.Body.IsTextOnly);
         return ResourceAnswer.Done;
     }
@@ -115,7 +115,12 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
                 .FirstOrDefault(name => name != access.Definition.PrimaryKey && (!access.MayRead(name) || IsAttribute(name, access))) is { } filtered)
             throw OperationError.Bad($"DELETE of one record would ignore the condition on {filtered}: send it to /{Path}/?{access.Definition.PrimaryKey}=KEY&…");
         if (request.Target.IsCollection) await TableReading.DeleteAsync(request, access, cancellation).ConfigureAwait(false);
-        else request.Data.Delete(access, await NamedRecord.ToDeleteAsync(request, access, cancellation).ConfigureAwait(false), request.Conditions.OfWrite(access.Readable));
+        else
+        {
+            var key = await NamedRecord.ToDeleteAsync(request, access, cancellation).ConfigureAwait(false);
+            request.Data.Delete(access, key, DatedWrite.ConditionOf(request.Conditions, access, key));
+        }
+
         return ResourceAnswer.Json(json => json.WriteBooleanValue(true));
     }
 

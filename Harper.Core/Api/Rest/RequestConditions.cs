@@ -37,8 +37,8 @@ public sealed record RequestConditions(ImmutableArray<string>? Match, ImmutableA
     {
         if (this == None) return ConditionOutcome.GoOn;
         if (Match is { } match ? !Names(match, tag) : Second(modified) > UnmodifiedSince) return ConditionOutcome.Failed;
-        var isKnown = NoneMatch is { } none ? Names(none, tag) : Second(modified) <= ModifiedSince;
-        return isKnown ? ConditionOutcome.NotModified : ConditionOutcome.GoOn;
+        // No date proves that a reader has the record: a late merge, a restore or a change of its rights raises no version.
+        return NoneMatch is { } none && Names(none, tag) ? ConditionOutcome.NotModified : ConditionOutcome.GoOn;
     }
 
     /// <summary>Returns the condition for a request that writes; null: it writes in any case.</summary>
@@ -49,8 +49,8 @@ public sealed record RequestConditions(ImmutableArray<string>? Match, ImmutableA
         return new WriteCondition
         {
             Match = Plain(Match), NoneMatch = Plain(NoneMatch), Seen = seen,
-            // The header has whole seconds, so a change within the same second does not count as later.
-            UnmodifiedSince = UnmodifiedSince is { } since ? since + 999.9999 : null,
+            // The header has whole seconds, so a change within its second may be one that the client has not seen.
+            UnmodifiedSince = UnmodifiedSince is { } since ? Math.BitDecrement(since) : null,
         };
     }
 

@@ -83,7 +83,8 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
             headers.CacheControl = "private, no-cache";
         }
         if (tag is not null && isRead) headers.ETag = $"\"{tag}\"";
-        if (answer.Modified is { } modified) headers.LastModified = RequestConditions.DateText(Math.Min(modified, (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds));
+        if (answer.Modified is { } modified)
+            headers.LastModified = RequestConditions.DateText(RecordDates.Of(modified, (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds));
         foreach (var (name, value) in answer.Headers)
         {
             if (name.Equals("Set-Cookie", StringComparison.OrdinalIgnoreCase) || name.Equals("Server-Timing", StringComparison.OrdinalIgnoreCase)) headers.Append(name, value);

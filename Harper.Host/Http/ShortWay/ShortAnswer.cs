@@ -7,6 +7,7 @@ using System.Text.Unicode;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Prepared;
 using Harper.Core.Callers;
+using Harper.Core.Rest;
 using Harper.Host.Http.Callers;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -84,9 +85,9 @@ internal sealed class ShortAnswer : IDisposable
     {
         Prepend(ref room, "\r\nVary: Accept\r\nCache-Control: private, no-cache"u8);
         if (record.Answered is not (_, { } tag, { } modified)) return;
-        var time = DateTime.UnixEpoch.AddSeconds(Math.Floor(modified / 1000));
+        var time = DateTime.UnixEpoch.AddMilliseconds(RecordDates.Of(modified, (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds));
         Span<byte> lines = stackalloc byte[96];
-        Utf8.TryWrite(lines, $"\r\nETag: \"{tag}\"\r\nLast-Modified: {(time < DateTime.UtcNow ? time : DateTime.UtcNow):r}", out var length);
+        Utf8.TryWrite(lines, $"\r\nETag: \"{tag}\"\r\nLast-Modified: {time:r}", out var length);
         Prepend(ref room, lines[..length]);
     }
 

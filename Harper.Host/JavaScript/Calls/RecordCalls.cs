@@ -176,8 +176,9 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     {
         using var held = Open(a, out var transaction, out var seen, Grants.None);
         if (transaction.Guarded is not null || _isolate.Find(a.GetInt64(5)) is not { HasMetConditions: false } call) return null;
-        if (call.Request?.Conditions.OfWrite(seen.Readable) is not { } condition) return null;
-        transaction.Writes.Check(seen, KeyOf(a.GetString(4), seen), condition);
+        if (call.Request?.Conditions is not { } asked || asked.OfWrite(null) is null) return null;
+        var key = KeyOf(a.GetString(4), seen);
+        transaction.Writes.Check(seen, key, Actors.Resources.DatedWrite.ConditionOf(asked, seen, key)!);
         transaction.Guarded = (call, seen);
         return null;
     }
