@@ -190,6 +190,25 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
             _node.CallAsync(Writing.WritingNode.Declaring($"type {table} @table {{ id: Long @primaryKey  n: {declared} }}").Deployment(table));
     }
 
+    [Theory, InlineData("worked", ""), InlineData("worked_indexed", "@indexed")]
+    public async Task A_computed_value_that_does_not_fit_its_type_should_not_be_passed_over(string table, string index)
+    {
+        await _node.CallAsync(Writing.WritingNode.Declaring($$"""
+            type {{table}} @table { id: Long @primaryKey  v: Any  n: Int @computed(from: "v") {{index}}  label: String @computed(from: "v") {{index}} }
+            """).Deployment(table));
+        await _node.CallAsync(new { operation = "insert", table, records = Enumerable.Range(1, 200).Select(id => new { id, v = id }) });
+        using var probe = await LogInAsync(_node.Address);
+        var search = $"SELECT id FROM {table} WHERE n = 7";
+        Assert.Equal("7", await RowsAsync(probe, search));
+        Assert.Equal(index == "", (await RowsAsync(probe, "EXPLAIN " + search)).Contains("whole table"));
+        Assert.Equal("99", await RowsAsync(probe, $"SELECT max(label) FROM {table}"));
+        Assert.Equal("7", await RowsAsync(probe, $"SELECT id FROM {table} WHERE label = '7'"));
+
+        await _node.CallAsync(new { operation = "insert", table, records = new[] { new { id = 201, v = "seven" } } });
+        foreach (var sql in (string[])[search, $"SELECT sum(n) FROM {table}", $"SELECT id FROM {table} ORDER BY n LIMIT 1"])
+            Assert.Equal((sql, "error 22000; ready I"), (sql, await probe.AskAsync(sql)));
+    }
+
     [Fact]
     public async Task The_rows_that_a_rule_shows_to_one_user_should_not_vouch_for_the_others()
     {

@@ -33,8 +33,15 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
 
         // Findings serve all callers, so none is made from the rows of one.
         var (mayFind, unproven) = (_commits is not null && !table.HidesRows, new List<PgColumn>());
-        foreach (var column in table.Columns.Where(column => !column.IsGenerated && !column.Attribute.IsPrimaryKey && column.Fits(Sorts.None)))
+        foreach (var column in table.Columns.Where(column => IsBeyondSample(column) && !column.Attribute.IsPrimaryKey && column.Fits(Sorts.None)))
         {
+            // Nothing holds a computed value to its type, and only an index makes it worth finding out beforehand.
+            if (column.IsComputed && !HasIndex(column))
+            {
+                column.IsDoubted = true;
+                continue;
+            }
+
             var isTested = tested.Contains(column.Name) && table.MayRead(column);
             var found = _findings.TryGetValue(column.Name, out var known) && Holds(known, column) ? known : null;
             var isCertain = IsCertain(found);
@@ -76,6 +83,12 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
     };
 
     private IEnumerable<string> Searchable() => table.Indexes.Select(index => index.Columns[0].Name);
+
+    /// <summary>A sample has no computed values, even if it has all records.</summary>
+    private bool IsBeyondSample(PgColumn column) => column.IsComputed || !(column.IsGenerated || table.IsWhollySampled);
+
+    private bool HasIndex(PgColumn computed) =>
+        table.Definition.Derived.Find(computed.Name) is { Indexed: true } || table.Indexes.Exists(index => index.Columns.Contains(computed));
 
     private bool IsCertain(Finding? found) => found is { Sorts: not null, IsPartial: false } && found.Commits == _commits;
 

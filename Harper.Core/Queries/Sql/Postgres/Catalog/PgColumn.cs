@@ -29,6 +29,8 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
 
     public bool IsRequired => !attribute.Nullable || attribute.IsPrimaryKey;
 
+    public bool IsComputed => isComputed;
+
     /// <summary>The node gives it its values.</summary>
     public bool IsGenerated => isComputed || attribute.Assigned is AssignedTime.Created or AssignedTime.Updated;
 

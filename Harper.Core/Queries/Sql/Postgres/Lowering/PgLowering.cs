@@ -43,7 +43,7 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         foreach (var table in statement.Tables.Select(context.Catalog.Find).OfType<PgTable>().Distinct())
         {
             await table.SampleAsync(context.Pending).ConfigureAwait(false);
-            if (values is not null && table is { IsReadable: true, IsWhollySampled: false })
+            if (values is not null && table.IsReadable && (!table.IsWhollySampled || table.Columns.Exists(column => column.IsComputed)))
                 await new ColumnFit(table, new PgLowering(context, NewRun(null), [], [])).JudgeAsync(statement).ConfigureAwait(false);
         }
 
