@@ -45,15 +45,17 @@ internal sealed class ClientSession(TimeSpan patience)
     }
 
     /// <summary>Notes that no node has what the token names. True: that has lasted too long, and the token is given up.</summary>
-    public bool Lack(string sent)
+    /// <param name="givesUp">This call has given it up, and no earlier one.</param>
+    public bool Lack(string sent, out bool givesUp)
     {
+        givesUp = false;
         lock (_lock)
         {
             if (_token is null) return true;
             _lackedSince ??= Environment.TickCount64;
             if (!IsOverdue) return false;
             (_token, _lackedSince) = (_token == sent || Decode(_token) is not { } own ? null : Encode(0, Beyond(own.Marks, sent)), null);
-            return true;
+            return givesUp = true;
         }
     }
 

@@ -24,7 +24,8 @@ internal enum Repetition
 internal sealed record HttpOperation(ReadOnlyMemory<byte> Body, Repetition Repetition, string Accept, TimeSpan Silence, string? After = null);
 
 /// <summary>One operation on its way from node to node, until one has answered it or none is left.</summary>
-internal sealed class HttpCall(HttpClient http, NodeList nodes, ClientSession session, HttpOperation operation, CancellationToken cancellation)
+internal sealed class HttpCall(
+    HttpClient http, NodeList nodes, ClientSession session, Action<string> notify, HttpOperation operation, CancellationToken cancellation)
 {
     private const int LongestRefusal = 16 * 1024, MostLateAttempts = 3;
 
@@ -66,12 +67,28 @@ internal sealed class HttpCall(HttpClient http, NodeList nodes, ClientSession se
         // Tables stay writable without the node that had the session's last changes.
         var behind = _failed!.FindAll(attempt => attempt.Outcome == Outcome.Behind);
         if (behind.Count == 0) throw Failure();
-        if (!session.Lack(_token!) && IsRead) throw new HarperException(503, $"No node that answers has all that this client has written or read. {Reasons()}");
+        if (!session.Lack(_token!, out var givesUp) && IsRead)
+            throw new HarperException(503, $"No node that answers has all that this client has written or read. {Reasons()}");
+        if (givesUp) TellOfGivingUp();
         _token = null;
         _failed.RemoveAll(behind.Contains);
         foreach (var attempt in behind)
             if (await TryAsync(attempt.Node).ConfigureAwait(false) is { } without) return without;
         throw Failure();
+    }
+
+    private void TellOfGivingUp()
+    {
+        try
+        {
+            // The log takes each text once, so the time tells one loss from the next.
+            notify($"HARPER004: Since {DateTime.UtcNow:u} this client may miss what it has written or read before. "
+                + $"No node that answers had all of it within SessionTimeout. {Reasons()}");
+        }
+        catch when (_mayHaveRun)
+        {
+            // The caller of a write that may have run must learn what became of it.
+        }
     }
 
     /// <summary>Null: the next node is to be tried.</summary>

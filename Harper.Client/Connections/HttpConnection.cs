@@ -19,6 +19,7 @@ internal sealed class HttpConnection : IHarperConnection, IDisposable
     private readonly HttpClient _http;
     private readonly Lazy<HttpClient> _probes;
     private readonly NodeList _nodes;
+    private readonly Action<string> _notify;
 
     public HttpConnection(HarperClientOptions options)
     {
@@ -28,7 +29,7 @@ internal sealed class HttpConnection : IHarperConnection, IDisposable
         if (options.SilenceTimeout <= TimeSpan.Zero && options.SilenceTimeout != Timeout.InfiniteTimeSpan)
             throw new ArgumentException("SilenceTimeout must be more than zero, or Timeout.InfiniteTimeSpan", nameof(options));
         var handler = HandlerOf(options);
-        (_timeout, _http, Session) = (options.Timeout, ClientOf(options, handler), new ClientSession(options.SessionTimeout));
+        (_timeout, _http, Session, _notify) = (options.Timeout, ClientOf(options, handler), new ClientSession(options.SessionTimeout), options.Notify);
         _probes = new Lazy<HttpClient>(() => ProbesOf(options));
         _nodes = new NodeList([.. urls.Select(Known)], Known, options.LearnMembers ? AskMembersAsync : null, new MemberTrust(options, urls, handler));
 
@@ -66,7 +67,7 @@ internal sealed class HttpConnection : IHarperConnection, IDisposable
     }
 
     private Task<Stream> SendAsync(HttpOperation operation, CancellationToken cancellation) =>
-        new HttpCall(_http, _nodes, Session, operation, cancellation).RunAsync();
+        new HttpCall(_http, _nodes, Session, _notify, operation, cancellation).RunAsync();
 
     private async Task<JsonElement> AskMembersAsync(KnownNode node)
     {

@@ -15,6 +15,9 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
     /// <summary>The method under which server-sent events and WebSockets reach the code.</summary>
     private const string Connect = "CONNECT";
 
+    /// <summary>Stands for the end of the first records, here and in <c>streams.js</c>. No JSON begins so.</summary>
+    public const string Mark = ".";
+
     private readonly ScriptAnswers _answers = new(pool, values);
 
     public ExportedResource Export => export;
@@ -59,10 +62,15 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
         {
             if (request.Data.HasWrites) await request.Data.CommitAsync(default, cancellation).ConfigureAwait(false);
             request.Listen?.Invoke(message => pool.RunAsync(call.Then("message", request.ReadMessage is { } read ? values.ToScript(read(message).Span) : message)));
+            var hasMarks = SharedStream.Carries(request) && await pool.RunAsync(call.Then("mark")).ConfigureAwait(false) is { Body: Mark };
             // The reader learns at once that it is connected, however long the first event takes.
-            yield return new ResourceEvent(null, null);
+            yield return new ResourceEvent(null, null) { EndsFirstRecords = hasMarks ? false : null };
             while (await pool.WaitForAsync(call.Then("pull"), cancellation).ConfigureAwait(false) is { Body: string happened })
-                yield return new ResourceEvent(null, json => values.Write(happened, json)) { IsWhole = true };
+            {
+                yield return happened == Mark
+                    ? new ResourceEvent(null, null) { EndsFirstRecords = true }
+                    : new ResourceEvent(null, json => values.Write(happened, json)) { IsWhole = true };
+            }
         }
         finally
         {

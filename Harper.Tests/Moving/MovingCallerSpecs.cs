@@ -229,11 +229,20 @@ public sealed class MovingCallerSpecs(ThreeNodes nodes) : IClassFixture<ThreeNod
             Assert.Contains($"may or may not have taken effect, because {nodes.A.Address} cannot be asked", doubt.Message, StringComparison.Ordinal);
             await tallies.UpsertAsync(new Tally(other, 5));
 
-            using var easy = ClientOf(_wires, [nodes.B], options => options.SessionTimeout = TimeSpan.Zero);
+            var notices = new List<string>();
+            using var easy = ClientOf(_wires, [nodes.B], options => (options.SessionTimeout, options.OnNotice) = (TimeSpan.Zero, notices.Add));
+            using var strict = ClientOf(
+                _wires, [nodes.B], options => (options.SessionTimeout, options.OnNotice) = (TimeSpan.Zero, notice => throw new InvalidDataException(notice)));
             easy.JoinSession(client.Session!);
+            strict.JoinSession(client.Session!);
+            var ended = strict.Table<Tally>().GetAsync(_key);
             var stale = easy.Table<Tally>().GetAsync(_key);
             Assert.Equal(503, (await Assert.ThrowsAsync<HarperException>(() => tallies.GetAsync(_key))).Status);
             Assert.Equal(0, (await stale)!.Count);
+            await easy.Table<Tally>().GetAsync(_key);
+            Assert.StartsWith("HARPER004: ", Assert.Single(notices), StringComparison.Ordinal);
+            await Assert.ThrowsAsync<InvalidDataException>(() => ended);
+            Assert.Equal(0, (await strict.Table<Tally>().GetAsync(_key))!.Count);
         }
         finally
         {

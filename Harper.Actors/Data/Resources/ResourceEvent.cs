@@ -13,6 +13,9 @@ public sealed record ResourceEvent(string? Id, Action<Utf8JsonWriter>? Write)
     /// <summary>The reader drops its records, so it must not go on after an earlier event.</summary>
     internal bool VoidsPlace { get; init; }
 
+    /// <summary>A mark among the events of code. False: its first records follow, and another mark ends them. True: they have ended.</summary>
+    internal bool? EndsFirstRecords { get; init; }
+
     /// <summary>The subscription that the event belongs to, for the carrier that holds its bytes; null: it comes from a resource that has none.</summary>
     internal Subscribers.Subscriber? For { get; init; }
 }

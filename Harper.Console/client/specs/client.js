@@ -20,6 +20,11 @@ save('orders/schema.graphql', examples('graphql')[1]);
 save('orders/more.graphql', readFileSync('client/specs/more.graphql'));
 save('orders/resources.js', `
   export class Guarded extends tables.Kept { allowRead(user) { return user?.username === 'admin'; } }
+  export class Passing extends tables.Aged { allowRead() { return true; } }
+  export class Sifted extends tables.Aged {
+    subscribe(target) { return super.subscribe(Object.assign(target, { rowFilter: record => record.n < 40 })); }
+  }
+  export class Own extends Resource { async *subscribe() { yield { type: 'put', id: 1, value: { id: 1 } }; await new Promise(() => {}); } }
   export class Ticket extends Resource { async post() { await tables.Kept.patch('sold', { n: { __op__: 'add', value: 1 } }); return { sold: true }; } }`);
 await type(examples('sh')[2]);
 for (const node of [a, b]) await operate('deploy_component', { package: `${folder}/orders` }, node);
@@ -38,8 +43,13 @@ const atOther = address => (address.startsWith(a) ? address.replace(a, b) : addr
 await eventually(async () => assert.deepEqual(await open({ url: b }).table('Seat').put('ready', {}), undefined));
 
 function follow(table, query) {
-  const seen = { results: [], stale: [], shows: expected => eventually(() => assert.deepEqual(seen.error ?? seen.results.at(-1), expected)) };
-  seen.stop = table.live(query, records => seen.results.push(records), { onError: error => seen.error = error, onStale: is => seen.stale.push(is) });
+  const seen = { results: [], doubts: [], stale: [] };
+  seen.shows = expected => eventually(() => assert.deepEqual(seen.error ?? seen.results.at(-1), expected));
+  const listener = (records, mayBePartial) => {
+    seen.results.push(records);
+    seen.doubts.push(mayBePartial);
+  };
+  seen.stop = table.live(query, listener, { onError: error => seen.error = error, onStale: is => seen.stale.push(is) });
   return seen;
 }
 
@@ -194,6 +204,42 @@ test('a refused query should end alone, a class should keep its guard, and lost 
   assert.ok(allowed.results.slice(shown).every(records => records.length === 1), 'a new beginning was shown before it was whole');
   await operate('drop_user', { username: 'ann' });
   await eventually(() => assert.equal(allowed.error?.status, 401));
+});
+
+test('a class that passes on the events of its table should show only whole lists, and other code should say that it may not', async () => {
+  const client = open({ url: a }), query = { where: { n: { ge: 20 } } };
+  for (let n = 20; n < 50; n++) await client.table('Passing').put(`whole${n}`, { n });
+  const records = await client.table('Passing').find(query);
+  const [passing, sifted] = ['Passing', 'Sifted'].map(name => follow(client.table(name), query));
+  await Promise.all([passing.shows(records), sifted.shows(records.slice(0, 20))]);
+  // Further queries reopen the connection.
+  const [none, plain, own] = ['Passing', 'Seat', 'Own'].map(name => follow(client.table(name), { where: { n: -1 } }));
+  await Promise.all([none.shows([]), plain.shows([]), own.shows([{ id: 1 }]), eventually(() => assert.ok(passing.results[1] && sifted.results[1]))]);
+  assert.deepEqual([passing, sifted].map(seen => [...new Set(seen.results.map(list => list.length))]), [[30], [20]]);
+  assert.deepEqual([passing, sifted, none, plain, own].map(seen => [...new Set(seen.doubts)]), [[false], [false], [false], [false], [true]]);
+
+  await client.table('Passing').delete(records[0].id);
+  await passing.shows(records.slice(1));
+  // The log does not show this, so the records begin anew.
+  await operate('delete_records_before', { database: 'data', table: 'Aged', date: '2999-01-01' });
+  await Promise.all([passing.shows([]), sifted.shows([])]);
+});
+
+test('a client that goes on without its own writes should say so, once', async context => {
+  const warn = context.mock.method(console, 'warn', () => undefined), now = performance.now.bind(performance);
+  let waitedMs = 0, told = 0;
+  context.mock.method(performance, 'now', () => now() + waitedMs);
+  const behind = (address, request) => {
+    if (!request.headers['x-harper-session']) return fetch(address, request);
+    waitedMs += 3000;
+    return new Response('', { status: 503, headers: { 'x-harper-outcome': 'behind' } });
+  };
+  for (const onSessionLost of [undefined, () => told++]) {
+    const table = open({ url: a, fetch: behind, onSessionLost }).table('all/things');
+    await table.put('lacked', { n: 1 });
+    assert.equal((await table.get('lacked')).n, 1);
+  }
+  assert.deepEqual([warn.mock.callCount(), told], [1, 1]);
 });
 
 test('the rows of one person should go when the client goes on as another', async () => {

@@ -33,3 +33,12 @@ export function pause(ms: number, stop: AbortSignal): Promise<void> {
     }
   });
 }
+
+/** What one listener throws is an uncaught error, and breaks neither a request nor the stream of the others. */
+export function apart(call: () => void): void {
+  try {
+    call();
+  } catch (failure) {
+    queueMicrotask(() => { throw failure; });
+  }
+}

@@ -24,7 +24,7 @@ export interface Harper<Tables extends Record<keyof Tables, TableType> = Record<
 /** Makes a client for one person or program. `Tables` comes from `harper types`. Nothing is sent before the first call. */
 export function connect<Tables extends Record<keyof Tables, TableType> = Record<string, Untyped>>(options: Options = {}): Harper<Tables> {
   const nodes = new Nodes(options);
-  const [requests, stream] = [new Requests(nodes, options.timeoutMs ?? 30_000), new LiveStream(nodes)];
+  const [requests, stream] = [new Requests(nodes, options.timeoutMs ?? 30_000, options.onSessionLost), new LiveStream(nodes)];
   return {
     table: path => new Table(path ? `/${path}/` : '/', requests, stream),
     async call(method, path, body): Promise<any> {

@@ -6,6 +6,8 @@ export interface Options {
   auth?: Auth;
   /** How long a read or a write is tried. By default 30 seconds. */
   timeoutMs?: number;
+  /** No node that answers has had this client's writes for five seconds, so it goes on without them. By default a warning in the console. */
+  onSessionLost?(): void;
   fetch?: typeof fetch;
 }
 

@@ -1,6 +1,6 @@
 import { Attempts } from './attempts.js';
 import { errorOf, HarperError, isPassing, refusalOf } from './error.js';
-import { pause, pauseMsAfter } from './events.js';
+import { apart, pause, pauseMsAfter } from './events.js';
 import { stringify } from './json.js';
 import type { Nodes } from './nodes.js';
 import { Session } from './session.js';
@@ -17,7 +17,7 @@ export class Requests {
   readonly #session = new Session();
   readonly #clock = { aheadMs: 0 };
 
-  constructor(private readonly nodes: Nodes, readonly timeoutMs: number) {}
+  constructor(private readonly nodes: Nodes, readonly timeoutMs: number, private readonly onSessionLost: () => void = warnOfLoss) {}
 
   async send(method: string, path: string, value?: unknown, headers: Record<string, string> = {}): Promise<Answer> {
     const attempts = method === 'GET' || method === 'HEAD' || method === 'QUERY' ? undefined : new Attempts(this.#clock);
@@ -50,8 +50,8 @@ export class Requests {
       }));
       clearTimeout(timer);
       const [text, outcome, seen] = [await answer.text(), answer.headers.get('x-harper-outcome'), answer.headers.get('x-harper-session')];
-      if (outcome === 'behind') this.#session.lack(askedAt);
-      else if (seen) this.#session.take(session, seen);
+      if (outcome === 'behind' && this.#session.lack(askedAt)) apart(this.onSessionLost);
+      if (outcome !== 'behind' && seen) this.#session.take(session, seen);
       // A missing record is a 404 without words. A missing table or attribute has some.
       const isMissing = method === 'GET' && answer.status === 404 && !text;
       return answer.ok || isMissing ? { headers: answer.headers, text, isMissing } : { error: refusalOf(answer, text), outcome };
@@ -64,5 +64,7 @@ export class Requests {
     }
   }
 }
+
+const warnOfLoss = (): void => console.warn('Harper: no node that answers has all that this client has written or read, so it may miss some of that now');
 
 const doubtful = ({ status, message }: HarperError): HarperError => new HarperError(status, message, true);

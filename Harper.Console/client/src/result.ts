@@ -1,4 +1,5 @@
 import { type HarperError, isPassing } from './error.js';
+import { apart } from './events.js';
 import { stringify } from './json.js';
 import { type Entry, orderBy } from './order.js';
 
@@ -9,17 +10,23 @@ export interface LiveOptions {
   onStale?(isStale: boolean): void;
 }
 
-/** What the stream says of one query. `event` is its place, and `own` what the code of an application has sent. */
-export interface LiveEvent extends Entry { query: number; type?: string; event?: string; own?: LiveEvent | null; status: number; reason: string }
+/**
+ * What the stream says of one query. `event` is its place, and `own` what the code of an application has sent. `whole` is false before the first records of
+ * code that passes a table's subscription on, and true after them.
+ */
+export interface LiveEvent extends Entry {
+  query: number; type?: string; event?: string; own?: LiveEvent | null; whole?: boolean; status: number; reason: string;
+}
 
 const staleAfterMs = 2000, mostRefusals = 3;
 
-/** The records of one live query. Its listener sees a new beginning only when that is whole. */
+/** The records of one live query. Its listener sees a new beginning only when that is whole, or is told that nobody knows. */
 export class LiveResult {
   /** Where the query goes on, at any node. Undefined: it begins anew. */
   place?: string;
   readonly #entries = new Map<string, Entry>();
   #isWhole = false;
+  #hasMarks = false;
   #hasChanged = false;
   #wasServed = false;
   #refusals = 0;
@@ -28,14 +35,17 @@ export class LiveResult {
 
   constructor(
     readonly path: string, private readonly terms: string[], private readonly limit: number | undefined,
-    private readonly listener: (records: any[]) => void, private readonly options: LiveOptions,
+    private readonly listener: (records: any[], mayBePartial: boolean) => void, private readonly options: LiveOptions,
   ) {}
 
   apply(happened: LiveEvent): void {
     if (happened.own !== undefined) {
-      // Code gives no places, and does not say where its first records end.
+      // Code gives no places, so it begins anew even where a table has served the query before.
+      if (this.place) this.#beginAnew();
       if (happened.own) this.#change(happened.own);
-      this.#isWhole = true;
+      this.#hasMarks ||= happened.whole !== undefined;
+      // Without marks there is no end of the first records to wait for.
+      this.#isWhole = this.#hasMarks ? happened.whole ?? this.#isWhole : true;
       return;
     }
     this.#change(happened);
@@ -53,13 +63,13 @@ export class LiveResult {
     this.#hasChanged = false;
     // A record enters a limited result before the one that it pushes out leaves.
     const records = [...this.#entries.values()].sort(orderBy(this.terms)).slice(0, this.limit).map(entry => entry.value);
-    apart(() => this.listener(records));
+    apart(() => this.listener(records, !this.place && !this.#hasMarks));
   }
 
   /** Notes that no events come for now. */
   interrupt(): void {
     if (!this.place) this.#beginAnew();
-    this.#isWhole = false;
+    this.#isWhole = this.#hasMarks = false;
     this.#staleTimer ??= setTimeout(() => this.options.onStale?.(this.#isStale = true), staleAfterMs);
   }
 
@@ -95,14 +105,5 @@ export class LiveResult {
   #stopTimer(): void {
     clearTimeout(this.#staleTimer);
     this.#staleTimer = undefined;
-  }
-}
-
-/** What one listener throws is an uncaught error, and does not break the stream of the others. */
-function apart(call: () => void): void {
-  try {
-    call();
-  } catch (failure) {
-    queueMicrotask(() => { throw failure; });
   }
 }

@@ -14,9 +14,11 @@ export class Session {
     this.token = !this.token || this.token === sent || this.token === answered ? answered : merged(this.token, answered);
   }
 
-  /** Notes that a node has waited in vain since `askedAt`. */
-  lack(askedAt: number): void {
-    if (performance.now() - (this.#lackedSince ??= askedAt) >= patienceMs) this.token = this.#lackedSince = undefined;
+  /** Notes that a node has waited in vain since `askedAt`. True: that has lasted too long, and the token is given up. */
+  lack(askedAt: number): boolean {
+    if (!this.token || performance.now() - (this.#lackedSince ??= askedAt) < patienceMs) return false;
+    this.token = this.#lackedSince = undefined;
+    return true;
   }
 }
 

@@ -41,8 +41,13 @@ export class Table<T extends TableType> {
     return Number(this.#header(headers, 'Content-Range').split('/')[1]);
   }
 
-  /** Calls the listener with the whole result, and again after each change of it. Returns the function that ends this. */
-  live<S extends Selectable<T> = '*'>(query: Query<T, S>, listener: (records: Selected<T, S>[]) => void, options: LiveOptions = {}): () => void {
+  /**
+   * Calls the listener with the whole result, and again after each change of it. `mayBePartial` is true for a class that sends events of its own, since
+   * nothing tells where its first records end. Returns the function that ends this.
+   */
+  live<S extends Selectable<T> = '*'>(
+    query: Query<T, S>, listener: (records: Selected<T, S>[], mayBePartial: boolean) => void, options: LiveOptions = {},
+  ): () => void {
     const terms = termsOf(query);
     if (terms.some(term => term.includes('.'))) throw new TypeError('A live query sorts by attributes of its own table, not by paths');
     // The records are sorted here, so they must bring what they are sorted by.

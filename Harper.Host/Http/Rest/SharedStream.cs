@@ -26,6 +26,9 @@ internal sealed class SharedStream(HttpContext context, LogInWatch watch, Func<E
     public static bool IsAsked(HttpRequest request, ReadOnlySpan<char> path) =>
         path.SequenceEqual(Path) && request.Method == "POST" && request.ContentType?.Split(';')[0] == ContentType;
 
+    /// <summary>Whether a subscription is one of such a stream. No other carrier has a form for <see cref="ResourceEvent.EndsFirstRecords"/>.</summary>
+    public static bool Carries(ResourceRequest request) => request.Header("Content-Type")?.Split(';')[0] == ContentType;
+
     /// <summary>Ends with the last subscription.</summary>
     public async Task SendAsync(IEnumerable<IAsyncEnumerable<ResourceEvent>> subscriptions)
     {
@@ -121,6 +124,7 @@ internal sealed class SharedStream(HttpContext context, LogInWatch watch, Func<E
         void WriteMembers(Utf8JsonWriter json)
         {
             json.WriteNumber("query", number);
+            if (happened.EndsFirstRecords is { } ends) json.WriteBoolean("whole", ends);
             // What code sends stands apart, so that it cannot pass for a place, an error or the event of another query.
             if (happened is { Id: null, Write: null }) json.WriteNull("own");
             else if (happened.IsWhole) json.WritePropertyName("own");

@@ -59,9 +59,17 @@ internal sealed class EventCalls(ScriptServices services, ScriptValues values, A
         var to = channel.Writer;
         try
         {
+            var isWhole = false;
             await foreach (var happened in events.ConfigureAwait(false))
-                if (happened is { Write: { } write, For: { } subscriber })
-                    await subscriber.UntilEndedAsync(HandOverAsync($"{{{values.ToScript(write)}}}", subscriber, to)).ConfigureAwait(false);
+            {
+                // Among the first records only the last has a place.
+                var mark = !isWhole && happened.Id is not null ? ScriptResource.Mark : "";
+                isWhole = happened.Id is not null || (isWhole && !happened.VoidsPlace);
+                var text = happened.Write is { } write ? $"{mark}{{{values.ToScript(write)}}}" : mark;
+                if (text.Length > 0 && happened.For is { } subscriber)
+                    await subscriber.UntilEndedAsync(HandOverAsync(text, subscriber, to)).ConfigureAwait(false);
+            }
+
             to.Complete();
         }
         catch (Exception failure)

@@ -9,6 +9,7 @@ export declare class Requests {
     #private;
     private readonly nodes;
     readonly timeoutMs: number;
-    constructor(nodes: Nodes, timeoutMs: number);
+    private readonly onSessionLost;
+    constructor(nodes: Nodes, timeoutMs: number, onSessionLost?: () => void);
     send(method: string, path: string, value?: unknown, headers?: Record<string, string>): Promise<Answer>;
 }

@@ -6,16 +6,20 @@ export interface LiveOptions {
     /** The records have not been followed for two seconds (true), or are followed again (false). */
     onStale?(isStale: boolean): void;
 }
-/** What the stream says of one query. `event` is its place, and `own` what the code of an application has sent. */
+/**
+ * What the stream says of one query. `event` is its place, and `own` what the code of an application has sent. `whole` is false before the first records of
+ * code that passes a table's subscription on, and true after them.
+ */
 export interface LiveEvent extends Entry {
     query: number;
     type?: string;
     event?: string;
     own?: LiveEvent | null;
+    whole?: boolean;
     status: number;
     reason: string;
 }
-/** The records of one live query. Its listener sees a new beginning only when that is whole. */
+/** The records of one live query. Its listener sees a new beginning only when that is whole, or is told that nobody knows. */
 export declare class LiveResult {
     #private;
     readonly path: string;
@@ -25,7 +29,7 @@ export declare class LiveResult {
     private readonly options;
     /** Where the query goes on, at any node. Undefined: it begins anew. */
     place?: string;
-    constructor(path: string, terms: string[], limit: number | undefined, listener: (records: any[]) => void, options: LiveOptions);
+    constructor(path: string, terms: string[], limit: number | undefined, listener: (records: any[], mayBePartial: boolean) => void, options: LiveOptions);
     apply(happened: LiveEvent): void;
     /** Tells the listener what the events since the last call have done. */
     tell(): void;

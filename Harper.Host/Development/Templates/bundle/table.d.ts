@@ -25,8 +25,11 @@ export declare class Table<T extends TableType> {
     } | undefined>;
     find<S extends Selectable<T> = '*'>(query?: Query<T, S>): Promise<Selected<T, S>[]>;
     count(where?: Where<T>): Promise<number>;
-    /** Calls the listener with the whole result, and again after each change of it. Returns the function that ends this. */
-    live<S extends Selectable<T> = '*'>(query: Query<T, S>, listener: (records: Selected<T, S>[]) => void, options?: LiveOptions): () => void;
+    /**
+     * Calls the listener with the whole result, and again after each change of it. `mayBePartial` is true for a class that sends events of its own, since
+     * nothing tells where its first records end. Returns the function that ends this.
+     */
+    live<S extends Selectable<T> = '*'>(query: Query<T, S>, listener: (records: Selected<T, S>[], mayBePartial: boolean) => void, options?: LiveOptions): () => void;
     /** Creates a record, and returns its key. Fails with 409 if the key is taken. */
     insert(record: Insert<T>): Promise<Key<T>>;
     /** Creates or replaces a record. */

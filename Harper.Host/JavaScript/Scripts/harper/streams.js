@@ -8,6 +8,10 @@ const { setTimeout, clearTimeout } = require('web/timers');
 const PIECE_CHARS = 64 * 1024;
 /** On the context of a connection: the queues that end with it. */
 const CONNECTION = Symbol('connection');
+/** Stands for the end of the first records, between the host and this code. */
+const MARK = '.';
+/** As a method of a table's subscription it asks for marks, and as an event it is one. */
+const MARKED = Symbol('marked');
 const streams = new Map();
 
 async function elements(iterator) {
@@ -40,7 +44,9 @@ function openConnection(id, context, hasMessages) {
 
 function eventsOf(id, events) {
 	if (!events?.[Symbol.asyncIterator]) throw new HarperError(404, 'There are no events here: connect and subscribe must return an async iterable');
-	streams.get(id).iterator = events[Symbol.asyncIterator]();
+	// A mark must not reach code that reads the same queue.
+	const askForMarks = events.hasReader ? undefined : events[MARKED];
+	Object.assign(streams.get(id), { askForMarks, iterator: events[Symbol.asyncIterator]() });
 	return { status: 200, form: 0 };
 }
 
@@ -56,6 +62,9 @@ async function serve(id, number, action) {
 	}
 }
 
+/** Replies with a mark if the events will have one after their first records. */
+const mark = (id, number) => serve(id, number, (stream) => stream.askForMarks?.());
+
 const pull = (id, number) => serve(id, number, async (stream) => {
 	clearTimeout(stream.unread);
 	if (!stream.context[CONNECTION]) return (await elements(stream.iterator)).text || undefined;
@@ -63,7 +72,7 @@ const pull = (id, number) => serve(id, number, async (stream) => {
 		stream.stopWaiting = () => resolve({ done: true });
 		Promise.resolve(stream.iterator.next()).then(resolve, reject);
 	});
-	return done ? undefined : encodeAnswer(value);
+	return done ? undefined : value === MARKED ? MARK : encodeAnswer(value);
 });
 
 /** @param bytes a text if the host has read the message in the socket's content type */
@@ -95,4 +104,4 @@ function close(number) {
 	}, stream.asker ?? null);
 }
 
-module.exports = { CONNECTION, firstElements, openConnection, eventsOf, pull, message, close };
+module.exports = { CONNECTION, MARK, MARKED, firstElements, openConnection, eventsOf, mark, pull, message, close };

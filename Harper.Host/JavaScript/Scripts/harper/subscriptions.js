@@ -4,7 +4,7 @@ const { EventQueue } = require('harper/event-queue');
 const { eventSieve, filterOf, refuseFilters } = require('harper/filters');
 const { logger } = require('harper/logger');
 const { queryOf } = require('harper/store');
-const { CONNECTION } = require('harper/streams');
+const { CONNECTION, MARK, MARKED } = require('harper/streams');
 const { currentContext, inContext } = require('harper/turns');
 const { decode, encode } = require('harper/values');
 
@@ -21,11 +21,22 @@ function subscribe(store, target, context, { reader, attributes } = {}) {
 	const number = host.subscribe(store.database, store.name, reader, path, encode(queryOf(target)), target.omitCurrent === true, previous);
 	const queue = new EventQueue().on('close', () => host.unsubscribe(number));
 	currentContext()?.[CONNECTION]?.push(queue);
+	let [hasMarks, isWhole] = [false, false];
+	const askForMarks = () => {
+		hasMarks = true;
+		if (isWhole) queue.send(MARKED);
+		return MARK;
+	};
+	// Without the present records the events never add up to the whole result.
+	if (target.omitCurrent !== true && previous === 0) Object.defineProperty(queue, MARKED, { value: askForMarks });
 	inContext(undefined, async () => {
 		try {
 			for (let event; !queue.closed && (event = await host.nextEvent(number)); await queue.drained()) {
-				const heard = sift(decode(event));
+				const isLast = event.startsWith(MARK);
+				const heard = event === MARK ? undefined : sift(decode(isLast ? event.slice(MARK.length) : event));
+				isWhole = isLast || (isWhole && heard?.type !== 'reset');
 				if (heard) queue.send(heard);
+				if (isLast && hasMarks) queue.send(MARKED);
 			}
 			queue.end();
 		} catch (error) {
