@@ -19,6 +19,9 @@ public sealed partial class RuledRoadShapeSpecs
         "TableDescription", "LoggedChanges", "SpreadRelations", "SubscribedQuery", "ChangeFeed", "LogSource", "ChangeSorter", "EarlierEvents", "MessageFeed",
         "ResultWatch", "LogTopicFeed", "Publication", "RetainedNow", "RetainedWalk", "RecordCalls", "ScriptServices",
 
+        // It hands a version only to the writer, for whom a hidden row meets no date.
+        "DatedWrite",
+
         // They show only the types of columns.
         "SqlHost", "PgTable",
 
