@@ -59,6 +59,7 @@ internal sealed class MqttComposition(HarperConfig config)
             node.Monitoring.Mqtt = broker.Meter;
             return broker;
         });
+        node.Cluster.AddAlarms(() => _broker.IsValueCreated ? _broker.Value.Alarms() : []);
         _endpoint.SetResult(new MqttEndpoint(_broker, authentication, isOpen ? Anonymous : null, certificates, front));
         if (services.Databases.Find(MqttTables.Name) is not null) _broker.Value.Recover();
 

@@ -118,6 +118,20 @@ public sealed class LocalMessageSpecs : IDisposable
         Assert.Empty(copied.Heard());
     }
 
+    [Fact]
+    public void A_copy_may_have_passed_over_messages_of_a_table_that_this_node_has_made_later()
+    {
+        _database.Write(_database.Publish("rex", "1"));
+        var source = _database.Engine.Positions;
+        Assert.Equal(0, LogReach.LostTo(source, _database.Table));
+
+        using var copied = new TestDatabase(self: new("other"));
+        var cursor = new CopyCursor(_database.Name, source.Incarnation, source.Through, 0, null, default, 0, 0, false);
+        copied.Commit<CommitResult.Applied>(new CommitRequest.CopyComplete(cursor, 0));
+        Assert.Equal(source.Head, LogReach.LostTo(copied.Engine.Positions, copied.Table with { Born = source.Head + 1 }));
+        Assert.Equal(0, LogReach.LostTo(copied.Engine.Positions, copied.Table with { Began = source.Head + 1 }));
+    }
+
     private static string Properties(TestDatabase database)
     {
         using var view = database.Engine.OpenView(database.Now);

@@ -12,6 +12,7 @@ public sealed class MessageNode : IAsyncLifetime
     private const string Schema = """
         type Chat @table @export { id: ID @primaryKey, text: String, level: Int, secret: String, changed: Float @updatedTime }
         type Topic @table @export(name: "") { id: ID @primaryKey }
+        type Brief @table(database: "brief") @export { id: ID @primaryKey }
         """;
 
     private const string Code = """
@@ -54,6 +55,18 @@ public sealed class MessageNode : IAsyncLifetime
     public HarperClient ClientOf(string user) => new($"http://{Rest.Server.Address}:9925", user, SecuredNode.Password);
 
     public Task<JsonElement> CallAsync(object operation) => Rest.Server.CallAsync(operation);
+
+    /// <summary>Publishes to the table Brief, and trims the log of its database beyond that message.</summary>
+    public async Task PublishAndTrimAsync(string id)
+    {
+        var place = (await CallAsync(new { operation = "read_messages", database = "brief", table = "Brief" })).GetProperty("place").GetString();
+        await Rest.DoAsync("POST", $"/Brief/{id}?publish()", "0");
+        var timestamp = DateTimeOffset.UtcNow.AddSeconds(1).ToUnixTimeMilliseconds();
+        var job = (await CallAsync(new { operation = "delete_audit_logs_before", database = "brief", table = "Brief", timestamp })).GetProperty("job_id");
+        await Wait.UntilAsync(
+            async () => $"{await CallAsync(new { operation = "get_job", id = job })}".Contains("COMPLETE", StringComparison.Ordinal), "the log is trimmed");
+        Assert.Equal(410, (await Rest.Server.RunAsync(new { operation = "read_messages", database = "brief", table = "Brief", after = place })).Status);
+    }
 
     public Task<JsonElement> PublishAsync(string? id, params object[] values) =>
         CallAsync(new { operation = "publish", table = "Chat", messages = values.Select(value => new { id, value }) });

@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
@@ -65,6 +66,45 @@ public sealed class MessageRoadSpecs(MessageNode node) : IClassFixture<MessageNo
         Assert.Equal("room/2", (string)(await again.NextAsync())["id"]!);
         await node.PublishAsync("room/3", new { text = "loud", level = 2 });
         Assert.Equal("room/3", (string)(await again.NextAsync())["id"]!);
+    }
+
+    [Fact]
+    public async Task A_reader_with_a_limit_should_begin_anew_if_the_log_has_lost_its_messages_although_its_records_are_the_same()
+    {
+        const string Path = "/Brief/limit/?limit(1)";
+        await node.Rest.DoAsync("PUT", "/Brief/limit/kept", "{}");
+        string? place;
+        await using (var first = await EventReader.OpenAsync(node.Rest, Path, null))
+        {
+            await first.NextAsync();
+            place = first.Place;
+        }
+
+        await node.PublishAndTrimAsync("limit/lost");
+        await using var again = await EventReader.OpenAsync(node.Rest, Path, place);
+        Assert.Contains("does not reach back", (string?)(await again.NextAsync())["reason"], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_reader_of_the_last_messages_should_be_warned_only_if_a_trim_may_have_taken_some()
+    {
+        var read = new { operation = "read_messages", database = "brief", table = "Brief", id = "last", previous_count = 2 };
+        await node.PublishAndTrimAsync("last");
+        await node.Rest.DoAsync("POST", "/Brief/last?publish()", "1");
+        await node.CallAsync(new { operation = "create_table", database = "brief", table = "young", primary_key = "id" });
+
+        Assert.Contains("Only 1 of 2", $"{await node.CallAsync(read)}", StringComparison.Ordinal);
+        Assert.False((await node.CallAsync(read with { previous_count = 1 })).TryGetProperty("warning", out _));
+        Assert.False((await node.CallAsync(read with { table = "young" })).TryGetProperty("warning", out _));
+
+        using var request = new HttpRequestMessage(HttpMethod.Post, "") { Content = JsonContent.Create(read) };
+        request.Headers.Authorization = TestNode.Basic("admin", SecuredNode.Password);
+        request.Headers.Accept.ParseAdd("text/event-stream");
+        using var answer = await node.Rest.Server.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Cancellation);
+        using var lines = new StreamReader(await answer.Content.ReadAsStreamAsync(Cancellation));
+        var line = "";
+        while (!line.StartsWith("data: ", StringComparison.Ordinal)) line = (await lines.ReadLineAsync(Cancellation))!;
+        Assert.Contains("Only 1 of 2", line, StringComparison.Ordinal);
     }
 
     [Fact]

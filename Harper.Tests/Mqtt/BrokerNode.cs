@@ -59,6 +59,9 @@ public sealed class BrokerNode : IAsyncLifetime
         await Node.CallAsync(new { operation = "add_user", username = name, password = SecuredNode.Password, role = name, active = true });
     }
 
+    internal async Task<string> AlarmsAsync() =>
+        (await Node.CallAsync(new { operation = "cluster_status" })).TryGetProperty("alarms", out var all) ? string.Join('\n', all.EnumerateArray()) : "";
+
     /// <summary>A certificate for a user, from an authority by which the node believes clients.</summary>
     internal async Task<IssuedCertificate> CertifyAsync(string user)
     {

@@ -89,6 +89,41 @@ public sealed class DeliverySpecs(BrokerNode broker) : IClassFixture<BrokerNode>
     }
 
     [Fact]
+    public async Task A_publish_that_is_acknowledged_and_dropped_should_be_counted_and_raise_an_alarm_for_an_hour()
+    {
+        broker.Clock.Move(TimeSpan.FromHours(1));
+        using var client = await ConnectAsync(broker.Address, Hello("careless", expiry: 100), MqttProtocolVersion.V311);
+        await client.PublishAsync("plant/line/6", """{"speed":"slow"}""");
+        await client.PublishAsync("plant/line/7", """{"speed":"fast"}""");
+        Assert.Matches("'careless' has lost 2 .*'plant/line/7'.*speed", await broker.AlarmsAsync());
+        Assert.Matches("""harper_mqtt_dropped_total\{reason="PayloadInvalid"\} [1-9]""", await GetAsync("metrics"));
+
+        broker.Clock.Move(TimeSpan.FromHours(1));
+        Assert.Empty(await broker.AlarmsAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_key_without_a_topic_should_raise_an_alarm_if_a_subscriber_misses_it(bool isRetained)
+    {
+        broker.Clock.Move(TimeSpan.FromHours(1));
+        var (missed, end) = ($"phone-{isRetained}/+4930", $"phone-{isRetained}/end");
+        using var client = await ConnectAsync(broker.Address);
+        await client.SubscribeAsync($"Sensor/{end}");
+        if (isRetained) await broker.Node.CallAsync(new { operation = "insert", table = "Sensor", records = new[] { new { id = missed } } });
+        await client.PublishAsync($"Sensor/{end}", "1");
+        await client.HearAsync();
+        Assert.Empty(await broker.AlarmsAsync());
+
+        await client.SubscribeAsync($"Sensor/phone-{isRetained}/+");
+        if (!isRetained) await broker.Node.CallAsync(new { operation = "publish", table = "Sensor", messages = new[] { new { id = missed, value = 1 } } });
+        await client.PublishAsync($"Sensor/{end}", "2");
+        await client.HearAsync();
+        Assert.Contains("'data.Sensor' whose keys have no topic", await broker.AlarmsAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_jobs_of_a_worker_should_go_to_another_when_its_session_ends_and_not_when_it_returns()
     {
         using var writer = await ConnectAsync(broker.Address);

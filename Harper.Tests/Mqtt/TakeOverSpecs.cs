@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
@@ -226,6 +227,59 @@ public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<
         await ResumeAsync();
         await UntilRetainedAsync("Spread/pump", "online");
         await moved.LeaveAsync();
+    }
+
+    [Fact]
+    public async Task A_subscriber_that_moves_should_not_end_with_a_write_that_has_lost_against_one_that_it_had()
+    {
+        await HearAtFirstNodeAsync("crossed");
+        await ResumeAsync();
+        await UntilRetainedAsync("crossed/both", "newer");
+        using var moved = await ConnectAsync(pair.B.Address, Hello("crossed", expiry: 100));
+        Assert.Equal(["crossed/both newer"], await moved.HearAsync(1));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_subscriber_that_moves_to_a_node_which_lags_should_get_again_only_the_records_that_it_was_shown_outdated(bool subscribesAgain)
+    {
+        var name = $"lagging-{subscribesAgain}";
+        var session = await HearAtFirstNodeAsync(name);
+
+        // Each database has a stream of its own, so a session can come before the changes that it has had.
+        await pair.B.CallAsync(new { operation = "upsert", database = "hdb_mqtt", table = "session", records = session });
+        using var moved = await ConnectAsync(pair.B.Address, Hello(name, expiry: 100));
+        Assert.Equal([$"{name}/both older"], await moved.HearAsync(1));
+        if (subscribesAgain)
+        {
+            await moved.SubscribeAsync($"{name}/+");
+            await moved.HearAsync(1);
+        }
+
+        await ResumeAsync();
+        await moved.PublishAsync($"{name}/end", "");
+        string[] expected = [.. subscribesAgain ? [$"{name}/one only"] : (string[])[], $"{name}/both newer", $"{name}/end "];
+        foreach (var next in expected) Assert.Equal([next], await moved.HearAsync(1));
+    }
+
+    /// <summary>Pauses the link and writes a record on both nodes. A session hears the newer write, another record and a message, and leaves.</summary>
+    /// <returns>The rows of the session.</returns>
+    private async Task<JsonElement> HearAtFirstNodeAsync(string name)
+    {
+        await PauseAsync();
+        using var other = await ConnectAsync(pair.B.Address);
+        await other.PublishAsync($"{name}/both", "older", retain: true);
+        using var client = await ConnectAsync(pair.A.Address, Hello(name, expiry: 100));
+        await client.SubscribeAsync($"{name}/+");
+        await client.PublishAsync($"{name}/one", "only", retain: true);
+        await client.PublishAsync($"{name}/both", "newer", retain: true);
+        await client.PublishAsync($"{name}/both", "message");
+        await client.HearAsync(3);
+        await client.LeaveAsync();
+        var left = new { operation = "sql", sql = $"SELECT id, state FROM hdb_mqtt.session WHERE state LIKE '%{name}%leftAt%'" };
+        await Wait.UntilAsync(async () => (await pair.A.CallAsync(left)).GetArrayLength() > 0, "the session is stored");
+        return await pair.A.CallAsync(left);
     }
 
     private static Task<MqttProbe> DeviceAsync(TestNode node, string name, bool retain = true)

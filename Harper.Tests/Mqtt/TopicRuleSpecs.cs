@@ -75,5 +75,16 @@ public sealed class TopicRuleSpecs
         Assert.Empty(ShareMember.Unsettled([left.MergedWith(left with { Backlog = left.Backlog!.Settled() })]));
     }
 
+    [Fact]
+    public void Alarms_should_name_a_few_clients_in_plain_words_and_count_the_losses_of_all()
+    {
+        var losses = Enumerable.Range(0, 100).Aggregate(new MqttLosses(), (all, i) => all.Dropped(new($"c{i % 50}", $"a\n{new string('b', 4000)}", "no", i)));
+        var alarms = losses.Alarms(100).ToList();
+        Assert.Equal(6, alarms.Count);
+        Assert.All(alarms[..5], alarm => Assert.Matches(@"^MQTT client 'c\d' has lost 2 [^\n]{1,400}$", alarm));
+        Assert.Contains("lost 90 ", alarms[5], StringComparison.Ordinal);
+        Assert.Contains("'c7' has lost 1 ", Assert.Single(losses.Dropped(new("c7", "a", "no", 4e6)).Alarms(4e6)), StringComparison.Ordinal);
+    }
+
     private static Gen<string> OneOf(params string[] texts) => Gen.Int[0, texts.Length - 1].Select(index => texts[index]);
 }

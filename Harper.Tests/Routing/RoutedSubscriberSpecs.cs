@@ -5,6 +5,7 @@ using Harper.Actors.Data;
 using Harper.Actors.Operations;
 using Harper.Actors.Resources;
 using Harper.Actors.Routing.Following;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Permissions;
@@ -170,6 +171,37 @@ public sealed class RoutedSubscriberSpecs
             node.CallAsync(new { operation = "read_messages", table = "dog", after, limit = 1 });
     }
 
+    [Fact]
+    public async Task A_subscriber_with_a_limit_should_get_its_messages_from_any_log_and_be_told_when_none_has_them()
+    {
+        await using var cluster = await StreamingAsync(new { copies = 1 }, nodes: 2);
+        string? place;
+        await using (var first = await Reader.BeginAsync(cluster[0], limit: 1)) place = first.Place;
+        var start = (await cluster[0].CallAsync(new { operation = "read_messages", table = "dog" })).GetProperty("place").GetString();
+        await cluster[1].CallAsync(new { operation = "publish", table = "dog", messages = new[] { new { id = 1, value = new { name = "away" } } } });
+        var read = new { operation = "read_messages", table = "dog", after = start };
+        await Wait.UntilAsync(async () => (await cluster[0].CallAsync(read)).GetProperty("messages").GetArrayLength() == 1, "both logs have the message");
+
+        await TrimAsync(cluster[0]);
+        await using (var served = await Reader.BeginAsync(cluster[0], place, limit: 1))
+        {
+            await served.UntilAsync(1);
+            Assert.Equal(["message away"], served.Of(1));
+        }
+
+        await TrimAsync(cluster[1]);
+        await using var reset = await Reader.BeginAsync(cluster[0], place, limit: 1);
+        await reset.UntilAsync(() => !reset.Resets.IsEmpty);
+        await using var warned = await Reader.BeginAsync(cluster[0], previous: 1);
+        Assert.Contains("Only 0 of 1", warned.Warning, StringComparison.Ordinal);
+
+        static async Task TrimAsync(ClusterNode node)
+        {
+            var database = node.Databases.Find(DatabaseName.Data)!;
+            await database.CommitAsync(new CommitRequest.TrimLog(database.Engine.Positions.Head));
+        }
+    }
+
     /// <summary>While first copies run, a holder may get its row late, and a subscriber then begins anew. These specs count events, so they wait.</summary>
     private static async Task<RoutedCluster> StreamingAsync(object? residency, int nodes = 3)
     {
@@ -205,10 +237,10 @@ public sealed class RoutedSubscriberSpecs
         public ConcurrentQueue<string> Resets { get; } = new();
 
         /// <summary>Returns when the reader has a place, or its first earlier event.</summary>
-        public static async Task<Reader> BeginAsync(ClusterNode node, string? after = null, int previous = 0)
+        public static async Task<Reader> BeginAsync(ClusterNode node, string? after = null, int previous = 0, int? limit = null)
         {
             var reader = new Reader();
-            reader._reading = reader.ReadAsync(node, after, previous);
+            reader._reading = reader.ReadAsync(node, after, previous, new RecordQuery { Limit = limit });
             await reader.UntilAsync(() => reader.Place is not null);
             return reader;
         }
@@ -234,10 +266,10 @@ public sealed class RoutedSubscriberSpecs
             if (_reading.IsCompleted) await _reading;
         }
 
-        private async Task ReadAsync(ClusterNode node, string? after, int previous)
+        private async Task ReadAsync(ClusterNode node, string? after, int previous, RecordQuery asked)
         {
             using var session = node.Data.Open(new Caller(null, SuperUser: true));
-            var query = new SubscribedQuery(session, session.Table(DatabaseName.Data, new TableName("dog"), Grants.Read), RecordQuery.Everything);
+            var query = new SubscribedQuery(session, session.Table(DatabaseName.Data, new TableName("dog"), Grants.Read), asked);
             query.Warn = text => Warning = text;
             await foreach (var happened in new TableEvents(query, after) { PreviousCount = previous }.ReadAsync(_closing.Token))
             {

@@ -14,6 +14,7 @@ using Harper.Actors.Peers;
 using Harper.Actors.Resources;
 using Harper.Actors.Routing;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Mqtt;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
@@ -234,14 +235,28 @@ internal sealed partial class MqttBroker : IAsyncDisposable
         if (_told.Count(IPAddress.Any) is { } unsaid) LogRefused(_parts.Log, client, fault.Message, RefusalLog.More(unsaid));
     }
 
-    /// <summary>Counts a refused publish that is acknowledged all the same. Its client learns nothing, so it has a line of its own in the log.</summary>
+    /// <summary>Counts a refused publish that is acknowledged all the same. Its client learns nothing, so it has an alarm and a line in the log.</summary>
     public void Dropped(string client, string topic, MqttFault fault)
     {
-        Meter.Refused(fault.Reason);
-
-        // The rest of a topic is a key, which a strict table keeps out of the files of other nodes.
-        if (_told.Count(IPAddress.None) is { } unsaid) LogDropped(_parts.Log, client, topic.Split('/', 2)[0], fault.Message, RefusalLog.More(unsaid));
+        // The rest of a topic is a key and a refusal may quote a value, both of which a strict table keeps out of the files of other nodes.
+        var owner = Space.OwnerOf(topic);
+        var isStrict = owner is not null && Refuses(owner, TableFeature.StoredKeys) is not null;
+        var (path, reason) = isStrict ? (owner!.Path, $"{fault.Reason}") : (topic.Split('/', 2)[0], fault.Message);
+        Meter.Dropped(fault.Reason, new(client, topic.Length > 0 && (owner is null || isStrict) ? $"{path}/..." : topic, reason, Clock.NowMs));
+        if (_told.Count(IPAddress.None) is { } unsaid) LogDropped(_parts.Log, client, path, reason, RefusalLog.More(unsaid));
     }
+
+    /// <summary>The topic of a key for a subscriber; null: it wants another, or would want this key, which has no topic and so raises an alarm.</summary>
+    public string? WantedTopic(TopicSpace space, TopicTable table, RecordKey key, Func<string, bool> wants)
+    {
+        var text = TopicSpace.Spell(table, key);
+        if (!wants(text)) return null;
+        if (space.IsTopicOf(table, text)) return text;
+        Meter.Skipped(table, Clock.NowMs);
+        return null;
+    }
+
+    public IEnumerable<string> Alarms() => Meter.Losses.Alarms(Clock.NowMs);
 
     /// <summary>Ends when the work does, and never fails.</summary>
     public async Task LoggedAsync(Task work)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Metrics;
 using Harper.Core.Mqtt;
@@ -9,7 +10,8 @@ namespace Harper.Actors.Mqtt;
 internal sealed class MqttMeter
 {
     private readonly ConcurrentDictionary<(DatabaseName Database, TableName Table), TopicCounts> _tables = new();
-    private readonly ConcurrentDictionary<MqttReason, long> _refusals = new();
+    private readonly ConcurrentDictionary<MqttReason, long> _refusals = new(), _dropped = new();
+    private MqttLosses _losses = new();
     private long _clients, _subscriptions, _levels;
 
     public long Clients => Volatile.Read(ref _clients);
@@ -18,6 +20,8 @@ internal sealed class MqttMeter
 
     /// <inheritdoc cref="MqttLimits.Levels"/>
     public long Levels => Volatile.Read(ref _levels);
+
+    public MqttLosses Losses => Volatile.Read(ref _losses);
 
     public void AddClients(int count) => Interlocked.Add(ref _clients, count);
 
@@ -30,6 +34,16 @@ internal sealed class MqttMeter
 
     public void Refused(MqttReason reason) => _refusals.AddOrUpdate(reason, 1, static (_, count) => count + 1);
 
+    public void Dropped(MqttReason reason, DroppedPublish publish)
+    {
+        Refused(reason);
+        _dropped.AddOrUpdate(reason, 1, static (_, count) => count + 1);
+        ImmutableInterlocked.Update(ref _losses, static (losses, next) => losses.Dropped(next), publish);
+    }
+
+    public void Skipped(TopicTable table, double now) =>
+        ImmutableInterlocked.Update(ref _losses, static (losses, next) => losses.Skipped(next.table, next.now), (table, now));
+
     public TopicCounts Of(TopicTable table) => _tables.GetOrAdd((table.Database, table.Name), static _ => new());
 
     public void AddTo(MetricReading reading)
@@ -37,6 +51,7 @@ internal sealed class MqttMeter
         reading.Add(MetricCatalogue.MqttClients, Clients);
         reading.Add(MetricCatalogue.MqttSubscriptions, Subscriptions);
         foreach (var (reason, count) in _refusals) reading.Add(MetricCatalogue.MqttRefusals, count, reason.ToString());
+        foreach (var (reason, count) in _dropped) reading.Add(MetricCatalogue.MqttDropped, count, reason.ToString());
         foreach (var ((database, table), counts) in _tables)
         {
             reading.Add(MetricCatalogue.MqttPublished, counts.Published, database.Value, table.Value);

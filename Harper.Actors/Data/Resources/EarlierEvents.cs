@@ -24,21 +24,24 @@ internal static class EarlierEvents
         var (engine, began) = (query.Table.Database.Engine, query.Definition.Began);
         var rule = query.RuleUnder(query.Definition);
         var place = LogPlace.AtEnd(engine.Positions);
-        var (before, wanted, oldest) = (Math.BitIncrement(place.Position), count, place);
+        var (before, wanted, oldest, times) = (Math.BitIncrement(place.Position), count, place, new List<double>());
         for (var bytes = 0L; count > 0 && before > 0 && bytes < MaxBytes; cancellation.ThrowIfCancellationRequested())
         {
             var stretch = SharedOrder.Of(engine.ReadLogBackwards(before, StretchBytes), engine.Catalog);
             foreach (var entry in stretch.Transactions)
             {
-                if (entry.Position < began) return place;
+                if (entry.Position < began) return Checked(place, isCut: false);
                 var (index, lacked) = (entry.Changes.Length, count);
                 while (count > 0 && --index >= 0)
                     if (Counts(entry.Changes[index])) count--;
                 var earlier = Before(place, entry);
 
                 // A copy has brought what came before, so the log cannot show it.
-                if (!earlier.IsWithin(engine.Positions)) return place;
-                if (count == 0) return index > 0 ? earlier.After(entry, index - 1) : earlier;
+                if (!earlier.IsWithin(engine.Positions)) return Checked(place, isCut: count < lacked);
+
+                // The version of an entry that came in no order does not say when it was published.
+                times.AddRange(Enumerable.Repeat(double.IsNaN(entry.Previous) ? entry.Position : entry.Stamp.Version, lacked - count));
+                if (count == 0) return Checked(index > 0 ? earlier.After(entry, index - 1) : earlier, isCut: false);
                 if (count < lacked) oldest = earlier;
                 (place, bytes) = (earlier, bytes + entry.Bytes);
             }
@@ -47,18 +50,23 @@ internal static class EarlierEvents
             await Task.Yield();
         }
 
-        if (count <= 0 || before <= 0) return place;
-        Warn(query, wanted - count, wanted);
-        return oldest;
+        return count <= 0 || before <= 0 ? Checked(place, isCut: false) : Checked(oldest, isCut: true);
+
+        LogPlace Checked(LogPlace start, bool isCut)
+        {
+            var lostTo = LogReach.LostTo(engine.Positions, query.Definition);
+            if ((isCut || lostTo > 0) && times.Count(time => time > lostTo) is var sure && sure < wanted) Warn(query, sure, wanted);
+            return start;
+        }
 
         bool Counts(LoggedChange logged) =>
             query.Concerns(logged.Change) && (logged.IsPublished || (withChanges && logged.IsApplied))
             && rule?.Passes(RowRights.RecordOf(Message.Of(logged.Change.Value), logged.Change.Key, query.Definition)) != false;
     }
 
-    public static void Warn(SubscribedQuery query, int found, int wanted) => query.Warn?.Invoke(
-        $"Only {found} of {wanted} earlier events of '{query.Definition.Name}' are within the last {MaxBytes >> 20} MiB of the log, "
-        + "and older ones were not sought: go on after a place, or keep them as records");
+    public static void Warn(SubscribedQuery query, int sure, int wanted) => query.Warn?.Invoke(
+        $"Only {sure} of {wanted} earlier events of '{query.Definition.Name}' are surely the last. Others may be missing, because the log was trimmed, "
+        + $"began with a copy, or was searched only in its last {MaxBytes >> 20} MiB: go on after a place, or keep them as records");
 
     private static LogPlace Before(LogPlace place, LoggedTransaction entry)
     {

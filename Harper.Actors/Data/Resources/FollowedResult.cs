@@ -35,6 +35,7 @@ internal sealed class FollowedResult : IDisposable
     private readonly ChangeSource _source;
     private TableDefinition _definition;
     private long _toldAt = Environment.TickCount64, _toldGaps;
+    private bool _isResumed;
 
     public FollowedResult(SubscribedQuery query, Subscriber subscriber)
     {
@@ -95,7 +96,7 @@ internal sealed class FollowedResult : IDisposable
     /// <summary>The messages between a place and the beginning of the feed, which a reader would miss whose records are read anew.</summary>
     public async IAsyncEnumerable<ResourceEvent> MessagesSinceAsync(LogPlace? heard)
     {
-        if (heard is null || !_query.TakesMessages || !heard.IsWithin(_query.Table.Database.Engine.Positions)) yield break;
+        if (heard is null || !_query.TakesMessages) yield break;
         await foreach (var write in _source.MessagesSinceAsync(heard).ConfigureAwait(false)) yield return new(null, write);
     }
 
@@ -103,7 +104,7 @@ internal sealed class FollowedResult : IDisposable
     /// <returns>True: it goes on from now instead of from the place, because its records were compared.</returns>
     public async Task<bool> ResumeAsync(EventId place)
     {
-        var marks = place.Marks;
+        (var marks, _isResumed) = (place.Marks, true);
         var isCompared = _watch is not null && marks is not null;
         WhyAnew = marks is not null && marks.Basis != _basis && marks.Basis != _basis - _source.Rank
             ? "The rights, the schema or the table are not those of the last event that was seen"
@@ -114,7 +115,9 @@ internal sealed class FollowedResult : IDisposable
         await _subscriber.RoomAsync().ConfigureAwait(false);
         using var reading = await StartAsync(isCompared ? null : place).ConfigureAwait(false);
         var expires = ExpiryRule.Of(_definition) is { LifeMs: not null } or { Field: not null };
-        if (!isCompared && !_source.StillReaches(place)) WhyAnew = ChangeSource.LogIsShort;
+
+        // Records can be compared without the log, but messages are nowhere else.
+        if ((!isCompared || _query.TakesMessages) && !_source.StillReaches(place)) WhyAnew = ChangeSource.LogIsShort;
         else if (marks is { Due: > 0 } && marks.Due <= reading.View.Now) WhyAnew = "Records have expired since the last event that was seen";
         else if (_rule is not null && _watch is null) await FindHeldAsync(reading, marks).ConfigureAwait(false);
         else if (_watch is not null || (marks is null ? expires : marks.Due > 0))
@@ -204,7 +207,7 @@ internal sealed class FollowedResult : IDisposable
     private string? WhyChangesFail()
     {
         var (before, now) = (_definition, _definition = _query.Definition);
-        if (!Feed.IsWhole()) return ChangeSource.LogIsShort;
+        if (!Feed.IsWhole() || (_isResumed && _source.LacksMessages)) return ChangeSource.LogIsShort;
         if (!ReferenceEquals(before, now) && (!ShowsAlike(before, now) || RowRights.HashOf(_query.RuleUnder(now)) != RowRights.HashOf(_rule)))
             return "The schema of the table has changed";
         var why = _source.WhyEnded(now, out var placeHolds);

@@ -71,7 +71,8 @@ internal sealed class MessageFeed
     }
 
     /// <summary>The messages as they come. The first event only names the place, and so does one every 15 s of silence.</summary>
-    public async IAsyncEnumerable<ResourceEvent> FollowAsync(Subscriber subscriber)
+    /// <param name="warning">Comes with the first message, since readers take every event for a message.</param>
+    public async IAsyncEnumerable<ResourceEvent> FollowAsync(Subscriber subscriber, string? warning)
     {
         var wait = new LogWait(_query.Table.Database, subscriber.Ended);
         for (var markAt = 0L; ;)
@@ -85,7 +86,11 @@ internal sealed class MessageFeed
             wait.Listen();
             await subscriber.RoomAsync().ConfigureAwait(false);
             await foreach (var write in ReadAsync(double.PositiveInfinity, subscriber, subscriber.Ended).ConfigureAwait(false))
-                yield return new ResourceEvent(Place.ToString(), write);
+            {
+                yield return new ResourceEvent(Place.ToString(), warning is { } text ? write + (json => json.WriteString("warning", text)) : write);
+                warning = null;
+            }
+
             subscriber.EndTurn();
             if (IsDrained) await wait.UntilAsync(_log, markAt - Environment.TickCount64).ConfigureAwait(false);
             subscriber.Ended.ThrowIfCancellationRequested();

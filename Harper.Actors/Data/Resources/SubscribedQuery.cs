@@ -40,7 +40,7 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
 
     public string? After => query.After;
 
-    /// <summary>Hears that earlier events may be missing, because the search for them has ended at its limit.</summary>
+    /// <summary>Hears that earlier events may be missing, because the search for them has met its limit, or the end of what the log has.</summary>
     public Action<string>? Warn { get; set; }
 
     /// <summary>The reader gets messages too. One that keeps a result by the events of a search would take them for records.</summary>

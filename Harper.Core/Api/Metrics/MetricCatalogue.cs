@@ -29,6 +29,7 @@ public static class MetricCatalogue
     internal static readonly Metric MqttPublished = Counter("harper.mqtt.published", None, "Publishes of clients that were stored, by the table of their topics", ByTable);
     internal static readonly Metric MqttDelivered = Counter("harper.mqtt.delivered", None, "Publishes sent to subscribers", ByTable);
     internal static readonly Metric MqttRefusals = Counter("harper.mqtt.refusals", None, "Refused packets and connections that the node ended, by the reason of MQTT 5", ["reason"]);
+    internal static readonly Metric MqttDropped = Counter("harper.mqtt.dropped", None, "Refused publishes that were acknowledged and are lost", ["reason"]);
 
     public static readonly Metric CommitDuration = Histogram("harper.commit.duration", "Time to resolve, write and sync one batch", []);
     public static readonly Metric CommitQueue = Gauge("harper.commit.queue", Bytes, "What waits for the writer", ByDatabase);

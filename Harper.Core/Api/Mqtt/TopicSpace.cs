@@ -74,12 +74,17 @@ internal sealed class TopicSpace
     }
 
     /// <summary>Null: the key cannot stand in a topic, or the topic belongs to a table with a longer path.</summary>
-    public string? TopicOf(TopicTable table, RecordKey key)
+    /// <remarks>Such a key cannot be escaped, because every topic below a path is the topic of another key already.</remarks>
+    public string? TopicOf(TopicTable table, RecordKey key) => Spell(table, key) is var text && IsTopicOf(table, text) ? text : null;
+
+    /// <summary>The path and the key, whether or not they make a topic.</summary>
+    public static string Spell(TopicTable table, RecordKey key)
     {
         var text = key == Message.TableKey ? "" : TextOf(key, table.Definition);
-        var topic = table.Path.Length == 0 ? text : $"{table.Path}/{text}";
-        return TopicFilter.IsTopic(topic) && TryFind(topic, out var owner) && ReferenceEquals(owner, table) ? topic : null;
+        return table.Path.Length == 0 ? text : $"{table.Path}/{text}";
     }
+
+    public bool IsTopicOf(TopicTable table, string text) => TopicFilter.IsTopic(text) && TryFind(text, out var owner) && ReferenceEquals(owner, table);
 
     private static string KeyTextOf(TopicTable table, string topic) => table.Path.Length == 0 ? topic : topic[Math.Min(topic.Length, table.Path.Length + 1)..];
 

@@ -265,7 +265,7 @@ internal sealed class Deliveries : IDisposable
             var (qos, retain) = (Math.Min(publication.Qos, options.Qos), options.RetainAsPublished && publication.IsRetained);
             if (subscription.Share is null)
                 plain = new(Math.Max(qos, plain?.Qos ?? 0), retain || plain?.Retain == true, With(plain?.SubscriptionIds, subscription));
-            else if (subscription.Share.Gets(publication)) _due.Enqueue(Shared(subscription, publication));
+            else if (!publication.IsToldAgain && subscription.Share.Gets(publication)) _due.Enqueue(Shared(subscription, publication));
         }
         if (plain is { } one) _due.Enqueue(one);
     }

@@ -71,7 +71,7 @@ internal sealed class Inheritance : IDisposable
 
     public bool Takes(Publication publication, DeliveryName name)
     {
-        if (!IsOwed(publication, name)) return false;
+        if (publication.IsToldAgain || !IsOwed(publication, name)) return false;
         if (Seat.MayRead(publication.Table)) return true;
         var table = ShareMember.NameOf(publication.Table);
         if (_passedOn.Add(table)) Seat.PassOn(Former, table);

@@ -76,7 +76,7 @@ internal sealed class Requests(
             // busy. After a lasting refusal it would never get to the publishes behind that one.
             var cannotBeTold = !output.IsFive && qos > 0;
             var isDropped = cannotBeTold && fault.IsLasting && (_session.Expiry > 0 || outcome.IsRepeat || publishes.IsOfBridge);
-            if (isDropped) broker.Dropped(_session.Client, outcome.Topic, fault);
+            if (isDropped && !isSilent) broker.Dropped(_session.Client, outcome.Topic, fault);
             else broker.Refused(_session.Client, fault);
             if (qos == 2) _received.Remove(id);
             if (fault.Reason == MqttReason.ServerBusy || (cannotBeTold && !isDropped)) return fault;

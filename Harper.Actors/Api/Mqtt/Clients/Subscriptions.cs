@@ -204,6 +204,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
     {
         subscription.Walk = new RetainedWalk(broker, caller, subscription.Filter, place);
         if (!Walking.Contains(subscription)) Walking.Add(subscription);
+        foreach (var cursor in Cursors) cursor.Late?.ShowAll();
     }
 
     private void WalkAgain(DatabaseName database, HashSet<TableName> tables)

@@ -4,6 +4,7 @@ using Harper.Core.Messages;
 using Harper.Core.Mqtt;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
 
 namespace Harper.Actors.Mqtt.Topics;
 
@@ -42,6 +43,9 @@ internal abstract class LogCursor(TopicFeed feed, (LogPlace Place, double After)
     public bool HasMissed { get; protected set; }
 
     public bool IsUnused => _interests.Count == 0;
+
+    /// <summary>Null: this node has all that the subscriber has had at another.</summary>
+    public LateChanges? Late { get; protected set; }
 
     /// <summary>The place after all that is held.</summary>
     protected LogPlace Reached { get; set; } = start.Place;
@@ -142,9 +146,17 @@ internal abstract class LogCursor(TopicFeed feed, (LogPlace Place, double After)
             for (var index = 0; index < transaction.Changes.Length; index++)
             {
                 var change = transaction.Changes[index].Change;
-                if (space.Find(database.Name, change.Table) is { } table && Publication.IsTold(transaction, index) && Reached.IsNew(transaction, index)
-                    && space.TopicOf(table, change.Key) is { } topic && wants(topic))
-                    _held.Enqueue(new Publication(Feed.Broker, table, topic, Reached, transaction, index) { Feed = Name });
+                if (space.Find(database.Name, change.Table) is not { } table || !Publication.IsTold(transaction, index)) continue;
+                var (isNew, isRecord) = (Reached.IsNew(transaction, index), change.Kind != ChangeKind.Message);
+                if (!isNew && !(isRecord && Late?.Has(transaction, index) == true)) continue;
+                if (Feed.Broker.WantedTopic(space, table, change.Key, wants) is not { } topic || (!isNew && !Late!.WasShown(topic))) continue;
+                if (isRecord) Late?.Show(topic);
+                _held.Enqueue(new Publication(Feed.Broker, table, topic, Reached, transaction, index)
+                {
+                    Feed = Name,
+                    IsToldAgain = !isNew,
+                    MayBeOvertaken = isRecord && Reached.Seen.Seen.Any(seen => seen.Value > transaction.Stamp.Version),
+                });
             }
             (Reached, After) = (Reached.After(transaction), transaction.Position);
         }

@@ -89,7 +89,13 @@ internal sealed class Publication
     public int Qos => (int)(Properties?.QualityOfServiceLevel ?? MqttQualityOfServiceLevel.ExactlyOnce);
 
     /// <summary>The log may not have the whole record, so <see cref="ReadAsync"/> comes first.</summary>
-    public bool NeedsReading { get; }
+    public bool NeedsReading => field || MayBeOvertaken;
+
+    /// <summary>The subscriber has had newer changes at another node, which may have won against this one.</summary>
+    public bool MayBeOvertaken { get; init; }
+
+    /// <summary>The subscriber has had the change at another node, and was shown its record here without it. See <see cref="LateChanges"/>.</summary>
+    public bool IsToldAgain { get; init; }
 
     /// <summary>The record was deleted before it could be read, and that delete follows in the log.</summary>
     public bool IsGone { get; private set; }
@@ -187,7 +193,7 @@ internal sealed class Publication
         var change = Transaction!.Changes[Index].Change;
         var found = Transaction.Found?[Index];
         var isOwn = Transaction.Found is null
-            ? Transaction.Stamp.Origin == broker.Self || !IsMergedLast(broker, change.Key)
+            ? (Transaction.Stamp.Origin == broker.Self && !MayBeOvertaken) || !IsMergedLast(broker, change.Key)
             : found is not null && (IsAlone(found) || RoutedFeed.IsPassing(found, Transaction.Stamp, Before.Seen));
         var showsOwn = isOwn && IsSelfContained(change.Value);
         if (showsOwn && change.Kind != ChangeKind.Patch) return;

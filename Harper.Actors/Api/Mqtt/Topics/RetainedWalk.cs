@@ -21,6 +21,7 @@ internal sealed class RetainedWalk(MqttBroker broker, Caller caller, TopicFilter
     private const int PageBytes = 64 << 10, PageKeys = 2048;
 
     private readonly Queue<(Publication Publication, WalkPlace Before)> _page = new();
+    private readonly Func<string, bool> _wants = topic => filter.Matches(topic);
 
     /// <summary>The place after the page; null: no more follows it.</summary>
     private WalkPlace? _next = start;
@@ -72,7 +73,7 @@ internal sealed class RetainedWalk(MqttBroker broker, Caller caller, TopicFilter
         await use.Feed.Ready.ConfigureAwait(false);
         use.Feed.BeginsWithRecords();
         var (records, last) = await RetainedKeys.ReadAsync(
-            routed, keys, filter.IsExact, after, key => space.TopicOf(table, key) is { } topic && filter.Matches(topic), default).ConfigureAwait(false);
+            routed, keys, filter.IsExact, after, key => broker.WantedTopic(space, table, key, _wants) is not null, default).ConfigureAwait(false);
         found.AddRange(records.Select(each => (each.Record, space.TopicOf(table, each.Record.Key)!, each.Properties)));
         return last;
     }
@@ -112,7 +113,7 @@ internal sealed class RetainedWalk(MqttBroker broker, Caller caller, TopicFilter
 
         void Note(in VisibleRecord record)
         {
-            if (space.TopicOf(table, record.Key) is not { } topic || !filter.Matches(topic)) return;
+            if (broker.WantedTopic(space, table, record.Key, _wants) is not { } topic) return;
             found.Add((record.Copy(), topic, view.ReadProperties(definition, record).ToArray()));
             bytes += PartialRow.Weight(record.Record) + found[^1].Item3.Length + 256;
         }

@@ -175,7 +175,14 @@ internal abstract class TopicFeed(MqttBroker broker, IDatabaseHandle database, T
         {
             var change = transaction.Changes[index].Change;
             if (space.Find(Database.Name, change.Table) is not { } table || !Publication.IsTold(transaction, index)) continue;
-            if (space.TopicOf(table, change.Key) is not { } topic) continue;
+            var topic = TopicSpace.Spell(table, change.Key);
+            if (!space.IsTopicOf(table, topic))
+            {
+                found.Clear();
+                _interests.Match(topic, found);
+                if (found.Count > 0 || _resting?.AreIn(table) == true) broker.Meter.Skipped(table, broker.Clock.NowMs);
+                continue;
+            }
             Publication? publication = null;
             if (_resting?.AreIn(table) == true) _resting.RouseFor(publication = new(broker, table, topic, _place, transaction, index) { Feed = Name });
             found.Clear();

@@ -51,7 +51,8 @@ internal sealed class MessageOperations(DataAccess data) : IOperationFamily
         return OperationAnswer.Streamed((json, stopped) => WriteAsync(new MessageFeed(query, start), asked.Limit, warning, json, stopped)) with
         {
             Events = (last, ended) => data.Subscribers.RunAsync(
-                call.Caller, query.ToString(), subscriber => new MessageFeed(query, last is null ? start : PlaceOf(last)).FollowAsync(subscriber), ended),
+                call.Caller, query.ToString(),
+                subscriber => new MessageFeed(query, last is null ? start : PlaceOf(last)).FollowAsync(subscriber, last is null ? warning : null), ended),
         };
     }
 

@@ -45,6 +45,9 @@ internal abstract class ChangeSource : IDisposable
     /// <summary>The feed leaves the changes of records out. Set before the start.</summary>
     public bool SkipsRecords { get; set; }
 
+    /// <summary><see cref="MessagesSinceAsync"/> could not give all messages, because no log reaches back to their place.</summary>
+    public bool LacksMessages { get; protected set; }
+
     protected long GapsAtStart { get; set; }
 
     public static ChangeSource Open(SubscribedQuery query, Subscriber subscriber) =>

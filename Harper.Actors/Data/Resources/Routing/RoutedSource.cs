@@ -72,6 +72,8 @@ internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber,
                     yield return write;
             }
         }
+
+        LacksMessages = !missed.IsWhole();
     }
 
     /// <summary>A reader that may lack changes of a silent node goes on only in a feed that will tell it to begin anew if it does.</summary>

@@ -3,6 +3,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.TransactionLog;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
+using Harper.Core.Mqtt;
 using Harper.Core.Positions;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
@@ -26,7 +27,8 @@ internal sealed class LogTopicFeed : TopicFeed
 
     public override object Source => Database;
 
-    public override LogCursor OpenCursor(LogPlace? resumed, Func<string, bool> wants, Action wake) => new Cursor(this, resumed, wants, wake);
+    public override LogCursor OpenCursor(LogPlace? resumed, Func<string, bool> wants, Action wake) =>
+        new Cursor(this, resumed, resumed is null ? null : LateChanges.Of(resumed, Database.Engine.Positions), wants, wake);
 
     public override FeedStart StartAt(LogPlace? place)
     {
@@ -61,11 +63,14 @@ internal sealed class LogTopicFeed : TopicFeed
         public override bool IsAfter(Publication publication) => publication.Transaction!.Position <= Position;
     }
 
-    private sealed class Cursor(LogTopicFeed feed, LogPlace? resumed, Func<string, bool> wants, Action wake) : LogCursor(feed, feed.Open(resumed), wants, wake)
+    private sealed class Cursor : LogCursor
     {
         private const int StretchBytes = 64 << 10;
 
-        private bool _isAhead = resumed is not null;
+        private bool _isAhead;
+
+        public Cursor(LogTopicFeed feed, LogPlace? resumed, LateChanges? late, Func<string, bool> wants, Action wake)
+            : base(feed, feed.Open(resumed), wants, wake) => (_isAhead, Late) = (resumed is not null, late);
 
         public override bool TakeNewCatalog() => base.TakeNewCatalog() && Feed.Database.Engine.Catalog.HasRoutedTables;
 
@@ -82,7 +87,9 @@ internal sealed class LogTopicFeed : TopicFeed
 
             // The feed knows nothing of what the subscriber has had at another node, so such a subscriber reads by itself until this node has all of that.
             _isAhead = _isAhead && (positions.Head > After || !Reached.Seen.IsReachedBy(positions with { Through = positions.CopyVector }));
-            if (!_isAhead) TryJoin();
+            if (_isAhead) return;
+            Late = null;
+            TryJoin();
         }
     }
 }

@@ -34,7 +34,7 @@ internal static class LatestEvents
         return end with { Seen = seen, Position = 0 };
     }
 
-    /// <param name="withReach">The answer begins with the position at which the search has met its limit, or else with 0.</param>
+    /// <param name="withReach">The answer begins with the position at which the search has met its limit or the log's floor, or else with 0.</param>
     public static async Task<ReadOnlyMemory<byte>> AnswerAsync(
         RoutedTable routed, ReadOnlyMemory<byte> question, bool withReach, CancellationToken cancellation)
     {
@@ -65,7 +65,8 @@ internal static class LatestEvents
         }
 
         var answer = new ArrayBufferWriter<byte>();
-        if (withReach) new StoredWriter(answer).Double(count > 0 && before > began ? before : 0);
+        var lostTo = routed.Table.Definition is { } table ? LogReach.LostTo(engine.Positions, table, routed.Self) : 0;
+        if (withReach) new StoredWriter(answer).Double(count > 0 ? Math.Max(before > began ? before : 0, lostTo) : 0);
         answer.Write(found.WrittenSpan);
         return answer.WrittenMemory;
     }
