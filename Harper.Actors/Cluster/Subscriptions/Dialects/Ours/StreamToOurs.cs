@@ -54,7 +54,10 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         var stretch = view.ReadHeld(after, Source.Settings.CopyChunkBytes);
         _held = stretch.Next;
         var copied = RoutedShare.Copied(plan.Filter, view.Catalog);
-        if (_filtered?.Refused(view, stretch, copied).ToList() is [_, ..] refused) _changes.AppendFiltered(refused, null, view.Catalog, Output.Messages);
+
+        // An edge gets the rows of a routed table from its replicas, and must lose its refused writes to those too.
+        var supplied = RoutedShare.Copied(plan.Filter, view.Catalog, Source.Supplied?.In(view.Catalog).Keys);
+        if (_filtered?.Refused(view, stretch, supplied).ToList() is [_, ..] refused) _changes.AppendFiltered(refused, null, view.Catalog, Output.Messages);
         if (Work.Plan.Rows is { } rows) copied = copied.Without(rows.Limited(toEdge: rows.Edge != Source.Self));
         foreach (var held in stretch.Transactions)
         {
