@@ -46,7 +46,7 @@ internal enum DoubtfulRepeat
 {
     Refused,
 
-    /// <summary>It runs, because two runs leave the records that one leaves.</summary>
+    /// <summary>It runs, because two runs leave the records that one leaves. The writer refuses it if it would undo a write between them.</summary>
     Harmless,
 
     /// <summary>It goes to the leader, who decides each name once.</summary>

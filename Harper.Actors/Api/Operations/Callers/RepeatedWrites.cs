@@ -97,7 +97,7 @@ internal sealed class RepeatedWrites(RequestLedger ledger, OtherNodes others, ID
         (WriteOutcomeKind Kind, KeptAnswer? Answer) kept = (WriteOutcomeKind.Undecided, null);
         try
         {
-            var answer = await run(WriteName.Of(entry.Id, isInDoubt: way == DoubtfulRepeat.Decided)).ConfigureAwait(false);
+            var answer = await run(WriteName.Of(entry.Id, isInDoubt: doubt is not null)).ConfigureAwait(false);
             if (answer.Stream is not null)
             {
                 // Only a SELECT is streamed, and it may run any number of times.
