@@ -8,7 +8,8 @@ internal static class Cors
 {
     /// <summary>The headers of answers that a browser hides from pages unless they are named.</summary>
     private const string Exposed =
-        "ETag, Location, Allow, Retry-After, Content-Disposition, Content-Range, Preference-Applied, Server-Timing, X-Harper-Session, X-Harper-Outcome";
+        "ETag, Location, Allow, Retry-After, Content-Disposition, Content-Range, Preference-Applied, Server-Timing, X-Harper-Session, X-Harper-Outcome, "
+        + "X-Harper-Unchecked";
 
     private static readonly string[] Methods = ["POST", "GET", "PUT", "DELETE", "PATCH", "OPTIONS"];
     private static readonly string[] Headers = ["Accept", "Content-Type", "Authorization"];

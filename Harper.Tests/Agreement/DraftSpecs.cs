@@ -186,6 +186,20 @@ public sealed class DraftSpecs : IDisposable
     }
 
     [Fact]
+    public void A_node_that_has_missed_the_drop_of_a_unique_attribute_should_have_no_write_judged_without_that_rule()
+    {
+        using var missed = Follower();
+        _leader.Commit<CommitResult.SchemaChanged>(new CommitRequest.Schema([new SchemaEdit.DropAttribute(TestDatabase.Dogs, "chip")]));
+        var proposal = Proposal.Of(missed.Engine.Catalog, new CommitRequest.Local([Insert("b", ("chip", 1))], "me"));
+        Assert.Contains("@unique on 'chip'", proposal.Lack(_leader.Engine.Catalog), StringComparison.Ordinal);
+
+        Decide(Insert("a", ("chip", 1)));
+        var announced = SchemaAnnouncement.Of(missed.Engine.Catalog, TableFilter.All, withOptions: true);
+        _leader.Commit(new CommitRequest.Schema(SchemaAnnouncement.Edits(_leader.Engine.Catalog, _leader.Engine.Name, announced)));
+        Assert.Equal((null, "RecordExists"), (proposal.Lack(_leader.Engine.Catalog), Decide(Insert("b", ("chip", 1)))));
+    }
+
+    [Fact]
     public void A_restore_to_a_time_should_give_an_agreed_table_with_its_decided_records()
     {
         var declared = Agreed(TableSpec.Of(_leader.Table)) with { SchemaDefined = true };

@@ -54,6 +54,13 @@ public sealed class LostNodeSpecs : IAsyncDisposable
             foreach (var id in await SearchAsync(node, "select(id)", ("X-Replicate-From", "none"))) copies[id]++;
         Assert.Equal(2, copies.Min());
         Console.WriteLine($"{copies.Count(count => count > 2)} records have a third copy still");
+
+        var revived = await left[0].Server.CallAsync(new { operation = "clear_quarantine", database = "data", revive = true });
+        Assert.Contains("0 records revived", $"{revived}", StringComparison.Ordinal);
+        var far = Enumerable.Range(0, Rows).Except(await SearchAsync(left[0], "select(id)", ("X-Replicate-From", "none"))).First();
+        Assert.Null((await left[0].DoAsync("PUT", $"/Dog/{far}", "{}")).Header("X-Harper-Unchecked"));
+        foreach (var node in left[1..]) await node.Process.KillAsync();
+        Assert.Equal("true", (await left[0].DoAsync("PUT", $"/Dog/{far}", "{}")).Header("X-Harper-Unchecked"));
     }
 
     private static string TextOf(int id) => string.Concat(Enumerable.Repeat($"{id} ", 20));

@@ -147,9 +147,12 @@ public sealed class AttachedSpecs
         await far.CallAsync(new { operation = "pause_link", hostname = shop.Name });
         await UntilAsync(cluster, () => !far.Board.Find(new(shop.Name))!.Databases.Any(each => each is { Key: "data", Value.Connected: true }), "it pauses");
         await AddAsync(shop, 1000);
-        var added = 0;
-        for (; !cluster.Nodes.Exists(node => RoutedCluster.Stored(node, 1)?.Adds.Any(add => add.IsSum) == true); added++)
+
+        // While the shop is not heard, only a full row is summed.
+        var (added, crowding) = (0, KeepingSpecs.CrowdingAdd(1));
+        for (; !cluster.Nodes.Exists(node => RoutedCluster.Stored(node, 1)?.Adds.Any(add => add is { IsSum: true, Name: "n" }) == true); added++)
         {
+            await hub.CallAsync(new { operation = "update", table = "dog", records = new[] { crowding } });
             await AddAsync(hub, 1);
             if (added > 40) await Task.Delay(100, TestContext.Current.CancellationToken);
             Assert.InRange(added, 0, 600);

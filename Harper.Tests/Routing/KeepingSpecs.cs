@@ -118,16 +118,16 @@ public sealed class KeepingSpecs
         var (first, second, writer) = (cluster[0], cluster[1], cluster[2]);
         await WriteAsync(first, "insert", [new { id = 1, visits = 1000 }], confirmations: 1);
         await cluster.StopAsync(second);
-        var (add, added) = (new { id = 1, visits = new { __op__ = "add", value = 1 } }, 0);
+        var (add, added) = (CrowdingAdd(1), 0);
 
         await Wait.UntilAsync(
             async () =>
             {
                 for (var i = 0; i < 20; i++, added++) await WriteAsync(i % 2 == 0 ? first : writer, "update", [add]);
-                return new[] { first, writer }.All(node => Stored(node, 1)!.Adds.Count(each => each.IsSum) == 2);
+                return new[] { first, writer }.All(node => Stored(node, 1)!.Adds.Count(each => each is { IsSum: true, Name: "visits" }) == 2);
             },
             "each writer has summed its adds, and has the sum of the other");
-        Assert.InRange(Stored(first, 1)!.Adds.Length, 2, added - 1);
+        Assert.InRange(Stored(first, 1)!.Adds.Count(each => each.Name == "visits"), 2, added - 1);
         second = await cluster.StartAgainAsync(second);
 
         await Wait.UntilAsync(
@@ -137,31 +137,49 @@ public sealed class KeepingSpecs
     }
 
     [Fact]
-    public async Task A_reset_that_comes_after_the_sum_of_a_counter_should_be_an_alarm_until_the_rule_is_set()
+    public async Task A_reset_that_comes_after_the_sum_should_need_a_full_row_and_be_an_alarm_until_the_rule_is_set()
     {
         await using var cluster = await StartAsync(2, OnTheFirstTwo, options: given => given with { IsBrisk = true });
         var (first, second, add) = (cluster[0], cluster[1], new { __op__ = "add", value = 1 });
-        object[] adds = [new { id = 1, visits = add }, new { id = 2, visits = add }];
-        await WriteAsync(first, "upsert", adds, confirmations: 1);
+        object[] adds = [CrowdingAdd(1), CrowdingAdd(2)], roomy = [new { id = 3, visits = add }];
+        await WriteAsync(first, "upsert", [.. adds, .. roomy], confirmations: 1);
+        await WriteAsync(first, "upsert", roomy, confirmations: 1);
         await cluster.StopAsync(first);
-        await WriteAsync(second, "upsert", [new { id = 1, visits = 0 }, new { id = 2, name = "no reset" }]);
+        await WriteAsync(second, "upsert", [new { id = 1, visits = 0 }, new { id = 2, name = "no reset" }, new { id = 3, visits = 0 }]);
         await cluster.StopAsync(second);
         first = await cluster.StartAgainAsync(first);
+        var added = 0;
+        for (; added < 40; added++) await WriteAsync(first, "upsert", roomy);
         await Wait.UntilAsync(
             async () =>
             {
-                await WriteAsync(first, "upsert", adds);
+                await WriteAsync(first, "upsert", [.. adds, .. roomy]);
+                added++;
                 return Enumerable.Range(1, 2).All(id => Stored(first, id)!.Adds.Any(each => each is { IsSum: true, Amount: > 1 }));
             },
             "the additions are summed");
 
         await cluster.StartAgainAsync(second);
         await Wait.UntilAsync(() => Text(first, 2)!.Contains("no reset", StringComparison.Ordinal), "the late write is there");
+        Assert.Equal($"id=3 visits={added}", Text(first, 3));
         await AssertDoubtAsync(await cluster.StartAgainAsync(first), "Counters may", "counters");
     }
 
     [Fact]
-    public async Task A_restored_node_should_name_a_record_that_its_new_holder_lacks()
+    public async Task A_counter_should_be_summed_early_while_all_writers_are_heard()
+    {
+        await using var cluster = await StartAsync(2, new { copies = 1 }, options: given => given with { IsBrisk = true });
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await WriteAsync(cluster[0], "upsert", [new { id = 1, visits = new { __op__ = "add", value = 1 } }]);
+                return Stored(cluster[0], 1)?.Adds.Any(add => add is { IsSum: true, Amount: < Counter.MaxAdds / 2 }) == true;
+            },
+            "the additions are summed");
+    }
+
+    [Fact]
+    public async Task A_restored_node_should_withhold_an_old_record_that_its_new_holder_lacks_and_name_a_young_one()
     {
         await using var cluster = await StartAsync(3, OnTheFirstTwo, options: given => given with { IsBrisk = true });
         await WriteAsync(cluster[0], "insert", [new { id = 2 }], confirmations: 1);
@@ -173,14 +191,24 @@ public sealed class KeepingSpecs
         var (database, others) = (routed.Table.Database, new[] { cluster[0], cluster[2] });
         foreach (var node in others) await cluster.StopAsync(node);
         await Wait.UntilAsync(() => others.All(node => !routed.IsPresent(new(node.Name))), "the others are away");
-        await database.CommitAsync(new CommitRequest.TakeRows(routed.Table.Name, routed.Layout, [(KeyCodec.FromNumber(1), Stored(cluster[0], 2)!)]));
+        var stamp = new Stamp(routed.Table.Now - (2 * RoutedKeeper.SettleMarginMs), routed.Self);
+        var old = ((int[])[4, 5]).Select(id => (KeyCodec.FromNumber(id), new Row(stamp, true, Records.Record(("id", id), ("name", "old")), [], [], null)));
+        await database.CommitAsync(new CommitRequest.TakeRows(routed.Table.Name, routed.Layout, [(KeyCodec.FromNumber(1), Stored(cluster[0], 2)!), .. old]));
         await database.CommitAsync(new CommitRequest.Positions([new PositionUpdate.Restored()]));
         await database.CommitAsync(new CommitRequest.Schema([new SchemaEdit.Route(routed.Table.Name, routed.Routing! with { Relied = [earlier] })]));
         foreach (var node in others.Prepend(cluster[0])) await cluster.StartAgainAsync(node);
         await cluster.UntilProvenAsync();
 
         Assert.Equal(cluster.Nodes[1..], Having(cluster, 1));
+        Assert.All([4, 5], id => Assert.Empty(Having(cluster, id)));
         await AssertDoubtAsync(cluster[1], "Deleted records may be back", "restored");
+
+        var listing = new { operation = "get_quarantine" };
+        Assert.Equal(2, (await cluster[1].CallAsync(listing)).GetArrayLength());
+        await WriteAsync(cluster[1], "insert", [new { id = 5, name = "new" }]);
+        Assert.Equal(1, await ReviveAsync(cluster[1]));
+        await Wait.UntilAsync(() => cluster.Nodes[1..].TrueForAll(node => (Text(node, 4), Text(node, 5)) == ("id=4 name=old", "id=5 name=new")), "it is back");
+        Assert.Equal(0, (await cluster[1].CallAsync(listing)).GetArrayLength());
     }
 
     [Fact]
@@ -261,6 +289,15 @@ public sealed class KeepingSpecs
         var session = new LookupOptions { AtLeast = ImmutableDictionary<NodeName, double>.Empty.Add(new(cluster[1].Name), 0) };
         Assert.Equal(cluster[1].Name, (await RoutedLookup.FindAsync(here.Table, [key], session, default))[0]!.Base.Origin.Value);
     }
+
+    /// <summary>An addition to <c>visits</c>, and to so many hidden counters that a few of them fill the row.</summary>
+    internal static Dictionary<string, object> CrowdingAdd(int id) => new(Enumerable.Range(0, 30).Select(at => $"__{at}").Append("visits")
+        .ToDictionary(name => name, object (_) => new { __op__ = "add", value = 1 }))
+    {
+        ["id"] = id,
+    };
+
+    private static Task<int> ReviveAsync(ClusterNode node) => Revival.RunAsync(Routed(node).Table.Database, node.Data.Writes, null, null, default);
 
     private static async Task AssertDoubtAsync(ClusterNode node, string alarm, string kind)
     {

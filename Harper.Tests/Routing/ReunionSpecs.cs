@@ -58,6 +58,25 @@ public sealed class ReunionSpecs
             writer.CallAsync(new { operation, table, records = ids.Select(id => new { id, home }), replicatedConfirmation });
     }
 
+    [Fact]
+    public async Task A_count_should_not_rest_on_a_replica_whose_links_are_paused()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(2, new { copies = 2 }, options: options => options with { IsBrisk = true });
+        var (writer, paused) = (cluster[0], cluster[1]);
+
+        // The keepers would hand the rows over after some seconds.
+        foreach (var node in cluster.Nodes) await TurnOfKeepers(node.Spread.Actors).WaitAsync(TestContext.Current.CancellationToken);
+        await paused.CallAsync(new { operation = "pause_link", hostname = "*" });
+        await writer.CallAsync(new { operation = "insert", table = "dog", records = Enumerable.Range(0, 24).Select(id => new { id }) });
+        var count = new { operation = "sql", sql = "SELECT COUNT(*) AS n FROM data.dog" };
+        await Wait.UntilAsync(async () => $"{await paused.CallAsync(count)}" == """[{"n":24}]""", "all records are counted");
+        Assert.Null(RoutedCluster.Stored(paused, 0));
+
+        foreach (var node in cluster.Nodes) TurnOfKeepers(node.Spread.Actors).Release();
+        await paused.CallAsync(new { operation = "resume_link", hostname = "*" });
+        await Wait.UntilAsync(() => cluster.Nodes.TrueForAll(node => !RoutedCluster.Routed(node).Header().IsReturning), "one answer is enough again");
+    }
+
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_mover")]
     private static extern ref SemaphoreSlim TurnOfKeepers(PlacementActors actors);
 }

@@ -39,6 +39,7 @@ public sealed class RoutedWriteSpecs(RoutedWriteSpecs.Three three) : IClassFixtu
         var records = ids.Append(41).Select(id => new { id, name = "Rex" });
         var updated = await cluster[2].CallAsync(new { operation = "update", table = "dog", records, replicatedConfirmation = 2 });
         Assert.Equal([41], Ids(updated, "skipped_hashes"));
+        Assert.False(updated.TryGetProperty("unchecked_hashes", out _));
         Assert.Equal([0, 1], Ids(await cluster[1].CallAsync(new { operation = "delete", table = "dog", ids = new[] { 0, 1, 41 } }), "deleted_hashes"));
 
         await Wait.UntilAsync(
@@ -67,8 +68,9 @@ public sealed class RoutedWriteSpecs(RoutedWriteSpecs.Three three) : IClassFixtu
         Assert.Equal(502, status);
         Assert.Contains("'upsert'", refusal.GetProperty("error").GetString(), StringComparison.Ordinal);
         Assert.Equal(WriteOutcomeKind.Untouched, RepeatRules.OutcomeOf(status, (await writer.AnswerAsync(insert)).Case));
-        await writer.CallAsync(new { operation = "upsert", table = "dog", records = new[] { new { id = 1, name = "Rex" } } });
-        await writer.CallAsync(new { operation = "delete", table = "dog", ids = new[] { 2 } });
+        var patched = await writer.CallAsync(new { operation = "upsert", table = "dog", records = new[] { new { id = 1, name = "Rex" } } });
+        Assert.Equal([1], Ids(patched, "unchecked_hashes"));
+        Assert.Equal([2], Ids(await writer.CallAsync(new { operation = "delete", table = "dog", ids = new[] { 2 } }), "unchecked_hashes"));
 
         writer = await cluster.StartAgainAsync(writer);
         (first, second) = (await cluster.StartAgainAsync(first), await cluster.StartAgainAsync(second));

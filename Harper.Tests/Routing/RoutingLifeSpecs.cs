@@ -188,6 +188,27 @@ public sealed class RoutingLifeSpecs
             async () => (await StatusAsync(cluster[0])).GetProperty("missing").GetInt64() > 0, "records are missed",
             ask: async () => $"{Held(cluster[0]).Count} {Held(cluster[1]).Count} {await StatusAsync(cluster[0])}");
         Assert.NotEmpty((await StatusAsync(cluster[0])).GetProperty("alarms").EnumerateArray());
+
+        await Wait.UntilAsync(() => cluster.Nodes[..2].TrueForAll(node => RoutedCluster.Routed(node).Routing?.Loss is not null), "the loss is stored");
+        object[] reads =
+        [
+            new { operation = "sql", sql = "SELECT COUNT(*) FROM data.dog" },
+            new { operation = "search_by_value", table = "dog", attribute = "name", value = "dog*" },
+            new { operation = "search_by_id", table = "dog", ids = Enumerable.Range(0, Rows), get_attributes = (string[])["id"] },
+        ];
+        foreach (var (node, read) in cluster.Nodes.SelectMany(node => reads.Select(read => (node, read))))
+        {
+            // The node that no longer sends may still ask the others.
+            JsonElement answer = default;
+            var refusal = await Record.ExceptionAsync(async () => answer = await node.CallAsync(read));
+            if (node != cluster[2]) Assert.Contains($"lie only on {cluster[2].Name}", refusal?.Message, StringComparison.Ordinal);
+            else if (refusal is null) Assert.Equal(Rows, read == reads[0] ? answer[0].EnumerateObject().Single().Value.GetInt32() : answer.GetArrayLength());
+        }
+
+        foreach (var other in cluster.Nodes[..2])
+            await cluster[2].CallAsync(new { operation = "update_node", hostname = other.Name, sendsTo = all, receivesFrom = all });
+        await cluster.UntilProvenAsync();
+        await AllAnswerAsync(cluster);
     }
 
     [Fact]

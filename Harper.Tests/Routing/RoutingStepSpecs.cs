@@ -13,6 +13,28 @@ public sealed class RoutingStepSpecs
     private static readonly ResidencyRule Rule = ResidencyRule.Parse("""{"copies":2}""");
 
     [Fact]
+    public void A_replica_should_miss_a_writer_that_only_others_reach_but_not_one_that_is_down()
+    {
+        var nodes = new List<Node>();
+        while (nodes.Count < 3) nodes.Add(new Node(nodes));
+        for (var round = 0; round < 20; round++)
+        {
+            foreach (var node in nodes)
+            {
+                nodes.ForEach(node.Poll);
+                node.Walk();
+                node.Step();
+            }
+        }
+
+        Assert.False(RoutingSteps.MissesWriter(nodes[0].Situation(), []));
+        nodes[2].State = HolderState.Away;
+        Assert.True(RoutingSteps.MissesWriter(nodes[0].Situation(), []));
+        nodes[0].Poll(nodes[1]);
+        Assert.False(RoutingSteps.MissesWriter(nodes[0].Situation(), [nodes[2].Name]));
+    }
+
+    [Fact]
     public void Nodes_should_come_to_one_proven_layout_or_to_none_after_any_history()
     {
         for (var seed = 0; seed < LongRun.Scale(100, 20_000); seed++)

@@ -118,6 +118,7 @@ public sealed class SpreadIndexSpecs(SpreadIndexSpecs.Shop shop) : IClassFixture
         var (found, plan) = (await AskAsync(question, "wished"), await AskAsync(question + ",'explain':true", "wished"));
         await Cluster[0].CallAsync(new { operation = "resume_link", hostname = "*" });
         foreach (var table in (string[])["plain", "keyed", "placed"]) await PatchAsync(table);
+        await Wait.UntilAsync(() => Cluster.Nodes.SelectMany(node => node.Spread.All).All(table => !table.Routed.Header().IsReturning), "the pause is over");
         Assert.Equal($$"""[{"id":{{id}},"n":77}]""", found);
         Assert.Contains("kind+n on the replicas", plan);
 

@@ -59,7 +59,7 @@ public static class NodeFamilies
         new TokenOperations(users.Users, users.Changes, users.Tokens, users.Sessions),
         new LogOperations(databases, jobs) { Spread = writes.Spread },
         new ReadLogOperation(logPath) { Databases = databases },
-        new QuarantineOperations(databases),
+        new QuarantineOperations(databases) { Writes = writes },
         new ConfigurationOperations(configuration, parts),
         new StatusOperations(new NodeStatus(databases), parts ?? new NodeParts(), TimeProvider.System),
         new SystemOperations(databases, rootPath, replication, originalSysInfo),

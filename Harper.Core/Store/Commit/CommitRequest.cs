@@ -264,6 +264,9 @@ public abstract record CommitRequest
 
         /// <summary>The records were deleted long ago, so they go from their holder too (rule 47).</summary>
         public bool WereDeleted { get; init; }
+
+        /// <summary>That is not certain, so they become <see cref="Routing.WithheldRecords"/>.</summary>
+        public bool Withholds { get; init; }
     }
 
     internal sealed record StoreCursor(TableName Table, Routing.KeeperCursor Cursor) : CommitRequest;

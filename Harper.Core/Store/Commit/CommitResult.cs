@@ -16,6 +16,9 @@ public abstract record CommitResult
 
         /// <summary>No part of the transaction goes to nodes beside <see cref="Holders"/>.</summary>
         internal bool GoesToHoldersOnly { get; init; }
+
+        /// <summary>The indexes of the writes that were taken although no replica has said whether their record exists; null: there are none.</summary>
+        internal HashSet<int>? Unchecked { get; init; }
     }
 
     /// <param name="Next">The version after which more rows wait; null: none do.</param>

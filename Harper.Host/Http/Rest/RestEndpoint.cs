@@ -235,8 +235,10 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         late.CancelAfter(deadline);
         var answer = await resource.RunAsync(request, late.Token).ConfigureAwait(false);
         writer.DemandAccepted(answer);
-        if (request.Data.HasWrites) await request.Data.CommitAsync(ConfirmationWish.ParseHeader(request.Header("X-Replicate-To")), late.Token).ConfigureAwait(false);
-        return answer;
+        if (!request.Data.HasWrites) return answer;
+        var outcomes = await request.Data.CommitAsync(ConfirmationWish.ParseHeader(request.Header("X-Replicate-To")), late.Token).ConfigureAwait(false);
+        return outcomes.Values.Any(static outcome => outcome.Result.Unchecked is not null)
+            ? answer with { Headers = [.. answer.Headers, ("X-Harper-Unchecked", "true")] } : answer;
     }
 
     private static RequestConditions ConditionsOf(IHeaderDictionary headers) => RequestConditions.Parse(

@@ -32,6 +32,10 @@ internal static class WriteAnswer
         else json.WriteString("message"u8, Message(mode, done, count));
         WriteKeys(json, KeysName(mode), writes, result, first, count, wanted: true);
         if (mode is not (WriteMode.Upsert or WriteMode.Publish)) WriteKeys(json, "skipped_hashes"u8, writes, result, first, count, wanted: false);
+        if (result.Unchecked?.Where(index => index >= first && index < first + count).Order().ToList() is not [_, ..] blind) return;
+        json.WriteStartArray("unchecked_hashes"u8);
+        foreach (var index in blind) KeyCodec.WriteJson(writes[index].Key.Span, json);
+        json.WriteEndArray();
     }
 
     /// <summary>Writes the fields that the original's answers lack (D40): the transaction's version and the attributes that it added.</summary>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
+using Harper.Actors.Operations.Data;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
@@ -11,11 +12,14 @@ namespace Harper.Actors.Operations.Quarantine;
 
 /// <summary>
 /// <c>get_quarantine</c> lists the transactions that this node received and cannot apply. <c>clear_quarantine</c> removes those that will never be applied, once
-/// an operator has repaired their rows or does without them.
+/// an operator has repaired their rows or does without them. With <c>revive</c> it writes the records that a restore has left there.
 /// </summary>
 public sealed class QuarantineOperations(IDatabaseDirectory databases) : IOperationFamily
 {
     private const int UsualLimit = 100;
+
+    /// <summary>Null: no record can be revived.</summary>
+    internal TableWrites? Writes { get; init; }
 
     public IEnumerable<OperationEntry> Entries =>
     [
@@ -36,6 +40,7 @@ public sealed class QuarantineOperations(IDatabaseDirectory databases) : IOperat
     {
         var check = new FieldCheck(call.Fields);
         var database = check.RequiredName("database");
+        check.Flag("revive");
         if (call.Fields.Has("timestamp") && call.Fields.Number("timestamp") is null) check.Problem("'timestamp' must be a number, as get_quarantine shows it");
         check.Throw();
         return (new DatabaseName(database), call.Fields.Number("timestamp"));
@@ -76,6 +81,13 @@ public sealed class QuarantineOperations(IDatabaseDirectory databases) : IOperat
     private async ValueTask<OperationAnswer> ClearAsync((DatabaseName Database, double? Version) arguments, OperationCall call, CancellationToken cancellation)
     {
         var database = databases.Require(arguments.Database, 404);
+        if (call.Fields.Flag("revive"))
+        {
+            if (!call.Caller.SuperUser || Writes is null) throw OperationError.Forbidden("Only a super_user may revive records");
+            var revived = await Routing.Revival.RunAsync(database, Writes, arguments.Version, call.Caller.User, cancellation).ConfigureAwait(false);
+            return OperationAnswer.Message($"{revived} records revived from the quarantine of database '{arguments.Database}'");
+        }
+
         var cleared = 0L;
         while (await database.CommitOrThrowAsync<CommitResult.Maintained>(new CommitRequest.ClearQuarantine(arguments.Version)).ConfigureAwait(false) is { Count: > 0 } some)
             cleared += some.Count;

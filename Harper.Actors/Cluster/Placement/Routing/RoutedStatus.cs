@@ -38,6 +38,10 @@ internal sealed class RoutedStatus(RoutedTable routed, TableRouting routing)
                 yield return "This node has only its share of the records and no peer for the others, so reads fail: add it to the cluster again, "
                     + "or send 'set_residency' to go on with that share";
             }
+            else if (routed.Parted is { } parted)
+            {
+                yield return parted.Message;
+            }
             else if (Loss is { } loss)
             {
                 yield return Gone(loss);

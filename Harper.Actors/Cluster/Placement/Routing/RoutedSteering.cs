@@ -37,6 +37,9 @@ internal sealed class RoutedSteering(RoutedTable routed)
     public IEnumerable<NodeName> ListHolders => routed.Reports.Where(peer => routed.IsPresent(peer.Key)).Select(peer => peer.Value.Routing)
         .Append(routed.Routing).SelectMany(routing => routing?.ListHolders ?? []).Union(Notes?.Lists.Seen ?? []);
 
+    /// <inheritdoc cref="RoutingSteps.MissesWriter"/>
+    public bool MissesWriter { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     private SpreadTable Table => routed.Table;
 
     private KeeperNotes? Notes => Table.Definition is { IsRouted: true } table ? Table.Database.Engine.NotesOf(table) : null;
@@ -55,6 +58,8 @@ internal sealed class RoutedSteering(RoutedTable routed)
         {
             var (before, sight) = (_seen, Look());
             routed.Reunion.Note(sight.Present);
+            MissesWriter = sight.Situation.Own.Routing is { Filters: true } && RoutingSteps.MissesWriter(
+                sight.Situation, [.. (Table.Tables?.WritersOf(Table) ?? []).Where(writer => writer.IsPaused).Select(writer => writer.Name)]);
             _seen = sight;
             WatchProgress(sight);
             var edit = Table.IsAttached ? await Table.Attachment.NextEditAsync().ConfigureAwait(false) : EditFor(sight.Situation);

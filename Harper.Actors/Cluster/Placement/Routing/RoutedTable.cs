@@ -23,8 +23,14 @@ internal sealed class RoutedTable
     private int _dropping;
     private double _droppedAt = double.NegativeInfinity;
 
-    public RoutedTable(SpreadTable table) =>
+    public RoutedTable(SpreadTable table)
+    {
         (Table, Steering, Deliveries, Reunion) = (table, new RoutedSteering(this), new Deliveries(this), new Reunion(this, table));
+        FilesTo = table.Database.Engine.Positions.SetBackAt ?? table.Now;
+    }
+
+    /// <summary>No row of the files with which this node has started, or from which it was restored, is later than this.</summary>
+    public double FilesTo { get; }
 
     public SpreadTable Table { get; }
 
@@ -76,6 +82,13 @@ internal sealed class RoutedTable
     /// <inheritdoc cref="RoutedHeader.Drops"/>
     public long Drops => Interlocked.Read(ref _drops);
 
+    /// <summary>Why no record may be called absent: a node of the cluster has the last copies of some, and no longer shares the table.</summary>
+    public OperationError? Parted =>
+        Routing?.Loss is { } loss && RoutingSteps.LeftIn(loss).Where(Table.IsPeer).Except(Members).ToList() is [_, ..] nodes
+            ? new(502, $"Some records of {Table} lie only on {string.Join(", ", nodes)}, with which the table no longer replicates both ways: "
+                + "let it do so again, or send 'set_residency' to go on without them")
+            : null;
+
     public bool IsPresent(NodeName node) => node == Self || Steering.Seen.Present.Contains(node);
 
     /// <summary>Whether an origin has said that every holder has its changes up to a version.</summary>
@@ -114,7 +127,7 @@ internal sealed class RoutedTable
         return new RoutedHeader(Self, Table.Life, routing?.Layout.Id ?? 0, Steering.Proves(routing), IsBehind, routing?.Relied ?? [])
         {
             Drops = Drops,
-            IsReturning = Reunion.IsPending,
+            IsReturning = Reunion.IsPending || Steering.MissesWriter,
             QuietMs = Volatile.Read(ref _dropping) > 0 ? 0 : Table.Now - Volatile.Read(ref _droppedAt),
         };
     }

@@ -118,9 +118,25 @@ internal static class QuarantineResolution
     public static void SetDoubtedAside(CommitGroup group, in CopiedChange copied, NodeName source, string reason)
     {
         var entry = new QuarantinedTransaction(new Transaction(copied.Stamp, null, [copied.Change]), source, reason, group.Now, null);
-        var key = new ByteBuilder(64).Byte(byte.MaxValue).Text(copied.Change.Table.Value).Bytes(copied.Change.Key.Span);
-        Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), new Keys.RecordKey(key.Written.ToArray()));
+        Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), DoubtedKeyOf(copied.Change));
     }
+
+    /// <summary>Takes back <see cref="SetDoubtedAside"/>, also where a copy has brought the entry.</summary>
+    public static void RemoveDoubted(CommitGroup group, in CopiedChange copied)
+    {
+        var (key, value) = (new ByteBuilder(32), new ByteBuilder(1024));
+        foreach (var row in (Keys.RecordKey[])[DoubtedKeyOf(copied.Change), copied.Change.Key])
+        {
+            QuarantineCodec.WriteKey(key.Clear(), copied.Stamp, group.State.Origins, row);
+            if (!group.State.Store.TryGet(Family.Quarantine, key.Written, value.Clear())) continue;
+            group.Batch.Delete(Family.Quarantine, key.Written);
+            Count(group, -1, -value.Length);
+            return;
+        }
+    }
+
+    private static Keys.RecordKey DoubtedKeyOf(in Change change) =>
+        new(new ByteBuilder(64).Byte(byte.MaxValue).Text(change.Table.Value).Bytes(change.Key.Span).Written.ToArray());
 
     /// <summary>
     /// Applies the transactions whose time has come, in version order. Runs once per group, because the store still holds those that this group has released.

@@ -83,6 +83,7 @@ internal static class GroupResolution
         CommitRequest.TakeRows take => HandOverResolution.Take(group, Routing.DoubtedRecords.Watched(group, take)),
         CommitRequest.DropRows drop => HandOverResolution.Drop(group, drop),
         Routing.DoubtedRecords.Restored restored => Routing.DoubtedRecords.Resolve(group, restored),
+        Routing.WithheldRecords.Revived revived => Routing.WithheldRecords.Resolve(group, revived),
         CommitRequest.StoreCursor cursor => HandOverResolution.Store(group, cursor),
         CommitRequest.StoreDisguised disguised => ResidencyResolution.Store(group, disguised),
         CommitRequest.Scrub scrub => Scrubbing.Resolve(group, scrub),

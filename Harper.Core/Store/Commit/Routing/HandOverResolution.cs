@@ -66,6 +66,7 @@ internal static class HandOverResolution
             else if (!layout.IsScattered && !request.WereDeleted && layout.Holds(group.State.Self, key, current)) continue;
             else if (RowUnion.Fingerprint(current) == fingerprint)
             {
+                if (request.Withholds && !WithheldRecords.TryKeep(group, table, key, current)) continue;
                 group.Replace(row, null);
                 (done[i], dropped) = (true, dropped + 1);
             }

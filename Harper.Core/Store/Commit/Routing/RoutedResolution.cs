@@ -105,8 +105,12 @@ internal sealed class RoutedResolution(CommitGroup group, CommitRequest.Local re
             if (_mayPass![i] && !nodes.IsEmpty && !nodes.Contains(self) && current.Latest == written.Stamp) row.Current = current with { IsPassing = true };
         }
 
+        if (request.Loans.Any(static loan => loan.Blind is not null)) written = written with { Unchecked = BlindIndexes() };
         return holders is null ? written : written with { Holders = [.. holders.Values], GoesToHoldersOnly = areAllRouted };
     }
+
+    private HashSet<int> BlindIndexes() => [.. Enumerable.Range(0, request.Writes.Length).Where(index =>
+        request.Writes[index] is { Mode: not WriteMode.Publish } write && LoanOf(request, write.Table)?.Blind?.Contains(write.Key) == true)];
 
     private static TableLoan? LoanOf(CommitRequest.Local request, TableName table)
     {

@@ -42,7 +42,9 @@ internal sealed record RoutedHeader(NodeName Node, string Life, ulong LayoutId, 
     /// <summary>The node had come to <see cref="RoutedQuestion.AtLeast"/>.</summary>
     public bool HasReached { get; init; } = true;
 
-    /// <summary>A cut has just ended, so the node does not answer for a row alone. Unlike one that is behind, it makes no reader wait.</summary>
+    /// <summary>
+    /// The node is cut off from a writer or has just been, so it does not answer for a row alone. Unlike one that is behind, it makes no reader wait.
+    /// </summary>
     public bool IsReturning { get; init; }
 }
 

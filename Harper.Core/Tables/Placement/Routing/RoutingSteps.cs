@@ -10,6 +10,9 @@ internal static class RoutingSteps
     /// <summary>A node that has been through more layouts without a proof no longer knows where rows lie, and needs the answers of all.</summary>
     private const int MostRelied = 32;
 
+    /// <summary>These words are stored with a loss.</summary>
+    private const string Left = "has left";
+
     /// <summary>Whether peers route a table that this node still takes for one of which it has every row.</summary>
     public static bool MustJoin(RoutingSituation now) => now.Own.Routing is null && now.Heard.Any(report => report.Routing is { IsRouted: true });
 
@@ -73,8 +76,18 @@ internal static class RoutingSteps
     {
         var uncovered = now.Own.Routing?.Relied.FirstOrDefault(layout => !layout.IsCoveredBy(node => !IsGone(now, node)));
         return uncovered is null ? null : string.Join(", ", uncovered.Nodes.Where(node => IsGone(now, node))
-            .Select(node => $"{node.Name} {(now.Members.Any(member => member.Name == node.Name) ? "has lost its data or was restored" : "has left")}"));
+            .Select(node => $"{node.Name} {(now.Members.Any(member => member.Name == node.Name) ? "has lost its data or was restored" : Left)}"));
     }
+
+    /// <summary>The nodes of which a <see cref="LossOf"/> says that they are no members of the table any more.</summary>
+    public static IEnumerable<NodeName> LeftIn(string loss) =>
+        loss.Split(", ").Where(cause => cause.EndsWith($" {Left}", StringComparison.Ordinal)).Select(cause => new NodeName(cause[..^(Left.Length + 1)]));
+
+    /// <summary>Whether another replica takes writes that no stream brings to this one: their link is paused, or only other nodes reach it.</summary>
+    public static bool MissesWriter(RoutingSituation now, IReadOnlyCollection<NodeName> paused) =>
+        now.Own.Routing is { Filters: true, Layout: var layout } && layout.IndexOf(now.Self) >= 0 && now.Peers.Any(peer =>
+            layout.IndexOf(peer.Name) >= 0 && (now.ReportOfPresent(peer) is not null ? paused.Contains(peer.Name)
+                : now.Heard.Any(report => report.LayoutId == layout.Id && !report.Away.Contains(peer.Name))));
 
     /// <summary>Whether every record has a holder that answers, is up to date, and is none of these.</summary>
     /// <param name="soon">Holders that are catching up count too.</param>

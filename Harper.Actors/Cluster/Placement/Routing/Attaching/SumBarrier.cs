@@ -40,19 +40,17 @@ internal sealed class SumBarrier(SpreadTable table, NodeName receiver, Immutable
     /// <summary>What is settled has been on every node.</summary>
     public bool Passes(RowPage page) => LastSumOf(page) <= Math.Max(table.Database.Engine.Positions.SettledTo, _heard.Values.DefaultIfEmpty().Min());
 
+    /// <summary>Whether all that any node has written so far is in the rows of the members.</summary>
+    public static async Task<bool> HearsAllAsync(RoutedTable routed, CancellationToken cancellation) =>
+        routed.Members.All(routed.IsPresent) && await AskAsync(routed, cancellation).ConfigureAwait(false) is (var writers, null)
+        && !writers.ContainsValue(false);
+
     public async Task ListenAsync()
     {
-        var (routed, members, now, heard) = (table.Routed, table.Routed.Members, table.Now, new Dictionary<NodeName, double>());
-        var answers = await Task.WhenAll(members.Select(node => routed.AskAsync(node, Topic, default, RoutedReads.LongPatience, default)))
-            .ConfigureAwait(false);
-        foreach (var (member, (answer, _)) in members.Zip(answers))
-        {
-            var from = new StoredReader(routed.IsPresent(member) && answer is not null ? answer.Body : throw Lacking(member));
-            foreach (var (writer, isHeard) in RoutingBytes.ReadVector(ref from).SetItem(member, 1))
-                heard[writer] = Math.Max(heard.GetValueOrDefault(writer), isHeard > 0 ? now : _heard.GetValueOrDefault(writer));
-        }
-
-        _heard = heard;
+        var now = table.Now;
+        var (writers, silent) = await AskAsync(table.Routed, default).ConfigureAwait(false);
+        _heard = silent is { } member ? throw Lacking(member)
+            : writers.ToDictionary(writer => writer.Key, writer => writer.Value ? now : _heard.GetValueOrDefault(writer.Key));
     }
 
     /// <summary>A node of ours sends nothing while it takes a copy, so it is asked for its own additions.</summary>
@@ -72,6 +70,23 @@ internal sealed class SumBarrier(SpreadTable table, NodeName receiver, Immutable
         }
 
         return page with { Rows = rows.DrainToImmutable() };
+    }
+
+    /// <returns>For each node that writes, whether some member has heard it; and the first member that has not answered.</returns>
+    private static async Task<(Dictionary<NodeName, bool> Writers, NodeName? Silent)> AskAsync(RoutedTable routed, CancellationToken cancellation)
+    {
+        var (members, writers) = (routed.Members, new Dictionary<NodeName, bool>());
+        var answers = await Task.WhenAll(members.Select(node => routed.AskAsync(node, Topic, default, RoutedReads.LongPatience, cancellation)))
+            .ConfigureAwait(false);
+        foreach (var (member, (answer, _)) in members.Zip(answers))
+        {
+            if (answer is null || !routed.IsPresent(member)) return (writers, member);
+            var from = new StoredReader(answer.Body);
+            foreach (var (writer, isHeard) in RoutingBytes.ReadVector(ref from).SetItem(member, 1))
+                writers[writer] = isHeard > 0 || writers.GetValueOrDefault(writer);
+        }
+
+        return (writers, null);
     }
 
     private static double LastSumOf(RowPage page) =>

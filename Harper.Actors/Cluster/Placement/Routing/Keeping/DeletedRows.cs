@@ -5,8 +5,8 @@ using Harper.Core.Routing;
 namespace Harper.Actors.Routing.Keeping;
 
 /// <summary>
-/// Keeps a node that was restored or mended from bringing back records whose tombstones have gone since (rule 47). In doubt a record comes back, because a loss
-/// is worse.
+/// Keeps a node that was restored or mended from bringing back records whose tombstones have gone since (rule 47). In doubt a record waits in the
+/// quarantine for an operator.
 /// </summary>
 /// <param name="witnesses">The other nodes, each with the version up to which it has removed tombstones.</param>
 internal sealed class DeletedRows(TableRouting routing, List<(RoutedHeader Header, double ForgotTo)> witnesses)
@@ -14,6 +14,9 @@ internal sealed class DeletedRows(TableRouting routing, List<(RoutedHeader Heade
     /// <summary>Whether this node has begun a new life since the last proof, with rows of the old one.</summary>
     public static bool MayBeHere(RoutedTable routed, TableRouting routing) =>
         routed.Table.Life is var life && routing.Relied.Any(layout => layout.IndexOf(routed.Self) >= 0 && !layout.Has(routed.Self, life));
+
+    /// <summary>Whether a row may have outlasted its tombstone. One that has changed since the restore or just now may be on its way.</summary>
+    public static bool IsOld(RoutedTable routed, Row row) => row.Latest.Version <= Math.Min(routed.FilesTo, routed.Table.Now - RoutedKeeper.SettleMarginMs);
 
     /// <summary>
     /// Judges a row of which no other node has anything. What was settled had reached its holders, so one that has held the row ever since would still have it.

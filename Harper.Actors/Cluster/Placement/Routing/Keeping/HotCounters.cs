@@ -28,8 +28,10 @@ internal static class HotCounters
             (own, expiry) = (keys.ConvertAll(key => view.ReadRow(definition, key)), ExpiryRule.Of(definition));
         }
 
-        var options = new LookupOptions { AsksAll = true, Patience = SlowPath.Patience };
+        var areHeard = await SumBarrier.HearsAllAsync(routed, cancellation).ConfigureAwait(false);
+        var options = new LookupOptions { AsksAll = true, AsksWriters = areHeard, Patience = SlowPath.Patience };
         var found = await RoutedLookup.FindAsync(table, keys, options, cancellation).ConfigureAwait(false);
+        areHeard &= routed.Members.All(found.Answered);
         var isSteady = routing.Relied is [var only] && only.Equals(layout) && routed.Routing == routing;
         var given = new List<(NodeName Node, RecordKey Key, Row Row)>();
         for (var i = 0; i < keys.Count; i++)
@@ -38,7 +40,9 @@ internal static class HotCounters
 
             // While rows move, only a very long one is summed. While no holder answers, one that was lent with its base has all that this node added since.
             var isWhole = found.IsKnown(i) ? isSteady || united.Adds.Length > Counter.MaxAdds : isSteady && !layout.IsScattered && own[i] is { Alive: true };
-            var summed = isWhole ? CounterSums.Fold(united, upTo, routed.Self) : united;
+
+            // A node that is not heard may have set the counter between two adds, and a sum cannot be split.
+            var summed = isWhole && (areHeard || united.Adds.Length > Counter.MaxAdds) ? CounterSums.Fold(united, upTo, routed.Self) : united;
             var takers = ReferenceEquals(summed, united) ? [] : RowPlace.Of(layout, keys[i], summed, []);
             given.AddRange(takers.Union([routed.Self]).Where(routed.IsPresent).Select(node => (node, keys[i], summed)));
         }

@@ -45,10 +45,11 @@ internal static class KeeperAnswers
 
     /// <param name="readAt">The head of the log before the rows were read; null: another node has read them.</param>
     public static async Task<Handling[]> DropAsync(
-        RoutedTable routed, TableRouting routing, ImmutableArray<(RecordKey Key, ulong Fingerprint)> rows, double? readAt, bool wereDeleted = false)
+        RoutedTable routed, TableRouting routing, ImmutableArray<(RecordKey Key, ulong Fingerprint)> rows, double? readAt, bool wereDeleted = false,
+        bool withholds = false)
     {
         using var dropping = routed.Dropping();
-        var request = new CommitRequest.DropRows(routed.Table.Name, routing, rows) { ReadAt = readAt, WereDeleted = wereDeleted };
+        var request = new CommitRequest.DropRows(routed.Table.Name, routing, rows) { ReadAt = readAt, WereDeleted = wereDeleted, Withholds = withholds };
         var dropped = await routed.Table.Database.CommitOrThrowAsync<CommitResult.Kept>(request).ConfigureAwait(false);
         routed.Keeper.Count(dropped: dropped.Changed);
         return HandOver.OutcomesOf(dropped);

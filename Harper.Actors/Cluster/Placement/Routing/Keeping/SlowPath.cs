@@ -150,19 +150,26 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
 
         if (witnesses.Count < present.Count) lone.ForEach(item => item.IsOpen = true);
         var judge = new DeletedRows(routing, witnesses);
-        if (lone.FindAll(item => !item.IsOpen && item.Own!.IsSeen(routed.Table.Now) && judge.IsInDoubt(item.Key, item.Own)) is [_, ..] doubted)
+        var doubted = lone.Where(item => !item.IsOpen && item.Own!.IsSeen(routed.Table.Now) && judge.IsInDoubt(item.Key, item.Own))
+            .ToLookup(item => DeletedRows.IsOld(routed, item.Own!));
+        if (doubted[false].ToList() is [_, ..] changed)
         {
-            var request = new DoubtedRecords.Restored(routed.Table.Name, [.. KeysOf(doubted)]);
+            var request = new DoubtedRecords.Restored(routed.Table.Name, [.. KeysOf(changed)]);
             await routed.Table.Database.CommitOrThrowAsync<CommitResult.Maintained>(request).ConfigureAwait(false);
         }
 
-        var deleted = lone.FindAll(item => item.IsOpen || judge.WasDeleted(item.Key, item.Own!));
+        await RemoveAsync(lone.FindAll(item => item.IsOpen || judge.WasDeleted(item.Key, item.Own!)), withholds: false).ConfigureAwait(false);
+        await RemoveAsync([.. doubted[true]], withholds: true).ConfigureAwait(false);
+    }
+
+    private async Task RemoveAsync(List<Item> deleted, bool withholds)
+    {
         deleted.ForEach(item => item.United = null);
         deleted.RemoveAll(item => item.IsOpen);
 
         // A record of a scattered table may have moved to a node that is away. The table is walked again when that is back.
         if (deleted.Count == 0 || (Layout.IsScattered && !AreAllPresent)) return;
-        var done = await KeeperAnswers.DropAsync(routed, routing, [.. deleted.Select(item => (item.Key, item.OwnPrint))], null, wereDeleted: true)
+        var done = await KeeperAnswers.DropAsync(routed, routing, [.. deleted.Select(item => (item.Key, item.OwnPrint))], null, wereDeleted: true, withholds)
             .ConfigureAwait(false);
         for (var i = 0; i < deleted.Count; i++) deleted[i].IsOpen = done[i] == Handling.Refused;
     }

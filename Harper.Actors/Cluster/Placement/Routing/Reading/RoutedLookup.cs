@@ -22,6 +22,9 @@ internal readonly record struct LookupOptions
     /// <summary>Every node that may have a row is asked, even where one would do.</summary>
     public bool AsksAll { get; init; }
 
+    /// <summary>So are the members that hold nothing of a key, since a write of theirs may still be a passing row.</summary>
+    public bool AsksWriters { get; init; }
+
     /// <summary>How long a node may be silent. If it is given, nodes that are away are not asked, and none is asked twice.</summary>
     public TimeSpan? Patience { get; init; }
 
@@ -106,7 +109,7 @@ internal sealed class RoutedLookup
     /// <param name="table">As the view has it from which the row was read.</param>
     public static bool IsHere(RoutedTable routed, TableDefinition table, RecordKey key, Row? row, ImmutableDictionary<NodeName, double>? atLeast) =>
         table.Routing is { Relied: [var layout] } && RoutedReads.IsCalm(RoutedReads.OwnHeader(routed, atLeast), layout)
-        && IsHeld(routed, table, layout, key, row, atLeast);
+        && IsHeld(routed, table, layout, key, row, atLeast) && (row is not null || routed.Parted is null);
 
     private static bool IsHeld(
         RoutedTable routed, TableDefinition table, Layout layout, RecordKey key, Row? row, ImmutableDictionary<NodeName, double>? atLeast)
@@ -144,6 +147,9 @@ internal sealed class RoutedLookup
         }
 
         if (open.Count > 0) _found.Failure = _isLate ? RoutedReads.Late(_found.Headers.Values) : RoutedReads.Incomplete(_routed, _failures);
+        if (_options is not { OthersOnly: false, AsksAll: false } || _routed.Parted is not { } parted) return;
+        for (var i = 0; i < _keys.Count; i++)
+            if (_found[i] is null) (_found.Known[i], _found.Failure) = (false, parted);
     }
 
     private void ReadOwn(List<int> indexes, IReadView? own)
@@ -187,7 +193,7 @@ internal sealed class RoutedLookup
     /// <param name="isPatient">Nodes that seem to be away are asked too, and those that hold nothing of the key as this node sees it.</param>
     private async Task AskAllAsync(List<int> open, double started, TimeSpan patience, bool isPatient)
     {
-        var (members, isNarrow) = (_routed.Members, _isSteady && !isPatient);
+        var (members, isNarrow) = (_routed.Members, _isSteady && !isPatient && !_options.AsksWriters);
         var asked = members.Where(node => node != _routed.Self && (isPatient || (MayAnswer(node) && !_failures.ContainsKey(node))))
             .Select(node => (Node: node, Share: isNarrow ? open.FindAll(i => _layout.Holds(node, _keys[i], null)) : [.. open]))
             .Where(each => each.Share.Count > 0).ToList();
