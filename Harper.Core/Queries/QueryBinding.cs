@@ -66,12 +66,14 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
         path = Checked(path);
         if (table.Derived.Find(path[0]) is not { } derived) return TestBinding.OfStored(path, test, table, Rules);
         if (derived.Relationship is not { } relationship)
-            return new SearchCondition.Computed(
-                path[0], record => scope.Compute(table, derived, record), TestBinding.Of(path, test, path.Length > 1 ? null : derived.Type, table, Rules));
+            return path.Length > 1 ? TestBinding.OfField(path, test, table, Rules, Computed) : Computed(TestBinding.Of(path, test, derived.Type, table, Rules));
 
         var related = RelatedOf(relationship);
         if (path.Length == 1) throw OperationError.Bad($"{path[0]} is a relationship: compare an attribute of it, as in {path[0]}.{related.Other.PrimaryKey}=…");
         return new SearchCondition.Related(path[0], related, Within(related).Bind(path[1..], test));
+
+        SearchCondition Computed(SearchCondition.Comparison comparison) =>
+            new SearchCondition.Computed(path[0], record => scope.Compute(table, derived, record), comparison);
     }
 
     private static SearchCondition.Near Threshold(DistanceTo distance, QueryCondition.Test test) =>

@@ -16,15 +16,21 @@ internal static class TestBinding
 {
     private static readonly SearchOperand True = SearchOperand.Of([0xC3], null), False = SearchOperand.Of([0xC2], null);
 
-    /// <summary>A field of a nested type may hold values from before that type was checked, so the value is also sought as it was written.</summary>
-    public static SearchCondition OfStored(ImmutableArray<string> path, QueryCondition.Test test, TableDefinition table, QueryRules rules)
+    public static SearchCondition OfStored(ImmutableArray<string> path, QueryCondition.Test test, TableDefinition table, QueryRules rules) =>
+        path.Length == 1 ? Of(path, test, ConditionParser.ValueType(path, table), table, rules) : OfField(path, test, table, rules, one => one);
+
+    /// <summary>A field of a nested type may be computed, or older than that type, so the value is also sought as it was written.</summary>
+    /// <param name="conditionOf">Applies a comparison to the attribute.</param>
+    public static SearchCondition OfField(
+        ImmutableArray<string> path, QueryCondition.Test test, TableDefinition table, QueryRules rules,
+        Func<SearchCondition.Comparison, SearchCondition> conditionOf)
     {
-        var written = Of(path, test, ConditionParser.ValueType(path, table), table, rules);
-        if (path.Length == 1 || FieldType.NameAt(table, path) is not { } type) return written;
+        var written = Of(path, test, null, table, rules);
+        if (FieldType.NameAt(table, path) is not { } type) return conditionOf(written);
         var typed = Of(path, test, type, table, rules);
         if (test.Comparator is Comparator.Equals or Comparator.NotEqual)
-            return typed with { Operand = written.Operand.Others.Prepend(written.Operand).Aggregate(typed.Operand, (forms, form) => forms.Or(form)) };
-        return typed.Operand.Class == written.Operand.Class ? typed : new SearchCondition.Or([typed, written]);
+            return conditionOf(typed with { Operand = written.Operand.Others.Prepend(written.Operand).Aggregate(typed.Operand, (all, one) => all.Or(one)) });
+        return typed.Operand.Class == written.Operand.Class ? conditionOf(typed) : new SearchCondition.Or([conditionOf(typed), conditionOf(written)]);
     }
 
     /// <param name="type">The declared type of the attribute or of its elements; null: there is none.</param>

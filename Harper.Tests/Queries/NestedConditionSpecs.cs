@@ -15,6 +15,12 @@ public sealed class NestedConditionSpecs(NestedConditionSpecs.Orders orders) : I
     [InlineData("to.zip=001", "1")]
     [InlineData("to.open=0", "2")]
     [InlineData("past.since=lt=2020-01-01", "2")]
+    [InlineData("same.since=lt=2021-06-01", "1 3")]
+    [InlineData("same.since=gt=2021-06-01", "2")]
+    [InlineData("same.since!=2021-01-01T00:00:00.000Z", "2")]
+    [InlineData("same.zip=001", "1")]
+    [InlineData("former.since=lt=2020-01-01", "2")]
+    [InlineData("same.zip!=x", "400 Invalid value for attribute same.zip: \"x\", expecting Int")]
     [InlineData("to.zip!=x", "400 Invalid value for attribute to.zip: \"x\", expecting Int")]
     public async Task A_url_should_go_by_the_type(string query, string ids) => Assert.Equal(ids, await _node.UrlAsync("Order", query));
 
@@ -59,7 +65,8 @@ public sealed class NestedConditionSpecs(NestedConditionSpecs.Orders orders) : I
             await Node.FillAsync("Order", "[{'id':3,'to':{'since':'2021-01-01T00:00:00.000Z','floor':'8'}}]");
             await Node.Sql.DeclareAsync("""
                 type Address { zip: Int since: Date open: Boolean code: String ref: ID floor: Int }
-                type Order @table { id: Int @primaryKey to: Address past: [Address] }
+                type Order @table { id: Int @primaryKey to: Address past: [Address]
+                    same: Address @computed(from: "to") former: [Address] @computed(from: "past") }
                 """);
             await Node.FillAsync("Order", """
                 [{'id':1,'to':{'zip':1,'since':'2021-01-01T00:00:00Z','open':true,'code':'10','ref':5,'floor':7}},

@@ -38,6 +38,14 @@ internal sealed record FieldType(string Name, bool IsRequired)
         return types;
     }
 
+    /// <summary>The same with the attributes that are not stored.</summary>
+    public static Dictionary<string, FieldType>? WithDerived(TableDefinition table)
+    {
+        var computed = table.Derived.Items
+            .Select(one => new AttributeDefinition(-1, one.Name, one.IsList ? AttributeTypes.Array : one.Type, Elements: one.Type));
+        return Of(table with { Attributes = [.. table.Attributes, .. computed] });
+    }
+
     /// <summary>The type of one attribute.</summary>
     /// <param name="plain">Its type as GraphQL spells it, if the nested types do not name the attribute.</param>
     public static FieldType Of(string? nestedTypes, string attribute, string plain)
@@ -49,7 +57,7 @@ internal sealed record FieldType(string Name, bool IsRequired)
     /// <summary>The plain type of a field within an attribute, or of its elements. The path passes over lists. Null: none is declared.</summary>
     public static string? NameAt(TableDefinition table, IReadOnlyList<string> path)
     {
-        var type = table.NestedTypes is null ? null : Of(table)?.GetValueOrDefault(path[0]);
+        var type = table.NestedTypes is null ? null : (table.Derived.Find(path[0]) is null ? Of(table) : WithDerived(table))?.GetValueOrDefault(path[0]);
         foreach (var name in path.Skip(1)) type = type?.Innermost.Fields?.GetValueOrDefault(name);
         return type?.Innermost is { Fields: null, Values: null, Name: not ("Any" or "Blob") and var plain } && AttributeTypes.IsKnown(plain) ? plain : null;
     }

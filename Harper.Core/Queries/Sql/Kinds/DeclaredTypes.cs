@@ -53,9 +53,5 @@ internal static class DeclaredTypes
 
     private static string NameOf(DerivedAttribute derived) => derived.IsList ? AttributeTypes.Array : derived.Type;
 
-    private static Dictionary<string, FieldType> Read(TableDefinition table)
-    {
-        var computed = table.Derived.Items.Select(derived => new AttributeDefinition(-1, derived.Name, NameOf(derived), Elements: derived.Type));
-        return FieldType.Of(table with { Attributes = [.. table.Attributes, .. computed] }) ?? [];
-    }
+    private static Dictionary<string, FieldType> Read(TableDefinition table) => FieldType.WithDerived(table) ?? [];
 }
