@@ -87,7 +87,11 @@ public static class SearchBinding
     public static JsonSelection? Selection(SearchArguments arguments, TableDefinition table)
     {
         if (arguments.Wanted is { } wanted) return new JsonSelection(wanted, absentAsNull: true);
-        if (!table.SchemaDefined && !arguments.Database.IsSystem) return new JsonSelection(Names(arguments, table), absentAsNull: true);
+        if (!table.SchemaDefined && !arguments.Database.IsSystem)
+        {
+            var isUnlisted = Commit.DynamicAttributes.WasFull(table) ? name => Commit.DynamicAttributes.IsUnlisted(table, name) : (Predicate<string>?)null;
+            return new JsonSelection(Names(arguments, table), absentAsNull: true) { Further = isUnlisted };
+        }
         return SecretAttributes.HasAny(arguments.Database, table.Name) ? new JsonSelection(Names(arguments, table), absentAsNull: false) : null;
     }
 

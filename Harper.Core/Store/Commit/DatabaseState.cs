@@ -126,7 +126,7 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>The store was opened anew for the group that is being committed.</summary>
     public bool IsReopened { get; set; }
 
-    public DatabaseCatalog Catalog() => new(Name, Tables.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition))
+    public DatabaseCatalog Catalog() => new(Name, Tables.ToFrozenDictionary(pair => pair.Key, pair => DynamicAttributes.ForReaders(pair.Value.Stored)))
     {
         Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition),
         OnceStrict = StrictGuard.DroppedOf(this),

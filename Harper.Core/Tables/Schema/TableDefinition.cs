@@ -142,6 +142,9 @@ public sealed record TableDefinition
 
     internal ImmutableArray<DeclaredIndex> Indexes { get; init; } = [];
 
+    /// <summary>The dropped attributes, whose values stay in the rows. Only the catalog sets them, for a table that has had no room for a name.</summary>
+    internal ImmutableHashSet<string>? DroppedNames { get; init; }
+
     private AttributeLookup Names { get; } = new();
 
     public AttributeDefinition? Find(string attribute) => Names.Find(Attributes, attribute);

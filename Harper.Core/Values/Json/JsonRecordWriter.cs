@@ -50,6 +50,12 @@ public static class JsonRecordWriter
             if (selection.AbsentAsNull) json.WriteNull(selection.JsonNames[i]);
         }
 
+        for (var i = 0; selection.Further is { } isFurther && i < count; i++)
+        {
+            var reader = new ValueReader(values[(i == 0 ? 0 : ends[i - 1])..ends[i]]);
+            if (isFurther(record.Shape.Names[i])) WriteAttribute(record.Shape.JsonNames[i], ref reader, json);
+        }
+
         json.WriteEndObject();
     }
 

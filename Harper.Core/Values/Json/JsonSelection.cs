@@ -17,6 +17,9 @@ public sealed class JsonSelection(IReadOnlyList<string> names, bool absentAsNull
     /// <summary>True: attributes that a record lacks are written as null. False: they are left out.</summary>
     public bool AbsentAsNull { get; } = absentAsNull;
 
+    /// <summary>Says which further attributes of a record follow the selected ones; null: none do.</summary>
+    internal Predicate<string>? Further { get; init; }
+
     internal JsonEncodedText[] JsonNames => _jsonNames;
 
     /// <summary>The indexes of the selected attributes in records of this shape; -1: the shape lacks the attribute.</summary>

@@ -1,5 +1,6 @@
 using Harper.Core.Commit;
 using Harper.Core.Schema;
+using Harper.Tests.Sql;
 using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Support.Records;
@@ -38,6 +39,36 @@ public sealed class WideTableSpecs : IDisposable
         Assert.Equal(DynamicAttributes.MaxAttributes, _database.Table.Attributes.Length);
         Learn("y", 10);
         Assert.Null(_database.Table.Find("y1"));
+    }
+
+    [Fact]
+    public async Task Values_beyond_the_listed_attributes_should_be_in_a_search_and_refuse_an_asterisk_of_sql()
+    {
+        using var sql = new SqlNode();
+        var many = string.Concat(Enumerable.Range(0, DynamicAttributes.MaxAttributes - 3).Select(number => $",\"w{number}\":1"));
+        await sql.FillAsync("wide", $$"""[{"id":1{{many}}},{"id":2,"w0":2,"late":7}]""");
+        async Task<string> AskAsync(string fields) => (await sql.Node.DoAsync($$"""{"table":"wide",{{fields}}}""")).ToJsonString();
+        const string Whole = """ "operation":"search_by_id","ids":[2],"get_attributes":["*"] """;
+
+        Assert.EndsWith("""null,"late":7}]""", await AskAsync(Whole), StringComparison.Ordinal);
+        Assert.Contains("* would leave out 'late'", (await sql.CallAsync("SELECT * FROM wide WHERE id = 2")).Error, StringComparison.Ordinal);
+        Assert.Equal("1;2", await sql.RunAsync("SELECT w0 FROM wide"));
+
+        await AskAsync(""" "operation":"drop_attribute","attribute":"w0" """);
+        Assert.Equal(200, (await sql.CallAsync("SELECT * FROM wide WHERE id = 1")).Status);
+        Assert.DoesNotContain("\"w0\"", await AskAsync(Whole), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_attribute_that_is_listed_once_a_drop_has_made_room_should_have_its_earlier_values_in_its_index()
+    {
+        using var sql = new SqlNode();
+        var many = string.Concat(Enumerable.Range(0, DynamicAttributes.MaxAttributes).Select(number => $",\"w{number}\":1"));
+        var others = string.Concat(Enumerable.Range(10, 200).Select(id => $$""",{"id":{{id}}}"""));
+        await sql.FillAsync("wide", $$"""[{"id":1{{many}}},{"id":2,"late":7}{{others}}]""");
+        await sql.Node.DoAsync("""{"operation":"drop_attribute","table":"wide","attribute":"w0"}""");
+        await sql.FillAsync("wide", """[{"id":3,"late":7}]""");
+        Assert.Equal("2;3", await sql.RunAsync("SELECT id FROM wide WHERE late = 7"));
     }
 
     [Fact]

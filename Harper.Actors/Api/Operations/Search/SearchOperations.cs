@@ -67,7 +67,8 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
         arguments = ForRole(arguments, access);
         var derived = SearchBinding.WantsDerived(arguments, table) ? SearchBinding.Writer(arguments, table, session) : null;
         // Named attributes, and all those of a table without a schema, are written for every record.
-        string[]? columns = derived is null && (arguments.Wanted is not null || !(table.SchemaDefined || arguments.Database.IsSystem)) ? [] : null;
+        var listsAll = !(table.SchemaDefined || arguments.Database.IsSystem || Core.Commit.DynamicAttributes.WasFull(table));
+        string[]? columns = derived is null && (arguments.Wanted is not null || listsAll) ? [] : null;
         if (arguments.Kind == SearchKind.ById)
         {
             if (arguments.Explain) throw OperationError.Bad("A search by keys has no plan to explain: it reads the record of each key");

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Harper.Core.Commit;
+using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Search;
@@ -24,6 +26,9 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
     private readonly int[] _slots = [.. plan.Attributes.Select(attribute => attribute.Value)];
     private readonly (DerivedAttribute Attribute, int Slot)[] _computed = plan.Table.Definition.Derived.Items.IsEmpty ? [] :
         [.. plan.Table.Definition.Derived.Items.Where(derived => plan.Table.Slots.ContainsKey(derived.Name)).Select(derived => (derived, plan.Table.Slots[derived.Name]))];
+
+    /// <summary>The statement asks for all attributes, and records may have some that the table does not list.</summary>
+    private readonly bool _mayLeaveOut = DynamicAttributes.WasFull(plan.Table.Definition) && plan.Attributes.Count() >= plan.Table.Definition.Attributes.Length;
 
     private readonly StepNote? _note = run.Notes?.Of(plan);
 
@@ -67,7 +72,7 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
 
         // A search that only counts gives no record, and a count comes here where it hopes for blocks that it may not get.
         var query = narrowed.Query with { IsCounted = false };
-        if (_computed.Length > 0) return Search(query, sieves, ofBlocks: null, ofRows);
+        if (_computed.Length > 0 || _mayLeaveOut) return Search(query, sieves, ofBlocks: null, ofRows);
         query = query with { Needs = _names, Expected = expected, Statement = statement };
         return plan.OnHolders is { } work ? ofRows(work.Rows(narrowed, row, Search(query, sieves, ofBlocks: null, rows => rows)))
             : Search(query, sieves, _names.Length <= MaxLanes ? ofBlocks : null, ofRows);
@@ -110,9 +115,18 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
             Read++;
             Decode(Record = records.Current);
             if (!Passes(filter, sieves)) continue;
+            if (_mayLeaveOut) RefuseUnlisted(Record.Record.Shape);
             yield return null;
             if (--lacking == 0 && records is ISqlSearch { IsInPreferredOrder: true }) yield break;
         }
+    }
+
+    private void RefuseUnlisted(Shape shape)
+    {
+        var table = plan.Table.Definition;
+        if (shape.Names.FirstOrDefault(name => DynamicAttributes.IsUnlisted(table, name)) is { } unlisted)
+            throw OperationError.Bad($"* would leave out '{unlisted}', because {table.Name} lists no more than {DynamicAttributes.MaxAttributes} attributes: "
+                + "name the columns, add that one with create_attribute, or read whole records with a search");
     }
 
     /// <summary>The number of a row stands in for the key that it does not have.</summary>

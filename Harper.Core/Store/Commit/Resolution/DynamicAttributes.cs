@@ -13,6 +13,16 @@ internal static class DynamicAttributes
     /// <summary>A table keeps taking records with more names than this, but no longer lists or indexes them.</summary>
     public const int MaxAttributes = 10_000;
 
+    /// <summary>Whether records may have names that the table does not list. It goes by the ids, because a drop makes room but lists nothing.</summary>
+    public static bool WasFull(TableDefinition table) => table is { SchemaDefined: false, Attributes: [.., { Id: >= MaxAttributes }] };
+
+    /// <summary>Whether a name in a record of such a table is one that it had no room for.</summary>
+    public static bool IsUnlisted(TableDefinition table, string name) => table.Find(name) is null && table.DroppedNames?.Contains(name) != true;
+
+    /// <summary>The definition that readers get.</summary>
+    public static TableDefinition ForReaders(StoredTable table) => table.DroppedAttributes.IsEmpty || !WasFull(table.Definition)
+        ? table.Definition : table.Definition with { DroppedNames = [.. table.DroppedAttributes.Select(dropped => dropped.Name)] };
+
     /// <summary>Adds the attributes that the changes use and their tables lack. Returns them as <c>table.attribute</c>.</summary>
     public static ImmutableArray<string> Add(CommitGroup group, TransactionChanges changes)
     {

@@ -116,7 +116,7 @@ internal static class TableChanges
         {
             var dropped = stored.FindDropped(attribute.Name);
             var added = attribute with { Id = ++last, Born = dropped is null || attribute.Born > 0 ? attribute.Born : Birth(group, dropped.Life) };
-            var mayHaveValues = definition.SchemaDefined || dropped is not null || all.Count >= DynamicAttributes.MaxAttributes;
+            var mayHaveValues = definition.SchemaDefined || dropped is not null || last > DynamicAttributes.MaxAttributes;
             all.Add(added);
             if (added is { Indexed: true, IsPrimaryKey: false } && mayHaveValues) toIndex.Add(added);
         }
