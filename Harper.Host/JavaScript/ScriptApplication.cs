@@ -23,6 +23,7 @@ internal sealed class ScriptApplication : IRunningApplication
     {
         (_services, Component, Tables) = (services, source.Component, source.Tables);
         _client = new HttpClient(FetchCalls.Tune(GuardedFetch.HandlerFor(services.Settings.Hosts.Addresses))) { Timeout = Timeout.InfiniteTimeSpan };
+        var caches = new CacheCalls();
         _pool = new IsolatePool(services.Settings, log, isolate =>
         {
             var asker = new AskerCalls(services);
@@ -31,7 +32,7 @@ internal sealed class ScriptApplication : IRunningApplication
                 asker, new NodeCalls(source, services, _values, log, isolate.Index, asker), new FileCalls(source.Folder, services.Settings),
                 new ByteCalls(services.Settings), new FetchCalls(_client, services.Settings), new SchemaCalls(source.Tables, services, _values),
                 new RecordCalls(services, _values, isolate, asker), new EventCalls(services, _values, asker, log),
-                new NeighbourCalls(source.Component, services, _values), new CurveCalls(),
+                new NeighbourCalls(source.Component, services, _values), new CurveCalls(), caches,
             ];
         });
     }

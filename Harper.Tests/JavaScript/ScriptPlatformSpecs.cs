@@ -207,6 +207,40 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
         Assert.Equal(MessagePackSerializer.Serialize<object?[]>([id, "é", message["bytes"]], cancellationToken: Cancellation), answer[..received.Count]);
     }
 
+    [Fact]
+    public async Task A_cache_that_has_lost_the_events_of_its_source_should_not_serve_its_copies_as_current()
+    {
+        await DeployAsync("rates", """
+            let rate = 1;
+            const [lost, back] = [Promise.withResolvers(), Promise.withResolvers()];
+            async function* silence(until) { await until; }
+            tables.Rate.sourcedFrom({
+                get: () => (rate ? { rate } : Promise.reject(new Error('down'))),
+                subscribe: () => (rate === 1 ? silence(lost.promise) : back.promise.then(() => silence(new Promise(() => {})))),
+            });
+            export class Market extends Resource {
+                post(next) {
+                    rate = next;
+                    if (rate === 0) lost.reject(new Error('cut'));
+                    if (rate === 3) back.resolve();
+                }
+            }
+            """, "type Rate @table @export { id: ID @primaryKey rate: Int }");
+        foreach (var id in "abc") Assert.Equal("200 1", await _node.AskAsync($"/Rate/{id}.rate"));
+
+        await _node.AskAsync("/Market/", "POST", "0");
+        Assert.StartsWith("500", await _node.AskAsync("/Rate/a"));
+        Assert.Contains("\"rate\":1", await _node.AskAsync("/Rate/a", headers: ("Cache-Control", "stale-if-error")), StringComparison.Ordinal);
+        await _node.AskAsync("/Market/", "POST", "2");
+        Assert.Equal("200 2", await _node.AskAsync("/Rate/b.rate"));
+
+        await _node.AskAsync("/Market/", "POST", "3");
+        await _node.UntilAsync("/Rate/?rate=lt=3", "200 []");
+        Assert.Equal("200 3", await _node.AskAsync("/Rate/c.rate"));
+        await _node.AskAsync("/Market/", "POST", "4");
+        Assert.Equal("200 3", await _node.AskAsync("/Rate/c.rate"));
+    }
+
     private async Task DeployAsync(string project, string code, string? schema = null)
     {
         var application = new Application { ["resources.js"] = code };

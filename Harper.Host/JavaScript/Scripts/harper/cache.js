@@ -9,18 +9,35 @@ const { encode, encodeAnswer, decode } = require('harper/values');
 const { setTimeout } = require('web/timers');
 
 const FOLLOW_AGAIN_MS = 5000;
+/** A subscription that has lasted so long is taken to work. */
+const HOLDS_MS = 1000;
+const REMOVED_AT_ONCE = 500;
 
 const isRuled = (store, forWrites = false) => currentAsker() !== undefined && host.isRuled(store.database, store.name, forWrites);
+
+/** A source that refuses one record has answered. */
+const unlessAnswered = (error) => (error?.statusCode < 500 ? undefined : Promise.reject(error));
 
 class Cache {
 	#store;
 	#source;
 	#hasWarned = false;
 	#loading = new Map();
+	#isFollowed;
 
 	constructor(store, source) {
 		[this.#store, this.#source] = [store, source];
-		if (this.#has('subscribe') && (source.subscribeOnThisThread?.(host.facts.isolate) ?? host.facts.isolate === 0)) this.#follow();
+		this.#isFollowed = this.#has('subscribe');
+		if (this.#isFollowed && (source.subscribeOnThisThread?.(host.facts.isolate) ?? host.facts.isolate === 0)) this.#follow();
+	}
+
+	get #name() {
+		return `${this.#store.database}/${this.#store.name}`;
+	}
+
+	/** A copy that is not newer than this may have missed an event of the source. */
+	get #followedSince() {
+		return this.#isFollowed ? host.followedSince(this.#name) : 0;
 	}
 
 	#has(method) {
@@ -37,7 +54,7 @@ class Cache {
 		return when(this.#store.read(context, id, { isTarget }), (entry) => {
 			if (context?.cache === this || !this.#has('get')) return entry;
 			const wishes = (isTarget && context.headers.get('cache-control')) || '';
-			if (entry && !context?.noCache && !wishes.includes('no-cache')) {
+			if (entry?.version > this.#followedSince && !context?.noCache && !wishes.includes('no-cache')) {
 				if (isTarget) context.responseHeaders.set('age', Math.max(0, Math.round((Date.now() - entry.version) / 1000)));
 				return entry;
 			}
@@ -62,7 +79,10 @@ class Cache {
 		if (this.#loading.has(key)) return this.#loading.get(key);
 		const context = { cache: this, requestContext, replacingRecord: before?.record, replacingVersion: before?.version, noCacheStore };
 		const loading = transact(context, async (transaction) => {
-			const record = await this.#recordOf(await this.#source.get(id, context), id, before);
+			const since = this.#followedSince;
+			let record = await this.#recordOf(await this.#source.get(id, context), id, before);
+			// An answer from within a gap would be stored as a copy from after it.
+			if (this.#followedSince !== since && this.#followedSince !== Infinity) record = await this.#recordOf(await this.#source.get(id, context), id, before);
 			transaction.resetReadSnapshot();
 			// A record that was written while the source took its time is newer than the source's answer.
 			const isWanted = !context.noCacheStore && !context.isOutdated && (await this.#store.read(context, id))?.version === before?.version;
@@ -112,9 +132,13 @@ class Cache {
 		if (loading) loading.context.isOutdated = true;
 	}
 
-	async #follow() {
+	async #follow(isAfterGap = false) {
 		try {
-			for await (const { type, value, id = value?.[this.#store.primaryKey] } of await this.#source.subscribe({ omitCurrent: true })) {
+			// A source without get cannot be asked for what was missed, so it is to send its records again.
+			const events = await this.#source.subscribe({ omitCurrent: !isAfterGap || this.#has('get') });
+			if (isAfterGap) this.#endGap();
+			for await (const { type, value, id = value?.[this.#store.primaryKey] } of events) {
+				if (type === 'reset' && this.#source[STORE]) this.#endGap();
 				if (id === undefined) continue;
 				// The events of a table hold its records, not what the source's get() makes of them.
 				const record = type === 'put' && !this.#source[STORE] ? value : undefined;
@@ -123,7 +147,38 @@ class Cache {
 			}
 		} catch (error) {
 			logger.error(`${this.#store.name} has lost the events of its source, and subscribes again:`, error);
-			setTimeout(() => this.#follow(), FOLLOW_AGAIN_MS);
+			host.followsSince(this.#name, host.facts.isolate, Infinity);
+			setTimeout(() => this.#follow(true), FOLLOW_AGAIN_MS);
+		}
+	}
+
+	#endGap() {
+		// A version has parts of a millisecond.
+		const since = Date.now() + 1;
+		host.followsSince(this.#name, host.facts.isolate, since);
+		if (this.#has('get')) setTimeout(() => this.#removeCopies(since), HOLDS_MS);
+	}
+
+	/** Removes the copies from before the end of a gap, because searches never ask the source, and a restart forgets the gap. */
+	async #removeCopies(since) {
+		const { primaryKey } = this.#store;
+		const remove = (ids) => transact({}, async (transaction) => {
+			for (const id of ids) if ((await this.#store.read({ transaction }, id))?.version <= since) await this.#keep(transaction, id, undefined);
+		});
+		try {
+			const ids = [];
+			let isFirst = true;
+			for await (const id of this.#store.search(undefined, { conditions: [], select: primaryKey })) {
+				if (this.#followedSince === Infinity) return;
+				// While the source does not answer, stale-if-error needs the copies.
+				if (isFirst) await this.#loadOnce(id, await this.#store.read(undefined, id)).catch(unlessAnswered);
+				isFirst = false;
+				if (ids.push(id) === REMOVED_AT_ONCE) await remove(ids.splice(0));
+			}
+			await remove(ids);
+		} catch (error) {
+			logger.warn(`${this.#store.name} still has copies from before it lost the events of its source, and tries again to remove them:`, error);
+			setTimeout(() => this.#removeCopies(since), FOLLOW_AGAIN_MS);
 		}
 	}
 }
