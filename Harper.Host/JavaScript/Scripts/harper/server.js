@@ -1,10 +1,13 @@
 // `server`.
 const { contentTypes, warn } = require('harper/declarations');
 const { HarperError, absent } = require('harper/errors');
-const { contextOf, wishesOf } = require('harper/transactions');
+const { checkedTransaction, contextOf, wishesOf } = require('harper/transactions');
+const { currentScope } = require('harper/turns');
 const { decode, encodeOperation } = require('harper/values');
 
 const WRITES = ['insert', 'update', 'upsert', 'delete', 'transaction', 'sql'];
+
+const KEPT = ' (server.operation had committed a write before, which is not rolled back)';
 
 const handlers = [];
 const textOf = (value) => (value == null ? undefined : String(value));
@@ -13,6 +16,22 @@ const userNamed = (name) => JSON.parse(host.user(String(name)) ?? 'null') ?? und
 async function authenticateUser(name, password) {
 	if (!(await host.verify(String(name), String(password ?? '')))) throw new HarperError(401, 'Login failed');
 	return userNamed(name);
+}
+
+const hasWritten = (answer) => ['inserted_hashes', 'update_hashes', 'upserted_hashes', 'deleted_hashes', 'published_hashes']
+	.some((name) => answer?.[name]?.length > 0) || Boolean(answer?.results?.some(hasWritten));
+
+/** An operation commits by itself, so the transactions around it must know that they cannot take it back. */
+function noteWrites(body, running) {
+	const work = currentScope()?.work;
+	// A failure of the node leaves open whether it has written.
+	const isInDoubt = (status) => status >= 500 && (body.operation !== 'sql' || /\b(insert|update|delete)\b/i.test(body.sql));
+	const wrote = running.then(([status, answer]) => {
+		if (!hasWritten(answer)) return isInDoubt(status);
+		if (work?.id) host.noteKept(work.id, (work.keptWrites = KEPT));
+		return true;
+	}, (error) => isInDoubt(error.statusCode ?? 500));
+	checkedTransaction()?.operations.push(wrote);
 }
 
 const server = {
@@ -34,7 +53,10 @@ const server = {
 	async operation(body, given, authorize) {
 		const context = contextOf(given);
 		const wished = WRITES.includes(body?.operation) && wishesOf(context) ? { ...wishesOf(context), ...body } : body;
-		const [status, answer] = decode(await host.operation(encodeOperation(wished), authorize ? require('harper/resource').nameOf(context.user) : undefined));
+		const user = authorize ? require('harper/resource').nameOf(context.user) : undefined;
+		const running = Promise.resolve(host.operation(encodeOperation(wished), user)).then(decode);
+		if (WRITES.includes(body?.operation)) noteWrites(body, running);
+		const [status, answer] = await running;
 		context.transaction?.resetReadSnapshot();
 		if (status >= 400) throw new HarperError(status, String(answer.error));
 		return answer;

@@ -33,6 +33,8 @@ class Transaction {
 	asker = currentAsker();
 	/** Set by checked.js, whose commit depends on what was read. */
 	commitChecked;
+	/** Set by checked.js too: for each operation that the callback has begun, a promise of whether it has written. */
+	operations;
 
 	constructor(context, id = --lastId) {
 		this.id = id;
@@ -225,4 +227,7 @@ transaction.withAllRows = (action) => inContext(currentContext(), () => transact
 transaction.commit = (given) => contextOf(given).transaction.commit();
 transaction.abort = (given) => contextOf(given).transaction.abort();
 
-module.exports = { Transaction, transaction, transact, writing, contextOf, openTransaction, inherited, wishesOf, allFinished: () => Promise.all(unfinished) };
+module.exports = {
+	Transaction, transaction, transact, writing, contextOf, checkedTransaction, openTransaction, inherited, wishesOf,
+	allFinished: () => Promise.all(unfinished),
+};
