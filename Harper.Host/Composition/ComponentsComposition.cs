@@ -30,6 +30,7 @@ internal sealed class ComponentsComposition : IAsyncDisposable
     private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(5), MajorityPause = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _stopping = new();
+    private readonly MisfitWatch _misfits;
     private readonly Dictionary<string, Lazy<IApplicationRuntime>> _runtimes;
     private readonly ComponentStore _store;
     private readonly Deployments _deployments;
@@ -59,7 +60,9 @@ internal sealed class ComponentsComposition : IAsyncDisposable
 
         _log = loggers.CreateLogger<Deployments>();
         var schemas = new ComponentSchemas(new GraphQlSchemaReader(), databases, loggers.CreateLogger<ComponentSchemas>());
-        var tables = new ComponentTables(databases, schemas) { WithoutRules = () => data.Spread.Peers.WithoutRules() };
+        _misfits = new MisfitWatch(databases);
+        node.Cluster.AddAlarms(_misfits.Alarms);
+        var tables = new ComponentTables(databases, schemas, _misfits) { WithoutRules = () => data.Spread.Peers.WithoutRules() };
         node.Cluster.AddAlarms(tables.Alarms);
         var trust = new PeerTrust(config.Get<string>(ConfigCatalogue.DeploymentFromPeers)!);
         Resources = new ResourceDirectory(databases);
@@ -120,6 +123,7 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         {
             _log.LogWarning("The job that restarted this node cannot be ended: {Reason}", refusal.Message);
         }
+        await _misfits.ResumeAsync().ConfigureAwait(false);
         var told = SchemaFiles.Misplaced(_store.Root).Select(file => $"{file.Path}: {file.Problem}").ToList();
         foreach (var warning in told) _log.LogWarning("Schema {Warning}", warning);
         if (_store.Names().Count == 0) return told;
@@ -138,6 +142,7 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         await Running.DisposeAsync().ConfigureAwait(false);
         foreach (var runtime in _runtimes.Values.Where(runtime => runtime.IsValueCreated).Select(runtime => runtime.Value).OfType<IAsyncDisposable>())
             await runtime.DisposeAsync().ConfigureAwait(false);
+        await _misfits.DisposeAsync().ConfigureAwait(false);
         Resources.Dispose();
         _stopping.Dispose();
     }

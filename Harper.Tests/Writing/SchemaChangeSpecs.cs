@@ -64,6 +64,27 @@ public sealed class SchemaChangeSpecs(WritingNode node)
     }
 
     [Fact]
+    public async Task Values_of_a_former_type_should_raise_an_alarm_that_outlasts_a_restart_until_the_last_is_updated()
+    {
+        await using var own = await new ComponentNode(Loopback.TakePrefix() + ".2").StartAsync();
+        Task DeclareAsync(string fields) => own.DoAsync(WritingNode.Declaring($"type Town @table @export {{ id: ID {fields} }}").Deployment("towns"));
+        async Task<string> AlarmsAsync() => (await own.DoAsync(new { operation = "cluster_status" }))["alarms"]?.ToJsonString() ?? "";
+        await DeclareAsync("zip: String  day: String  mayor: String");
+        await own.AskAsync("/Town/a", "PUT", """{"zip":"1","day":"2024-03-10"}""");
+        await own.AskAsync("/Town/b", "PUT", """{"zip":"2"}""");
+        await DeclareAsync("zip: Int  day: Date  mayor: String!");
+        Assert.Matches("Town.zip has values of a former type.*Town.day has", await AlarmsAsync());
+        Assert.DoesNotContain("mayor", await AlarmsAsync(), StringComparison.Ordinal);
+
+        await own.AskAsync("/Town/a", "PUT", """{"zip":1,"mayor":"Ann"}""");
+        await own.StartAsync();
+        await Wait.UntilAsync(async () => (await AlarmsAsync()).Contains("Town.zip", StringComparison.Ordinal), "the alarm is back");
+        Assert.DoesNotContain("Town.day", await AlarmsAsync(), StringComparison.Ordinal);
+        await own.AskAsync("/Town/b", "PATCH", """{"zip":2}""");
+        await Wait.UntilAsync(async () => await AlarmsAsync() == "", "the alarm has gone");
+    }
+
+    [Fact]
     public async Task A_peer_without_the_schema_file_should_follow_its_rules_also_after_a_restart()
     {
         var prefix = Loopback.TakePrefix();

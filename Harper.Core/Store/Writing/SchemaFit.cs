@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Harper.Core.Commit;
 using Harper.Core.Json;
+using Harper.Core.Keys;
 using Harper.Core.Reading;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
@@ -15,8 +16,11 @@ internal static class SchemaFit
     /// <summary>A deployment waits for the look, so it does not read all of a large table.</summary>
     private const int MaxRecords = 200_000;
 
+    private const int RecordsOfStep = 10_000;
+
     /// <summary>A warning for each attribute with such records.</summary>
-    public static List<string> Review(IReadView view, TableDefinition before, TableDefinition after)
+    /// <param name="retyped">Gets the attributes that have a value of a former type (true), or may have one among the records that were not read.</param>
+    public static List<string> Review(IReadView view, TableDefinition before, TableDefinition after, Dictionary<string, bool> retyped)
     {
         var nested = before.NestedTypes == after.NestedTypes ? null : FieldType.Of(after);
         var changed = after.Attributes.Where(attribute => nested?.ContainsKey(attribute.Name) == true || IsStricter(before, after, attribute))
@@ -29,10 +33,16 @@ internal static class SchemaFit
         for (; seen < MaxRecords && records.MoveNext(); seen++)
         {
             for (var i = 0; i < found.Length; i++)
-                if (ProblemOf(policy, changed[i], records.Current.Record) is { } problem && found[i].Count++ == 0)
-                    found[i].Example = $"{WriteRefusals.TextOf(records.Current.Key)}: {problem}";
+            {
+                if (ProblemOf(policy, changed[i], records.Current.Record) is not { } problem) continue;
+                if (found[i].Count++ == 0) found[i].Example = $"{WriteRefusals.TextOf(records.Current.Key)}: {problem}";
+                if (HasTypedValue(changed[i], records.Current.Record)) retyped[changed[i].Name] = true;
+            }
         }
         var isCut = seen == MaxRecords && records.MoveNext();
+        foreach (var attribute in isCut ? changed : [])
+            if (before.Find(attribute.Name) is { } old && (nested?.ContainsKey(attribute.Name) == true || HasNewType(old, attribute)))
+                retyped.TryAdd(attribute.Name, false);
         List<string> warnings =
         [
             .. changed.Zip(found).Where(pair => pair.Second.Count > 0).Select(pair =>
@@ -50,12 +60,34 @@ internal static class SchemaFit
         return warnings;
     }
 
+    /// <summary>Looks for a value that lacks the type of its attribute. Null: the records that one call reads do not tell.</summary>
+    /// <param name="passed">The last key up to which all values fit, after which the next call goes on.</param>
+    public static bool? HasMisfit(IReadView view, TableDefinition table, string name, ref RecordKey? passed)
+    {
+        if (table.Find(name) is not { Type: not (null or "Any") } attribute) return false;
+        var policy = new TablePolicy(table);
+        using var records = view.Scan(table, passed);
+        for (var seen = 0; seen < RecordsOfStep; seen++)
+        {
+            if (!records.MoveNext()) return false;
+            if (HasTypedValue(attribute, records.Current.Record) && ProblemOf(policy, attribute, records.Current.Record) is not null) return true;
+            passed = new RecordKey(records.Current.Key.Span.ToArray());
+        }
+        return null;
+    }
+
+    /// <summary>A record that only lacks a required value is searched and sorted rightly.</summary>
+    private static bool HasTypedValue(AttributeDefinition attribute, in EncodedRecord record) => attribute.Type is not (null or "Any")
+        && RecordReader.TryFind(record, attribute.Name, out var value) && new ValueReader(value).Kind is not (ValueKind.Undefined or ValueKind.Null);
+
+    private static bool HasNewType(AttributeDefinition? old, AttributeDefinition attribute) =>
+        attribute.Type is not (null or "Any") && (attribute.Type, attribute.Elements) != (old?.Type, old?.Elements);
+
     private static bool IsStricter(TableDefinition before, TableDefinition after, AttributeDefinition attribute)
     {
         var old = before.Find(attribute.Name);
         if (attribute.HasLeft) return after.Sealed && (!before.Sealed || old?.HasLeft != true) && after.Derived.Find(attribute.Name) is null;
-        return (!attribute.Nullable && old?.Nullable != false)
-            || (attribute.Type is not (null or "Any") && (attribute.Type, attribute.Elements) != (old?.Type, old?.Elements));
+        return (!attribute.Nullable && old?.Nullable != false) || HasNewType(old, attribute);
     }
 
     /// <summary>Writes the stored value as a client would. It follows the rules if it is taken, and comes out as it is.</summary>

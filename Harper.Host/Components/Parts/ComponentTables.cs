@@ -14,7 +14,7 @@ namespace Harper.Host.Components.Parts;
 /// Applies the tables of a version in steps, so that the version before it is not disturbed by one that fails: new tables first, changes of existing ones once
 /// the code has loaded, and paths only when the classes that guard them answer.
 /// </summary>
-internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSchemas schemas)
+internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSchemas schemas, MisfitWatch misfits)
 {
     /// <exception cref="OperationError">400: a file cannot be read.</exception>
     public static List<DeclaredTable> Declared(ComponentManifest manifest)
@@ -95,8 +95,12 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
             var left = (before?.Attributes ?? []).Where(attribute => !declared.Contains(attribute.Name) && MayLeave(attribute)).Select(Left);
             await DeclareAsync([WithPathOf(before, table with { Spec = table.Spec with { Attributes = [.. table.Spec.Attributes, .. left] } })]).ConfigureAwait(false);
             if (before is null || databases.Find(table.Database) is not { } database) continue;
-            using var view = database.OpenView();
-            if (view.Catalog.Find(table.Spec.Name) is { } after) warnings.AddRange(SchemaFit.Review(view, before, after));
+            var retyped = new Dictionary<string, bool>(StringComparer.Ordinal);
+            using (var view = database.OpenView())
+            {
+                if (view.Catalog.Find(table.Spec.Name) is { } after) warnings.AddRange(SchemaFit.Review(view, before, after, retyped));
+            }
+            await misfits.WatchAsync(table.Database, table.Spec.Name, retyped).ConfigureAwait(false);
             if (DeclaredRule.Of(before.NestedTypes) is { Rule: not null, IsOfPeer: false } && TableRule.DeclaredIn(table.Spec.NestedTypes) is null)
                 warnings.Add($"this version takes @rows away from {table.Database}.{table.Spec.Name}: every role with rights on the table now has all its "
                     + "rows, unless the role or the schema file of another node has a rule");
