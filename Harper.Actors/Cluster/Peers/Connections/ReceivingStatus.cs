@@ -8,9 +8,6 @@ internal static class ReceivingStatus
     /// <summary>A message that is older than this when it arrives belongs to a backlog.</summary>
     private const double InStepMs = 1500;
 
-    /// <summary>An original does not always say that it has nothing to send, so this much silence stands for that. One of ours gets its usual deadline.</summary>
-    private const double SilentOriginalMs = 5000;
-
     public static string Words(ReceivingState state) => state.Phase switch
     {
         ReceivingPhase.Naming => "handshaking",
@@ -77,7 +74,7 @@ internal static class ReceivingStatus
 
         // An empty log has no position to state.
         if (state.Drained || state.LastReceivedAt - state.LastReceived <= InStepMs || state is { Theirs.Head: 0, Transactions: 0 }) return true;
-        return now - state.LastReceivedAt >= (state.Kind == PeerKind.Ours ? state.Context.Deadlines.Progress : SilentOriginalMs);
+        return now - state.LastReceivedAt >= state.Dialect.SilenceOfLevelPeer(state.Context.Deadlines);
     }
 
     /// <summary>

@@ -141,5 +141,8 @@ internal abstract class ReceivingDialect
 
     public abstract double ProgressDeadline(SessionDeadlines deadlines);
 
+    /// <summary>After so many milliseconds of silence a peer counts as having no backlog, although it has not said so.</summary>
+    public virtual double SilenceOfLevelPeer(SessionDeadlines deadlines) => deadlines.Progress;
+
     public virtual void AfterEvent(ReceivingSteps step) { }
 }

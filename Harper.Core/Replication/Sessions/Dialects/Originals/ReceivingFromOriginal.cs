@@ -141,6 +141,9 @@ internal class ReceivingFromOriginal : ReceivingDialect
 
     public override double ProgressDeadline(SessionDeadlines deadlines) => deadlines.ProgressOfOriginals;
 
+    /// <summary>An original that has nothing to send often says nothing.</summary>
+    public override double SilenceOfLevelPeer(SessionDeadlines deadlines) => deadlines.SilentCopy / 2;
+
     /// <summary>See <see cref="OriginalCursor.After"/>.</summary>
     public virtual double CursorAfter(ReceivingSteps step, double position, NodeName origin) => position;
 
