@@ -19,8 +19,8 @@ public sealed partial class RuledRoadShapeSpecs
         "TableDescription", "LoggedChanges", "SpreadRelations", "SubscribedQuery", "ChangeFeed", "LogSource", "ChangeSorter", "EarlierEvents", "MessageFeed",
         "ResultWatch", "LogTopicFeed", "Publication", "RetainedNow", "RetainedWalk", "RecordCalls", "ScriptServices",
 
-        // It hands a version only to the writer, for whom a hidden row meets no date.
-        "DatedWrite",
+        // It looks only at a row that the caller has read, or hands a version to the writer, for whom a hidden row meets no date.
+        "DatedRecord",
 
         // They show only the types of columns.
         "SqlHost", "PgTable",

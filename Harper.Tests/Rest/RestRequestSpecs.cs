@@ -87,6 +87,18 @@ public sealed class RestRequestSpecs(RestRequestSpecs.SharedNode shared) : IClas
     }
 
     [Fact]
+    public async Task A_reader_with_only_a_date_should_get_304_for_an_unchanged_record_at_once_and_later()
+    {
+        const string Path = "/Cat/unchanged";
+        await _node.DoAsync("PUT", Path, """{"name":"Still"}""");
+        var first = await DateOfAsync(Path);
+        Assert.Equal(304, (await _node.SendAsync("GET", Path, headers: ("If-Modified-Since", first))).Status);
+        await Wait.UntilAsync(async () => await DateOfAsync(Path) != first, "the second of the change is over");
+        foreach (var date in (string[])[first, await DateOfAsync(Path)])
+            Assert.Equal(304, (await _node.SendAsync("GET", Path, headers: ("If-Modified-Since", date))).Status);
+    }
+
+    [Fact]
     public async Task A_writer_with_only_a_date_should_not_overwrite_a_change_of_the_same_second_and_get_through_with_a_later_read()
     {
         var (path, date) = await ChangedTwiceInOneSecondAsync("written");

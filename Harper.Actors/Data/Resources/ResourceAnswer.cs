@@ -31,6 +31,9 @@ public sealed record ResourceAnswer(int Status)
     /// <summary>When the content last changed, in milliseconds since 1970.</summary>
     public double? Modified { get; init; }
 
+    /// <summary>The date in the request does not prove that the reader has the content, so it gives no 304.</summary>
+    internal bool DateMayHideChange { get; init; }
+
     /// <summary>The content type that the ending of the URL asks for. It takes precedence over the types that the client accepts.</summary>
     public string? ContentType { get; init; }
 

@@ -29,7 +29,13 @@ internal static class TableReading
             return ResourceAnswer.Missing;
         var record = request.Data.TextsOf(access)?.WithTexts(found) ?? found;
         // The tag is that of the record as it is stored, because the writer compares it with that.
-        var answer = new ResourceAnswer(200) { Tag = RecordTag.Of(found.Record, access.Readable), Modified = record.Version, ContentType = name.ContentType };
+        var answer = new ResourceAnswer(200)
+        {
+            Tag = RecordTag.Of(found.Record, access.Readable),
+            Modified = record.Version,
+            DateMayHideChange = DatedRecord.MayHideChange(request.Conditions, access, found.Key, record.Version),
+            ContentType = name.ContentType,
+        };
         if (name is { Property: null, ContentType: null } && select is null && TableMessages.BytesOf(request, access, record, answer) is { } bytes) return bytes;
         if (name.Property is not null) select = new Selection([new SelectedAttribute(name.Property)]);
         var writer = new SelectionWriter(select, access.DatabaseName, access.Definition, access.Readable, request.Data);

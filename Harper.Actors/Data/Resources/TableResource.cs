@@ -84,7 +84,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
             throw OperationError.Bad($"{request.Method} would ignore the condition on {filtered}: read the record, and write it with If-Match");
         var body = await request.Body.ReadRecordAsync(access.Definition, cancellation).ConfigureAwait(false);
         var key = await NamedRecord.ToWriteAsync(request, access, body, cancellation).ConfigureAwait(false);
-        var condition = DatedWrite.ConditionOf(request.Conditions, access, key);
+        var condition = DatedRecord.ConditionOf(request.Conditions, access, key);
         if (!access.Permission.Granted.HasFlag(Grants.Insert)) condition = condition is null ? WriteCondition.Known : condition with { MayCreate = false };
         request.Data.Write(access, mode, key, body, condition, request.Body.IsTextOnly);
         return ResourceAnswer.Done;
@@ -118,7 +118,7 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         else
         {
             var key = await NamedRecord.ToDeleteAsync(request, access, cancellation).ConfigureAwait(false);
-            request.Data.Delete(access, key, DatedWrite.ConditionOf(request.Conditions, access, key));
+            request.Data.Delete(access, key, DatedRecord.ConditionOf(request.Conditions, access, key));
         }
 
         return ResourceAnswer.Json(json => json.WriteBooleanValue(true));

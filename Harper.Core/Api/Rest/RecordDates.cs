@@ -1,11 +1,15 @@
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Positions;
+using Harper.Core.Records;
+using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
+using Harper.Core.Values;
 
 namespace Harper.Core.Rest;
 
 /// <summary>
-/// Makes dates of whole seconds fit to guard a write (RFC 9110, 8.8.2.2). A date stands for all changes before it, and for the first one within its second.
+/// Makes dates of whole seconds fit to guard a read or a write (RFC 9110, 8.8.2.2). A date stands for all changes before it, and for the first one within its second.
 /// All times are milliseconds since 1970.
 /// </summary>
 internal static class RecordDates
@@ -20,8 +24,27 @@ internal static class RecordDates
         return now >= start + (2 * Second) ? start + Second : start;
     }
 
+    /// <summary>
+    /// Whether the row's version has risen with each change of its values. A late change of another node merges below a newer patch, and a settled addition
+    /// leaves no stamp, unless it has set a time of update.
+    /// </summary>
+    public static bool ShowsEveryChange(Row row, TableDefinition table, ReplicationPositions positions) =>
+        (row.Latest == row.Base || positions.Through.Keys.Union(positions.Seen.Keys).Union(positions.Cursors.Keys).All(origin => origin == row.Base.Origin))
+        && (row.Base.Version > positions.SettledTo || table.Attributes.Any(attribute => attribute.Assigned == AssignedTime.Updated) || !MayHaveSum(row, table));
+
     /// <summary>The version of the record's first change from the date on; null: these entries have none.</summary>
     public static double? FirstChange(IEnumerable<LoggedTransaction> entries, TableName table, RecordKey key, double date) =>
         entries.FirstOrDefault(entry => entry.Stamp.Version >= date
             && entry.Changes.Any(logged => logged.IsApplied && logged.Change.Key == key && logged.Change.Table == table))?.Stamp.Version;
+
+    private static bool MayHaveSum(Row row, TableDefinition table)
+    {
+        for (var reader = new RecordReader(row.Value); reader.MoveNext();)
+        {
+            if (new ValueReader(reader.Value).Kind is ValueKind.Number or ValueKind.BigInteger
+                && table.Find(reader.Name) is null or { IsPrimaryKey: false, Assigned: AssignedTime.None }) return true;
+        }
+
+        return false;
+    }
 }

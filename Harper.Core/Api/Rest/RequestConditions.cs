@@ -37,8 +37,8 @@ public sealed record RequestConditions(ImmutableArray<string>? Match, ImmutableA
     {
         if (this == None) return ConditionOutcome.GoOn;
         if (Match is { } match ? !Names(match, tag) : Second(modified) > UnmodifiedSince) return ConditionOutcome.Failed;
-        // No date proves that a reader has the record: a late merge, a restore or a change of its rights raises no version.
-        return NoneMatch is { } none && Names(none, tag) ? ConditionOutcome.NotModified : ConditionOutcome.GoOn;
+        var isKnown = NoneMatch is { } none ? Names(none, tag) : Second(modified) <= ModifiedSince;
+        return isKnown ? ConditionOutcome.NotModified : ConditionOutcome.GoOn;
     }
 
     /// <summary>Returns the condition for a request that writes; null: it writes in any case.</summary>

@@ -71,6 +71,7 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
         if (ReferenceEquals(_type, RestType.Csv)) _type = CsvOf(answer);
         var isRead = context.Request.Method is "GET" or "HEAD";
         var tag = answer.Tag is { } plain ? plain + _type.Ending : null;
+        if (answer.DateMayHideChange) conditions = conditions with { ModifiedSince = null };
         // Conditions hold for existing records only: a missing one is still answered with 404.
         var outcome = isRead && answer.Status == 200 ? conditions.OfRead(tag, answer.Modified) : ConditionOutcome.GoOn;
         if (outcome == ConditionOutcome.Failed) throw new OperationError(412, "The record is not the one that the conditions of the request name");

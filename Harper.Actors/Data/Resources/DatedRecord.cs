@@ -6,8 +6,8 @@ using Harper.Core.Transactions;
 
 namespace Harper.Actors.Resources;
 
-/// <summary>Lets a write pass <c>If-Unmodified-Since</c> in the second of the record's change, if the log shows that this was the only one.</summary>
-internal static class DatedWrite
+/// <summary>Judges the dates of a request by the row and the log. A date within the second of a change serves if that change was the only one.</summary>
+internal static class DatedRecord
 {
     private const int StretchBytes = 64 << 10, MostStretches = 64;
 
@@ -17,6 +17,19 @@ internal static class DatedWrite
         var condition = asked.OfWrite(table.Readable);
         return asked is { Match: null, UnmodifiedSince: { } date } && OnlyChange(table, key.Key, date) is { } version
             ? condition! with { UnmodifiedSince = version } : condition;
+    }
+
+    /// <summary>Whether the reader's <c>If-Modified-Since</c> may pass over a change of the record that has just been found.</summary>
+    public static bool MayHideChange(RequestConditions asked, TableAccess table, RecordKey key, double version)
+    {
+        if (asked is not { NoneMatch: null, ModifiedSince: { } date }) return false;
+        using (var view = table.Database.OpenView())
+        {
+            if (view.ReadRow(table.Definition, key) is not { } row || row.Latest.Version != version
+                || !RecordDates.ShowsEveryChange(row, table.Definition, table.Database.Engine.Positions)) return true;
+        }
+
+        return version >= date && OnlyChange(table, key, date) != version;
     }
 
     private static double? OnlyChange(TableAccess table, RecordKey key, double date)
