@@ -27,7 +27,7 @@ public sealed partial class RuledRoadShapeSpecs
 
         // No caller with a rule reaches them.
         "Api/Buckets", "BucketOperations", "Operations/Cluster", "Operations/Comparison", "DeleteBeforeOperation", "ExportOperations", "LogWalk",
-        "QuarantineOperations",
+        "QuarantineOperations", "Revival",
 
         // They work for the node or its operator.
         "RecalledColumns", "JobTable", "JobOperations", "ResumableJobs", "MqttTables", "Wills", "CrossedWills", "NodeStatus", "ComponentRecords",
