@@ -234,15 +234,8 @@ public sealed class DataSession : IDisposable, IQueryScope
         {
             _writes.Remove(name);
             writes.Name = WriteName;
-            try
-            {
-                var written = await _access.CommitAsync(Caller, database, writes, confirmation, cancellation).ConfigureAwait(false);
-                outcomes[name] = new WriteOutcome(writes, written);
-            }
-            catch (OperationError error) when (KeptWrites is { } words)
-            {
-                throw error.Adding(words);
-            }
+            var written = await _access.CommitAsync(Caller, database, writes, confirmation, cancellation).ConfigureAwait(false);
+            outcomes[name] = new WriteOutcome(writes, written);
         }
         CloseViews();
         return outcomes;
@@ -278,9 +271,6 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     /// <summary>What an application asks of the session's commits, beside what its caller does.</summary>
     internal ConfirmationWish? WishOfCode { get; set; }
-
-    /// <summary>What an error of the request must add, because its code has committed something beside the session; null: it has not.</summary>
-    internal string? KeptWrites { get; set; }
 
     internal LentRecords Lent => field ??= new();
 

@@ -42,17 +42,7 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
         var hasNone = request.Method == "GET" || (request.Method == "DELETE" && request.Header("Content-Length") is null or "0" && request.Header("Transfer-Encoding") is null);
         var body = hasNone ? null : await ReadBodyAsync(request, cancellation).ConfigureAwait(false);
         var call = CallOf(request.Method, request, body);
-        try
-        {
-            var reply = await pool.RunAsync(call).ConfigureAwait(false);
-            request.Data.KeptWrites = call.KeptWrites;
-            return _answers.Of(call, reply);
-        }
-        catch (OperationError error) when (error.Kind is null && call.KeptWrites is { } words)
-        {
-            // A refusal by the code has a kind, and these words already.
-            throw error.Adding(words);
-        }
+        return _answers.Of(call, await pool.RunAsync(call).ConfigureAwait(false));
     }
 
     public IAsyncEnumerable<ResourceEvent> SubscribeAsync(ResourceRequest request, string? after, CancellationToken cancellation) =>

@@ -73,55 +73,7 @@ public sealed class ReadChangeWriteSpecs(ReadChangeWriteSpecs.Shop shop) : IClas
             const harmless = [await run({ operation: 'sql', sql: 'SELECT id FROM Tally' }), await run({ operation: 'delete', ids: ['none'] })];
             return [...harmless, await run(add), (await Tally.get(`${id}x`)).count];
           },
-          async thrown(id) { await Tally.operation({ operation: 'upsert', records: [{ id, count: 7 }] }); throw new Error('late'); },
-          async refused(id) { await Tally.operation({ operation: 'upsert', records: [{ id, count: 7 }] }); await Tally.put({ id, count: 'x' }); },
-          async unmet(id) {
-            await Tally.operation({ operation: 'upsert', records: [{ id, count: 7 }] });
-            await Tally.put({ id, count: 8 }, { ifVersion: 'old' });
-          },
-          async before(id) {
-            const [tally, unused] = [await Tally.get(id), await Tally.get(`${id}x`)];
-            let runs = 0;
-            await meddle(id, 10);
-            await transaction.checked(async () => {
-              const { count } = tally;
-              await meddle(`${id}x`, ++runs);
-              if (runs === 1) await meddle(id, 20);
-              await Tally.patch(id, { count: count + 1 });
-            });
-            return [runs, unused.count];
-          },
         };
-        const ofInstance = {
-          raise: (own) => transaction.checked(async () => { own.count += 1; await new Promise(setImmediate); }),
-          absent: (own) => transaction.checked(async () => { own.fresh = (own.fresh ?? 0) + 1; await new Promise(setImmediate); }),
-          async again(own) {
-            let runs = 0;
-            await own.patch({ written: 1 });
-            own.assigned = 1;
-            await transaction.checked(async () => {
-              own.list.push(own.count);
-              own.written += 1;
-              own.assigned += 1;
-              if (++runs === 1) await transaction(() => Tally.patch(own.id, { count: 5 }));
-            });
-            return runs;
-          },
-          async failed(own) {
-            await status(transaction.checked(() => { own.count += 1; throw new Error('no'); }));
-            return own.count;
-          },
-          async far(own) {
-            let runs = 0;
-            await Promise.all(['a', 'b'].map((key) => transaction.checked(async () => {
-              await databases.other.Far.put({ id: own.id + key, count: own.count });
-              if (++runs === 1) await meddle(own.id, 5);
-            })));
-            return (await databases.other.Far.get(`${own.id}a`)).count;
-          },
-          both: (own) => Promise.all([1, 2].map(() => status(transaction.checked(async () => { own.count += 1; await null; })))),
-        };
-        export class Own extends Tally { async post(name) { return ofInstance[name](this); } }
         export class Case extends Resource { post(name) { return cases[name](this.getId(), this); } }
         """;
 
@@ -173,51 +125,6 @@ public sealed class ReadChangeWriteSpecs(ReadChangeWriteSpecs.Shop shop) : IClas
     {
         await Tallies.InsertAsync(new Tally(_key));
         Assert.Equal("""200 [["ok",2],["ok",2],["409 true",1],1]""", await RunAsync("operations"));
-    }
-
-    [Theory, InlineData("thrown", 500), InlineData("refused", 400), InlineData("unmet", 412)]
-    public async Task A_request_that_fails_after_an_operation_has_written_should_say_so_once(string name, int status)
-    {
-        var answer = await RunAsync(name);
-        Assert.StartsWith($"{status}", answer);
-        Assert.Equal(2, answer.Split("server.operation had committed a write").Length);
-        Assert.Equal(7, (await Tallies.GetAsync(_key))!.Count);
-    }
-
-    [Theory, InlineData("raise", "count"), InlineData("absent", "fresh")]
-    public async Task Racing_scripts_should_keep_every_update_of_their_own_instance(string name, string attribute)
-    {
-        await Tallies.InsertAsync(new Tally(_key));
-        Assert.All(await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => RunOnInstanceAsync(name))), answer => Assert.StartsWith("204", answer));
-        Assert.Equal(20, (int)(await StoredAsync())[attribute]!);
-    }
-
-    [Fact]
-    public async Task A_script_should_check_the_earlier_instances_that_it_uses_and_no_others()
-    {
-        await Tallies.InsertAsync(new Tally(_key));
-        await Tallies.InsertAsync(new Tally(_key + "x"));
-        Assert.Equal("200 [2,0]", await RunAsync("before"));
-        Assert.Equal(21, (await Tallies.GetAsync(_key))!.Count);
-    }
-
-    [Fact]
-    public async Task A_run_that_is_not_committed_should_leave_an_earlier_instance_as_the_request_had_it()
-    {
-        await shop.Node.AskAsync($"/Own/{_key}", "PUT", """{"count":0,"list":[]}""");
-        Assert.Equal("200 0", await RunOnInstanceAsync("failed"));
-        Assert.Equal("200 2", await RunOnInstanceAsync("again"));
-        var stored = await StoredAsync();
-        Assert.Equal("5 [5] 2 2", $"{stored["count"]} {stored["list"]!.ToJsonString()} {stored["written"]} {stored["assigned"]}");
-    }
-
-    [Fact]
-    public async Task Transactions_may_read_one_earlier_instance_at_once_and_write_another_database_but_not_change_it_at_once()
-    {
-        await Tallies.InsertAsync(new Tally(_key));
-        Assert.Equal("200 5", await RunOnInstanceAsync("far"));
-        Assert.Equal("200 [400,400]", await RunOnInstanceAsync("both"));
-        Assert.Equal(5, (await Tallies.GetAsync(_key))!.Count);
     }
 
     [Fact]
@@ -272,10 +179,6 @@ public sealed class ReadChangeWriteSpecs(ReadChangeWriteSpecs.Shop shop) : IClas
         shop.Client.RunAsync(JsonNode.Parse(operation)!.AsObject());
 
     private Task<string> RunAsync(string name) => shop.Node.AskAsync($"/Case/{_key}", "POST", $"\"{name}\"");
-
-    private Task<string> RunOnInstanceAsync(string name) => shop.Node.AskAsync($"/Own/{_key}", "POST", $"\"{name}\"");
-
-    private async Task<JsonNode> StoredAsync() => JsonNode.Parse((await shop.Node.AskAsync($"/Own/{_key}"))["200 ".Length..])!;
 
     public sealed class Shop : IAsyncLifetime
     {

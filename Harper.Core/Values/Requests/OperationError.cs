@@ -54,11 +54,7 @@ public sealed class OperationError(int status, string message) : Exception(messa
     internal OperationError Unwritten() => _case is null && Status is 502 or 503 or 507 ? As(WriteCase.Unavailable) : this;
 
     /// <summary>A copy, because several requests may have been given the same error.</summary>
-    internal OperationError As(WriteCase outcome) => _case == outcome ? this : Copy(Message, outcome);
-
-    internal OperationError Adding(string words) => Copy(Message + words, Case);
-
-    private OperationError Copy(string words, WriteCase outcome) => new(Status, words)
+    internal OperationError As(WriteCase outcome) => _case == outcome ? this : new(Status, Message)
     {
         Case = outcome,
         RetryAfterSeconds = RetryAfterSeconds,

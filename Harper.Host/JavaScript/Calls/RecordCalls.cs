@@ -62,8 +62,6 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
             TransactionOf(a.GetInt64(0)).Reads = new ScriptReads(_services.Data, Code);
             return null;
         };
-        host["noteKept"] = (in a) => _isolate.Find(a.GetInt64(0))?.KeptWrites = a.GetString(1);
-        host["writtenNames"] = WrittenNames;
         host["commitChecked"] = (in a) => CommitCheckedAsync(End(a.GetInt64(0), keep: a.IsTruthy(1)));
         host["search"] = Search;
         host["nextRecords"] = (in a) => Next(a.GetInt64(0), a.IsTruthy(1));
@@ -86,22 +84,18 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         foreach (var id in _transactions.Keys.ToList()) End(id, keep: false);
     }
 
-    /// <summary>
-    /// Further arguments: the key, a query with the selection, whether the URL names this record, whether the code cannot wait, and whether it reads an
-    /// instance from before its transaction anew.
-    /// </summary>
+    /// <summary>Further arguments: the key, a query with the selection, whether the URL names this record, whether the code cannot wait.</summary>
     private object? Get(in V8FastArgs a)
     {
         using var held = Open(a, out var transaction, out var table);
         var (key, select) = (KeyOf(a.GetString(4), table), a.TextOrNull(5) is { } query ? QueryOf(query).Select : null);
         var (tagged, own, snapshot) = (a.IsTruthy(6) ? transaction.Call : null, transaction.WrittenTo(table), held.Hold());
-        var isEarlier = a.IsTruthy(8);
         return Result(a.IsTruthy(7), transaction.InTurn(async () =>
         {
             using var closing = snapshot;
             if (own is null || !(await own.RecordsAsync(table).ConfigureAwait(false)).TryGetValue(key.Key, out var found))
                 found = await snapshot.Session.FindAsync(table, key).ConfigureAwait(false);
-            if (transaction.Reads is { } reads) await reads.NoteAsync(snapshot.Session, table, key, isEarlier).ConfigureAwait(false);
+            if (transaction.Reads is { } reads) await reads.NoteAsync(snapshot.Session, table, key).ConfigureAwait(false);
             if (found is not { } record) return null;
             tagged?.RecordTag = RecordTag.Of(record.Record, table.Readable);
             var writer = new SelectionWriter(select, table.DatabaseName, table.Definition, table.Readable, snapshot.Session);
@@ -115,21 +109,6 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
                 json.WriteEndArray();
             });
         }));
-    }
-
-    /// <summary>The attributes of a record that the transaction has written, as JSON; null: all of it. A further argument: the key.</summary>
-    private string WrittenNames(in V8FastArgs a)
-    {
-        using var held = Open(a, out var transaction, out var table);
-        if (transaction.WrittenTo(table) is null) return "[]";
-        var (key, writes, names) = (KeyOf(a.GetString(4), table).Key, transaction.Writes.WritesTo(table), new HashSet<string>(StringComparer.Ordinal));
-        for (var i = 0; i < writes.Count; i++)
-        {
-            if (writes[i].Table != table.Definition.Name || writes[i].Key != key || writes[i].Mode is WriteMode.Check or WriteMode.Publish) continue;
-            if (writes[i].Mode != WriteMode.Upsert) return "null";
-            names.UnionWith(writes[i].Value.Shape.Names);
-        }
-        return JsonSerializer.Serialize(names);
     }
 
     /// <summary>The version of a record in the snapshot, before the transaction's own writes. A further argument: the key.</summary>

@@ -4,7 +4,6 @@ using Harper.Actors.Operations;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
-using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 
@@ -17,27 +16,26 @@ internal sealed class ScriptReads(DataAccess data, Caller code)
 {
     private const int MostRecords = 10_000;
 
-    private readonly ConcurrentDictionary<(DatabaseName Database, TableName Table, RecordKey Key), Read> _reads = new();
+    private readonly ConcurrentDictionary<(DatabaseName Database, TableName Table, RecordKey Key), (TableAccess Table, KeyName Key, string? Version)>
+        _reads = new();
 
     /// <summary>Reads the record again, because a search may have fetched only some of its attributes, and the code may have written it.</summary>
-    /// <param name="isEarlier">The code uses an instance that it had read before the transaction.</param>
-    public async ValueTask NoteAsync(DataSession snapshot, TableAccess table, KeyName key, bool isEarlier = false)
+    public async ValueTask NoteAsync(DataSession snapshot, TableAccess table, KeyName key)
     {
         var address = (table.DatabaseName, table.Definition.Name, key.Key);
-        if (!isEarlier && _reads.TryGetValue(address, out var known) && known.IsEarlier) _reads[address] = known with { IsEarlier = false };
         if (table.DatabaseName.IsSystem || _reads.ContainsKey(address)) return;
         if (_reads.Count >= MostRecords) throw new OperationError(413, $"transaction.checked can read {MostRecords} records: read the others before it");
-        _reads.TryAdd(address, new Read(table, key, await VersionAsync(snapshot, table, key).ConfigureAwait(false), isEarlier));
+        var found = await snapshot.FindAsync(table, key).ConfigureAwait(false);
+        _reads.TryAdd(address, (table, key, found is { } record ? RecordTag.Of(record.Record, table.Readable) : null));
     }
 
     /// <param name="commit">Commits <paramref name="writes"/>.</param>
     /// <returns>Null: the commit is done. Otherwise nothing was written, and these words name a record that has changed.</returns>
     public async Task<string?> CommitAsync(DataSession writes, Func<Task> commit)
     {
+        if (!writes.HasWrites) return await FindStaleAsync().ConfigureAwait(false);
         try
         {
-            if (await JudgeApartAsync(writes).ConfigureAwait(false) is { } changed) return changed;
-            if (!writes.HasWrites) return await FindStaleAsync().ConfigureAwait(false);
             if (writes.WrittenDatabases.Union(_reads.Keys.Select(read => read.Database)).Skip(1).Any())
                 throw OperationError.Bad("transaction.checked reads and writes in one database, because only there can both be judged at once");
             AddChecks(writes);
@@ -54,31 +52,6 @@ internal sealed class ScriptReads(DataAccess data, Caller code)
         {
             writes.Discard();
         }
-    }
-
-    private static async ValueTask<string?> VersionAsync(DataSession session, TableAccess table, KeyName key) =>
-        await session.FindAsync(table, key).ConfigureAwait(false) is { } record ? RecordTag.Of(record.Record, table.Readable) : null;
-
-    /// <summary>An earlier instance may lie where the commit cannot judge it. It is then compared just before, instead of being refused.</summary>
-    private async Task<string?> JudgeApartAsync(DataSession writes)
-    {
-        foreach (var (address, read) in _reads)
-        {
-            if (!read.IsEarlier || MayJoin(writes, read)) continue;
-            using var session = data.Open(code);
-            if (await VersionAsync(session, read.Table, read.Key).ConfigureAwait(false) != read.Version)
-                return $"The record {Core.Commit.WriteRefusals.TextOf(address.Key)} of table '{address.Table}' {WriteCondition.StaleRead}";
-            _reads.TryRemove(address, out _);
-        }
-        return null;
-    }
-
-    private static bool MayJoin(DataSession writes, Read read)
-    {
-        if (!writes.WrittenDatabases.Contains(read.Table.DatabaseName)) return false;
-        var written = writes.WritesTo(read.Table);
-        return read.Table.Database.Engine.Catalog.Policy.Allows(TableFeature.SeveralPlaces)
-            || Enumerable.Range(0, written.Count).Any(index => written[index].Table == read.Table.Definition.Name && written[index].Key == read.Key.Key);
     }
 
     private async Task<string?> FindStaleAsync()
@@ -102,8 +75,6 @@ internal sealed class ScriptReads(DataAccess data, Caller code)
 
     private void AddChecks(DataSession session)
     {
-        foreach (var (table, key, version, _) in _reads.Values) session.Check(table, key, WriteCondition.AsRead(version, table.Readable));
+        foreach (var (table, key, version) in _reads.Values) session.Check(table, key, WriteCondition.AsRead(version, table.Readable));
     }
-
-    private readonly record struct Read(TableAccess Table, KeyName Key, string? Version, bool IsEarlier);
 }

@@ -22,9 +22,6 @@ internal sealed class ScriptCall(string entry, params object?[] arguments) : Tas
     /// <summary>A write was committed under the conditions of the request.</summary>
     public bool HasMetConditions { get; set; }
 
-    /// <inheritdoc cref="Actors.Data.DataSession.KeptWrites"/>
-    public string? KeptWrites { get; set; }
-
     public object?[] Arguments => [entry, Id, .. arguments];
 
     /// <summary>A further question about this call, to the same isolate.</summary>

@@ -71,7 +71,7 @@ function sendFailure(call, error, context) {
 	const text = error instanceof Error || typeof error !== 'object' ? String(error) : String(error?.message ?? 'Error');
 	if (error instanceof HarperError) call.refuse(error);
 	else if (context[CONNECTION]) call.refuse(new HarperError(status, text));
-	else send(call, { status, form: VALUE, body: encodeAnswer(text + call.work.keptWrites) }, context);
+	else send(call, { status, form: VALUE, body: encodeAnswer(text) }, context);
 }
 
 module.exports = { answerOf, send, sendFailure };

@@ -25,8 +25,6 @@ class RecordView {
 	#fields;
 	#saved;
 	entry;
-	/** Called before the instance uses this view, while checked.js watches it. */
-	onUse;
 
 	constructor(object) {
 		this.#object = object;
@@ -74,48 +72,16 @@ class RecordView {
 		return record;
 	}
 
-	/** The names of the attributes that have changed since they were saved, also within. */
-	changedNames(record = this.toRecord()) {
-		const saved = this.#savedTexts();
-		return [...new Set([...Object.keys(record), ...saved.keys()])].filter((name) => saved.get(name) !== fingerprint(record[name]));
-	}
-
 	/** The attributes that have changed since the last call, also within; nothing if there are none. */
-	takeChanges(isLeft) {
+	takeChanges() {
+		const saved = this.#savedTexts();
 		const record = this.toRecord();
-		const changes = this.changedNames(record).filter((name) => !isLeft?.(name));
-		for (const name of changes) this.#savedTexts().set(name, fingerprint(record[name]));
+		const changes = [...new Set([...Object.keys(record), ...saved.keys()])].filter((name) => {
+			const [before, now] = [saved.get(name), fingerprint(record[name])];
+			saved.set(name, now);
+			return before !== now;
+		});
 		return changes.length > 0 ? Object.fromEntries(changes.map((name) => [name, record[name] ?? null])) : undefined;
-	}
-
-	/** Shows a newer state of the record. What has not changed stays the same object, and the attributes that are kept stay as they are. */
-	renew(entry, isKept) {
-		const [saved, shown] = [this.#savedTexts(), this.toRecord()];
-		const record = { ...entry?.record };
-		for (const name of new Set([...Object.keys(shown), ...saved.keys(), ...Object.keys(record)])) {
-			if (isKept(name) || saved.get(name) === fingerprint(record[name])) {
-				if (Object.hasOwn(shown, name)) record[name] = shown[name];
-			} else if (Object.hasOwn(record, name)) {
-				if (this.#isShown(name)) this.#object[name] = withSetter(record[name]);
-				saved.set(name, fingerprint(record[name]));
-			} else {
-				if (this.#isShown(name)) delete this.#object[name];
-				saved.delete(name);
-			}
-		}
-		this.entry = entry && { ...entry, record };
-	}
-
-	/** Returns a function that brings this state back. The attributes that are not kept must be those of the entry's text. */
-	mark(isKept) {
-		const [entry, saved, shown] = [this.entry, new Map(this.#savedTexts()), this.toRecord()];
-		return () => {
-			const record = entry?.text ? decode(entry.text)[0] : {};
-			for (const name in record) if (isKept(name)) delete record[name];
-			this.reset(entry && { ...entry, record });
-			for (const name in shown) if (isKept(name)) this.set(name, shown[name]);
-			this.#saved = new Map(saved);
-		};
 	}
 
 	#savedTexts() {

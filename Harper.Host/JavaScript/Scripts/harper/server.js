@@ -2,12 +2,9 @@
 const { contentTypes, warn } = require('harper/declarations');
 const { HarperError, absent } = require('harper/errors');
 const { checkedTransaction, contextOf, wishesOf } = require('harper/transactions');
-const { currentScope } = require('harper/turns');
 const { decode, encodeOperation } = require('harper/values');
 
 const WRITES = ['insert', 'update', 'upsert', 'delete', 'transaction', 'sql'];
-
-const KEPT = ' (server.operation had committed a write before, which is not rolled back)';
 
 const handlers = [];
 const textOf = (value) => (value == null ? undefined : String(value));
@@ -21,17 +18,12 @@ async function authenticateUser(name, password) {
 const hasWritten = (answer) => ['inserted_hashes', 'update_hashes', 'upserted_hashes', 'deleted_hashes', 'published_hashes']
 	.some((name) => answer?.[name]?.length > 0) || Boolean(answer?.results?.some(hasWritten));
 
-/** An operation commits by itself, so the transactions around it must know that they cannot take it back. */
+/** An operation commits by itself, so transaction.checked must know that it cannot take it back. */
 function noteWrites(body, running) {
-	const work = currentScope()?.work;
 	// A failure of the node leaves open whether it has written.
 	const isInDoubt = (status) => status >= 500 && (body.operation !== 'sql' || /\b(insert|update|delete)\b/i.test(body.sql));
-	const wrote = running.then(([status, answer]) => {
-		if (!hasWritten(answer)) return isInDoubt(status);
-		if (work?.id) host.noteKept(work.id, (work.keptWrites = KEPT));
-		return true;
-	}, (error) => isInDoubt(error.statusCode ?? 500));
-	checkedTransaction()?.operations.push(wrote);
+	checkedTransaction()?.operations.push(
+		running.then(([status, answer]) => hasWritten(answer) || isInDoubt(status), (error) => isInDoubt(error.statusCode ?? 500)));
 }
 
 const server = {

@@ -57,11 +57,11 @@ class Store {
 	}
 
 	/** Returns { record, version, expiresAt, text }, or nothing. */
-	read(context, id, { reader, query, isTarget = false, now = false, isEarlier = false } = {}) {
+	read(context, id, { reader, query, isTarget = false, now = false } = {}) {
 		const transaction = openTransaction(context);
 		transaction?.save(this.watchKey(id));
 		const selection = query?.select ? encode(queryOf(query)) : undefined;
-		return when(host.get(transaction?.id ?? 0, this.database, this.name, reader, encode(id), selection, isTarget, now, isEarlier), (text) => {
+		return when(host.get(transaction?.id ?? 0, this.database, this.name, reader, encode(id), selection, isTarget, now), (text) => {
 			if (text === undefined) return undefined;
 			const [record, version, expiresAt] = decode(text);
 			return { record, version, expiresAt, text };

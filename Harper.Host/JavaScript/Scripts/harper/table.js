@@ -7,14 +7,12 @@ const { Resource, LOAD, CHECK, ADMITTED, isNewForm, missingMethod } = require('h
 const { READ, INSERT, UPDATE, DELETE, allows, keepingOthers } = require('harper/rights');
 const { targetOf, queryTarget } = require('harper/target');
 const { contextOf, openTransaction, writing } = require('harper/transactions');
-const { currentScope, when } = require('harper/turns');
+const { when } = require('harper/turns');
 const { decode, encode } = require('harper/values');
 const { setImmediate } = require('web/timers');
 
 /** On the class of a table: its Store. */
 const STORE = Symbol('store');
-/** The method by which an instance gives checked.js what it needs of it. */
-const PARTS = Symbol('parts');
 
 /** When a record that a client writes to a cache expires, if its request says so by `Cache-Control: max-age`. */
 function endOfMaxAge(context) {
@@ -31,13 +29,7 @@ class Table extends Resource {
 	#savedBy;
 
 	get #view() {
-		(this.#shown ??= new RecordView(this)).onUse?.();
-		return this.#shown;
-	}
-
-	[PARTS]() {
-		const write = (changes) => this.#write('patch', 'Upsert', this.getId(), changes, () => undefined, false);
-		return { store: this.#store, view: this.#shown, write, savedBy: () => (this.#savedBy?.open ? this.#savedBy : undefined) };
+		return (this.#shown ??= new RecordView(this));
 	}
 
 	/** What was decided when the request was let in, if this is the class that its URL names. */
@@ -59,12 +51,8 @@ class Table extends Resource {
 	}
 
 	#load(asksSource) {
-		const isFirst = !this.#isLoaded;
 		this.#isLoaded = true;
-		return when(this.#read(this.getId(), asksSource), (entry) => {
-			this.#view.show(entry);
-			if (isFirst) currentScope()?.work?.noteInstance(this, entry?.text.length ?? 0);
-		});
+		return when(this.#read(this.getId(), asksSource), (entry) => void this.#view.show(entry));
 	}
 
 	#read(id, asksSource, reader, query) {
@@ -315,4 +303,4 @@ class Table extends Resource {
 	static setComputedAttribute(name, compute) { require('harper/declarations').setComputed(this[STORE], name, compute); }
 }
 
-module.exports = { Table, STORE, PARTS };
+module.exports = { Table, STORE };

@@ -5,9 +5,6 @@ const { fromHost } = require('harper/errors');
 const { getContinuationPreservedEmbedderData: currentScope, setContinuationPreservedEmbedderData: setScope } = globalThis[0];
 delete globalThis[0];
 
-/** How many instances a work keeps for transaction.checked, and how long the texts of their records may be together. */
-const [MOST_INSTANCES, MOST_CHARS] = [100, 1 << 18];
-
 const promises = new Map();
 const calls = new Map();
 let running;
@@ -15,25 +12,9 @@ let running;
 /** A call of the host, or a timer's run, with what must be undone if it is stopped halfway. */
 class Work {
 	#undo = new Set();
-	#chars = 0;
-	/** The instances of tables that the code has read, each as { instance, asker, chars }; null once the call is answered. */
-	instances;
-	/** What the error of a failed call adds about the operations that it has committed. */
-	keptWrites = '';
 
-	/** @param id the number of its call, if it is one */
-	constructor(name, id) {
+	constructor(name) {
 		this.name = name;
-		this.id = id;
-	}
-
-	/** The first instance stays, since it is mostly `this`, and so do the newest. */
-	noteInstance(instance, chars) {
-		if (this.instances === null) return;
-		const all = (this.instances ??= []);
-		all.push({ instance, asker: currentAsker(), chars });
-		this.#chars += chars;
-		while (all.length > MOST_INSTANCES || (all.length > 2 && this.#chars > MOST_CHARS)) this.#chars -= all.splice(1, 1)[0].chars;
 	}
 
 	/** Returns a function that takes the wish back. */
@@ -63,8 +44,8 @@ function beginTurn(scope) {
 
 /** Begins the turn of a call. Returns its two endings, of which the host takes the first. */
 function beginCall(id, name, context, asker) {
-	const work = new Work(name, id);
-	const refuse = (error) => calls.delete(id) && host.refuse(id, error.statusCode, error.name, error.message + work.keptWrites);
+	const work = new Work(name);
+	const refuse = (error) => calls.delete(id) && host.refuse(id, error.statusCode, error.name, error.message);
 	calls.set(id, work);
 	work.ifStopped(refuse);
 	if (asker) host.currentAsker = currentAsker;
@@ -73,7 +54,6 @@ function beginCall(id, name, context, asker) {
 		work, refuse,
 		reply(status, form, body, headers) {
 			host.reply(id, status, form, body, headers);
-			work.instances = null;
 			return calls.delete(id);
 		},
 	};
