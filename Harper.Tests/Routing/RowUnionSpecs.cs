@@ -62,6 +62,17 @@ public sealed class RowUnionSpecs
     }
 
     [Fact]
+    public void Adds_to_a_deleted_record_should_count_once_in_whatever_steps_each_node_had_added_them_up()
+    {
+        var deleted = RowMerge.Apply(null, new Change(default, default, ChangeKind.Delete, EncodedRecord.Empty), new Stamp(1, A), null).Row;
+        var listed = Added(deleted, [new Stamp(2, A), new Stamp(3, B), new Stamp(4, A), new Stamp(5, A)]);
+        double[][] steps = [[], [2], [3], [2, 3], [3, 4], [2, 5]];
+        Row[] forms = [.. steps.Select(each => each.Aggregate(listed, Counter.Settle)), CounterSums.Fold(listed, 5)];
+
+        Assert.All(forms, left => Assert.All(forms, right => Assert.Equal(4, Count(RowUnion.Of(left, right, default)))));
+    }
+
+    [Fact]
     public void A_sum_should_not_count_again_what_another_node_had_added_up_before_the_table_was_routed()
     {
         var put = RowMerge.Apply(null, new Change(default, default, ChangeKind.Put, EncodedRecord.Empty), new Stamp(1, A), null).Row;

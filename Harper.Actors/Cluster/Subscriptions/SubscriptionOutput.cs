@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Actors.Membership;
 using Harper.Core.Identity;
+using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
@@ -83,11 +84,12 @@ internal sealed class SubscriptionOutput(SubscriptionSource source, bool batches
             source.Changes.AppendFiltered(filtered.Concat(chunk.Receipts ?? []), range, catalog, Messages);
         }
 
-        var hasSums = chunk.Changes.Any(Core.Routing.SummedRows.IsSum);
+        var hasCounters = chunk.Changes.Any(
+            each => Core.Routing.SummedRows.IsSum(each) || (each.Change.Kind == ChangeKind.Patch && Counter.HasAdd(each.Change.Value)));
         for (var at = 0; chunk.Range is null && at < chunk.Changes.Length; at++)
         {
             var (change, stamp) = chunk.Changes[at];
-            source.Changes.RowGoesOn = hasSums && at + 1 < chunk.Changes.Length && chunk.Changes[at + 1].Change.Key == change.Key;
+            source.Changes.RowGoesOn = hasCounters && at + 1 < chunk.Changes.Length && chunk.Changes[at + 1].Change.Key == change.Key;
             source.Changes.AppendCopied(change, stamp, catalog, Messages, rows.MayHaveBlobs && BlobValue.Files(change.Value) is not null);
         }
 

@@ -84,6 +84,13 @@ public static class Counter
         return Fold(row, [.. tooMany]);
     }
 
+    internal static bool HasAdd(EncodedRecord patch)
+    {
+        for (var reader = new RecordReader(patch); reader.MoveNext();)
+            if (TryReadAdd(reader.Value, out _)) return true;
+        return false;
+    }
+
     private static Row Fold(Row row, ImmutableArray<CounterAdd> adds)
     {
         if (adds.IsEmpty) return row;
@@ -94,8 +101,8 @@ public static class Counter
             overlay.Set(group.Key, Sum(overlay.Get(group.Key).Span, InOrder(group)));
 
             // A row without a living base exists only by its patches and adds, and must not vanish with its last add. So the sum gets the stamp of its newest
-            // add, like a patched value.
-            if (!row.Alive && patched.Of(group.Key) == row.Base) patched.Set(group.Key, group.Max(add => add.Stamp));
+            // add, like a patched value. With an older stamp, a node that still lists that add would count it on top.
+            if (!row.Alive) patched.Set(group.Key, group.Max(add => add.Stamp));
         }
 
         return row with { Value = overlay.Build(), Patched = patched.Build(), Adds = row.Adds.RemoveAll(adds.ToHashSet().Contains) };

@@ -50,7 +50,7 @@ public sealed class RoutingModelSpecs
 
     [Fact]
     public Task A_node_that_missed_the_end_of_routing_should_revive_no_record_and_raise_no_alarm() =>
-        CheckAsync(new([.. ByKey[..1], .. ByValue[..1]], Settles: true) { EndsRouting = true });
+        CheckAsync(new([.. ByKey[..1], .. ByValue[..1]], Settles: true) { EndsRouting = true }, 0, 7);
 
     [Fact]
     public Task A_synced_write_should_survive_holders_that_do_not_sync_and_lose_power() => CheckAsync(new([.. ByKey, .. Single], Syncs: false));
@@ -73,7 +73,7 @@ public sealed class RoutingModelSpecs
 
     [Fact]
     public Task Attached_originals_should_write_any_record_and_end_with_all() =>
-        CheckAsync(new([.. ByKey, .. Single]) { Attaches = [Attaching.Original] }, 0, 1);
+        CheckAsync(new([.. ByKey, .. Single]) { Attaches = [Attaching.Original] }, 0, 3);
 
     /// <summary>Runs without a synchronization context, so that all code goes on in the very step that answers it.</summary>
     /// <param name="usual">The seeds of the usual run, unless they are the first few.</param>

@@ -24,7 +24,7 @@ internal static class CopyResolution
         if (request is { Changes.IsEmpty: true, Cursor.Rows: 0 } && group.Positions.CopiedUpTo > 0) OriginalCopies.ChangedAny(group);
         var rows = request.Changes.RemoveAll(copied => IsOfFormerLife(group, copied, request.AskedAt));
         var summed = request.Cursor.SourceIncarnation == Incarnations.OfOriginal ? [] : CopiedSums.In(group, rows);
-        var changed = MergeAll(group, rows, request.Cursor.Source, request.Cursor.SourceIncarnation == Incarnations.OfOriginal);
+        var changed = MergeAll(group, rows, request.Cursor.Source, request.Cursor.SourceIncarnation == Incarnations.OfOriginal, copy: request.Cursor);
         foreach (var (row, united) in summed) group.Replace(row, united);
         var isBehind = request.Cursor.Table is not null && group.Positions.Copy is { IsBehindClaim: true };
         group.Positions = group.Positions with { Copy = request.Cursor with { IsBehindClaim = isBehind } };
@@ -107,7 +107,8 @@ internal static class CopyResolution
     private static bool IsThinned(CommitGroup group, TableName name) => group.State.Tables.TryGetValue(name, out var table) && table.Definition.IsThinned;
 
     public static long MergeAll(
-        CommitGroup group, ImmutableArray<CopiedChange> changes, NodeName source, bool fromOriginal, CommitRequest.MergeRows? compared = null, bool isLate = false)
+        CommitGroup group, ImmutableArray<CopiedChange> changes, NodeName source, bool fromOriginal, CommitRequest.MergeRows? compared = null, bool isLate = false,
+        CopyCursor? copy = null)
     {
         var (changed, changedUpTo) = (0L, 0.0);
         var newest = new Dictionary<NodeName, double>();
@@ -134,6 +135,8 @@ internal static class CopyResolution
                     if (table.Definition.DroppedUpTo is > 0 and var dropped && stamp.Version <= dropped) continue;
                     var row = group.Find(table, copied.Change.Key);
                     var before = row.Current;
+                    if (before is not null && copy is not null && !fromOriginal && copied.Change.Kind == ChangeKind.Put
+                        && SettledSums.Take(group, row, RowHealing.OfOneRow(changes.AsSpan()[i..]), copy)) changed++;
                     var isChanged = fromOriginal
                         ? Merge(group, row, WithTimeOfItsVersion(row, copied), out wasHere, isLate, mayCross)
                         : Heal(group, row, copied, changes.AsSpan()[i..], compared, out wasHere, isLate);

@@ -37,7 +37,7 @@ internal static class RepeatedChanges
     public static bool SetAsideIfInDoubt(CommitGroup group, PendingRow row, in Change change, Stamp stamp, CommitRequest.Remote? request)
     {
         if (request is null || row.Current is not { Adds.Length: >= Counter.MaxAdds } current || change.Kind != ChangeKind.Patch) return false;
-        if (stamp.Version > group.Positions.Floor.GetValueOrDefault(stamp.Origin) || current.Has(stamp) || !HasAddition(change.Value)) return false;
+        if (stamp.Version > group.Positions.Floor.GetValueOrDefault(stamp.Origin) || current.Has(stamp) || !Counter.HasAdd(change.Value)) return false;
 
         // Trimming leaves the newest of the old receipts, and none before it.
         if (group.Receipts.Newest(stamp.Origin, stamp.Version) > 0 || group.Receipts.Newest(stamp.Origin, group.Now - ReceiptMs) == 0) return false;
@@ -134,13 +134,6 @@ internal static class RepeatedChanges
             // The newest version keeps its receipts, so that a later settlement learns from them how far the others have aged.
             group.Receipts.Remove(origin, Math.BitDecrement(group.Receipts.Newest(origin, old)));
         }
-    }
-
-    private static bool HasAddition(EncodedRecord patch)
-    {
-        for (var reader = new RecordReader(patch); reader.MoveNext();)
-            if (Counter.TryReadAdd(reader.Value, out _)) return true;
-        return false;
     }
 
     /// <summary>Another node of ours may pass an original's addition on out of order, and then the vector cannot vouch for it.</summary>

@@ -58,11 +58,8 @@ internal static class RowHealing
         if (stamp.Version > group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through) return false;
 
         // What edges may not write lies in the quarantine for long, so only this change counts here, and not whether anything lies there.
-        if (!HasTaken(group, row, stamp, quarantined: 0) || RepeatedChanges.IsSetAside(group, stamp) || RepeatedChanges.IsSetAside(group, stamp, row.Key))
-            return false;
-        for (var reader = new RecordReader(copied.Change.Value); reader.MoveNext();)
-            if (Counter.TryReadAdd(reader.Value, out _)) return true;
-        return false;
+        return HasTaken(group, row, stamp, quarantined: 0) && !RepeatedChanges.IsSetAside(group, stamp) && !RepeatedChanges.IsSetAside(group, stamp, row.Key)
+            && Counter.HasAdd(copied.Change.Value);
     }
 
     /// <summary>Takes the other node's time for the same latest change if it is better founded, or else later. Returns whether the time moved.</summary>
@@ -85,7 +82,8 @@ internal static class RowHealing
     private static bool IsWhole(ReplicationPositions positions, long quarantined, TableName table, NodeName origin) =>
         quarantined == 0 && positions.Since is null && positions.CoveredOf(origin).Allows(table);
 
-    private static ReadOnlySpan<CopiedChange> OfOneRow(ReadOnlySpan<CopiedChange> changes)
+    /// <summary>The first changes, as far as they belong to one row.</summary>
+    public static ReadOnlySpan<CopiedChange> OfOneRow(ReadOnlySpan<CopiedChange> changes)
     {
         var count = 1;
         while (count < changes.Length && changes[count].Change.Key == changes[0].Change.Key && changes[count].Change.Table == changes[0].Change.Table) count++;

@@ -57,10 +57,17 @@ internal sealed class RoutedRowRules : RowRules
     /// <summary>
     /// The first replica that a change of an attached node reaches answers for it. Behind that one only its holders store it.
     /// </summary>
-    public override bool OnlyRelays(CommitGroup group, TableState table, RecordKey key, CommitRequest.Remote request) =>
-        request.Transaction.Stamp.Origin is var origin && origin != group.State.Self && RoutedShare.TravelsWhole(table.Definition, origin)
-        && table.Definition.Routing is { Filters: true, Layout: var layout } && layout.Names(request.Via)
-        && (layout.IndexOf(group.State.Self) < 0 || (!layout.IsScattered && !layout.Holds(group.State.Self, key, null)));
+    public override bool OnlyRelays(CommitGroup group, TableState table, RecordKey key, CommitRequest.Remote request)
+    {
+        var origin = request.Transaction.Stamp.Origin;
+        if (origin == group.State.Self || table.Definition.Routing is not { Filters: true, Layout: var layout }) return false;
+
+        // An original repeats old changes. Where their row has moved away since, one would make it anew in a former form.
+        if (!RoutedShare.TravelsWhole(table.Definition, origin))
+            return request.FromOriginal && request.Transaction.Stamp.Version <= group.Positions.Through.GetValueOrDefault(origin)
+                && !ShareTracking.MayLack(group, request.Transaction);
+        return layout.Names(request.Via) && (layout.IndexOf(group.State.Self) < 0 || (!layout.IsScattered && !layout.Holds(group.State.Self, key, null)));
+    }
 
     /// <summary>
     /// The keeper and the edges find a row only by the log. Every change seems new to a node without the row, so one that may have travelled before is only

@@ -31,7 +31,7 @@ internal static class RowUnion
             (own, other) = Referral.Is(own.Value) ? (own with { Base = default }, other) : (own, other with { Base = default });
         var print = Fingerprint(own);
         if (print == Fingerprint(other)) return own;
-        var united = Timed(Merged(own, other), own, other, expiry);
+        var united = Timed(Merged(WithoutSumsListedBy(other, own), WithoutSumsListedBy(own, other)), own, other, expiry);
         return Fingerprint(united) == print ? own : united;
     }
 
@@ -57,6 +57,21 @@ internal static class RowUnion
         for (var reader = new RecordReader(row.Value); !asWhole && reader.MoveNext();)
             if (PartialRow.IsElsewhere(reader.Value)) sum += StableHash.Of(reader.Name);
         return sum | 1;
+    }
+
+    /// <summary>
+    /// Before the table was routed, a row without a living base gave a counter the stamp of the newest add in its value. That is no patch if the other row
+    /// still lists the add, and the other row then has all that is in the value.
+    /// </summary>
+    private static Row WithoutSumsListedBy(Row other, Row row)
+    {
+        if (row.Alive || other.Adds.IsEmpty) return row;
+        var patched = row.Patched.RemoveAll(attribute => other.Adds.Any(add => add.Name == attribute.Name && !add.IsTrace && add.Counts(attribute.Stamp))
+            && new AttributeStamps(other, 1).Of(attribute.Name) < attribute.Stamp);
+        if (patched.Length == row.Patched.Length) return row;
+        var values = new RowOverlay(EncodedRecord.Empty);
+        foreach (var attribute in patched) values.Set(attribute.Name, RowOverlay.Find(row.Value, attribute.Name));
+        return row with { Value = values.Build(), Patched = patched };
     }
 
     private static Row Merged(Row own, Row other)

@@ -1,0 +1,61 @@
+using Harper.Core.Identity;
+using Harper.Core.Positions;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// Takes the value of a counter from the source of a copy, where both nodes have it under one stamp but have added up different additions (rule 22). Merged
+/// by stamps alone, this node would lack what the source has added up, or count again what came added up from another source.
+/// </summary>
+internal static class SettledSums
+{
+    private static readonly byte[] Zero = [0];
+
+    /// <summary>Called before the changes of one row are merged. Returns whether a value was replaced.</summary>
+    public static bool Take(CommitGroup group, PendingRow row, ReadOnlySpan<CopiedChange> changes, CopyCursor copy)
+    {
+        // A full counter adds up early what not every node has.
+        if (row.Current is not { Alive: true, Adds.Length: < Counter.MaxAdds } own || own.Base != changes[0].Stamp || changes.Length > Counter.MaxAdds)
+            return false;
+        Row? theirs = null;
+        foreach (var (change, stamp) in changes) theirs = RowMerge.Apply(theirs, change, stamp, row.Table.Expiry, keepsAdds: true).Row;
+        if (own.Value.Values.Span.SequenceEqual(theirs!.Value.Values.Span) || Differing(own, theirs) is not [_, ..] counters) return false;
+        if (!HasAllThatIsAddedUp(copy, group.Positions, row.Table.Name) || own.Adds.Any(add => add.IsSum)) return false;
+        foreach (ref readonly var copied in changes)
+            if (RowHealing.IsAddedUp(group, row, copied)) return false;
+
+        var values = new RowOverlay(own.Value);
+        foreach (var name in counters) values.Set(name, RowOverlay.Find(theirs.Value, name) is { IsEmpty: false } value ? value : Zero);
+
+        // What the source has is in its value, or follows among its changes.
+        var adds = own.Adds.RemoveAll(add => !add.IsTrace && counters.Contains(add.Name) && add.Stamp.Version <= Has(copy, add.Stamp.Origin, row.Table.Name));
+        group.Replace(row, own with { Value = values.Build(), Adds = adds });
+        return true;
+    }
+
+    private static List<string> Differing(Row own, Row theirs)
+    {
+        var names = theirs.Value.Shape.Names.Union(theirs.Adds.Select(add => add.Name)).ToList();
+        var (here, there) = (new RowOverlay(own.Value), new RowOverlay(theirs.Value));
+        var (stamps, theirStamps) = (new AttributeStamps(own, names.Count), new AttributeStamps(theirs, names.Count));
+        return names.FindAll(name => stamps.Of(name) == theirStamps.Of(name) && AreOtherSums(here.Get(name).Span, there.Get(name).Span));
+    }
+
+    /// <summary>A counter may have begun with any value, or with none.</summary>
+    private static bool AreOtherSums(ReadOnlySpan<byte> here, ReadOnlySpan<byte> there) =>
+        (IsNumber(here) || IsNumber(there)) && !here.SequenceEqual(there) && !PartialRow.IsElsewhere(here) && !PartialRow.IsElsewhere(there);
+
+    private static bool IsNumber(ReadOnlySpan<byte> value) => !value.IsEmpty && new ValueReader(value).Kind is ValueKind.Number or ValueKind.BigInteger;
+
+    /// <summary>Sums here come from this node's settlement or from earlier copies. Behind a closed direction the source may lack their additions.</summary>
+    private static bool HasAllThatIsAddedUp(CopyCursor copy, ReplicationPositions positions, TableName table) => positions.Through.All(origin =>
+        Has(copy, origin.Key, table) >= Math.Min(
+            origin.Value, Math.Max(positions.Settled.GetValueOrDefault(origin.Key).Through, positions.Floor.GetValueOrDefault(origin.Key))));
+
+    private static double Has(CopyCursor copy, NodeName origin, TableName table) =>
+        copy.Brought(origin).Allows(table) ? copy.Vector.GetValueOrDefault(origin) : 0;
+}
