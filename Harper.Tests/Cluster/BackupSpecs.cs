@@ -1,4 +1,6 @@
 using System.Formats.Tar;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -51,12 +53,18 @@ public sealed class BackupSpecs : IAsyncDisposable
         await UntilEqualAsync(written);
         await _peer.CallAsync(new { operation = "delete", table = Table, ids = new[] { 1, 2, 3 } });
         await _node.CallAsync(new { operation = "insert", table = Table, records = new[] { new { id = -1 } } });
+        var addition = new { operation = "update", table = Table, records = new[] { new { id = 10, visits = new { __op__ = "add", value = 2 } } } };
+        await Task.WhenAll(_node.CallAsync(addition), _peer.CallAsync(addition));
+        await Wait.UntilAsync(async () => await VisitsAsync(_peer) == "4", "the peer has both additions");
         await UntilEqualAsync(written - 2);
+        var data = _peer.Databases.Find(DatabaseName.Data)!;
+        await data.CommitAsync(new CommitRequest.Settle(data.LogEnd));
         await _node.StopAsync();
         (code, output, error) = await HarperCommand.RunAsync(_node.Root, "restore", file);
         Assert.True(code == 0 && output.Contains("Database 'data' is put back; what was there is in", StringComparison.Ordinal), output + error);
         await _node.StartAgainAsync();
         await UntilEqualAsync(written - 2);
+        Assert.Equal("4", await VisitsAsync(_node));
 
         // A new node, which knows nobody: its users, too, are those of the backup.
         await using var alone = new LocalNode("127.0.55.3", ("HDB_ADMIN_USERNAME", ""), ("HDB_ADMIN_PASSWORD", ""), ("REPLICATION_PORT", "null"));
@@ -103,6 +111,10 @@ public sealed class BackupSpecs : IAsyncDisposable
             if (entry.Name.EndsWith(".sst", StringComparison.Ordinal)) damaged[entry.DataOffset + 5] ^= 1;
         return damaged;
     }
+
+    private static async Task<string> VisitsAsync(LocalNode node) =>
+        (await node.CallAsync(new { operation = "search_by_id", table = Table, ids = (int[])[10], get_attributes = (string[])["visits"] }))[0]
+            .GetProperty("visits").ToString();
 
     private static LocalNode Node(string address, string route) => new(address, ("REPLICATION_ROUTES", $"[\"{route}\"]"));
 
