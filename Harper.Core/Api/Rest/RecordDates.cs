@@ -9,8 +9,8 @@ using Harper.Core.Values;
 namespace Harper.Core.Rest;
 
 /// <summary>
-/// Makes dates of whole seconds fit to guard a read or a write (RFC 9110, 8.8.2.2). A date stands for all changes before it, and for the first one within its second.
-/// All times are milliseconds since 1970.
+/// Makes dates of whole seconds fit to guard a read or a write (RFC 9110, 8.8.2.2). A date stands for all changes before it, and for the first one within
+/// its second. All times are milliseconds since 1970.
 /// </summary>
 internal static class RecordDates
 {

@@ -66,6 +66,9 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>The last row that the running copy brought to this process. The stored cursor may stand before it.</summary>
     public (TableName Table, Keys.RecordKey Key)? LastCopied { get; set; }
 
+    /// <summary>The rows of the running copy that have got <see cref="SettledSums"/> of the source, whose additions count however old they are.</summary>
+    public HashSet<(int Table, Keys.RecordKey Key)> TakenSums { get; } = [];
+
     /// <summary>Null: no bucket follows the database.</summary>
     public Journal.JournalMark? Journal { get; set; }
 

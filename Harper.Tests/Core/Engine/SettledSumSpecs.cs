@@ -48,6 +48,17 @@ public sealed class SettledSumSpecs : IDisposable
         Assert.Equal("c=9 id=k", _database.Read("k"));
     }
 
+    [Fact]
+    public void A_row_that_a_release_sends_in_two_messages_should_take_nothing_away_from_a_node_that_has_settled_further()
+    {
+        _database.Receive(A, 501, 0, Put("k", ("c", 5)));
+        _database.Receive(A, 502, 501, Patch("k", ("c", Add(3))));
+        _database.Commit(new CommitRequest.Settle(700));
+        Chunk(A, 504, Base(5));
+        Chunk(A, 504, Added(502, 3), Added(504, 1));
+        Assert.Equal("c=9 id=k", _database.Read("k"));
+    }
+
     private static CopiedChange Base(int value) => new(Put("k", ("c", value)), new Stamp(501, A));
 
     private static CopiedChange Added(double version, int amount) => new(Patch("k", ("c", Add(amount))), new Stamp(version, A));

@@ -24,7 +24,8 @@ internal static class CopyResolution
         if (request is { Changes.IsEmpty: true, Cursor.Rows: 0 } && group.Positions.CopiedUpTo > 0) OriginalCopies.ChangedAny(group);
         var rows = request.Changes.RemoveAll(copied => IsOfFormerLife(group, copied, request.AskedAt));
         var summed = request.Cursor.SourceIncarnation == Incarnations.OfOriginal ? [] : CopiedSums.In(group, rows);
-        var changed = MergeAll(group, rows, request.Cursor.Source, request.Cursor.SourceIncarnation == Incarnations.OfOriginal, copy: request.Cursor);
+        var isOriginal = request.Cursor.SourceIncarnation == Incarnations.OfOriginal;
+        var changed = MergeAll(group, rows, request.Cursor.Source, isOriginal, copy: request.Cursor);
         foreach (var (row, united) in summed) group.Replace(row, united);
         var isBehind = request.Cursor.Table is not null && group.Positions.Copy is { IsBehindClaim: true };
         group.Positions = group.Positions with { Copy = request.Cursor with { IsBehindClaim = isBehind } };
@@ -43,7 +44,10 @@ internal static class CopyResolution
         foreach (ref readonly var copied in request.Changes.AsSpan()) rows.Add(copied with { Change = group.State.Blobs.Adopt(group, request.Via, copied.Change) });
         var completed = rows.Count(copied => Complete(group, copied));
         if (completed > 0) OriginalCopies.ChangedAny(group);
-        return new CommitResult.Applied(completed + MergeAll(group, rows.MoveToImmutable(), request.Via, request.IsLate || OriginalCopies.Runs(group.Positions), isLate: request.IsLate) > 0);
+        var fromOriginal = request.IsLate || OriginalCopies.Runs(group.Positions);
+        var copy = group.Positions.Copy?.Source == request.Via ? group.Positions.Copy : null;
+        var changed = MergeAll(group, rows.MoveToImmutable(), request.Via, fromOriginal, isLate: request.IsLate, copy: copy);
+        return new CommitResult.Applied(completed + changed > 0);
     }
 
     /// <summary>
@@ -135,8 +139,12 @@ internal static class CopyResolution
                     if (table.Definition.DroppedUpTo is > 0 and var dropped && stamp.Version <= dropped) continue;
                     var row = group.Find(table, copied.Change.Key);
                     var before = row.Current;
-                    if (before is not null && copy is not null && !fromOriginal && copied.Change.Kind == ChangeKind.Put
-                        && SettledSums.Take(group, row, RowHealing.OfOneRow(changes.AsSpan()[i..]), copy)) changed++;
+                    if (before is not null && copy is not null && !fromOriginal && copied.Change.Kind == ChangeKind.Put)
+                    {
+                        var ofRow = RowHealing.OfOneRow(changes.AsSpan()[i..]);
+                        if (SettledSums.Take(group, row, ofRow, copy, mayGoOn: i + ofRow.Length == changes.Length)) changed++;
+                    }
+
                     var isChanged = fromOriginal
                         ? Merge(group, row, WithTimeOfItsVersion(row, copied), out wasHere, isLate, mayCross)
                         : Heal(group, row, copied, changes.AsSpan()[i..], compared, out wasHere, isLate);
@@ -239,6 +247,7 @@ internal static class CopyResolution
         var cursor = request.Cursor;
         var self = group.State.Self;
 
+        group.State.TakenSums.Clear();
         if (cursor.IsPartial) return OfAddedTables(group, request);
         CopySweep.End(group, cursor);
         foreach (var (origin, version) in cursor.Vector) group.State.Shares = group.State.Shares.Relayed(origin, version);

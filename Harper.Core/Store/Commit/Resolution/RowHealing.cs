@@ -56,6 +56,7 @@ internal static class RowHealing
         var stamp = copied.Stamp;
         if (copied.Change.Kind != ChangeKind.Patch || row.Stored is not { Alive: true } stored || stored.Base != row.Current?.Base) return false;
         if (stamp.Version > group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through) return false;
+        if (group.State.TakenSums.Contains((row.Table.Id, row.Key))) return false;
 
         // What edges may not write lies in the quarantine for long, so only this change counts here, and not whether anything lies there.
         return HasTaken(group, row, stamp, quarantined: 0) && !RepeatedChanges.IsSetAside(group, stamp) && !RepeatedChanges.IsSetAside(group, stamp, row.Key)

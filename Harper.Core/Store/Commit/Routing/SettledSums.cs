@@ -1,4 +1,5 @@
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Residency;
@@ -16,7 +17,8 @@ internal static class SettledSums
     private static readonly byte[] Zero = [0];
 
     /// <summary>Called before the changes of one row are merged. Returns whether a value was replaced.</summary>
-    public static bool Take(CommitGroup group, PendingRow row, ReadOnlySpan<CopiedChange> changes, CopyCursor copy)
+    /// <param name="mayGoOn">Additions of the row may come in a later commit: behind the end of a message, or behind a put with blobs.</param>
+    public static bool Take(CommitGroup group, PendingRow row, ReadOnlySpan<CopiedChange> changes, CopyCursor copy, bool mayGoOn)
     {
         // A full counter adds up early what not every node has.
         if (row.Current is not { Alive: true, Adds.Length: < Counter.MaxAdds } own || own.Base != changes[0].Stamp || changes.Length > Counter.MaxAdds)
@@ -28,12 +30,16 @@ internal static class SettledSums
         foreach (ref readonly var copied in changes)
             if (RowHealing.IsAddedUp(group, row, copied)) return false;
 
+        // A patch with a blob has come ahead of the row, and its additions do not follow.
+        if (own.Patched.Any(patch => own.Adds.Any(add => add.Stamp == patch.Stamp) && HasBlob(own, patch.Name))) return false;
+
         var values = new RowOverlay(own.Value);
         foreach (var name in counters) values.Set(name, RowOverlay.Find(theirs.Value, name) is { IsEmpty: false } value ? value : Zero);
 
         // What the source has is in its value, or follows among its changes.
         var adds = own.Adds.RemoveAll(add => !add.IsTrace && counters.Contains(add.Name) && add.Stamp.Version <= Has(copy, add.Stamp.Origin, row.Table.Name));
         group.Replace(row, own with { Value = values.Build(), Adds = adds });
+        if (mayGoOn) group.State.TakenSums.Add((row.Table.Id, new RecordKey(row.Key.Span.ToArray())));
         return true;
     }
 
@@ -44,6 +50,9 @@ internal static class SettledSums
         var (stamps, theirStamps) = (new AttributeStamps(own, names.Count), new AttributeStamps(theirs, names.Count));
         return names.FindAll(name => stamps.Of(name) == theirStamps.Of(name) && AreOtherSums(here.Get(name).Span, there.Get(name).Span));
     }
+
+    private static bool HasBlob(Row row, string name) =>
+        BlobValue.Files(new EncodedRecord(new Shape([name]), RowOverlay.Find(row.Value, name))) is not null;
 
     /// <summary>A counter may have begun with any value, or with none.</summary>
     private static bool AreOtherSums(ReadOnlySpan<byte> here, ReadOnlySpan<byte> there) =>
