@@ -171,6 +171,19 @@ public sealed class SchemaSpecs : IDisposable
     }
 
     [Fact]
+    public void A_copy_should_bring_a_dropped_attribute_back_only_with_a_value_from_after_the_drop()
+    {
+        var peer = new NodeName("peer");
+        var cursor = new Harper.Core.Positions.CopyCursor(peer, Guid.NewGuid(), [], 0, null, default, 0, 0, true);
+        _database.Write(Insert("a", ("x", 1)));
+        Assert.True(Edit(new SchemaEdit.DropAttribute(TestDatabase.Dogs, "x")));
+        _database.Commit(new CommitRequest.CopyChunk([new(Put("b", ("x", 2)), new(_database.Now - 1, peer))], cursor));
+        Assert.Null(_database.Table.Find("x"));
+        _database.Commit(new CommitRequest.CopyChunk([new(Put("c", ("x", 3)), new(_database.Now + 1000, peer))], cursor));
+        Assert.NotNull(_database.Table.Find("x"));
+    }
+
+    [Fact]
     public void An_announcement_should_add_and_never_alter_what_was_declared_here()
     {
         var announced = Spec("dogs") with { SchemaDefined = true, Attributes = [new(0, "id", IsPrimaryKey: true), new(0, "x", "Int", Indexed: true)] };
