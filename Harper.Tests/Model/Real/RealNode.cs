@@ -27,6 +27,8 @@ internal sealed class Refusal(int status, string request, string answer) : Excep
 /// <summary>A whole node in this process, asked over HTTP as its users ask it. It keeps its files over a restart.</summary>
 internal sealed class RealNode(char name, string address, MovedClock clock, bool routes = true) : IAsyncDisposable
 {
+    private const int CrowdedTries = 50;
+
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
     private static readonly JsonSerializerOptions WithoutNulls =
         new(JsonSerializerOptions.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
@@ -125,8 +127,21 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
         _host = null;
     }
 
-    public async Task<JsonElement> DoAsync(object operation, string? user = null) =>
-        JsonElement.Parse(await ReadAsync(Request("POST", 9925, "/", operation, user), CancellationToken.None));
+    /// <summary>Comes again while the queue of writes is full, which a history may have made tiny.</summary>
+    public async Task<JsonElement> DoAsync(object operation, string? user = null)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            try
+            {
+                return JsonElement.Parse(await ReadAsync(Request("POST", 9925, "/", operation, user), CancellationToken.None));
+            }
+            catch (Refusal refusal) when (refusal.IsCrowded && tries < CrowdedTries)
+            {
+                await Wait.PassAsync(TimeSpan.FromMilliseconds(tries));
+            }
+        }
+    }
 
     /// <summary>Waits until the node reaches a leader, and has all that was decided.</summary>
     public async Task UntilCurrentAsync()

@@ -5,6 +5,9 @@ namespace Harper.Tests.Model.Roads;
 /// <summary>Spells a condition so that it finds the same records through sub-selects, WITH, set operations, windows or USING.</summary>
 internal static class SqlNesting
 {
+    /// <summary>Whether the statement reads its table more than once.</summary>
+    public static bool Nests(Query query) => query is { Filter: not null, Spelling: < 14 };
+
     /// <param name="condition">Spells the plain condition. It is called once for each place, since each takes parameters of its own.</param>
     public static string Of(Query query, Func<string> condition)
     {

@@ -74,7 +74,7 @@ internal sealed partial record Export(char Node, Table Table, string Format) : S
         if (World.Compare(road, expected, after.EnumerateArray()) is { } difference) throw new Difference(Law.ExportsLoadAsTheyWere, difference);
         foreach (var (key, record) in expected) await world.CompareBlobAsync(Law.ExportsLoadAsTheyWere, Node, copy, key, record);
         if (TimesOfCreation(before).Except(TimesOfCreation(after)).Any()) throw new Difference(Law.ExportsLoadAsTheyWere, "the times of creation differ");
-        await World.DemandAsync(() => node.DoAsync(new { operation = "delete", table = copy.Name, ids = expected.Keys }));
+        await node.DoAsync(new { operation = "delete", table = copy.Name, ids = expected.Keys });
     }
 
     public override string ToString() => $"{Node}: Export {Table} as {Format} and load it";

@@ -69,7 +69,11 @@ internal sealed record Meanwhile(Question Question, Commit Commit) : StepAt(Ques
     {
         var before = Question.Expect(world.Expected);
         var writing = WriteAsync();
-        var asking = Task.WhenAll(Question.Roads.Select(via => AnswersAsync(via, world.By(via, Node), writing)));
+
+        // A spread table has no snapshot, so a sub-select may see the record before the write, and the statement around it after.
+        var query = Question switch { Search search => search.Query, Count count => count.Query, Summarize summary => summary.Query, _ => null };
+        var roads = Question.Roads.Where(via => !(Question.Table.IsSpread && query is not null && SqlNesting.Nests(query) && via == Via.Sql));
+        var asking = Task.WhenAll(roads.Select(via => AnswersAsync(via, world.By(via, Node), writing)));
         await Task.WhenAll(writing, asking);
         var after = Question.Expect(world.Expected);
         foreach (var (via, road, answers) in await asking)
