@@ -26,6 +26,20 @@ public sealed class WholePackageSpecs(OneNode fixture) : IClassFixture<OneNode>
     }
 
     [Fact]
+    public async Task The_files_of_a_component_should_go_without_an_error_while_a_former_version_removes_its_own()
+    {
+        using var folder = new TemporaryFolder();
+        for (var round = 0; round < 10; round++)
+        {
+            var version = Directory.CreateDirectory(folder.Below("component/version"));
+            for (var i = 0; i < 50; i++) version.CreateSubdirectory($"{i}/web");
+            string[] both = [version.FullName, folder.Below("component")];
+            await Task.WhenAll(both.Select(path => Task.Run(() => FileTree.Delete(path), TestContext.Current.CancellationToken)));
+            Assert.False(Directory.Exists(both[1]));
+        }
+    }
+
+    [Fact]
     public void A_packed_archive_should_be_refused_wherever_it_is_cut_and_taken_with_padding_or_in_several_members()
     {
         var tar = Application.Saying("cut", "x").Pack();

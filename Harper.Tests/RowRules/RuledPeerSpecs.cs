@@ -19,6 +19,7 @@ public sealed class RuledPeerSpecs : ScriptedPeerSpecBase
         {
             NestedTypes = """{"attributes":{},"types":{},"rows":{"read":"name = $user"}}""",
         };
+        await node.InsertAsync("cat", 1, "makes the database");
         await node.Databases.Find(DatabaseName.Data)!.CommitAsync(new CommitRequest.Schema([new SchemaEdit.CreateTable(table)]));
         await node.InsertAsync("dog", 1, "ann");
 

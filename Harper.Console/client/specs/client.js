@@ -126,16 +126,17 @@ for (const [loss, [make, lossy]] of Object.entries(losses)) {
   });
 }
 
-test('where no node can tell, an addition should fail and say so, and a put or an insert should go on', async () => {
+test('where no node can tell, an insert or a put should go on, but neither an addition nor a put over newer values', async () => {
   // The nodes were not yet running at the time in such a name.
   const old = (address, { headers, ...request }) => fetch(address, {
     ...request, headers: { ...headers, 'x-harper-attempt': 'repeat', 'x-harper-request': headers['x-harper-request'].replace(/^\d+/, '1') },
   });
   const table = open({ url: a, fetch: old }).table('all/things');
   const key = await table.insert({ n: 1 });
-  await table.put(key, { n: 2 });
+  await table.put(key, { n: 1 });
+  await assert.rejects(table.put(key, { n: 2 }), { status: 502, mayHaveWritten: true });
   await assert.rejects(table.patch(key, { n: add(1) }), { status: 502, mayHaveWritten: true });
-  assert.equal((await open({ url: a }).table('all/things').get(key)).n, 2);
+  assert.equal((await open({ url: a }).table('all/things').get(key)).n, 1);
 });
 
 test('a client with a wrong clock and a dead first node should write, and read all its writes at the other node', async context => {

@@ -64,8 +64,22 @@ internal sealed class FileTree
     /// <summary>Removes a file, a folder or a link, but not what a link leads to.</summary>
     public static void Delete(string path)
     {
-        if (Directory.Exists(path)) Directory.Delete(path, recursive: true);
-        else if (File.Exists(path)) File.Delete(path);
+        const int MostTries = 10_000;
+        var tries = 0;
+        while (Directory.Exists(path))
+        {
+            try
+            {
+                Directory.Delete(path, recursive: true);
+                return;
+            }
+            catch (IOException gone) when (gone is DirectoryNotFoundException or FileNotFoundException && ++tries < MostTries)
+            {
+                // The files of a version that has ended are removed in the background, and may lie in this folder.
+            }
+        }
+
+        if (File.Exists(path)) File.Delete(path);
     }
 
     /// <summary>A digest of names and contents, which is the same on every node.</summary>
