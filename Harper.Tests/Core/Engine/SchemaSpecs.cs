@@ -184,6 +184,20 @@ public sealed class SchemaSpecs : IDisposable
     }
 
     [Fact]
+    public void A_peers_write_should_bring_a_dropped_attribute_back_only_if_it_is_from_after_the_drop()
+    {
+        var peer = new NodeName("peer");
+        var cursor = new Harper.Core.Positions.CopyCursor(peer, Guid.NewGuid(), [], 0, null, default, 0, 0, true);
+        var (early, late) = (_database.Now - 1, _database.Now + 1000);
+        _database.Commit(new CommitRequest.CopyChunk([new(Put("a", ("x", 1)), new(early, peer))], cursor));
+        Assert.True(Edit(new SchemaEdit.DropAttribute(TestDatabase.Dogs, "x")));
+        _database.Commit(Remote(peer, early, 0, Put("a", ("x", 1))));
+        Assert.Null(_database.Table.Find("x"));
+        _database.Commit(Remote(peer, late, early, Put("b", ("x", 2))));
+        Assert.NotNull(_database.Table.Find("x"));
+    }
+
+    [Fact]
     public void An_announcement_should_add_and_never_alter_what_was_declared_here()
     {
         var announced = Spec("dogs") with { SchemaDefined = true, Attributes = [new(0, "id", IsPrimaryKey: true), new(0, "x", "Int", Indexed: true)] };

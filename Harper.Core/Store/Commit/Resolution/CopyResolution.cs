@@ -218,7 +218,7 @@ internal static class CopyResolution
     {
         ImmutableArray<string>.Builder? added = null;
         var stamp = copied.Stamp;
-        DynamicAttributes.Add(group, row.Table, copied.Change, ref added, row.Table.Stored.DroppedAttributes.IsEmpty ? null : DroppedSince(row.Table, stamp));
+        DynamicAttributes.Add(group, row.Table, copied.Change, stamp, ref added);
         wasHere = row.Current is { } current && row.Table.Rules.MergedAt(group, current, stamp.Version) != default;
         var (before, watched) = (row.Current, group.Watched(row.Table.Name));
         var changed = group.Apply(row, copied.Change, stamp);
@@ -241,9 +241,6 @@ internal static class CopyResolution
         group.Head = Math.Max(group.Head, copied.Stamp.Version);
         return changed;
     }
-
-    /// <summary>The values of a dropped attribute stay in their rows, so a copy of those rows must not bring the attribute back.</summary>
-    private static Predicate<string> DroppedSince(TableState table, Stamp stamp) => name => table.Stored.FindDropped(name)?.Life.At >= stamp.Version;
 
     public static CommitResult Resolve(CommitGroup group, CommitRequest.CopyComplete request)
     {

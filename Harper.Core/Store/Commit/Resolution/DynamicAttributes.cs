@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Storage.Layout;
@@ -33,6 +34,19 @@ internal static class DynamicAttributes
         return added?.DrainToImmutable() ?? [];
     }
 
+    /// <summary>Adds the attributes of a peer's transaction, which may come late or a second time.</summary>
+    public static void Add(CommitGroup group, TransactionChanges changes, Stamp stamp)
+    {
+        ImmutableArray<string>.Builder? added = null;
+        for (var i = 0; i < changes.Count; i++)
+            if (changes.Row(i) is { } row)
+                Add(group, row.Table, changes[i], stamp, ref added);
+    }
+
+    /// <summary>The values of a dropped attribute stay in rows and logs, so a change from before the drop must not bring the attribute back.</summary>
+    public static void Add(CommitGroup group, TableState table, in Change change, Stamp stamp, ref ImmutableArray<string>.Builder? added) =>
+        Add(group, table, change, ref added, table.Stored.DroppedAttributes.IsEmpty ? null : DroppedSince(table, stamp));
+
     /// <param name="isLeftOut">Says which names are not added; null: all are.</param>
     public static void Add(
         CommitGroup group, TableState table, in Change change, ref ImmutableArray<string>.Builder? added, Predicate<string>? isLeftOut = null)
@@ -42,6 +56,8 @@ internal static class DynamicAttributes
         if (table.Definition.SchemaDefined) return;
         if (table.Plan(change.Value.Shape).HasUnknown) Learn(group, table, change.Value.Shape, ref added, isLeftOut);
     }
+
+    private static Predicate<string> DroppedSince(TableState table, Stamp stamp) => name => table.Stored.FindDropped(name)?.Life.At >= stamp.Version;
 
     private static void Learn(CommitGroup group, TableState table, Shape shape, ref ImmutableArray<string>.Builder? added, Predicate<string>? isLeftOut)
     {

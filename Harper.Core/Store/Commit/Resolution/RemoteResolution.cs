@@ -58,7 +58,7 @@ internal static class RemoteResolution
     public static bool Apply(CommitGroup group, Transaction transaction, double previous, CommitRequest.Remote? request = null)
     {
         var changes = Collect(group, transaction, request, out var guards);
-        DynamicAttributes.Add(group, changes);
+        DynamicAttributes.Add(group, changes, transaction.Stamp);
         var logged = changes.ApplyAll(transaction.Stamp, out var changed);
         foreach (var guard in changed ? guards : []) guard.OnMerged(group, changes, transaction.Stamp);
         if (changed && transaction.Stamp.Origin == group.State.Self) group.State.ConflictWatch.OnGivenBack(transaction.Stamp.Version);
