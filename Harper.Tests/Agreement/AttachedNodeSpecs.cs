@@ -115,7 +115,7 @@ public sealed class AttachedNodeSpecs(BoxOffice office) : IClassFixture<BoxOffic
         var away = office.Nodes.Last(node => node != leader);
         await CreateAsync(leader, database);
         Assert.Equal(2, await InsertAsync(leader, database, "old", "both"));
-        await UntilKeysAsync(away, database, "both old");
+        foreach (var node in office.Nodes) await UntilKeysAsync(node, database, "both old");
         foreach (var node in office.Nodes) office.Links.Cut(node.Address, away.Address);
         try
         {
