@@ -111,8 +111,12 @@ public sealed class SeedSpecs
         await using LocalNode one = Start(1), two = Start(2);
         await one.UntilLoggedAsync($"a cluster may exist, because {third.Address} is silent.");
         using var ready = await one.Client.GetAsync(new Uri("ready", UriKind.Relative));
+        var offer = await one.RunAsync(new { operation = "offer_accounts", replicated = false, fetch = true });
         third.Start();
         Assert.Equal(503, (int)ready.StatusCode);
+
+        // The two may ask each other for the users before either has them.
+        Assert.Contains("may lack users", $"{offer}");
         foreach (var node in (LocalNode[])[one, two])
         {
             await node.WaitUntilAnsweringAsync();

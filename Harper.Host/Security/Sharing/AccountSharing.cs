@@ -25,6 +25,7 @@ internal sealed class AccountSharing : IOperationFamily
     private readonly AccountOffers _offers;
     private readonly AccountIntake _intake;
     private int _catchesUp;
+    private volatile bool _hasFetched;
 
     /// <param name="isAllowed">This node takes users and roles from others.</param>
     public AccountSharing(NodeComposition node, UserParts parts, bool isAllowed, ILoggerFactory loggers)
@@ -47,7 +48,17 @@ internal sealed class AccountSharing : IOperationFamily
     /// </summary>
     public async Task FetchAsync(CancellationToken cancellation)
     {
-        if (!IsDefault || !_isAllowed) return;
+        if (IsDefault && _isAllowed) await AskPeersAsync(cancellation).ConfigureAwait(false);
+        _hasFetched = true;
+    }
+
+    /// <summary>Returns any other family as it is.</summary>
+    public IOperationFamily Around(IOperationFamily family) =>
+        family is UserOperations or RoleOperations or ApiKeyOperations ? new Family([.. family.Entries.Select(Around)]) : family;
+
+    /// <summary>Ends with the first peer that knows all accounts and has offered them.</summary>
+    private async Task AskPeersAsync(CancellationToken cancellation)
+    {
         var others = _node.Cluster.Others;
         await others.Ready.WaitAsync(cancellation).ConfigureAwait(false);
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -61,10 +72,6 @@ internal sealed class AccountSharing : IOperationFamily
         })).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Returns any other family as it is.</summary>
-    public IOperationFamily Around(IOperationFamily family) =>
-        family is UserOperations or RoleOperations or ApiKeyOperations ? new Family([.. family.Entries.Select(Around)]) : family;
-
     private OperationEntry Around(OperationEntry entry) => !ReplicatedFlag.ChangesAccounts(entry.Name) ? entry : entry with
     {
         ReadsReplicated = true,
@@ -77,9 +84,11 @@ internal sealed class AccountSharing : IOperationFamily
 
     private async ValueTask<OperationAnswer> AnswerAsync(OperationCall call, CancellationToken cancellation)
     {
-        if (call.Fields.Flag(AsksForOffer) && call.Caller.Node is { } peer && _table.Exists
+        var (isAsked, knowsAll) = (call.Fields.Flag(AsksForOffer), _isAllowed && _hasFetched);
+        if (isAsked && call.Caller.Node is { } peer && _table.Exists
             && !await _offers.OfferAsync(new NodeName(peer), cancellation).ConfigureAwait(false))
             throw new OperationError(502, $"{peer} did not take all users and roles");
+        if (isAsked && !knowsAll) throw new OperationError(503, "this node may lack users and roles, since it is starting or takes none: ask another too");
         return await _intake.AnswerAsync(call, cancellation).ConfigureAwait(false);
     }
 
