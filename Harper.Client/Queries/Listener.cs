@@ -19,6 +19,7 @@ internal sealed class Listener(TableBinding table, object? key)
             json.WriteNumber("limit", 0);
         });
         var answer = await table.Client.RunAsync(question, isRepeatable: true, cancellation).ConfigureAwait(false);
+        if (answer.TryGetProperty("warning", out var warning)) table.Client.Options.Notify($"HARPER005: Listening to {table}: {warning.GetString()}");
         return ReadAsync<TValue>(answer.GetProperty("place").GetString()!, cancellation);
     }
 

@@ -97,6 +97,14 @@ public sealed class MessageRoadSpecs(MessageNode node) : IClassFixture<MessageNo
         Assert.False((await node.CallAsync(read with { previous_count = 1 })).TryGetProperty("warning", out _));
         Assert.False((await node.CallAsync(read with { table = "young" })).TryGetProperty("warning", out _));
 
+        List<string> notices = [];
+        using var client = new HarperClient(new HarperClientOptions
+        {
+            Urls = { $"http://{node.Rest.Server.Address}:9925" }, Username = "admin", Password = SecuredNode.Password, OnNotice = notices.Add,
+        });
+        foreach (var count in (int[])[1, 2]) await client.Table<Chat>("Brief", "brief").ListenAsync<int>("last", null, count, Cancellation);
+        Assert.Matches("HARPER005.*Only 1 of 2", Assert.Single(notices));
+
         using var request = new HttpRequestMessage(HttpMethod.Post, "") { Content = JsonContent.Create(read) };
         request.Headers.Authorization = TestNode.Basic("admin", SecuredNode.Password);
         request.Headers.Accept.ParseAdd("text/event-stream");
