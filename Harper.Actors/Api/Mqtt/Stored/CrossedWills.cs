@@ -106,6 +106,8 @@ internal sealed class CrossedWills(MqttBroker broker)
             }
             if (Interlocked.Exchange(ref wakes, 0) > 0 && !cursor.IsUpToDate) continue;
             var hiding = wills.SelectMany(same => same).Where(will => will.Hidden is not null).ToList();
+            if (feed.Returned is not null || (waited > InStepDeadline && !cursor.IsUpToDate))
+                throw new MqttFault(MqttReason.ServerBusy, "The changes of its table cannot be read now");
             if (waited > InStepDeadline || (cursor.IsUpToDate && (hiding.Count == 0 || isInStep))) return hiding;
             await Task.Delay(Pause, broker.Stopping).ConfigureAwait(false);
             waited += Pause;
