@@ -41,6 +41,61 @@ public sealed class BrokerKillSpecs
         async Task<string> SeatsAsync() => $"{await a.CallAsync(new { operation = "sql", sql = "SELECT state FROM hdb_mqtt.share" })}";
     }
 
+    [LongRunFact]
+    public async Task Publishes_of_QoS_2_should_be_stored_once_however_often_their_node_is_killed()
+    {
+        await using var node = new HostProcess($"{Loopback.TakePrefix()}.1", ("MQTT_NETWORK_PORT", "1883"));
+        await BrokerClusterSpecs.Pair.StartAsync(node);
+        var place = (await node.CallAsync(new { operation = "read_messages", table = "Topic" })).GetProperty("place").GetString();
+        var (unreceived, unreleased, sent) = (new Queue<MqttPublishPacket>(), new List<ushort>(), 0);
+        for (var kills = 8; kills > 0; kills--)
+        {
+            var (publishing, enough) = (PublishAsync(int.MaxValue), sent + 50);
+            await Wait.UntilAsync(() => Volatile.Read(ref sent) >= enough, "publishes flow");
+            await node.KillAsync();
+            Assert.True(await Record.ExceptionAsync(() => publishing) is IOException or InvalidOperationException);
+            await node.StartAgainAsync();
+        }
+
+        await PublishAsync(sent);
+        var stored = new List<string>();
+        for (var more = true; more;)
+        {
+            var page = await node.CallAsync(new { operation = "read_messages", table = "Topic", after = place });
+            stored.AddRange(page.GetProperty("messages").EnumerateArray().Select(message => $"{message.GetProperty("id")}"));
+            (place, more) = (page.GetProperty("place").GetString(), page.GetProperty("more").GetBoolean());
+        }
+
+        Assert.Equal(Enumerable.Range(0, sent).Select(number => $"flow/{number}"), stored);
+
+        // The client has four ids, so it uses each again as soon as it may.
+        async Task PublishAsync(int end)
+        {
+            using var client = await ConnectAsync(node.Address, Hello("once", expiry: 10_000));
+            foreach (var publish in unreceived) publish.Dup = true;
+            await client.SendAsync([.. unreleased.Select(id => new MqttPubRelPacket { PacketIdentifier = id }), .. unreceived]);
+            while (sent < end || unreceived.Count + unreleased.Count > 0)
+            {
+                if (sent < end && unreceived.Count + unreleased.Count < 4)
+                {
+                    var publish = Message($"flow/{sent}", "", qos: 2);
+                    publish.PacketIdentifier = (ushort)((sent++ % 4) + 1);
+                    unreceived.Enqueue(publish);
+                    await client.SendAsync(publish);
+                }
+                else if (await client.NextAsync<MqttPacketWithIdentifier>() is MqttPubRecPacket)
+                {
+                    unreleased.Add(unreceived.Dequeue().PacketIdentifier);
+                    await client.SendAsync(new MqttPubRelPacket { PacketIdentifier = unreleased[^1] });
+                }
+                else
+                {
+                    unreleased.RemoveAt(0);
+                }
+            }
+        }
+    }
+
     [Fact]
     public async Task A_durable_subscriber_that_moves_away_from_killed_nodes_should_miss_no_message_and_get_none_out_of_order()
     {

@@ -263,6 +263,30 @@ public sealed class TakeOverSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<
         foreach (var next in expected) Assert.Equal([next], await moved.HearAsync(1));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_subscriber_that_is_away_when_its_lagging_node_catches_up_should_get_the_outdated_record_again_at_any_node(bool returns)
+    {
+        var name = $"away-{returns}";
+        await pair.B.CallAsync(new { operation = "upsert", database = "hdb_mqtt", table = "session", records = await HearAtFirstNodeAsync(name) });
+        using var moved = await ConnectAsync(pair.B.Address, Hello(name, expiry: 100));
+        Assert.Equal([$"{name}/both older"], await moved.HearAsync(1));
+        await moved.LeaveAsync();
+        await ResumeAsync();
+
+        var node = returns ? pair.A : pair.B;
+        using var back = await ConnectAsync(node.Address, Hello(name, expiry: 100));
+        await back.PublishAsync($"{name}/end", "");
+        Assert.Equal([$"{name}/one only"], await back.HearAsync(1));
+        Assert.Equal([$"{name}/both newer", $"{name}/end "], await back.HearAsync(2));
+        await back.LeaveAsync();
+
+        using var later = await ConnectAsync(node.Address, Hello(name, expiry: 100));
+        await later.PublishAsync($"{name}/later", "");
+        Assert.Equal([$"{name}/later "], await later.HearAsync(1));
+    }
+
     /// <summary>Pauses the link and writes a record on both nodes. A session hears the newer write, another record and a message, and leaves.</summary>
     /// <returns>The rows of the session.</returns>
     private async Task<JsonElement> HearAtFirstNodeAsync(string name)

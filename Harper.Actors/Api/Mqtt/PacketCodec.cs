@@ -47,11 +47,16 @@ internal static class PacketCodec
     }
 
     /// <summary>A publish in the form in which it is stored: a packet of MQTT 5.</summary>
-    public static byte[] Store(MqttPublishPacket packet)
+    /// <param name="onceId">The id under which a publish of QoS 2 came. It is stored in the place of an alias, which nobody is sent.</param>
+    public static byte[] Store(MqttPublishPacket packet, ushort onceId = 0)
     {
+        packet.TopicAlias = onceId;
         packet.PacketIdentifier = packet.QualityOfServiceLevel == 0 ? default : (ushort)1;
         return Of(MqttProtocolVersion.V500).Encode(packet).ToArray();
     }
+
+    /// <summary>0: it was stored without one.</summary>
+    public static ushort OnceIdOf(MqttPublishPacket stored) => stored.TopicAlias;
 
     /// <summary>Null: the bytes are none that <see cref="Store"/> gave.</summary>
     public static MqttPublishPacket? Load(ReadOnlySpan<byte> stored)

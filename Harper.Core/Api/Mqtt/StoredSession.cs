@@ -83,6 +83,18 @@ internal sealed record SessionState
     /// <summary>The ids of the client's publishes of QoS 2 that are stored, and that it has not released.</summary>
     public ImmutableArray<ushort> Received { get; init; } = [];
 
+    /// <summary>The publishes of QoS 2 that were about to be stored; null: none.</summary>
+    public Announcement? Announced { get; init; }
+
+    /// <summary>For received and announced ids, a hash of topic and payload; null: none has one.</summary>
+    public ImmutableDictionary<ushort, uint>? Marks { get; init; }
+
+    /// <summary>Another node was still using the session when it stored this, so the client may have released ids since.</summary>
+    public bool MayBeOutdated { get; init; }
+
+    /// <summary>By database: the changes whose records must be told again; null: none.</summary>
+    public ImmutableDictionary<string, StoredLateness>? Late { get; init; }
+
     /// <summary>The hashes of the topics whose records the client holds under a rule by row; null: there are none.</summary>
     public byte[]? Shown { get; init; }
 
@@ -90,7 +102,20 @@ internal sealed record SessionState
     public ulong? Rules { get; init; }
 
     public ushort LastId { get; init; }
+
+    /// <summary>0: the id has none.</summary>
+    public uint MarkOf(ushort id) => Marks?.GetValueOrDefault(id) ?? 0;
+
+    /// <summary>
+    /// Whether a publish with a received id is the one that is stored. A client uses an id again after its release, and this node may have missed that release.
+    /// </summary>
+    public bool IsRepeatedBy(ushort id, uint mark, bool isDup) => (isDup || !MayBeOutdated) && (mark == 0 || MarkOf(id) == 0 || MarkOf(id) == mark);
 }
+
+/// <summary>Publishes of QoS 2 that may have been stored after the session was.</summary>
+/// <param name="Places">By database: the end of its log before them.</param>
+/// <param name="At">The time before them.</param>
+internal sealed record Announcement(ImmutableArray<ushort> Ids, ImmutableDictionary<string, string> Places, double At);
 
 internal sealed record StoredSubscription(string Filter, byte Qos, bool NoLocal, bool RetainAsPublished, uint Id)
 {

@@ -49,7 +49,7 @@ internal sealed class Conversation : IDisposable
         (_broker, _logIn, _keeper, _presence, _input, _output) = (broker, logIn, keeper, keeper.Presence, input, output);
         (_session, _silenceMs, _wake) = (_presence.Session!, connect.KeepAlivePeriod * 1500L, () => _presence.Wake?.Invoke());
         _storedAt = _movedAt = _identifiedAt = Environment.TickCount64;
-        _publishes = new Publishes(broker, logIn.Caller, _session.Client) { IsOfBridge = Bridges.IsOne(connect) };
+        _publishes = new Publishes(broker, logIn.Caller, _session.Client) { IsOfBridge = Bridges.IsOne(connect), NamesOnceIds = IsDurable };
         _subscriptions = new Subscriptions(broker, logIn.Caller, _session.Client, _wake) { HasBridgeMark = connect.TryPrivate };
         _deliveries = new Deliveries(broker, logIn.Caller, _session, connect, _subscriptions, output) { Wake = _wake };
         _requests = new Requests(broker, _session, connect, _publishes, _subscriptions, _deliveries.Backlogs, output);
@@ -228,16 +228,27 @@ internal sealed class Conversation : IDisposable
         {
             if (next.Packet is MqttPublishPacket publish)
             {
+                if (next.Fault is null && _requests.Once.IsUnannounced(publish))
+                {
+                    if (!hasPublished) Announce();
+                    break;
+                }
                 if (!_requests.TryPublish(publish, next.Fault)) break;
                 (hasPublished, _publishedWeight) = (true, _publishedWeight + next.Weight);
                 continue;
             }
-            if (hasPublished && next.Packet is not MqttPubRelPacket) break;
+            if (hasPublished && (next.Packet is not MqttPubRelPacket release || _requests.Once.IsBeingStored(release.PacketIdentifier))) break;
             done += next.Weight;
             CarryOut(next);
         }
         _publishes.Commit();
         return done;
+    }
+
+    private void Announce()
+    {
+        _requests.Once.Announce(_waiting.Where(incoming => incoming.Fault is null).Select(incoming => incoming.Packet).OfType<MqttPublishPacket>());
+        _requests.MustBeStored = true;
     }
 
     private void CarryOut(Incoming incoming)
@@ -303,7 +314,7 @@ internal sealed class Conversation : IDisposable
     }
 
     private StoredSession Snapshot() =>
-        !_hasResumed ? _session : _session with { State = IsDurable ? _deliveries.State() with { Received = [.. _requests.Received] } : new() };
+        !_hasResumed ? _session : _session with { State = IsDurable ? _requests.Once.AddTo(_deliveries.State()) : new() };
 
     private void Close(MqttFault? fault)
     {

@@ -165,6 +165,7 @@ internal sealed class Deliveries : IDisposable
             ],
             Places = _subscriptions.Unopened.SetItems(places.Select(place => KeyValuePair.Create(place.Key, place.Value.ToString()))),
             Sent = [.. sent.Where(each => each.Source!.Walker is null).Select(each => new StoredDelivery(each.Source!.Name, each.Id)), .. _sentBefore],
+            Late = LateOf(sent.Select(each => each.Source!)),
             Released = [.. _window.Released],
             LastId = _window.LastId,
             Rules = _ruled?.IsFull == true ? 0 : _subscriptions.Rules,
@@ -186,7 +187,19 @@ internal sealed class Deliveries : IDisposable
         new(publication.Feed, publication.Transaction!.Stamp.Origin.Value, publication.Version, publication.Index, delivery.Seat?.Group.Filter);
 
     private static DeliverySource SourceOf(Publication publication, in Delivery delivery) =>
-        new(NameOf(publication, delivery), publication.Before) { Seat = delivery.Seat };
+        new(NameOf(publication, delivery), publication.Before) { Seat = delivery.Seat, Late = publication.ToldAgainFor };
+
+    /// <summary>A record is told again until the client has acknowledged it.</summary>
+    private ImmutableDictionary<string, StoredLateness>? LateOf(IEnumerable<DeliverySource> sent)
+    {
+        var all = _subscriptions.UnopenedLate;
+        foreach (var (name, late) in _subscriptions.Cursors.Select(cursor => (cursor.Name, cursor.Late))
+            .Concat(sent.Where(source => source.Late is not null).Select(source => (source.Name.Database, source.Late)).Distinct()))
+        {
+            if (late?.Stored is { } stored) all = all.SetItem(name, stored);
+        }
+        return all.IsEmpty ? null : all;
+    }
 
     /// <summary>Sessions lie on every node, so the records of a strict table are sent again from the first.</summary>
     private WalkPlace? ToStore(WalkPlace? place) => place is { Key: not null } && _subscriptions.Cursors.Exists(static cursor => !cursor.Feed.MayStoreKeys)

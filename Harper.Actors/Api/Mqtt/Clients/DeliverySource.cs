@@ -12,4 +12,7 @@ internal sealed record DeliverySource(DeliveryName Name, LogPlace? Place, Subscr
 
     /// <summary>Null: it is the session's own, and not one that another member has left.</summary>
     public Inheritance? Inheritance { get; init; }
+
+    /// <summary>Null: the change is told for the first time.</summary>
+    public LateChanges? Late { get; init; }
 }

@@ -41,6 +41,9 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
 
     public bool IsOfBridge { get; init; }
 
+    /// <summary>Publishes of QoS 2 are stored with their packet ids, which the next connection of a durable session may look for.</summary>
+    public bool NamesOnceIds { get; init; }
+
     /// <summary>What must hold of the record that a retained publish replaces.</summary>
     private WriteCondition? Condition { get; init; }
 
@@ -188,7 +191,8 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
     private byte[] PropertiesOf(MqttPublishPacket packet, TopicTable table, bool keepsPayload)
     {
         var namesNode = packet.Retain && AgreedWills.AreIn(table);
-        var isPlain = !keepsPayload && !namesNode && packet is
+        var onceId = OncePublishes.Is(packet) && NamesOnceIds ? packet.PacketIdentifier : default;
+        var isPlain = !keepsPayload && !namesNode && onceId == 0 && packet is
         {
             ContentType: null, CorrelationData: null, MessageExpiryInterval: 0, PayloadFormatIndicator: 0, ResponseTopic: null, UserProperties: null,
         };
@@ -199,7 +203,7 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
             var properties = PacketCodec.Forwarded(packet, client);
             if (keepsPayload) properties.Payload = packet.Payload;
             if (namesNode) properties.SubscriptionIdentifiers = [AgreedWills.MarkOf(broker.Self.Value)];
-            return PacketCodec.Store(properties);
+            return PacketCodec.Store(properties, onceId);
         }
     }
 

@@ -13,13 +13,11 @@ internal sealed class Requests(
 
     private readonly bool _takesReasons = connect.MaximumPacketSize is 0 or > 4 * ReasonChars + 2048;
     private readonly bool _asksForReasons = connect.RequestProblemInformation;
-    private readonly HashSet<ushort> _received = [.. session.State.Received];
     private readonly (string Client, uint Expiry) _session = (session.Client, session.ExpirySeconds);
     private Dictionary<ushort, string>? _aliases;
     private int _unanswered;
 
-    /// <summary>A stored session leaves these ids out, or after a kill it would acknowledge the repeat of a publish that was never stored.</summary>
-    private HashSet<ushort>? _beingStored;
+    public OncePublishes Once { get; } = new(broker, session);
 
     /// <summary>The output has an answer that may leave only when the session is stored.</summary>
     public bool MustBeStored { get; set; }
@@ -29,9 +27,6 @@ internal sealed class Requests(
 
     /// <summary>What must end before the output may leave.</summary>
     public List<Task> Awaited { get; } = [];
-
-    /// <summary>The ids of publishes of QoS 2 that are stored and not released.</summary>
-    public IEnumerable<ushort> Received => _received.Where(id => _beingStored?.Contains(id) != true);
 
     /// <summary>The text for a DISCONNECT.</summary>
     public string? ReasonOf(MqttFault? fault) => fault is null || !_takesReasons ? null : fault.Message[..Math.Min(fault.Message.Length, ReasonChars)];
@@ -57,11 +52,11 @@ internal sealed class Requests(
     /// <param name="refusal">Not null: why it was not read.</param>
     public bool TryPublish(MqttPublishPacket packet, MqttFault? refusal)
     {
-        var isOnce = packet.QualityOfServiceLevel == MqttQualityOfServiceLevel.ExactlyOnce;
-        if (isOnce && _received.Contains(packet.PacketIdentifier)) publishes.Repeat(packet.PacketIdentifier);
+        var isOnce = OncePublishes.Is(packet);
+        if (isOnce && Once.IsRepeat(packet)) publishes.Repeat(packet.PacketIdentifier);
         else if (refusal is not null) publishes.Refuse(packet, refusal);
         else if (!publishes.TryAdd(packet)) return false;
-        if (isOnce && _received.Add(packet.PacketIdentifier)) (_beingStored ??= []).Add(packet.PacketIdentifier);
+        else if (isOnce) Once.Begin(packet.PacketIdentifier);
         return true;
     }
 
@@ -69,7 +64,7 @@ internal sealed class Requests(
     public MqttFault? Answer(PublishOutcome outcome, bool isSilent)
     {
         var (id, qos, fault) = (outcome.Id, outcome.Qos, outcome.Fault);
-        if (qos == 2) _beingStored?.Remove(id);
+        if (qos == 2) Once.End(id, fault);
         if (fault is not null)
         {
             // Before MQTT 5 only the end of the connection can say no, and a client may send the publish again after it. That is right while the node is
@@ -78,7 +73,6 @@ internal sealed class Requests(
             var isDropped = cannotBeTold && fault.IsLasting && (_session.Expiry > 0 || outcome.IsRepeat || publishes.IsOfBridge);
             if (isDropped && !isSilent) broker.Dropped(_session.Client, outcome.Topic, fault);
             else broker.Refused(_session.Client, fault);
-            if (qos == 2) _received.Remove(id);
             if (fault.Reason == MqttReason.ServerBusy || (cannotBeTold && !isDropped)) return fault;
         }
         if (qos == 0 || isSilent) return null;
@@ -86,13 +80,12 @@ internal sealed class Requests(
         if (qos == 1) output.Add(new MqttPubAckPacket { PacketIdentifier = id, ReasonCode = (MqttPubAckReasonCode)code, ReasonString = reason });
         else output.Add(new MqttPubRecPacket { PacketIdentifier = id, ReasonCode = (MqttPubRecReasonCode)code, ReasonString = reason });
         if (qos == 1 || fault is not null) _unanswered--;
-        else MustBeStored = true;
         return null;
     }
 
     public void Release(ushort id)
     {
-        var isKnown = _received.Remove(id);
+        var isKnown = Once.Release(id);
         output.Add(new MqttPubCompPacket { PacketIdentifier = id, ReasonCode = isKnown ? default : MqttPubCompReasonCode.PacketIdentifierNotFound });
         if (isKnown) (_unanswered, MustBeStored) = (Math.Max(0, _unanswered - 1), true);
     }

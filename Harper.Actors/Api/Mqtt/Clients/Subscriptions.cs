@@ -58,6 +58,9 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
     /// <summary>The places of a resumed session in databases that this node does not serve now. They are kept for later, or for another node.</summary>
     public ImmutableDictionary<string, string> Unopened { get; private set; } = ImmutableDictionary<string, string>.Empty;
 
+    /// <summary>What is left to be told again in those databases.</summary>
+    public ImmutableDictionary<string, StoredLateness> UnopenedLate { get; private set; } = [];
+
     /// <summary>The subscriptions that match a topic, valid until the next call.</summary>
     public List<Subscription> Match(string topic)
     {
@@ -71,7 +74,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
 
     public void Resume(SessionState state)
     {
-        (Unopened, _isResuming) = (state.Places, true);
+        (Unopened, UnopenedLate, _isResuming) = (state.Places, state.Late ?? [], true);
         foreach (var stored in state.Subscriptions)
         {
             var subscription = Add(TopicFilter.Parse(stored.Filter), stored);
@@ -130,7 +133,7 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         foreach (var cursor in Cursors) cursor.Unfollow(subscription.Filter);
         foreach (var cursor in Cursors.Where(cursor => cursor.IsUnused)) cursor.Dispose();
         Cursors.RemoveAll(cursor => cursor.IsUnused);
-        if (_byFilter.Count == 0) Unopened = Unopened.Clear();
+        if (_byFilter.Count == 0) (Unopened, UnopenedLate) = ([], []);
         return subscription;
     }
 
@@ -270,8 +273,8 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
     {
         if (broker.Feed(database, routed) is not { } feed) return null;
         var resumed = Unopened.TryGetValue(feed.Name, out var text) ? LogPlace.Parse(text) : null;
-        Unopened = Unopened.Remove(feed.Name);
-        Cursors.Add(feed.OpenCursor(resumed, topic => Match(topic).Count > 0, wake));
+        Cursors.Add(feed.OpenCursor(resumed, topic => Match(topic).Count > 0, wake, UnopenedLate.GetValueOrDefault(feed.Name)));
+        (Unopened, UnopenedLate) = (Unopened.Remove(feed.Name), UnopenedLate.Remove(feed.Name));
         return Cursors[^1];
     }
 }

@@ -88,15 +88,14 @@ internal static class SessionOpening
                 last = await HandedOverAsync(broker, last, session.BeganClean).ConfigureAwait(false);
             }
             if (last is not null) last = last with { State = WithoutSpareLogs(broker, last.State) };
-            var isResumed = !session.BeganClean && last is { ExpirySeconds: > 0 } && HasSameRules(broker, caller, last.State)
-                && await IsWholeAsync(broker, last).ConfigureAwait(false);
-            if (isResumed) session = session with { State = last!.Interrupted().State };
+            var resumed = session.BeganClean || last is not { ExpirySeconds: > 0 } ? null : await ResumedAsync(broker, caller, last).ConfigureAwait(false);
+            if (resumed is not null) session = session with { State = resumed };
             else if (last is not null) await broker.Shares.EndAsync(last).ConfigureAwait(false);
             await keeper.StoreAsync(session, awaitsPeers: false, replaced: rows.Where(row => row.Node != session.Node)).ConfigureAwait(false);
 
             // A connection on another node may have come at the same moment.
             foreach (var row in broker.Tables.Read<StoredSession>(MqttTables.Sessions, session.Client)) broker.Notice(row);
-            return isResumed;
+            return resumed is not null;
         }
         catch (OperationError) when (!isNeeded)
         {
@@ -142,13 +141,23 @@ internal static class SessionOpening
     private static bool HasSameRules(MqttBroker broker, Caller caller, SessionState state) =>
         state.Rules == RuledTopics.HashOf(caller, state.Subscriptions.SelectMany(stored => broker.Space.TablesOf(TopicFilter.Parse(stored.Filter))));
 
+    /// <summary>Null: the session cannot go on.</summary>
+    private static async Task<SessionState?> ResumedAsync(MqttBroker broker, Caller caller, StoredSession last)
+    {
+        if (!HasSameRules(broker, caller, last.State)) return null;
+        if (await IsWholeAsync(broker, last).ConfigureAwait(false) && AnnouncedPublishes.Settle(broker, last.Interrupted()) is { } state)
+            return state with { MayBeOutdated = last.IsConnected && last.Node != broker.Self.Value };
+        broker.Refused(last.Client, TopicFeed.LogIsShort());
+        return null;
+    }
+
     private static async Task<bool> IsWholeAsync(MqttBroker broker, StoredSession session)
     {
         foreach (var (name, text) in session.State.Places)
         {
-            if (await IsLoggedAsync(broker, name, LogPlace.Parse(text), session.LeftAt).ConfigureAwait(false)) continue;
-            broker.Refused(session.Client, TopicFeed.LogIsShort());
-            return false;
+            var earliest = session.State.Late?.GetValueOrDefault(name)?.Had;
+            if (!await IsLoggedAsync(broker, name, LogPlace.Parse(text), session.LeftAt).ConfigureAwait(false)) return false;
+            if (earliest is not null && !await IsLoggedAsync(broker, name, LogPlace.Parse(earliest), session.LeftAt).ConfigureAwait(false)) return false;
         }
         return true;
     }

@@ -44,7 +44,7 @@ internal abstract class LogCursor(TopicFeed feed, (LogPlace Place, double After)
 
     public bool IsUnused => _interests.Count == 0;
 
-    /// <summary>Null: this node has all that the subscriber has had at another.</summary>
+    /// <summary>Null: this node has all that the subscriber has had at another, and nothing is left to be told again.</summary>
     public LateChanges? Late { get; protected set; }
 
     /// <summary>The place after all that is held.</summary>
@@ -154,7 +154,7 @@ internal abstract class LogCursor(TopicFeed feed, (LogPlace Place, double After)
                 _held.Enqueue(new Publication(Feed.Broker, table, topic, Reached, transaction, index)
                 {
                     Feed = Name,
-                    IsToldAgain = !isNew,
+                    ToldAgainFor = isNew ? null : Late,
                     MayBeOvertaken = isRecord && Reached.Seen.Seen.Any(seen => seen.Value > transaction.Stamp.Version),
                 });
             }

@@ -94,8 +94,10 @@ internal sealed class Publication
     /// <summary>The subscriber has had newer changes at another node, which may have won against this one.</summary>
     public bool MayBeOvertaken { get; init; }
 
-    /// <summary>The subscriber has had the change at another node, and was shown its record here without it. See <see cref="LateChanges"/>.</summary>
-    public bool IsToldAgain { get; init; }
+    /// <summary>Not null: the subscriber has had the change, and was later shown its record without it.</summary>
+    public LateChanges? ToldAgainFor { get; init; }
+
+    public bool IsToldAgain => ToldAgainFor is not null;
 
     /// <summary>The record was deleted before it could be read, and that delete follows in the log.</summary>
     public bool IsGone { get; private set; }

@@ -60,7 +60,8 @@ internal abstract class TopicFeed(MqttBroker broker, IDatabaseHandle database, T
 
     /// <param name="resumed">Where the subscriber was, on any node; null: it begins now.</param>
     /// <param name="wants">Whether a filter of the subscriber matches a topic.</param>
-    public abstract LogCursor OpenCursor(LogPlace? resumed, Func<string, bool> wants, Action wake);
+    /// <param name="late">What the subscriber's last connection has left to be told again.</param>
+    public abstract LogCursor OpenCursor(LogPlace? resumed, Func<string, bool> wants, Action wake, StoredLateness? late = null);
 
     /// <param name="place">Of any node; null: the subscription begins now.</param>
     public abstract FeedStart StartAt(LogPlace? place);

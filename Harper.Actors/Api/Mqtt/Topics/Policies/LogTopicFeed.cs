@@ -27,8 +27,8 @@ internal sealed class LogTopicFeed : TopicFeed
 
     public override object Source => Database;
 
-    public override LogCursor OpenCursor(LogPlace? resumed, Func<string, bool> wants, Action wake) =>
-        new Cursor(this, resumed, resumed is null ? null : LateChanges.Of(resumed, Database.Engine.Positions), wants, wake);
+    public override LogCursor OpenCursor(LogPlace? resumed, Func<string, bool> wants, Action wake, StoredLateness? late = null) =>
+        new Cursor(this, resumed, resumed is null ? null : LateChanges.Of(resumed, late, Database.Engine.Positions), wants, wake);
 
     public override FeedStart StartAt(LogPlace? place)
     {
@@ -70,7 +70,8 @@ internal sealed class LogTopicFeed : TopicFeed
         private bool _isAhead;
 
         public Cursor(LogTopicFeed feed, LogPlace? resumed, LateChanges? late, Func<string, bool> wants, Action wake)
-            : base(feed, feed.Open(resumed), wants, wake) => (_isAhead, Late) = (resumed is not null, late);
+            : base(feed, feed.Open(resumed), wants, wake) =>
+            (_isAhead, Late, After) = (resumed is not null, late, Math.Min(After, late?.StartIn(feed.Database.Engine.Positions) ?? After));
 
         public override bool TakeNewCatalog() => base.TakeNewCatalog() && Feed.Database.Engine.Catalog.HasRoutedTables;
 

@@ -32,7 +32,7 @@ internal sealed class RoutedTopicFeed : TopicFeed
 
     public override bool MayStoreKeys => _routed.Table.Definition?.Allows(TableFeature.StoredKeys) != false;
 
-    public override LogCursor OpenCursor(LogPlace? resumed, Func<string, bool> wants, Action wake)
+    public override LogCursor OpenCursor(LogPlace? resumed, Func<string, bool> wants, Action wake, StoredLateness? late = null)
     {
         var end = _use.Feed.End;
         return new Cursor(this, _use.Feed, resumed is null ? (end, end.Position) : (resumed, 0), wants, wake) { IsAhead = resumed is not null };
