@@ -74,6 +74,25 @@ public sealed class EdgeRuleSpecs
         Assert.Equal([1, 3], Keys(engine));
     }
 
+    [Theory]
+    [InlineData(-5)]
+    [InlineData(5)]
+    public void An_edge_that_has_settled_with_only_its_own_addition_to_a_row_should_count_each_addition_of_the_whole_row_once(int settledTo)
+    {
+        var (engine, key) = (Open(Edge), KeyCodec.FromNumber(1));
+        var add = new Change(Table, key, ChangeKind.Patch, new EncodedRecord(new Shape(["n"]), Counter.EncodeAdd(1)));
+        engine.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Hub, Filter())])], Now - 100);
+        var own = engine.Commit([new CommitRequest.Local([new LocalWrite(Table, key, WriteMode.Patch, add.Value)], null)], Now).Results[0];
+        CopiedChange[] row = [new(Put(1, store: 1), new(Now - 20, Hub)), new(add, new(Now - 10, Hub)), new(add, ((CommitResult.Written)own).Stamp)];
+        foreach (var upTo in (double[])[Now + settledTo, Now + 10])
+        {
+            engine.Commit([new CommitRequest.Settle(upTo)], Now + 20);
+            engine.Commit([new CommitRequest.FilteredRows(Filter(), Hub, [.. row.Select(each => new FilteredChange(each, Leaves: false))], null)], Now + 20);
+            using var view = engine.OpenView(Now + 20);
+            Assert.Equal("n=2 store=1", Core.Replication.RoutedLedger.TextOf(view.ReadRow(view.Catalog.Find(Table)!, key)));
+        }
+    }
+
     /// <summary>Rule 20.</summary>
     [Fact]
     public void An_edge_should_take_no_former_row_into_a_table_that_was_made_again_since_it_asked()

@@ -91,6 +91,10 @@ internal sealed class RoutedTable
 
     public bool IsPresent(NodeName node) => node == Self || Steering.Seen.Present.Contains(node);
 
+    /// <summary>A member that this node has not heard yet may count itself among the replicas, and send each node only its share. Null: it is none.</summary>
+    public HolderState? StateOfUnheard(NodeName node) => Layout.Names(node) || Reports.ContainsKey(node) || !Table.Holders.MayRoute(node) ? null
+        : Table.Share().Map.Nodes.FirstOrDefault(member => member.Name == node && !member.TakesNoShare)?.State;
+
     /// <summary>Whether an origin has said that every holder has its changes up to a version.</summary>
     public bool HasDelivered(NodeName origin, double version) =>
         Reports.GetValueOrDefault(origin) is { Walked: true } report && report.Delivered.Values.All(delivered => delivered >= version);

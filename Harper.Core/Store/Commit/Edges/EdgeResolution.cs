@@ -96,7 +96,7 @@ internal static class EdgeResolution
             List<CopiedChange> ofRow = [.. changes[first..end].Select(each => Adopted(group, request.Via, each.Copied))];
             var taken = Taken(group, filter, request.Via, ofRow, request.Lent, isRow: true);
             var summed = filter.Edge == group.State.Self && taken.Count > 0 && IsOfSpreadTable(group, change) ? CopiedSums.United(group, taken) : null;
-            taken.RemoveAll(copied => IsAddedUp(group, copied));
+            LeaveOutAddedUp(group, taken);
 
             // A hub logs all, because its peers hear of these rows by no copy.
             changed += CopyResolution.MergeAll(group, [.. taken], request.Via, fromOriginal: false, isLate: request.Sweep is null);
@@ -211,13 +211,30 @@ internal static class EdgeResolution
     private static bool ReplacesExpired(in CopiedChange copied, Row row, double now) =>
         copied.Change.Kind == ChangeKind.Put && copied.Stamp > row.Latest && row.ExpiresAt <= Math.Min(copied.Stamp.Version, now);
 
-    /// <summary>The two nodes settle in their own time, so a row may bring an addition that the value here holds already (rule 33).</summary>
-    private static bool IsAddedUp(CommitGroup group, in CopiedChange copied)
+    /// <summary>
+    /// The two nodes settle in their own time, so a row may bring an addition that the value here holds already (rule 33). That is not so if the row also
+    /// brings a newer value to add to. A row without a base knows what it holds by its stamps.
+    /// </summary>
+    private static void LeaveOutAddedUp(CommitGroup group, List<CopiedChange> changes)
     {
-        if (copied.Change.Kind != ChangeKind.Patch || copied.Stamp.Version > group.Positions.SettledTo) return false;
-        if (group.Find(group.State.Tables[copied.Change.Table], copied.Change.Key) is not { Stored.HasValues: true, Current.HasValues: true }) return false;
-        for (var reader = new Values.RecordReader(copied.Change.Value); reader.MoveNext();)
-            if (Counter.TryReadAdd(reader.Value, out _)) return true;
-        return false;
+        if (!changes.Exists(IsSettled)) return;
+        var table = group.State.Tables[changes[0].Change.Table];
+        if (group.Find(table, changes[0].Change.Key) is not { Stored.Alive: true, Current: { Alive: true } own }) return;
+        var theirs = Merged(table, null, changes);
+        changes.RemoveAll(copied => IsSettled(copied) && AddsToOwnValue(copied.Change));
+
+        bool IsSettled(CopiedChange copied) =>
+            copied.Change.Kind == ChangeKind.Patch && copied.Stamp.Version <= group.Positions.SettledTo && Counter.HasAdd(copied.Change.Value);
+
+        bool AddsToOwnValue(in Change patch)
+        {
+            for (var reader = new Values.RecordReader(patch.Value); reader.MoveNext();)
+            {
+                if (Counter.TryReadAdd(reader.Value, out _) && new AttributeStamps(own, 1).Of(reader.Name) >= new AttributeStamps(theirs, 1).Of(reader.Name))
+                    return true;
+            }
+
+            return false;
+        }
     }
 }

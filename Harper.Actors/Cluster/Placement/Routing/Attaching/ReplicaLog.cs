@@ -77,7 +77,8 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
     }
 
     /// <summary>Whether the origin sends each node only its share, and so can be asked for the rest.</summary>
-    private static bool IsReplica(RoutedTable routed, NodeName origin) => routed.Layout.Names(origin) || routed.Reports.ContainsKey(origin);
+    private static bool IsReplica(RoutedTable routed, NodeName origin) =>
+        routed.Layout.Names(origin) || routed.Reports.ContainsKey(origin) || routed.StateOfUnheard(origin) is not null;
 
     private static bool IsWanted(SendPlan plan, LoggedTransaction entry) => plan.Wants(entry.Stamp.Origin)
         && (plan.ByVersion ? entry.Stamp.Version : entry.Position) > plan.Starts.GetValueOrDefault(entry.Stamp.Origin);

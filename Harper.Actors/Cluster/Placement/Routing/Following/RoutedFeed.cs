@@ -322,6 +322,7 @@ internal sealed class RoutedFeed
                     && !_origins.ContainsKey(origin.Key) && !AgreedOrigin.Is(origin.Key)
                     && _routed.Reports.GetValueOrDefault(origin.Key)?.Routing?.Layout.Names(origin.Key) != true).ToList();
                 if (due.Count == 0) await database.WaitForLogAsync(end, cancellation).ConfigureAwait(false);
+                due.RemoveAll(origin => _routed.StateOfUnheard(origin.Key) is not (null or Core.Residency.HolderState.Lost));
                 await Task.WhenAll(due.Select(origin => TakeAttachedAsync(origin.Key, seen.GetValueOrDefault(origin.Key), cancellation))).ConfigureAwait(false);
             }
         }
@@ -334,7 +335,7 @@ internal sealed class RoutedFeed
     private async Task TakeAttachedAsync(NodeName origin, double after, CancellationToken cancellation)
     {
         if (await _logs.AskAsync(_routed.Self, new OriginQuestion(origin, after), cancellation).ConfigureAwait(false) is not { } stretch) return;
-        if (stretch.IsShort) Break($"the log lacks changes of {origin}");
+        if (stretch.IsShort || _routed.StateOfUnheard(origin) is not null) Break($"the log lacks changes of {origin}");
         if (stretch.Transactions is [.., var last])
         {
             var owed = _routed.Layout.Nodes.ToImmutableDictionary(node => node.Name, _ => last.Stamp.Version);
