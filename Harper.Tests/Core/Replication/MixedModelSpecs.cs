@@ -30,6 +30,9 @@ public sealed class MixedModelSpecs
     {
         var isOne = int.TryParse(Environment.GetEnvironmentVariable("HARPER_SEED"), out var only);
         var (seeds, writes, differing, alike) = (isOne ? [only] : Enumerable.Range(0, LongRun.Scale(21, 600)).ToList(), 0, 0, 0);
+
+        // In this history a relay repeats additions that a copy has brought added up.
+        if (copies == Copies.AtRest && !isOne) seeds = [.. seeds.Union([322])];
         var reached = new SortedDictionary<Branch, int>();
         foreach (var seed in seeds)
         {

@@ -33,14 +33,21 @@ internal static class SettledSums
         // A patch with a blob has come ahead of the row, and its additions do not follow.
         if (own.Patched.Any(patch => own.Adds.Any(add => add.Stamp == patch.Stamp) && HasBlob(own, patch.Name))) return false;
 
+        // Where both sums agree, this node keeps its additions. They let it know one that a relay repeats before this node has settled.
+        var summed = own with { Adds = own.Adds.RemoveAll(add => !IsAtSource(add) || theirs.Adds.Contains(add)) };
+        counters.RemoveAll(name => Counter.Visible(summed, name).Span.SequenceEqual(RowOverlay.Find(theirs.Value, name).Span));
+        if (counters.Count == 0) return false;
+
         var values = new RowOverlay(own.Value);
         foreach (var name in counters) values.Set(name, RowOverlay.Find(theirs.Value, name) is { IsEmpty: false } value ? value : Zero);
 
         // What the source has is in its value, or follows among its changes.
-        var adds = own.Adds.RemoveAll(add => !add.IsTrace && counters.Contains(add.Name) && add.Stamp.Version <= Has(copy, add.Stamp.Origin, row.Table.Name));
+        var adds = own.Adds.RemoveAll(add => counters.Contains(add.Name) && IsAtSource(add));
         group.Replace(row, own with { Value = values.Build(), Adds = adds });
         if (mayGoOn) group.State.TakenSums.Add((row.Table.Id, new RecordKey(row.Key.Span.ToArray())));
         return true;
+
+        bool IsAtSource(CounterAdd add) => !add.IsTrace && add.Stamp.Version <= Has(copy, add.Stamp.Origin, row.Table.Name);
     }
 
     private static List<string> Differing(Row own, Row theirs)
