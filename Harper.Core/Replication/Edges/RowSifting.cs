@@ -87,7 +87,10 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
         // A row that is the edge's again stays there, and is completed when the stream comes to that change.
         var now = read(table, change.Key);
         var isDelete = change.Kind == ChangeKind.Delete;
-        if (!condition.Matches(now) && !(isDelete && now is not { HasValues: true })) Leave(table, change.Key, condition, now, entry.Stamp);
+
+        // A delete alone leaves the edge the patches that are newer, and a later delete of such a rest is not the edge's to hear.
+        var isEnough = isDelete && (now is null || (!now.HasValues && now.Base == entry.Stamp));
+        if (!condition.Matches(now) && !isEnough) Leave(table, change.Key, condition, now, entry.Stamp);
         return isDelete;
     }
 

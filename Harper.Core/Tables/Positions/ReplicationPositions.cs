@@ -162,7 +162,10 @@ public sealed record ReplicationPositions
     /// <summary>Peer → the filter on rows under which <see cref="Taken"/> and <see cref="Given"/> hold (rule 48).</summary>
     internal ImmutableDictionary<NodeName, Edges.RowFilter> RowFilters { get; init; } = [];
 
-    /// <summary>Hub → table → the version up to which this node gave all its changes, before a filter on rows limited that (rule 50).</summary>
+    /// <summary>
+    /// Hub → table → the version up to which this node gave all its changes, before a filter on rows limited that (rule 50). Under its own name: the version
+    /// from which on it has got the table only from hubs.
+    /// </summary>
     internal ImmutableDictionary<NodeName, ImmutableDictionary<TableName, double>> GivenWhole { get; init; } = OriginParts.None;
 
     /// <summary>On a node with a filter on rows: the last position that has left the log. The floor tells only versions, which may be far older.</summary>

@@ -6,6 +6,9 @@ namespace Harper.Tests.Core.Replication;
 /// <summary>Proves rules 48 to 51 on the real engine and sessions: after any history each edge has exactly its rows. What fails is a seed.</summary>
 public sealed class EdgeModelSpecs
 {
+    /// <summary>A lagging hub sends a row that was given away (65, 251) or copies with an old vector (83, 153). A delete leaves patches (235).</summary>
+    private static readonly int[] Rare = [65, 251, 83, 153, 235];
+
     [Theory]
     [InlineData(1, false)]
     [InlineData(2, false)]
@@ -15,7 +18,7 @@ public sealed class EdgeModelSpecs
     {
         var count = int.TryParse(Environment.GetEnvironmentVariable("HARPER_SEEDS"), out var many) ? many : LongRun.Scale(6, 300);
         var named = Environment.GetEnvironmentVariable("HARPER_SEED")?.Split(' ').Select(seed => int.Parse(seed, null));
-        var seeds = (named ?? Enumerable.Range(0, count)).ToList();
+        var seeds = (named ?? Enumerable.Range(0, count).Union(Rare)).ToList();
         var (rows, refused, failures) = (0, 0L, new List<string>());
         foreach (var seed in seeds)
         {

@@ -35,6 +35,9 @@ internal static class EdgeResolution
         foreach (var table in filter.Tables.Where(table => given.Allows(table) && before?.Up.ContainsKey(table) != true))
             positions = positions with { GivenWhole = positions.GivenWhole.Raised(peer, table, positions.Confirmed.GetValueOrDefault(peer)) };
 
+        foreach (var table in filter.Down.Keys.Where(table => before?.Down.ContainsKey(table) != true))
+            positions = positions with { GivenWhole = positions.GivenWhole.Raised(self, table, group.NextVersion) };
+
         // The edge is about to lose rows of every origin.
         foreach (var origin in positions.Through.Keys.Where(origin => origin != self))
         {
@@ -135,10 +138,13 @@ internal static class EdgeResolution
         return condition.StandingOf(Merged(table, before, changes)) != Standing.Foreign || (isRow && first.Change.Kind == ChangeKind.Put);
     }
 
-    /// <summary>Removes a row from the edge. That is no delete, so it leaves neither a tombstone nor an entry of the log.</summary>
-    public static void Drop(CommitGroup group, PendingRow row)
+    /// <summary>
+    /// Removes a row from the edge. That is no delete, so it is not logged. A row that the edge has given away leaves a tombstone for this node alone: a hub
+    /// that lags might send its former state, and would refuse what is then written to it.
+    /// </summary>
+    public static void Drop(CommitGroup group, PendingRow row, RowCondition condition)
     {
-        group.Replace(row, null);
+        group.Replace(row, GivenAwayAt(group, row, condition) is { } left ? new Row(left, false, Values.EncodedRecord.Empty, [], [], group.Now) : null);
         group.State.NoteUnlogged(row.Table.Name);
     }
 
@@ -151,15 +157,25 @@ internal static class EdgeResolution
     private static bool Leave(CommitGroup group, RowFilter filter, in Change change, Stamp stamp)
     {
         if (filter.Edge != group.State.Self || !group.State.Tables.TryGetValue(change.Table, out var table)) return false;
-        if (!table.Definition.Allows(TableFeature.RowFilter) || group.Find(table, change.Key) is not { Current: { } current } row) return false;
+        if (!table.Definition.Allows(TableFeature.RowFilter) || group.Find(table, change.Key) is not { Current: { IsGoneHere: false } current } row)
+            return false;
 
         // Another hub has given the row back since. A write that this hub has refused must go all the same.
         var condition = filter.Down[change.Table];
         var isBack = condition.Matches(current) && condition.DecidedBy(current) is var decided && decided > stamp && decided.Origin != group.State.Self;
         if (isBack && !(stamp.Origin == group.State.Self && current.Has(stamp))) return false;
-        Drop(group, row);
+
+        // The hub has not had the change that gives the row away. It will speak again, and until then a copy may need the row to bring that change.
+        if (GivenAwayAt(group, row, condition) > stamp) return false;
+        Drop(group, row, condition);
         return true;
     }
+
+    /// <summary>The change by which this edge has given a row away. Null also where a hub would not revise a refusal of that change.</summary>
+    private static Stamp? GivenAwayAt(CommitGroup group, PendingRow row, RowCondition condition) =>
+        row.Current is { } current && condition.DecidedBy(current) is var left && left.Origin == group.State.Self
+        && condition.StandingOf(current) == Standing.Foreign && !SpreadFilter.Applies(row.Table.Definition) && Values.BlobValue.Files(current.Value) is null
+        && GivenMarks.Of(group.State.Store, row.Table.Id, row.Key) >= left.Version ? left : null;
 
     /// <summary>Judges the changes of one row together, and returns all of them or none.</summary>
     private static List<CopiedChange> Taken(CommitGroup group, RowFilter filter, NodeName via, List<CopiedChange> changes, EdgeLoan? lent, bool isRow = false)

@@ -25,7 +25,7 @@ internal static class EdgeSweep
         {
             if (group.Find(table, key) is not { Current: { HasValues: true } current } row || !IsKnown(group, request, sweep, row)) continue;
             if (isAhead && request.Filter.Down[range.Table].Matches(current)) continue;
-            EdgeResolution.Drop(group, row);
+            EdgeResolution.Drop(group, row, request.Filter.Down[range.Table]);
             removed++;
         }
 
@@ -58,6 +58,11 @@ internal static class EdgeSweep
         var givenTo = Math.Max(GivenMarks.Of(group.State.Store, pending.Table.Id, key), group.Positions.GivenWhole.Of(request.Via, sweep.Range.Table));
         var own = isGiven ? sweep.TakenUpTo : Math.Min(sweep.TakenUpTo, givenTo);
         own = Math.Max(Math.Min(own, sweep.Vector.GetValueOrDefault(group.State.Self)), sweep.Receipts.GetValueOrDefault(key));
-        return row.Stamps.All(stamp => stamp.Version <= (stamp.Origin == group.State.Self ? own : sweep.Vector.GetValueOrDefault(stamp.Origin)));
+
+        // No hub will speak again of a row that is another's under the present filter, and what came from some hub is safe there.
+        var since = group.Positions.GivenWhole.Of(group.State.Self, sweep.Range.Table);
+        if (since == 0 || request.Filter.Down[sweep.Range.Table].StandingOf(row) != Standing.Foreign) since = double.PositiveInfinity;
+        return row.Stamps.All(stamp =>
+            stamp.Origin == group.State.Self ? stamp.Version <= own : stamp.Version <= sweep.Vector.GetValueOrDefault(stamp.Origin) || stamp.Version > since);
     }
 }

@@ -106,10 +106,11 @@ internal sealed class SendingToOurs : SendingDialect
         return new SendAnswer.Stream(plan with { After = ScanStart(plan, positions, confirmed), Passed = positions.Confirmed.GetValueOrDefault(peer) });
     }
 
+    /// <summary>An edge keeps a row that a copy lacks if the hub's vector was behind it. So when a copy has raised that vector, the edge gets another.</summary>
     private static bool HasMissed(SendPlan plan, ReplicationPositions positions, NodeName peer) =>
         positions.Confirmed.GetValueOrDefault(peer) is var confirmed && (positions.TrimmedTo > confirmed || (plan.Rows is null
             ? confirmed == 0 && positions.FiltersOfEdges.Any(rows => plan.Starts.GetValueOrDefault(rows.Edge) > 0)
-            : positions.Floor.Values.Any(floor => Math.Min(floor, positions.Head) > confirmed)));
+            : positions.Floor.Values.Concat(positions.CopiedAt.Values).Any(floor => Math.Min(floor, positions.Head) > confirmed)));
 
     private static SendAnswer.Copy FullCopy(SendPlan plan, ReplicationPositions positions, string reason, NodeName self, double since)
     {
