@@ -327,6 +327,10 @@ internal sealed class RoutedWorld : SimulatedNetwork
 
             // A tombstone may be forgotten, and has no place where an attribute decides.
             var hasOwn = _traits.Settles || found[i] is null || found[i]!.Base >= own[i];
+
+            // A late put of the original makes a former form anew, for which its place answers while the place of the newer form is silent.
+            hasOwn |= _original is not null && holder.Table.Routed is { Layout.IsScattered: true } routed && found.Headers.Count is > 1 and var answers
+                && answers < routed.Members.Length;
             Assert.True(hasOwn, $"{holder.Self} missed its own write: {_ledger.StoryOf(keys[i])}");
         }
     }

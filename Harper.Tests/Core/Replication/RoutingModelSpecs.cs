@@ -61,7 +61,7 @@ public sealed class RoutingModelSpecs
 
     [Fact]
     public Task Attached_edges_and_receivers_should_end_with_exactly_their_records() =>
-        CheckAsync(new([.. ByKey, .. Single]) { Attaches = [Attaching.Edge, Attaching.Receiver] }, 0, 19, 24);
+        CheckAsync(new([.. ByKey, .. Single]) { Attaches = [Attaching.Edge, Attaching.Receiver] }, 0, 19, 24, 139);
 
     [Fact]
     public Task Attached_edges_and_receivers_should_count_each_addition_once() =>
@@ -73,7 +73,7 @@ public sealed class RoutingModelSpecs
 
     [Fact]
     public Task Attached_originals_should_write_any_record_and_end_with_all() =>
-        CheckAsync(new([.. ByKey, .. Single]) { Attaches = [Attaching.Original] }, 0, 3);
+        CheckAsync(new([.. ByKey, .. Single]) { Attaches = [Attaching.Original] }, 0, 3, 42, 80);
 
     /// <summary>Runs without a synchronization context, so that all code goes on in the very step that answers it.</summary>
     /// <param name="usual">The seeds of the usual run, unless they are the first few.</param>

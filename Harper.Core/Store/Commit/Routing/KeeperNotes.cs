@@ -15,6 +15,9 @@ internal sealed class KeeperNotes
     /// <summary>The head of the log before the last change that gave a record other holders; negative: there was none.</summary>
     public double MovedAfter { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = double.NegativeInfinity;
 
+    /// <summary>The same for the last change that made a row and came late, or a second time.</summary>
+    public double RemadeAfter { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = double.NegativeInfinity;
+
     /// <summary>No node can still bring a row that lacks a change up to this version, so the table may be settled that far.</summary>
     public double SettleLimit { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

@@ -17,6 +17,9 @@ internal sealed class RoutedRowRules : RowRules
 {
     public static readonly RoutedRowRules Instance = new();
 
+    /// <summary>Newer changes may have moved the record of a change that is so old. A shorter time would slow the reads of every busy table.</summary>
+    private const double LateMs = 5000;
+
     public override byte FormatOf(TableDefinition table) => MetaKeys.RoutedFormat;
 
     public override CommitResult.Rejected? Admit(CommitGroup group, CommitRequest.Local request, TableState table, in LocalWrite write) =>
@@ -48,6 +51,9 @@ internal sealed class RoutedRowRules : RowRules
         var layout = row.Table.Definition.Routing!.Layout;
         logged[^1] = RoutedShare.Noted(logged[^1], layout, before, row.Current, stamp.Origin == group.State.Self);
         if (changed && RoutedShare.Moves(layout, row.Key, before, row.Current)) row.Table.Keeping.MovedAfter = group.Head;
+        if (changed && before is null && layout.IsScattered
+            && stamp.Version <= Math.Max(group.Now - LateMs, group.Positions.Through.GetValueOrDefault(stamp.Origin)))
+            row.Table.Keeping.RemadeAfter = group.Head;
         group.HasRoutedChanges = true;
 
         // The origin gives up its row once this node has confirmed the change.
@@ -60,9 +66,12 @@ internal sealed class RoutedRowRules : RowRules
     public override bool OnlyRelays(CommitGroup group, TableState table, RecordKey key, CommitRequest.Remote request)
     {
         var origin = request.Transaction.Stamp.Origin;
-        if (origin == group.State.Self || table.Definition.Routing is not { Filters: true, Layout: var layout }) return false;
+        if (table.Definition.Routing is not { Filters: true, Layout: var layout }) return false;
 
         // An original repeats old changes. Where their row has moved away since, one would make it anew in a former form.
+        if (origin == group.State.Self)
+            return request.FromOriginal && request.Transaction.Stamp.Version is var version && version > group.Positions.Floor.GetValueOrDefault(origin)
+                && version <= group.Positions.Through.GetValueOrDefault(origin);
         if (!RoutedShare.TravelsWhole(table.Definition, origin))
             return request.FromOriginal && request.Transaction.Stamp.Version <= group.Positions.Through.GetValueOrDefault(origin)
                 && !ShareTracking.MayLack(group, request.Transaction);

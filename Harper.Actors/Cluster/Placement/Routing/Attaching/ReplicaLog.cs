@@ -145,8 +145,11 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         foreach (var entry in stretch.Transactions.Where(entry => IsNews(entry, isFiltered: true))) changed.Note(entry);
         foreach (var name in filtered.Where(name => changed.KeysOf(name).Any())) await kept.ListKeysAsync(_tables[name]).ConfigureAwait(false);
         foreach (var (name, keys) in filtered.SelectMany(name => changed.KeysOf(name).Chunk(KeysAtOnce).Select(keys => (name, keys))))
-            foreach (var (key, row) in keys.Zip(await ReplicaRows.OfAsync(_tables[name], keys, changed.AtLeast, default).ConfigureAwait(false)))
-                changed.Found(name, key, row);
+        {
+            var rows = await ReplicaRows.OfAsync(_tables[name], keys, changed.AtLeast, default, asksWriters: true).ConfigureAwait(false);
+            foreach (var (key, row) in keys.Zip(rows)) changed.Found(name, key, row);
+        }
+
         return new Completed(changed.In(stretch), cut);
     }
 

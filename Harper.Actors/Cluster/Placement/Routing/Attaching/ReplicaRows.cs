@@ -12,15 +12,17 @@ internal static class ReplicaRows
 {
     public const int KeysAtOnce = 256;
 
+    /// <param name="asksWriters">The edge will keep the rows, and hear no more of a write that has not reached their replicas yet.</param>
     /// <exception cref="OperationError">The replicas of a row do not answer.</exception>
     public static async Task<IEnumerable<Row?>> OfAsync(
-        SpreadTable table, RecordKey[] keys, ImmutableDictionary<NodeName, double> atLeast, CancellationToken cancellation)
+        SpreadTable table, RecordKey[] keys, ImmutableDictionary<NodeName, double> atLeast, CancellationToken cancellation, bool asksWriters = false)
     {
         using var view = new SpreadView(table.Database.OpenView(), table.Database, table.Tables);
         var definition = table.In(view.Catalog) ?? throw RoutedReads.Dropped(table);
         if (definition.IsRouted)
         {
-            var found = await RoutedLookup.FindAsync(table, keys, new() { AsksAll = true, AtLeast = atLeast }, cancellation).ConfigureAwait(false);
+            var options = new LookupOptions { AsksAll = true, AsksWriters = asksWriters, AtLeast = atLeast };
+            var found = await RoutedLookup.FindAsync(table, keys, options, cancellation).ConfigureAwait(false);
             return found.Failure is { } unknown ? throw unknown : keys.Select((_, at) => found[at]);
         }
 

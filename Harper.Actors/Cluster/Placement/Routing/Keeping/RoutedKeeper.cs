@@ -44,6 +44,10 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     public bool IsMoving(TableDefinition table) =>
         routed.Table.Database.Engine.NotesOf(table) is { MovedAfter: >= 0 and var moved } && moved >= Volatile.Read(ref _placedTo);
 
+    /// <summary>Whether a row here may be a former form of a record that has moved away. Safe for any thread.</summary>
+    public bool MayHaveFormerRows(TableDefinition table) =>
+        routed.Table.Database.Engine.NotesOf(table) is { RemadeAfter: >= 0 and var remade } && remade >= Volatile.Read(ref _placedTo);
+
     /// <summary>Does a bounded piece of work. True: more is waiting.</summary>
     public async Task<bool> StepAsync(CancellationToken cancellation)
     {

@@ -122,7 +122,7 @@ internal sealed class RoutedLookup
         if (row is not { Alive: true, IsPassing: false } || (atLeast is { Count: > 0 } && (layout.IsStrict || !routed.Reunion.IsOver))) return false;
 
         // A patch that has moved the record here may have met an older form of it.
-        return (row.Patched.IsEmpty && row.Adds.IsEmpty) || !routed.Keeper.IsMoving(table);
+        return ((row.Patched.IsEmpty && row.Adds.IsEmpty) || !routed.Keeper.IsMoving(table)) && !routed.Keeper.MayHaveFormerRows(table);
     }
 
     private static bool IsWhole(Row? row) => row is not { Exists: true } || PartialRow.IsWhole(row.Value);
