@@ -226,8 +226,9 @@ internal sealed partial class HarperHost : IAsyncDisposable
         if (leader is { Seeds: not null } && !leader.IsKnownTo(security.Membership)) _ports.OnSeeking();
         Serve(node, operations, authentication, users, security, loggers);
         LogPhase(log, "serving");
-        if (leader is not null) await JoinAsync(leader, loader, operations, security.Membership, hashing is null ? null : users, username!, log, output, cancellation).ConfigureAwait(false);
-        await accounts.FetchAsync(cancellation).ConfigureAwait(false);
+        var hasJoined = leader is not null
+            && await JoinAsync(leader, loader, operations, security.Membership, hashing is null ? null : users, username!, log, output, cancellation).ConfigureAwait(false);
+        await accounts.FetchAsync(hasJoined, cancellation).ConfigureAwait(false);
         await _bucket.StartAsync().ConfigureAwait(false);
         var watching = availability.WatchAsync(_stopping.Token);
         _undo.Push(() => new ValueTask(WhetherOrNotAsync(watching)));
@@ -250,12 +251,12 @@ internal sealed partial class HarperHost : IAsyncDisposable
         loader.Embedding is not null || loader.JoinToken is not null || config.Get<bool>(ConfigCatalogue.Cloned);
 
     /// <param name="made">The users, if this start created the first administrator; null if the node had users before.</param>
-    private async Task JoinAsync(
+    private async Task<bool> JoinAsync(
         Leader leader, HarperConfigLoader loader, OperationDispatcher operations, MembershipView members, UserStore? made, string username, ILogger log, TextWriter output, CancellationToken cancellation)
     {
         try
         {
-            await leader.JoinAsync(operations, members, new ConfigurationStore(loader, Config, TimeProvider.System), log, output, cancellation).ConfigureAwait(false);
+            return await leader.JoinAsync(operations, members, new ConfigurationStore(loader, Config, TimeProvider.System), log, output, cancellation).ConfigureAwait(false);
         }
         catch (HostStartException) when (made is not null)
         {

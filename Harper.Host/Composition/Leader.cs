@@ -93,12 +93,13 @@ internal sealed record Leader(Uri Url, object Authorization)
         ? Seeds.OwnState(members) == SeedState.Member
         : members.Current.Records.Find(new NodeName(PeerAddress.Unbracketed(Url.Host))) is { IsUsable: true };
 
+    /// <returns>False: this node was a member already, or has founded the cluster.</returns>
     /// <exception cref="HostStartException">The leader cannot be reached or refuses this node. The start fails then, because the operator asked for a clone and
     /// not for an empty node.</exception>
-    public async Task JoinAsync(
+    public async Task<bool> JoinAsync(
         OperationDispatcher operations, MembershipView members, ConfigurationStore configuration, ILogger log, TextWriter output, CancellationToken cancellation)
     {
-        if (IsKnownTo(members)) return;
+        if (IsKnownTo(members)) return false;
         Task<(int, string)> Run(object call) => RunAsync(operations, JsonSerializer.SerializeToUtf8Bytes(call), cancellation);
         var joined = await RepeatAsync(() => Seeds?.TryAsync(members, Run, cancellation) ?? TryNamedAsync(Run), output, cancellation).ConfigureAwait(false);
         try
@@ -112,10 +113,11 @@ internal sealed record Leader(Uri Url, object Authorization)
         if (joined is null)
         {
             log.Log(LogLevel.Information, LogSeverity.Notify, "Founded the cluster, because all seeds are new");
-            return;
+            return false;
         }
         log.Log(LogLevel.Information, LogSeverity.Notify, "Joined the cluster of {Leader}; its databases are copied to here", joined);
         await output.WriteLineAsync($"Joined the cluster of {joined}; its databases are copied to here: harper status shows how far.").ConfigureAwait(false);
+        return true;
     }
 
     /// <returns>The member that let this node in; null: this node founds the cluster.</returns>
