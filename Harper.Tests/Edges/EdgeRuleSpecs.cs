@@ -93,6 +93,26 @@ public sealed class EdgeRuleSpecs
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_edge_should_take_an_older_state_of_a_row_that_it_gave_away_only_if_that_was_refused(bool isRefused)
+    {
+        var engine = Open(Edge);
+        engine.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Hub, Filter())])], Now - 100);
+        Take(engine, Hub, -20, Put(1, store: 1));
+        var giving = new CommitRequest.Local([new LocalWrite(Table, KeyCodec.FromNumber(1), WriteMode.Patch, Value("store", 3))], null);
+        var (older, given) = (new Stamp(Now - 10, Hub), ((CommitResult.Written)engine.Commit([giving], Now).Results[0]).Stamp);
+        Send(leaves: true, isRefused ? [older, given] : [given]);
+        Send(leaves: false, older);
+        Assert.Equal(isRefused ? [1] : [], Keys(engine));
+        Send(leaves: false, new Stamp(Now + 10, Hub));
+        Assert.Equal([1], Keys(engine));
+
+        void Send(bool leaves, params Stamp[] stamps) => engine.Commit(
+            [new CommitRequest.FilteredRows(Filter(), Hub, [.. stamps.Select(at => new FilteredChange(new(Put(1, store: 1), at), leaves))], null)], Now);
+    }
+
     /// <summary>Rule 20.</summary>
     [Fact]
     public void An_edge_should_take_no_former_row_into_a_table_that_was_made_again_since_it_asked()

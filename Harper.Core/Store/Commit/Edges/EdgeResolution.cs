@@ -90,7 +90,10 @@ internal static class EdgeResolution
             var (change, stamp) = changes[first].Copied;
             if (changes[first].Leaves)
             {
-                changed += Leave(group, filter, change, stamp) ? 1 : 0;
+                // A hub whose row lacks a write of the edge names that write after the stamp of its own row.
+                var isRefusal = first > 0
+                    && changes[first - 1] is { Leaves: true, Copied.Change: var last } && last.Key == change.Key && last.Table == change.Table;
+                changed += Leave(group, filter, change, stamp, isRefusal) ? 1 : 0;
                 continue;
             }
 
@@ -138,15 +141,22 @@ internal static class EdgeResolution
         return condition.StandingOf(Merged(table, before, changes)) != Standing.Foreign || (isRow && first.Change.Kind == ChangeKind.Put);
     }
 
-    /// <summary>
-    /// Removes a row from the edge. That is no delete, so it is not logged. A row that the edge has given away leaves a tombstone for this node alone: a hub
-    /// that lags might send its former state, and would refuse what is then written to it.
-    /// </summary>
-    public static void Drop(CommitGroup group, PendingRow row, RowCondition condition)
+    /// <summary>Removes a row from the edge. That is no delete, so it is not logged.</summary>
+    /// <param name="givenAway">
+    /// The change by which the edge has given the row away. It leaves a tombstone for this node alone, because a hub that lags might send the row's former
+    /// state, and would refuse what is then written to it.
+    /// </param>
+    public static void Drop(CommitGroup group, PendingRow row, Stamp? givenAway)
     {
-        group.Replace(row, GivenAwayAt(group, row, condition) is { } left ? new Row(left, false, Values.EncodedRecord.Empty, [], [], group.Now) : null);
+        group.Replace(row, givenAway is { } left ? new Row(left, false, Values.EncodedRecord.Empty, [], [], group.Now) : null);
         group.State.NoteUnlogged(row.Table.Name);
     }
+
+    /// <summary>The change by which this edge has given a row away. Null also where a hub would not revise a refusal of that change.</summary>
+    public static Stamp? GivenAwayAt(CommitGroup group, PendingRow row, RowCondition condition) =>
+        row.Current is { } current && condition.DecidedBy(current) is var left && left.Origin == group.State.Self
+        && condition.StandingOf(current) == Standing.Foreign && !SpreadFilter.Applies(row.Table.Definition) && Values.BlobValue.Files(current.Value) is null
+        && GivenMarks.Of(group.State.Store, row.Table.Id, row.Key) >= left.Version ? left : null;
 
     public static bool IsOfSpreadTable(CommitGroup group, in Change change) =>
         group.State.Tables.TryGetValue(change.Table, out var table) && SpreadFilter.Applies(table.Definition);
@@ -154,7 +164,7 @@ internal static class EdgeResolution
     private static CopiedChange Adopted(CommitGroup group, NodeName via, in CopiedChange copied) =>
         Values.BlobValue.Files(copied.Change.Value) is null ? copied : copied with { Change = group.State.Blobs.Adopt(group, via, copied.Change) };
 
-    private static bool Leave(CommitGroup group, RowFilter filter, in Change change, Stamp stamp)
+    private static bool Leave(CommitGroup group, RowFilter filter, in Change change, Stamp stamp, bool isRefusal)
     {
         if (filter.Edge != group.State.Self || !group.State.Tables.TryGetValue(change.Table, out var table)) return false;
         if (!table.Definition.Allows(TableFeature.RowFilter) || group.Find(table, change.Key) is not { Current: { IsGoneHere: false } current } row)
@@ -166,16 +176,11 @@ internal static class EdgeResolution
         if (isBack && !(stamp.Origin == group.State.Self && current.Has(stamp))) return false;
 
         // The hub has not had the change that gives the row away. It will speak again, and until then a copy may need the row to bring that change.
-        if (GivenAwayAt(group, row, condition) > stamp) return false;
-        Drop(group, row, condition);
+        var givenAway = GivenAwayAt(group, row, condition);
+        if (givenAway > stamp) return false;
+        Drop(group, row, isRefusal ? null : givenAway);
         return true;
     }
-
-    /// <summary>The change by which this edge has given a row away. Null also where a hub would not revise a refusal of that change.</summary>
-    private static Stamp? GivenAwayAt(CommitGroup group, PendingRow row, RowCondition condition) =>
-        row.Current is { } current && condition.DecidedBy(current) is var left && left.Origin == group.State.Self
-        && condition.StandingOf(current) == Standing.Foreign && !SpreadFilter.Applies(row.Table.Definition) && Values.BlobValue.Files(current.Value) is null
-        && GivenMarks.Of(group.State.Store, row.Table.Id, row.Key) >= left.Version ? left : null;
 
     /// <summary>Judges the changes of one row together, and returns all of them or none.</summary>
     private static List<CopiedChange> Taken(CommitGroup group, RowFilter filter, NodeName via, List<CopiedChange> changes, EdgeLoan? lent, bool isRow = false)

@@ -25,7 +25,7 @@ internal static class EdgeSweep
         {
             if (group.Find(table, key) is not { Current: { HasValues: true } current } row || !IsKnown(group, request, sweep, row)) continue;
             if (isAhead && request.Filter.Down[range.Table].Matches(current)) continue;
-            EdgeResolution.Drop(group, row, request.Filter.Down[range.Table]);
+            EdgeResolution.Drop(group, row, EdgeResolution.GivenAwayAt(group, row, request.Filter.Down[range.Table]));
             removed++;
         }
 
