@@ -100,7 +100,10 @@ public sealed class MessageRoadSpecs(MessageNode node) : IClassFixture<MessageNo
         List<string> notices = [];
         using var client = new HarperClient(new HarperClientOptions
         {
-            Urls = { $"http://{node.Rest.Server.Address}:9925" }, Username = "admin", Password = SecuredNode.Password, OnNotice = notices.Add,
+            Urls = [$"http://{node.Rest.Server.Address}:9925"],
+            Username = "admin",
+            Password = SecuredNode.Password,
+            OnNotice = notices.Add,
         });
         foreach (var count in (int[])[1, 2]) await client.Table<Chat>("Brief", "brief").ListenAsync<int>("last", null, count, Cancellation);
         Assert.Matches("HARPER005.*Only 1 of 2", Assert.Single(notices));

@@ -12,6 +12,8 @@ internal sealed class PartialRowRules : RowRules
 {
     public static readonly PartialRowRules Instance = new();
 
+    public override bool GetsEchoes => true;
+
     public override byte FormatOf(TableDefinition table) => table.Routing is null ? MetaKeys.SpreadFormat : MetaKeys.RoutedFormat;
 
     public override CommitResult.Rejected? AdmitComparison(in EncodedRecord record) => PartialRow.IsWhole(record) ? null : new(

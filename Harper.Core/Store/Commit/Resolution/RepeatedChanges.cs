@@ -173,12 +173,8 @@ internal static class RepeatedChanges
         return !mayBeLate && IsCovered(group.Positions, stamp, table) && !IsSetAside(group, stamp);
     }
 
-    /// <summary>
-    /// A replica without the row cannot tell whether a change of an edge is new, and passes it on again. A node that keeps the rows has never met that edge,
-    /// and must not take it for an original (rule 53).
-    /// </summary>
-    private static bool MayBeEcho(CommitGroup group, NodeName origin, TableName table) => !group.Positions.Cursors.ContainsKey(origin)
-        && group.State.Tables.GetValueOrDefault(table)?.Definition is { Residency: not null, IsRouted: false };
+    private static bool MayBeEcho(CommitGroup group, NodeName origin, TableName table) =>
+        !group.Positions.Cursors.ContainsKey(origin) && group.State.Tables.GetValueOrDefault(table)?.Rules.GetsEchoes == true;
 
     private static bool IsOurs(CommitGroup group, NodeName origin) =>
         origin == group.State.Self || group.Positions.PeerIncarnations.GetValueOrDefault(origin) != Incarnations.OfOriginal;
