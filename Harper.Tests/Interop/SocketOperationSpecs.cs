@@ -16,9 +16,8 @@ public sealed class SocketOperationSpecs(MixedPair pair) : IClassFixture<MixedPa
         var (caller, other) = pair.Direction(fromOriginal);
         var table = await pair.CreateTableAsync(caller, fromOriginal ? "going1" : "going2");
         var answer = await caller.CallAsync(new { operation = "drop_table", database = "data", table, replicated = true });
-        var back = answer.GetProperty("replicated").EnumerateArray().Single();
-        Assert.Equal(other.Address, back.GetProperty("node").GetString());
-        Assert.Contains("successfully deleted", back.GetProperty("message").GetString(), StringComparison.Ordinal);
+        AssertAnswered(answer, other, "successfully deleted");
+        if (!fromOriginal) Assert.Equal(1, answer.GetProperty("replicated").GetArrayLength());
         Assert.Equal(-1, await MixedCluster.CountAsync(other, "data", table));
     }
 
@@ -59,9 +58,7 @@ public sealed class SocketOperationSpecs(MixedPair pair) : IClassFixture<MixedPa
     public async Task An_operation_that_is_not_taken_from_nodes_should_be_refused_with_the_reason_and_the_socket_live_on()
     {
         var answer = await pair.Original.CallAsync(new { operation = "add_ssh_key", name = "none", key = "none", host = "none", hostname = "none", replicated = true });
-        var back = answer.GetProperty("replicated").EnumerateArray().Single();
-        Assert.Equal(pair.Ours.Address, back.GetProperty("node").GetString());
-        Assert.Contains("from another node must be a name below", back.GetRawText(), StringComparison.Ordinal);
+        AssertAnswered(answer, pair.Ours, "from another node must be a name below");
         await pair.Cluster.UntilMeshedAsync("system", "data");
     }
 
@@ -84,4 +81,10 @@ public sealed class SocketOperationSpecs(MixedPair pair) : IClassFixture<MixedPa
         await pair.Ours.CallAsync(new { operation = "add_node", url = $"ws://{pair.Original.Address}:9933" });
         await pair.Cluster.UntilMeshedAsync("system", "data");
     }
+
+    /// <summary>An original answers for each entry in its own list of nodes, and that list can have more entries than it has peers.</summary>
+    private static void AssertAnswered(JsonElement answer, TestNode peer, string words) => Assert.True(
+        answer.GetProperty("replicated").EnumerateArray().Any(back =>
+            back.TryGetProperty("node", out var node) && node.GetString() == peer.Address && back.GetRawText().Contains(words, StringComparison.Ordinal)),
+        answer.GetRawText());
 }
