@@ -28,7 +28,7 @@ public sealed class DataSpecs(MixedPair pair) : IClassFixture<MixedPair>
         var shapes = new HashSet<string>();
         foreach (var (table, count, generated) in new[]
         {
-            (loose, LongRun.Scale(200, 2_000), new GeneratedRecords(seed)), (shaped, LongRun.Scale(1_100, 3_000), new GeneratedRecords(seed + 1)),
+            (loose, LongRun.Scale(200, 2_000), new GeneratedRecords(seed)), (shaped, LongRun.Scale(320, 3_000), new GeneratedRecords(seed + 1)),
             (bulk, LongRun.Scale(2_100, 100_000), new GeneratedRecords(seed + 2, subsets: 5)),
         })
         {
@@ -44,7 +44,8 @@ public sealed class DataSpecs(MixedPair pair) : IClassFixture<MixedPair>
             }
         }
 
-        Assert.True(shapes.Count >= 1_000, $"{shapes.Count} shapes in one table");
+        // The id of a shape needs a second byte from 256 on. An original's time grows with the square of the shapes, so thousands are left to the long run.
+        Assert.True(shapes.Count >= LongRun.Scale(300, 1_000), $"{shapes.Count} shapes in one table");
     }
 
     /// <summary>A table that a schema of the original declares, with every type that it has; the values are those at the borders of each.</summary>

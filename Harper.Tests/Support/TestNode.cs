@@ -152,9 +152,14 @@ internal abstract class TestNode : IAsyncDisposable
         }
         catch (HttpRequestException broken)
         {
-            var said = string.Join('\n', _lines.TakeLast(30));
-            throw new HttpRequestException(broken.HttpRequestError, $"{GetType().Name} {Address} gave no answer. It said last:\n{said}", broken);
+            throw new HttpRequestException(broken.HttpRequestError, Silence(), broken);
         }
+        catch (TaskCanceledException late) when (late.InnerException is TimeoutException)
+        {
+            throw new MissedDeadlineException(Silence());
+        }
+
+        string Silence() => $"{GetType().Name} {Address} gave no answer. It said last:\n{string.Join('\n', _lines.TakeLast(30))}";
     }
 
     /// <summary>Ends the node in the quickest way, because its spec is over.</summary>
