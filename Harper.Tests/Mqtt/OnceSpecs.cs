@@ -53,6 +53,14 @@ public sealed class OnceSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<Brok
     }
 
     [Fact]
+    public void A_node_that_may_have_missed_a_release_should_take_no_publish_to_a_strict_table_for_a_repeat()
+    {
+        var state = new Harper.Core.Mqtt.SessionState { Received = [7] };
+        Assert.True(state.IsRepeatedBy(7, mark: 0, isDup: true));
+        Assert.False((state with { MayBeOutdated = true }).IsRepeatedBy(7, mark: 0, isDup: true));
+    }
+
+    [Fact]
     public async Task A_publish_that_was_announced_and_never_stored_should_be_stored_when_it_comes_again()
     {
         using var reader = await ConnectAsync(pair.A.Address);

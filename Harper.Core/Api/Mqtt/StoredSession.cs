@@ -109,7 +109,8 @@ internal sealed record SessionState
     /// <summary>
     /// Whether a publish with a received id is the one that is stored. A client uses an id again after its release, and this node may have missed that release.
     /// </summary>
-    public bool IsRepeatedBy(ushort id, uint mark, bool isDup) => (isDup || !MayBeOutdated) && (mark == 0 || MarkOf(id) == 0 || MarkOf(id) == mark);
+    public bool IsRepeatedBy(ushort id, uint mark, bool isDup) =>
+        MayBeOutdated ? isDup && mark != 0 && MarkOf(id) == mark : mark == 0 || MarkOf(id) == 0 || MarkOf(id) == mark;
 }
 
 /// <summary>Publishes of QoS 2 that may have been stored after the session was.</summary>

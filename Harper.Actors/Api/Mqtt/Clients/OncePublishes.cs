@@ -30,7 +30,7 @@ internal sealed class OncePublishes(MqttBroker broker, StoredSession session)
 
     public bool IsRepeat(MqttPublishPacket packet) => packet.PacketIdentifier is var id && _inherited.Contains(id)
         ? _resumed.IsRepeatedBy(id, MarkOf(packet, TableOf(packet)), packet.Dup)
-        : _received.ContainsKey(id) || _beingStored?.Contains(id) == true;
+        : _received.ContainsKey(id) || IsBeingStored(id);
 
     public bool IsUnannounced(MqttPublishPacket packet) =>
         _isDurable && Is(packet) && _announced?.ContainsKey(packet.PacketIdentifier) != true && !IsRepeat(packet);
