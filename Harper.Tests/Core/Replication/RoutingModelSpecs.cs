@@ -65,7 +65,7 @@ public sealed class RoutingModelSpecs
 
     [Fact]
     public Task Attached_edges_and_receivers_should_count_each_addition_once() =>
-        CheckAsync(new(ByKey, Settles: true, Counts: true) { Attaches = [Attaching.Edge, Attaching.Receiver] }, 13, 24, 29);
+        CheckAsync(new(ByKey, Settles: true, Counts: true) { Attaches = [Attaching.Edge, Attaching.Receiver] }, 0, 1, 13, 24, 29);
 
     [Fact]
     public Task Attached_edges_should_neither_hear_of_other_records_nor_take_them() =>

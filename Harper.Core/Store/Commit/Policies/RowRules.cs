@@ -26,7 +26,7 @@ internal abstract class RowRules
     /// A replica without the row cannot tell whether a change of an edge is new, and passes it on again. A node that keeps the rows has never met that edge,
     /// and must not take it for an original whose change comes late (rule 33).
     /// </summary>
-    public virtual bool GetsEchoes => false;
+    public virtual bool GetsEchoes(TableDefinition table) => false;
 
     /// <summary>The lowest stored format whose programs read the table rightly.</summary>
     public abstract byte FormatOf(TableDefinition table);

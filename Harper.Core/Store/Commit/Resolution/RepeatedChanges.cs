@@ -174,7 +174,7 @@ internal static class RepeatedChanges
     }
 
     private static bool MayBeEcho(CommitGroup group, NodeName origin, TableName table) =>
-        !group.Positions.Cursors.ContainsKey(origin) && group.State.Tables.GetValueOrDefault(table)?.Rules.GetsEchoes == true;
+        !group.Positions.Cursors.ContainsKey(origin) && group.State.Tables.GetValueOrDefault(table) is { } found && found.Rules.GetsEchoes(found.Definition);
 
     private static bool IsOurs(CommitGroup group, NodeName origin) =>
         origin == group.State.Self || group.Positions.PeerIncarnations.GetValueOrDefault(origin) != Incarnations.OfOriginal;
