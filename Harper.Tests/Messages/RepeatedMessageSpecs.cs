@@ -1,6 +1,7 @@
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
+using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 using Harper.Tests.Support;
@@ -92,6 +93,30 @@ public sealed class RepeatedMessageSpecs : IDisposable
         Assert.Equal([1, 1, 1, 2, 3], Numbers(_here.Heard()));
     }
 
+    /// <summary>Two nodes that stand in for each other would pass a message that they log again back and forth for ever.</summary>
+    [Theory]
+    [InlineData(900_200d)]
+    [InlineData(null)]
+    public void Messages_of_47_that_come_back_in_another_order_should_be_known(double? position)
+    {
+        var ofThere = Run(true, Old, 900_000);
+        Direct(_there, ofThere, 900_100, 1);
+        Direct(_there, ofThere, position, 2);
+        Direct(_there, ofThere, position + 100, 3);
+        PassOn();
+        PassOn(isReversed: true);
+        Assert.Equal([1, 2, 3], Numbers(_here.Heard()));
+    }
+
+    [Fact]
+    public void A_node_should_know_after_a_restart_how_far_a_relay_has_brought_the_messages_of_47()
+    {
+        Direct(_there, Run(true, Old, 900_000), 900_100, 1);
+        PassOn();
+        _here.Reopen();
+        Assert.Equal(900_100, RelayedMessages.Had(_here.Engine.Positions)[Old]);
+    }
+
     [Fact]
     public void Messages_of_ours_that_47_has_relayed_should_not_come_again_from_their_origin()
     {
@@ -178,10 +203,10 @@ public sealed class RepeatedMessageSpecs : IDisposable
     }
 
     /// <summary>The other node relays all that it has of the original.</summary>
-    private void PassOn()
+    private void PassOn(bool isReversed = false)
     {
-        var run = Run(false, Old, 0);
-        foreach (var entry in _there.Log().Where(entry => double.IsNaN(entry.Previous)))
+        var (run, entries) = (Run(false, Old, 0), _there.Log().Where(entry => double.IsNaN(entry.Previous)));
+        foreach (var entry in isReversed ? entries.Reverse() : entries)
         {
             var transaction = new Transaction(entry.Stamp, null, [.. entry.Changes.Select(logged => logged.Change)]);
             _here.Commit(new CommitRequest.Remote(transaction, entry.Previous, A, FromOriginal: false, null) { Run = run });

@@ -35,6 +35,7 @@ internal static class PositionsStore
             to.Double(copy.Start).Double(copy.Until).Number(copy.Round).Double(copy.Open ?? 0).Double(copy.SentAt).Number(copy.IsOwed ? 1 : 0));
         WriteEach(batch, MetaKind.Seen, before?.Seen, after.Seen, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.Cursor, before?.Cursors, after.Cursors, origins, static (to, position) => to.Double(position));
+        WriteEach(batch, MetaKind.MessagesTo, before?.MessagesTo, after.MessagesTo, origins, static (to, reach) => to.Double(reach.After).Double(reach.Until));
         WriteEach(batch, MetaKind.Confirmed, before?.Confirmed, after.Confirmed, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.PeerIncarnation, before?.PeerIncarnations, after.PeerIncarnations, origins, static (to, guid) => to.Guid(guid));
         WriteEach(batch, MetaKind.Taken, before?.Taken, after.Taken, origins, WriteFilter);
@@ -69,6 +70,8 @@ internal static class PositionsStore
             MetaKind.CopiedTo => positions with { CopiedTo = positions.CopiedTo.SetItem(origins.Name(origin), ReadGivenCopy(ref parser)) },
             MetaKind.Seen => positions with { Seen = positions.Seen.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.Cursor => positions with { Cursors = positions.Cursors.SetItem(origins.Name(origin), parser.Double()) },
+            MetaKind.MessagesTo =>
+                positions with { MessagesTo = positions.MessagesTo.SetItem(origins.Name(origin), (parser.Double(), parser.Double())) },
             MetaKind.Confirmed => positions with { Confirmed = positions.Confirmed.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.PeerIncarnation => positions with { PeerIncarnations = positions.PeerIncarnations.SetItem(origins.Name(origin), parser.Guid()) },
             MetaKind.Taken => positions with { Taken = positions.Taken.SetItem(origins.Name(origin), ReadFilter(ref parser)) },

@@ -141,6 +141,9 @@ public sealed record ReplicationPositions
     /// <summary>Positions in the logs of originals, by issuer (rule 14).</summary>
     public ImmutableDictionary<NodeName, double> Cursors { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 
+    /// <summary>Node of 4.7 → the positions in its log between which the messages end that have entered this log, by any way (rule 36).</summary>
+    internal ImmutableDictionary<NodeName, (double After, double Until)> MessagesTo { get; init; } = [];
+
     /// <summary>Peer → the highest position of this log that the peer confirmed with message 144 (rule 15).</summary>
     public ImmutableDictionary<NodeName, double> Confirmed { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 

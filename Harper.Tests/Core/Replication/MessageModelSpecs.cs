@@ -16,7 +16,10 @@ public sealed class MessageModelSpecs
     public void Every_node_should_have_each_message_once_and_in_order_after_cuts_restarts_and_relays_but_for_what_47_relays_late()
     {
         var (reached, failures) = (new HashSet<Branch>(), new List<string>());
-        foreach (var seed in Enumerable.Range(0, LongRun.Scale(15, 1000)))
+
+        // In the named histories a relay takes over after messages of 4.7 that only it has.
+        var isOne = int.TryParse(Environment.GetEnvironmentVariable("HARPER_SEED"), out var only);
+        foreach (var seed in isOne ? [only] : Enumerable.Range(0, LongRun.Scale(15, 1000)).Union([48, 76, 178, 689]))
         {
             var (world, chance) = (new MixedWorld(seed), new Random(seed));
             var messages = new SimulatedMessages(world);
@@ -33,7 +36,7 @@ public sealed class MessageModelSpecs
         }
 
         Assert.True(failures.Count == 0, string.Join('\n', failures));
-        Assert.Empty(((Branch[])[Branch.RelayedBy4, Branch.RelayedBy5, Branch.RelayedByOurs]).Except(reached));
+        if (!isOne) Assert.Empty(((Branch[])[Branch.RelayedBy4, Branch.RelayedBy5, Branch.RelayedByOurs]).Except(reached));
     }
 
     [Fact]

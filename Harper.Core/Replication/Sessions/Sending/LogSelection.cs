@@ -164,7 +164,8 @@ public sealed class LogSelection(SendPlan plan, NodeName self)
             return true;
 
         // A transaction that came without order promises nothing by its version. But a peer that has passed it by position too may have settled it since.
-        if (Plan.ByVersion) return entry.Stamp.Version > start || (double.IsNaN(entry.Previous) && entry.Position > Plan.Passed);
+        if (Plan.ByVersion)
+            return entry.Stamp.Version > start || (double.IsNaN(entry.Previous) && (entry.Position > Plan.Passed || RelayedMessages.AreLacked(Plan, entry)));
         return entry.Position > start && (!Plan.Ends.TryGetValue(origin, out var end) || entry.Position <= end);
     }
 

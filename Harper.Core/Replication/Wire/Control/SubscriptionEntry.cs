@@ -19,6 +19,9 @@ public sealed record SubscriptionEntry(
     /// did not send them.
     /// </summary>
     public bool IsWhole { get; init; }
+
+    /// <summary>Ours, in the first entry: for each original, the position in its log up to which the dialler has its messages. Null: not stated.</summary>
+    internal ImmutableDictionary<NodeName, double>? MessagesTo { get; init; }
 }
 
 /// <summary>v5 and ours: asks for a copy, and says where an interrupted one continues.</summary>

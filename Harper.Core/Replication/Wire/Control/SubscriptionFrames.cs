@@ -122,6 +122,7 @@ internal static class SubscriptionFrames
         var isWhole = false;
         double? endTime = null;
         CopyResume? resume = null;
+        ImmutableDictionary<NodeName, double>? messagesTo = null;
         for (var count = reader.MapHeader("a subscription"); count > 0; count--)
         {
             var member = reader.MapKey();
@@ -136,13 +137,14 @@ internal static class SubscriptionFrames
                 case "startTime": startTime = reader.Number(member) is var time && double.IsFinite(time) && time > 0 ? time : 0; break;
                 case "isLeader": isLeader = reader.Boolean(member); break;
                 case "whole": isWhole = reader.Boolean(member); break;
+                case "messagesTo": messagesTo = Vector(ref reader, member); break;
                 case "endTime": endTime = reader.Number(member); break;
                 case "copyResume": resume = Resume(ref reader); break;
                 default: reader.Skip(); break;
             }
         }
         if (name is null) throw reader.Wrong("the name of a subscription");
-        return new SubscriptionEntry(new NodeName(name), startTime, byDefault, tables, isLeader, endTime, resume) { IsWhole = isWhole };
+        return new SubscriptionEntry(new NodeName(name), startTime, byDefault, tables, isLeader, endTime, resume) { IsWhole = isWhole, MessagesTo = messagesTo };
     }
 
     private static CopyResume Resume(ref ControlReader reader)
@@ -204,7 +206,8 @@ internal static class SubscriptionFrames
 
     private static void Write(ControlWriter to, SubscriptionEntry entry)
     {
-        to.Map(4 + (entry.IsLeader is null ? 0 : 1) + (entry.EndTime is null ? 0 : 1) + (entry.CopyResume is null ? 0 : 1) + (entry.IsWhole ? 1 : 0));
+        to.Map(4 + (entry.IsLeader is null ? 0 : 1) + (entry.EndTime is null ? 0 : 1) + (entry.CopyResume is null ? 0 : 1)
+            + (entry.IsWhole ? 1 : 0) + (entry.MessagesTo is null ? 0 : 1));
         to.Member("name", entry.Name.Value);
         to.Member("replicateByDefault", entry.ReplicateByDefault);
         to.Text("tables");
@@ -215,6 +218,9 @@ internal static class SubscriptionFrames
         if (entry.IsWhole) to.Member("whole", true);
         if (entry.EndTime is { } endTime) to.Member("endTime", endTime);
         if (entry.CopyResume is { } resume) Write(to, resume);
+        if (entry.MessagesTo is not { } messagesTo) return;
+        to.Text("messagesTo");
+        ControlFrameWriter.Vector(to, messagesTo);
     }
 
     private static void Write(ControlWriter to, CopyResume resume)

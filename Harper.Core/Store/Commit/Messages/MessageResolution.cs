@@ -51,6 +51,7 @@ internal static class MessageResolution
         var stamp = new Stamp(Math.Clamp(version, double.Epsilon, known > 0 ? Math.Min(known, group.NextVersion) : group.Now), origin);
         group.Log(stamp, RemoteResolution.Unordered, transaction.User, fresh.DrainToImmutable());
         Logged(group, origin, request, inOrder: false);
+        Reach(group, origin, stored);
         return new CommitResult.Applied(true);
     }
 
@@ -67,6 +68,7 @@ internal static class MessageResolution
             var heard = HeardMessage.Of(change, stamp.Version, 0);
             if ((!inOrder && IsBehind(group, stamp, change, heard.Window)) || way.Repeats(group, heard, inOrder)) sifted[i] = TransactionChanges.Stub(change);
             else isAnyNew = true;
+            if (heard.Window is { } window) Reach(group, stamp.Origin, window);
         }
 
         logged = sifted.DrainToImmutable();
@@ -78,6 +80,14 @@ internal static class MessageResolution
     {
         group.HasMessages = true;
         group.State.Heard.Note(origin, request?.Via, group.Head, inOrder);
+    }
+
+    private static void Reach(CommitGroup group, Identity.NodeName origin, MessageWindow window)
+    {
+        var positions = group.Positions;
+        var before = positions.MessagesTo.GetValueOrDefault(origin);
+        var (after, until) = window.Until > 0 ? (window.Until, window.Until) : (window.After, group.NextVersion);
+        group.Positions = positions with { MessagesTo = positions.MessagesTo.SetItem(origin, (Math.Max(before.After, after), Math.Max(before.Until, until))) };
     }
 
     /// <summary>Whether positions show that a message was here, or is older than this log. The log itself might not show it any more.</summary>

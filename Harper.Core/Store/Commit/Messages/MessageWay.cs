@@ -21,6 +21,12 @@ internal sealed class MessageWay(NodeName origin, MessageRun run)
     /// <summary>Messages of the log that the run has yet to bring.</summary>
     private readonly Queue<HeardMessage> _open = new();
 
+    /// <summary>
+    /// How often the log has each message of 4.7 in just the form in which it came. A relay of ours may bring it back at any time, and if it counted as new
+    /// then, two relays would pass it back and forth for ever.
+    /// </summary>
+    private readonly Dictionary<(ulong Content, MessageWindow Window), int> _unreturned = [];
+
     private double? _readTo, _firstCursor;
 
     public MessageRun Run => run;
@@ -37,7 +43,7 @@ internal sealed class MessageWay(NodeName origin, MessageRun run)
     {
         _readTo ??= Math.Max(0, Math.Min(come.Start, group.Now) - ClocksMs);
         var last = group.State.Heard.LastOf(origin, inOrder);
-        for (var bytes = 0L; !Take(come); bytes += Read(group))
+        for (var bytes = 0L; !(Take(come) | HasReturned(come)); bytes += Read(group))
             if (_readTo >= Math.Min(last, group.Head) || bytes > MaxReadBytes || _open.Count > MaxOpen) return false;
         return true;
     }
@@ -58,6 +64,21 @@ internal sealed class MessageWay(NodeName origin, MessageRun run)
         return false;
     }
 
+    private bool HasReturned(in HeardMessage come)
+    {
+        if (come.Window is not { } window || !_unreturned.Remove((come.Content, window), out var count)) return false;
+        if (count > 1) _unreturned[(come.Content, window)] = count - 1;
+        return true;
+    }
+
+    private void Expect(in HeardMessage logged)
+    {
+        _open.Enqueue(logged);
+        if (run.IsUnversioned || logged.Window is not { } window) return;
+        if (_unreturned.Count > MaxOpen) _unreturned.Clear();
+        _unreturned[(logged.Content, window)] = _unreturned.GetValueOrDefault((logged.Content, window)) + 1;
+    }
+
     private long Read(CommitGroup group)
     {
         var (after, bytes) = (_readTo!.Value, 0L);
@@ -68,7 +89,7 @@ internal sealed class MessageWay(NodeName origin, MessageRun run)
             bytes += entry.Bytes;
             if (entry.Position <= after || entry.Stamp.Origin != origin) continue;
             foreach (var logged in entry.Changes)
-                if (logged.IsMessage) _open.Enqueue(HeardMessage.Of(logged.Change, entry.Stamp.Version, entry.Position));
+                if (logged.IsMessage) Expect(HeardMessage.Of(logged.Change, entry.Stamp.Version, entry.Position));
         }
 
         return bytes;

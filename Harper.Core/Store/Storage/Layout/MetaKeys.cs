@@ -37,6 +37,7 @@ internal enum MetaKind : byte
     GivenWhole,
     TrimmedTo,
     LeftOut,
+    MessagesTo,
     Survey = 60,
     Seeded = 50,
     Disguised = 70,

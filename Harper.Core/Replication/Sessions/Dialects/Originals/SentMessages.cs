@@ -32,6 +32,7 @@ internal static class SentMessages
     public static ImmutableArray<LoggedChange> Without(ImmutableArray<LoggedChange> changes, LoggedTransaction entry, double heardTo) =>
         entry.Stamp.Version > heardTo ? changes : changes.RemoveAll(logged => logged.Change.Kind == ChangeKind.Message && PlaceOf(logged, entry) <= heardTo);
 
-    private static double PlaceOf(in LoggedChange logged, LoggedTransaction entry) =>
+    /// <summary>The latest position that a message can have in the log of its origin.</summary>
+    public static double PlaceOf(in LoggedChange logged, LoggedTransaction entry) =>
         Message.Of(logged.Change.Value).Window is not { } window ? entry.Stamp.Version : window.Until > 0 ? window.Until : entry.Position;
 }

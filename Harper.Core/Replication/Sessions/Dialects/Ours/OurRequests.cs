@@ -69,7 +69,7 @@ internal static class OurRequests
             : resumed is null ? new CopyResume(0, null, null, CopyWalk.OrderVersion) { Since = since, Only = only, Number = number }
             : PlaceOf(resumed) with { Number = number };
         var first = ReceivingRequests.Entry(peer, vector.GetValueOrDefault(peer), filter);
-        entries.Add(first with { CopyResume = resume, IsWhole = !copy && IsWhole(positions, peer, filter) });
+        entries.Add(first with { CopyResume = resume, IsWhole = !copy && IsWhole(positions, peer, filter), MessagesTo = RelayedMessages.Had(positions) });
         foreach (var (origin, version) in vector.OrderBy(pair => pair.Key))
             if (origin != peer && (copy || !without.Contains(origin))) entries.Add(ReceivingRequests.Entry(origin, version, filter));
         return new ControlFrame.SubscriptionRequest(entries.DrainToImmutable(), [.. without.Order()]);

@@ -103,7 +103,8 @@ internal sealed class SendingToOurs : SendingDialect
         }
 
         plan = plan with { RowsAfter = confirmed };
-        return new SendAnswer.Stream(plan with { After = ScanStart(plan, positions, confirmed), Passed = positions.Confirmed.GetValueOrDefault(peer) });
+        plan = plan with { After = ScanStart(plan, positions, confirmed), Passed = positions.Confirmed.GetValueOrDefault(peer) };
+        return new SendAnswer.Stream(RelayedMessages.Including(plan, request.Entries[0].MessagesTo, positions));
     }
 
     /// <summary>An edge keeps a row that a copy lacks if the hub's vector was behind it. So when a copy has raised that vector, the edge gets another.</summary>
