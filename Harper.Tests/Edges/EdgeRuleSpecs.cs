@@ -113,6 +113,17 @@ public sealed class EdgeRuleSpecs
             [new CommitRequest.FilteredRows(Filter(), Hub, [.. stamps.Select(at => new FilteredChange(new(Put(1, store: 1), at), leaves))], null)], Now);
     }
 
+    [Fact]
+    public void Counters_that_wait_for_their_rows_on_an_edge_should_not_keep_other_rows_from_settling()
+    {
+        var (engine, add) = (Open(Edge), new EncodedRecord(new Shape(["n"]), Counter.EncodeAdd(1)));
+        engine.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Hub, Filter())])], Now - 100);
+        var counters = Enumerable.Range(0, 10_001).Select(key => new LocalWrite(Table, KeyCodec.FromNumber(key), WriteMode.Patch, add));
+        engine.Commit([new CommitRequest.Local([.. counters], null)], Now);
+        engine.Commit([new CommitRequest.Local([new LocalWrite(Table, KeyCodec.FromNumber(1), WriteMode.Delete, EncodedRecord.Empty)], null)], Now + 1);
+        Assert.Equal(new CommitResult.Maintained(1), engine.Commit([new CommitRequest.Settle(Now + 10)], Now + 20).Results[0]);
+    }
+
     /// <summary>Rule 20.</summary>
     [Fact]
     public void An_edge_should_take_no_former_row_into_a_table_that_was_made_again_since_it_asked()

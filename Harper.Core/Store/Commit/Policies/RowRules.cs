@@ -98,12 +98,12 @@ internal abstract class RowRules
     protected static IEnumerable<(PendingRow Row, Row Current)> DueToSettle(CommitGroup group, TableState table, double upTo, double quietTo, int most)
     {
         var isOfEdge = group.Positions.RowFilters.Values.Any(filter => filter.Edge == group.State.Self && filter.Down.ContainsKey(table.Name));
-        foreach (var key in MaintenanceResolution.Due(group, table, StoreKeys.SettleAttribute, quietTo, most))
+
+        // The hub may yet send the base of a row, and a sum without that base would pass for a later patch.
+        Predicate<Keys.RecordKey>? waits = isOfEdge ? key => group.Find(table, key).Current is { Exists: true, Alive: false } : null;
+        foreach (var key in MaintenanceResolution.Due(group, table, StoreKeys.SettleAttribute, quietTo, most, waits))
         {
             var row = group.Find(table, key);
-
-            // The hub may yet send the base of this row, and a sum without that base would pass for a later patch.
-            if (isOfEdge && row.Current is { Exists: true, Alive: false }) continue;
             if (row.Current is { } current && IndexWriting.SettleTime(current) <= (current.IsEvicted ? quietTo : upTo)) yield return (row, current);
         }
     }

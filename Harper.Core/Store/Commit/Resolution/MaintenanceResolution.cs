@@ -110,7 +110,7 @@ internal static class MaintenanceResolution
         return new CommitResult.Maintained(trimmed);
     }
 
-    public static List<RecordKey> Due(CommitGroup group, TableState table, ushort attribute, double upTo, int max)
+    public static List<RecordKey> Due(CommitGroup group, TableState table, ushort attribute, double upTo, int max, Predicate<RecordKey>? waits = null)
     {
         var due = new List<RecordKey>();
         var prefix = StoreKeys.Attribute(table.Id, attribute);
@@ -118,7 +118,8 @@ internal static class MaintenanceResolution
         for (cursor.Seek(prefix); due.Count < max && cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             if (StoreKeys.TimeOf(cursor.Key) > upTo) break;
-            due.Add(new RecordKey(StoreKeys.KeyOfTimed(cursor.Key).ToArray()));
+            var key = new RecordKey(StoreKeys.KeyOfTimed(cursor.Key).ToArray());
+            if (waits?.Invoke(key) != true) due.Add(key);
         }
 
         return due;
