@@ -116,6 +116,32 @@ public sealed class AttachedSpecs
     }
 
     [Fact]
+    public async Task An_edge_should_get_the_write_of_a_replica_that_was_away_when_the_row_entered_its_filter()
+    {
+        await using var cluster = await FilledAsync(3, copies: 2);
+        var (writer, other) = (cluster[1], cluster[2]);
+        var shop = await cluster.AddAsync(options => options with { Hubs = [A] }, joins: false);
+        await FilterAsync(shop, "add_node", store: 1);
+        await HoldsAsync(cluster, shop, Ids.Where(id => id % 3 == 1));
+        var id = Ids.Except(Held(cluster[0])).Except(Held(shop)).First();
+
+        await other.CallAsync(new { operation = "pause_link", hostname = B });
+        await UntilAsync(cluster, () => !other.Board.Find(new(B))!.Databases.Any(each => each is { Key: "data", Value.Connected: true }), "it pauses");
+        await writer.CallAsync(new { operation = "update", table = "dog", records = new[] { new { id, name = "late" } } });
+        await UntilAsync(cluster, () => WrittenTo(shop) == WrittenTo(writer), "the edge has passed the write");
+        await cluster.StopAsync(writer);
+        await other.CallAsync(new { operation = "update", table = "dog", records = new[] { new { id, store = 1 } } });
+        await UntilAsync(cluster, () => Held(shop).Contains(id), "the row enters");
+
+        await other.CallAsync(new { operation = "resume_link", hostname = B });
+        await cluster.StartAgainAsync(writer);
+        var late = new { operation = "sql", sql = "SELECT id FROM data.dog WHERE name = 'late'" };
+        await Wait.UntilAsync(async () => (await shop.CallAsync(late)).GetArrayLength() == 1, "the edge has the write", ask: () => StateAsync(cluster));
+
+        static double WrittenTo(ClusterNode node) => node.Databases.Find(new("data"))!.Engine.Positions.Through.GetValueOrDefault(new(B));
+    }
+
+    [Fact]
     public async Task An_edge_should_neither_take_nor_overwrite_the_rows_of_others()
     {
         await using var cluster = await FilledAsync(3, copies: 1);

@@ -70,6 +70,10 @@ internal sealed class EdgeRows(RowFilter filter, IReadOnlyDictionary<TableName, 
             _sent.Add((new LoggedChange(change, IsStub: false, BlobValue.Files(change.Value) is null ? HeldKind.None : HeldKind.WithBlobs), at));
     }
 
+    /// <summary>Whether a row may have entered the filter with a base that a write up to this version could have changed.</summary>
+    public bool MayHaveEntered(TableName table, RecordKey key, Row? row, double version) =>
+        _named[(table, key)].MayLeave && filter.Down[table].Matches(row) && row!.Base.Version < version;
+
     /// <summary>The rows go first. A change without a note stays here, so only the messages of the edge's records get one.</summary>
     public LogStretch In(LogStretch stretch)
     {

@@ -348,6 +348,9 @@ public abstract record PositionUpdate
     /// <summary>A node of v5 needs a copy that begins from now on.</summary>
     internal sealed record CopyDue(NodeName Peer) : PositionUpdate;
 
+    /// <summary>Sets <see cref="ReplicationPositions.RowsOwed"/>: to the head if the copy is due, and otherwise to infinity.</summary>
+    internal sealed record OwesRows(NodeName Edge, bool IsDue) : PositionUpdate;
+
     /// <summary>Moves the head by the smallest step, to a position that no stream has stated.</summary>
     internal sealed record NewHead : PositionUpdate;
 

@@ -36,6 +36,7 @@ internal static class PositionsStore
         WriteEach(batch, MetaKind.Seen, before?.Seen, after.Seen, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.Cursor, before?.Cursors, after.Cursors, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.MessagesTo, before?.MessagesTo, after.MessagesTo, origins, static (to, reach) => to.Double(reach.After).Double(reach.Until));
+        WriteEach(batch, MetaKind.RowsOwed, before?.RowsOwed, after.RowsOwed, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.Confirmed, before?.Confirmed, after.Confirmed, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.PeerIncarnation, before?.PeerIncarnations, after.PeerIncarnations, origins, static (to, guid) => to.Guid(guid));
         WriteEach(batch, MetaKind.Taken, before?.Taken, after.Taken, origins, WriteFilter);
@@ -72,6 +73,7 @@ internal static class PositionsStore
             MetaKind.Cursor => positions with { Cursors = positions.Cursors.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.MessagesTo =>
                 positions with { MessagesTo = positions.MessagesTo.SetItem(origins.Name(origin), (parser.Double(), parser.Double())) },
+            MetaKind.RowsOwed => positions with { RowsOwed = positions.RowsOwed.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.Confirmed => positions with { Confirmed = positions.Confirmed.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.PeerIncarnation => positions with { PeerIncarnations = positions.PeerIncarnations.SetItem(origins.Name(origin), parser.Guid()) },
             MetaKind.Taken => positions with { Taken = positions.Taken.SetItem(origins.Name(origin), ReadFilter(ref parser)) },

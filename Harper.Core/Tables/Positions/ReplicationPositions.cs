@@ -171,8 +171,16 @@ public sealed record ReplicationPositions
     /// </summary>
     internal ImmutableDictionary<NodeName, ImmutableDictionary<TableName, double>> GivenWhole { get; init; } = OriginParts.None;
 
+    /// <summary>
+    /// Edge → it gets a copy unless it has confirmed this position, because its rows may lack writes of a member that was out of reach (rule 53). Infinite:
+    /// that member is not back yet.
+    /// </summary>
+    internal ImmutableDictionary<NodeName, double> RowsOwed { get; init; } = [];
+
     /// <summary>On a node with a filter on rows: the last position that has left the log. The floor tells only versions, which may be far older.</summary>
     internal double TrimmedTo { get; init; }
+
+    internal bool OwesRowsAfter(NodeName edge, double position) => RowsOwed.TryGetValue(edge, out var due) && double.IsFinite(due) && due > position;
 
     /// <summary>The filters with the edges of this node.</summary>
     internal IEnumerable<Edges.RowFilter> FiltersOfEdges => RowFilters.Where(each => each.Value.Edge == each.Key).Select(each => each.Value);

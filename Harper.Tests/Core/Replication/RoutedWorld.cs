@@ -45,6 +45,9 @@ internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool L
 
     /// <summary>The hubs judge the writes of the edge.</summary>
     public bool Guards { get; init; }
+
+    /// <summary>A record enters the filter of the edge while the only node with one of its writes is out of reach.</summary>
+    public bool HidesWrite { get; init; }
 }
 
 /// <summary>A cluster with a routed table in virtual time, from a seed. Engine, sessions, steering, keepers, writers and readers are the real ones.</summary>
@@ -74,7 +77,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
     public RoutedWorld(int seed, RoutedTraits traits) : base(seed)
     {
         (_traits, _changes) = (traits, new ModelChanges(Chance));
-        for (var count = Chance.Next(3, 5); count > 0; count--) Join();
+        for (var count = traits.HidesWrite ? 4 : Chance.Next(3, 5); count > 0; count--) Join();
         var spec = new TableSpec(Table, "id", [new AttributeDefinition(0, "id", IsPrimaryKey: true)]);
         _nodes[0].Enqueue(new CommitRequest.Schema([new SchemaEdit.CreateTable(spec), NextRule()]), _ => { });
         _nodes[0].CommitSome(1);
@@ -150,11 +153,12 @@ internal sealed class RoutedWorld : SimulatedNetwork
         ComeToRest();
         _isHealed = false;
         if (_traits.EndsRouting) EndRoutingWithout(_nodes[^1]);
-        var early = _traits.Attaches.Length == 0 ? 0 : Chance.Next(steps / 3);
+        var early = _traits.Attaches.Length == 0 || _traits.HidesWrite ? 0 : Chance.Next(steps / 3);
         for (var i = 0; i < early; i++) Happen();
         if (_traits.Attaches is [Attaching.Original]) _original = new SimulatedOriginal(this, (int)Attaching.Original, 0.5, PeerKind.Original4, isEarly: false);
         else _nodes.AddRange(_traits.Attaches.Select(kind => new SimulatedNode(this, (int)kind, Chance.Next(-20, 20), sync: true)));
         _original?.Node.Table(Table.Value);
+        if (_traits.HidesWrite) EnterWithout(_nodes[2], other: _nodes[3]);
         for (var i = early; i < steps; i++) Happen();
         if (_traits.EndsRouting) _nodes.ForEach(node => node.Enqueue(new CommitRequest.Schema([NextRule()]), _ => { }));
         if (_traits.ReplacesAll) ReplaceAll();
@@ -435,6 +439,35 @@ internal sealed class RoutedWorld : SimulatedNetwork
             for (var end = Time + 120_000; !others.TrueForAll(node => holds(HolderOf(node)!.Table.Routed)); Time += 1000)
             {
                 if (Time > end) Assert.Fail($"the others do not go on\n{State()}");
+                for (var i = 0; i < 300; i++) Move();
+            }
+        }
+    }
+
+    /// <summary>Neither hub is a replica of the record, so their logs never show the hidden write.</summary>
+    private void EnterWithout(SimulatedNode writer, SimulatedNode other)
+    {
+        var (layout, edge) = (HolderOf(writer)!.Table.Routed.Layout, _nodes.Find(IsEdge)!);
+        var key = Enumerable.Range(100, 1000).Select(number => KeyCodec.FromNumber(number))
+            .First(each => layout.Holds(writer.Self, each, null) && layout.Holds(other.Self, each, null));
+        _isHealed = true;
+        Write(writer, [PutOf(key, x: 2)]);
+        ComeToRest();
+        Cut(writer, other);
+        Write(writer, [new LocalWrite(Table, key, WriteMode.Patch, Support.Records.Record(("hidden", 1)))]);
+        Until(() => RoutedLedger.TextOf(RowOf(writer, key)).Contains("hidden", StringComparison.Ordinal)
+            && edge.Engine.Positions.Through[writer.Self] == writer.Engine.Positions.Through[writer.Self]);
+        _nodes.ForEach(node => Cut(writer, node));
+        Write(other, [new LocalWrite(Table, key, WriteMode.Patch, Support.Records.Record(("x", 1)))]);
+        Until(() => RoutedLedger.TextOf(RowOf(edge, key)) == "x=1");
+        if (Chance.Next(2) == 0) _nodes[..2].ForEach(Kill);
+        _isHealed = false;
+
+        void Until(Func<bool> holds)
+        {
+            for (var end = Time + 120_000; !holds(); Time += 100)
+            {
+                if (Time > end) Assert.Fail($"the edge does not go on\n{State()}");
                 for (var i = 0; i < 300; i++) Move();
             }
         }

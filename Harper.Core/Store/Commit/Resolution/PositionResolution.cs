@@ -37,6 +37,7 @@ internal static class PositionResolution
             GivenWhole = positions.GivenWhole.Remove(peer),
             CopiedTo = positions.CopiedTo.Remove(peer),
             LeftOut = positions.LeftOut.Remove(peer),
+            RowsOwed = positions.RowsOwed.Remove(peer),
 
             // The source of the last copy is gone, and no other node can tell what its log had beyond the copied rows.
             Rest = positions.Rest?.Source == peer ? null : positions.Rest,
@@ -151,6 +152,8 @@ internal static class PositionResolution
             PositionUpdate.CopiedTo copied => WithCopy(positions, copied.Peer, known => copied.Copy with { IsOwed = known.IsOwed, Dues = known.Dues }),
             PositionUpdate.CopyDue due => WithCopy(positions, due.Peer, known => known.Due()),
             PositionUpdate.NewHead => positions,
+            PositionUpdate.OwesRows(var edge, var isDue) =>
+                positions with { RowsOwed = positions.RowsOwed.SetItem(edge, isDue ? group.Head : double.PositiveInfinity) },
             PositionUpdate.LeftOut left when positions.LeftOut.GetValueOrDefault(left.Peer, []) is var origins =>
                 positions with { LeftOut = positions.LeftOut.SetItem(left.Peer, left.Value ? origins.Add(left.Origin) : origins.Remove(left.Origin)) },
             PositionUpdate.Incomplete(var origin, var upTo) =>

@@ -38,6 +38,7 @@ internal enum MetaKind : byte
     TrimmedTo,
     LeftOut,
     MessagesTo,
+    RowsOwed,
     Survey = 60,
     Seeded = 50,
     Disguised = 70,

@@ -34,6 +34,7 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
     private ImmutableDictionary<TableName, SpreadTable> _tables = [];
     private Task<Completed?>? _completing;
     private readonly DatabaseCatalog _first = database.Engine.Catalog;
+    private readonly OwedRows _owed = new(kept.Peer, database);
 
     /// <summary>How far the transactions before one entry were sent, when they were too many for one stretch.</summary>
     private (double Position, double Through, double LastSent) _cut;
@@ -45,7 +46,7 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
     public Task? Pending => _completing;
 
     /// <summary>How long the stream may wait for the log; null: as long as it takes.</summary>
-    public TimeSpan? Patience => _withheld.IsEmpty ? null : Look;
+    public TimeSpan? Patience => _withheld.IsEmpty && !_owed.AwaitsMember ? null : Look;
 
     /// <summary>Whether the last stretch had any such table. Any thread may ask.</summary>
     public bool IsInUse => !_tables.IsEmpty;
@@ -62,6 +63,7 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
     {
         if (_completing is { IsCompleted: false }) return null;
         var tables = kept.In(catalog);
+        if (plan.Rows is not null && WatchOwed(plan, tables.Values)) return null;
         if (tables.IsEmpty && _tables.IsEmpty) return stretch;
         tables = tables.RemoveRange(tables.Keys.Where(name => !LocalTables.MayPass(catalog, name, plan.Filter)));
         if (tables.Count != _tables.Count || !tables.All(_tables.Contains)) (_tables, _completing) = (tables, null);
@@ -106,6 +108,23 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         if (isNewlySpread || isOutgrown) throw new StreamOutdatedException("the edge is to list its keys anew");
     }
 
+    /// <summary>True: the stream ends as soon as it is stored that the edge needs a copy.</summary>
+    private bool WatchOwed(SendPlan plan, IEnumerable<SpreadTable> tables)
+    {
+        if (database.Engine.Positions.OwesRowsAfter(kept.Peer, plan.RowsAfter)) throw CopyIsDue();
+        if (_completing is not null || !_owed.AwaitsMember || !_owed.AreAllBack(tables)) return false;
+        _completing = OweCopyAsync();
+        return true;
+    }
+
+    private async Task<Completed?> OweCopyAsync()
+    {
+        await _owed.StoreAsync(isDue: true).ConfigureAwait(false);
+        throw CopyIsDue();
+    }
+
+    private static StreamOutdatedException CopyIsDue() => new("a member is back whose last writes the rows of the edge may lack");
+
     private void WatchWithheld()
     {
         foreach (var (origin, (routed, since)) in _withheld)
@@ -146,8 +165,12 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         foreach (var name in filtered.Where(name => changed.KeysOf(name).Any())) await kept.ListKeysAsync(_tables[name]).ConfigureAwait(false);
         foreach (var (name, keys) in filtered.SelectMany(name => changed.KeysOf(name).Chunk(KeysAtOnce).Select(keys => (name, keys))))
         {
-            var rows = await ReplicaRows.OfAsync(_tables[name], keys, changed.AtLeast, default, asksWriters: true).ConfigureAwait(false);
-            foreach (var (key, row) in keys.Zip(rows)) changed.Found(name, key, row);
+            var silent = new List<NodeName>();
+            var found = keys.Zip(await ReplicaRows.OfAsync(_tables[name], keys, changed.AtLeast, default, silent).ConfigureAwait(false)).ToList();
+            foreach (var (key, row) in found) changed.Found(name, key, row);
+            if (_owed.UndeliveredBy(_tables[name], silent) is > 0 and var lacked && !_owed.AwaitsMember
+                && found.Exists(each => changed.MayHaveEntered(name, each.First, each.Second, lacked)))
+                await _owed.StoreAsync(isDue: false).ConfigureAwait(false);
         }
 
         return new Completed(changed.In(stretch), cut);

@@ -111,7 +111,8 @@ internal sealed class SendingToOurs : SendingDialect
     private static bool HasMissed(SendPlan plan, ReplicationPositions positions, NodeName peer) =>
         positions.Confirmed.GetValueOrDefault(peer) is var confirmed && (positions.TrimmedTo > confirmed || (plan.Rows is null
             ? confirmed == 0 && positions.FiltersOfEdges.Any(rows => plan.Starts.GetValueOrDefault(rows.Edge) > 0)
-            : positions.Floor.Values.Concat(positions.CopiedAt.Values).Any(floor => Math.Min(floor, positions.Head) > confirmed)));
+            : positions.OwesRowsAfter(peer, confirmed)
+                || positions.Floor.Values.Concat(positions.CopiedAt.Values).Any(floor => Math.Min(floor, positions.Head) > confirmed)));
 
     private static SendAnswer.Copy FullCopy(SendPlan plan, ReplicationPositions positions, string reason, NodeName self, double since)
     {

@@ -1,0 +1,33 @@
+using Harper.Actors.Databases;
+using Harper.Actors.Residency;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+
+namespace Harper.Actors.Routing;
+
+/// <summary>
+/// Sees that an edge gets a copy when a member returns without which a row has entered its filter. That member may have had the only copy of an earlier write,
+/// of which no log tells the edge again (rule 53).
+/// </summary>
+internal sealed class OwedRows(NodeName edge, IDatabaseHandle database)
+{
+    public bool AwaitsMember => double.IsInfinity(database.Engine.Positions.RowsOwed.GetValueOrDefault(edge));
+
+    /// <summary>The newest version that only one of these members may have; 0: the replicas have all their writes.</summary>
+    public double UndeliveredBy(SpreadTable table, IEnumerable<NodeName> members) => members
+        .Select(member => database.Engine.Positions.Through.GetValueOrDefault(member) is var last && !table.Routed.HasDelivered(member, last) ? last : 0)
+        .DefaultIfEmpty().Max();
+
+    /// <summary>A copy that began earlier would wait for the member, and hold up all other changes.</summary>
+    public bool AreAllBack(IEnumerable<SpreadTable> tables) => tables.All(table =>
+        table.Routed.Routing is not { IsRouted: true } || UndeliveredBy(table, table.Routed.Members.Where(member => !table.Routed.IsPresent(member))) == 0);
+
+    /// <exception cref="OperationError">503: it cannot be stored.</exception>
+    public async Task StoreAsync(bool isDue)
+    {
+        var owes = new PositionUpdate.OwesRows(edge, isDue);
+        var result = await database.CommitAsync(new CommitRequest.Positions(isDue ? [new PositionUpdate.NewHead(), owes] : [owes])).ConfigureAwait(false);
+        if (result is CommitResult.Rejected refused) throw new OperationError(503, refused.Message);
+    }
+}
