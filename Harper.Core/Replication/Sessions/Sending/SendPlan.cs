@@ -29,7 +29,7 @@ public sealed record SendPlan(
     /// <summary>The position that a peer which asks by vector has confirmed.</summary>
     internal double Passed { get; init; }
 
-    /// <summary>Node of 4.7 → the position in its log after which the peer lacks its messages, whatever the peer has confirmed.</summary>
+    /// <summary>Original → the position in its log after which the peer lacks its messages, whatever the peer has confirmed.</summary>
     internal ImmutableDictionary<NodeName, double> MessagesAfter { get; init; } = [];
 
     /// <summary>An original asks for nodes only, so it gets what the cluster has decided together with the changes of this node (rule 39).</summary>

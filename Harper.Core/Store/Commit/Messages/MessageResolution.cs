@@ -87,6 +87,9 @@ internal static class MessageResolution
         var positions = group.Positions;
         var before = positions.MessagesTo.GetValueOrDefault(origin);
         var (after, until) = window.Until > 0 ? (window.Until, window.Until) : (window.After, group.NextVersion);
+
+        // Requests state this position, and a peer refuses one with a position that is no time.
+        if (!(after >= 0 && after <= group.NextVersion + MessageWay.ClocksMs)) return;
         group.Positions = positions with { MessagesTo = positions.MessagesTo.SetItem(origin, (Math.Max(before.After, after), Math.Max(before.Until, until))) };
     }
 
