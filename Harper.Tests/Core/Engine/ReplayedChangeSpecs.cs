@@ -4,6 +4,8 @@ using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Transactions;
 using Harper.Core.Wire;
@@ -125,8 +127,10 @@ public sealed class ReplayedChangeSpecs : IDisposable
     [InlineData("blob")]
     [InlineData("clock")]
     [InlineData("quarantine")]
-    public void What_a_bridge_took_late_should_count_once_behind_it(string cause)
+    [InlineData("clock", """{"copies":2}""")]
+    public void What_a_bridge_took_late_should_count_once_behind_it(string cause, string? residency = null)
     {
+        if (residency is not null) _database.Commit(new CommitRequest.Schema([new SchemaEdit.Spread(TestDatabase.Dogs, ResidencyRule.Parse(residency))]));
         using var bridge = new TestDatabase(self: Relay);
         var late = By("origin", 500, One);
         if (cause == "quarantine") bridge.Commit(new CommitRequest.Quarantine(late.Transaction, Other, "too early", null, bridge.Now + 1) { FromOriginal = true });
