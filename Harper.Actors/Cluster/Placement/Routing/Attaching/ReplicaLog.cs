@@ -111,7 +111,8 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
     /// <summary>True: the stream ends as soon as it is stored that the edge needs a copy.</summary>
     private bool WatchOwed(SendPlan plan, IEnumerable<SpreadTable> tables)
     {
-        if (database.Engine.Positions.OwesRowsAfter(kept.Peer, plan.RowsAfter)) throw CopyIsDue();
+        var positions = database.Engine.Positions;
+        if (positions.OwesRowsAfter(kept.Peer, plan.RowsAfter) && !plan.ByPosition(positions).IsNone) throw CopyIsDue();
         if (_completing is not null || !_owed.AwaitsMember || !_owed.AreAllBack(tables)) return false;
         _completing = OweCopyAsync();
         return true;

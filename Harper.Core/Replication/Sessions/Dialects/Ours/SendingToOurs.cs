@@ -81,7 +81,7 @@ internal sealed class SendingToOurs : SendingDialect
         }
 
         if (copy is not null) return FullCopy(plan, positions, copy, self, since);
-        if (resume is { Table: not null } && resume.OrderVersion == CopyWalk.OrderVersion)
+        if (resume is { Table: not null } && resume.OrderVersion == CopyWalk.OrderVersion && !positions.OwesRowsAfter(peer, resume.StartTime))
         {
             // What was copied so far is as of the request's vector, and the rest will be as of this node's vector. So the stream goes on from the smaller of
             // the two.
