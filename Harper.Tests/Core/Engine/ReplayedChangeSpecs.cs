@@ -127,10 +127,10 @@ public sealed class ReplayedChangeSpecs : IDisposable
     [InlineData("blob")]
     [InlineData("clock")]
     [InlineData("quarantine")]
-    [InlineData("clock", """{"copies":2}""")]
-    public void What_a_bridge_took_late_should_count_once_behind_it(string cause, string? residency = null)
+    [InlineData("clock", true)]
+    public void What_a_bridge_took_late_should_count_once_behind_it(string cause, bool isSpread = false)
     {
-        if (residency is not null) _database.Commit(new CommitRequest.Schema([new SchemaEdit.Spread(TestDatabase.Dogs, ResidencyRule.Parse(residency))]));
+        if (isSpread) Spread();
         using var bridge = new TestDatabase(self: Relay);
         var late = By("origin", 500, One);
         if (cause == "quarantine") bridge.Commit(new CommitRequest.Quarantine(late.Transaction, Other, "too early", null, bridge.Now + 1) { FromOriginal = true });
@@ -150,6 +150,51 @@ public sealed class ReplayedChangeSpecs : IDisposable
             foreach (var entry in bridge.Log())
                 _database.Commit(TestDatabase.Remote(Origin, entry.Stamp.Version, entry.Previous, [.. entry.Changes.Select(each => each.Change)]) with { Via = Relay });
         }
+    }
+
+    [Fact]
+    public void A_node_that_keeps_a_spread_table_should_tell_repeated_changes_of_an_unmet_origin_from_late_ones()
+    {
+        Spread();
+        _database.Commit(By("ours", 500, One, Put("gone")) with { Via = Relay });
+        _database.Write(Delete("gone"));
+        for (var replay = 0; replay < 2; replay++)
+        {
+            Settle();
+            _database.Commit(WithoutOrder(500, One, Put("gone")));
+            _database.Commit(WithoutOrder(400, One, Put("late")));
+            Assert.Equal(("id=sum n=2", null, "id=late"), (_database.Read("sum"), _database.Read("gone"), _database.Read("late")));
+        }
+
+        Assert.Empty(_database.Engine.ReadQuarantine(9));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_change_of_an_unmet_origin_that_no_receipt_can_show_should_be_set_aside(bool wasCopied)
+    {
+        Spread();
+        var copy = new CopyCursor(Relay, Guid.NewGuid(), ImmutableDictionary<NodeName, double>.Empty.Add(Origin, 500), 0, null, default, 0, 0, true);
+        if (wasCopied) _database.Commit(new CommitRequest.CopyChunk([new CopiedChange(One, new Stamp(500, Origin))], copy));
+        _database.Commit(wasCopied ? new CommitRequest.CopyComplete(copy, null) : By("ours", 500, One) with { Via = Relay });
+        if (!wasCopied) _database.Now += 4 * 86_400_000.0;
+        Settle();
+        _database.Commit(WithoutOrder(500, One));
+        _database.Commit(WithoutOrder(400, Put("either"), Patch("sum", ("x", 1))));
+        Assert.Equal(("id=sum n=1 x=1", null), (_database.Read("sum"), _database.Read("either")));
+        Assert.Equal([400, 500], _database.Engine.ReadQuarantine(9).Select(held => held.Transaction.Stamp.Version));
+    }
+
+    [Fact]
+    public void What_a_filter_kept_out_should_not_be_in_doubt_when_receipts_have_aged()
+    {
+        _database.Commit(By("ours", 500) with { Under = TableFilter.AllBut([TestDatabase.Dogs]) });
+        _database.Commit(WithoutOrder(600, One));
+        _database.Now += 4 * 86_400_000.0;
+        Settle();
+        _database.Commit(WithoutOrder(500, One));
+        Assert.Equal("id=sum n=2", _database.Read("sum"));
     }
 
     [Theory]
@@ -283,6 +328,11 @@ public sealed class ReplayedChangeSpecs : IDisposable
     /// <summary>The position lies before the change, as after v5 has relayed something last.</summary>
     private static CommitRequest.Remote By(string way, double version, params Change[] changes) =>
         way == "ours" ? TestDatabase.Remote(Origin, version, 0, changes) : TestDatabase.FromOriginal(Origin, new NodeName(way), version, 200, changes);
+
+    private static CommitRequest.Remote WithoutOrder(double version, params Change[] changes) =>
+        By("ours", version, changes) with { Via = Relay, Previous = double.NaN };
+
+    private void Spread() => _database.Commit(new CommitRequest.Schema([new SchemaEdit.Spread(TestDatabase.Dogs, ResidencyRule.Parse("""{"copies":2}"""))]));
 
     private void Move(PositionUpdate update) => _database.Commit(new CommitRequest.Positions([update]));
 

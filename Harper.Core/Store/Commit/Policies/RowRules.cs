@@ -23,10 +23,10 @@ internal abstract class RowRules
         table.IsRouted ? RoutedRowRules.Instance : table.Residency is null ? WholeRowRules.Instance : PartialRowRules.Instance;
 
     /// <summary>
-    /// A replica without the row cannot tell whether a change of an edge is new, and passes it on again. A node that keeps the rows has never met that edge,
-    /// and must not take it for an original whose change comes late (rule 33).
+    /// Other nodes may route the table. A replica without the row cannot tell whether a change of an attached node is new, and passes it on again as an
+    /// echo (rule 33).
     /// </summary>
-    public virtual bool GetsEchoes(TableDefinition table) => false;
+    public virtual bool GetsEchoes => false;
 
     /// <summary>The lowest stored format whose programs read the table rightly.</summary>
     public abstract byte FormatOf(TableDefinition table);

@@ -12,7 +12,7 @@ internal sealed class PartialRowRules : RowRules
 {
     public static readonly PartialRowRules Instance = new();
 
-    public override bool GetsEchoes(TableDefinition table) => table.Routing is not null;
+    public override bool GetsEchoes => true;
 
     public override byte FormatOf(TableDefinition table) => table.Routing is null ? MetaKeys.SpreadFormat : MetaKeys.RoutedFormat;
 

@@ -135,7 +135,7 @@ internal static class RemoteResolution
             }
 
             if (row is null || RepeatedChanges.WasTaken(group, row, change.Kind, transaction.Stamp, request)
-                || RepeatedChanges.SetAsideIfInDoubt(group, row, change, transaction.Stamp, request)) changes.AddUnapplied(change);
+                || DoubtedChanges.SetAside(group, row, change, transaction.Stamp, request)) changes.AddUnapplied(change);
             else if (!RepeatedChanges.IsEcho(group, changes, row, change, request)) changes.Add(row, change);
         }
 

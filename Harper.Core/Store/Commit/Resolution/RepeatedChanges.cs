@@ -15,7 +15,7 @@ namespace Harper.Core.Commit;
 internal static class RepeatedChanges
 {
     /// <summary>Originals keep their logs this long, so no relay should fill a gap that is older.</summary>
-    private const double ReceiptMs = 3 * 86_400_000.0;
+    public const double ReceiptMs = 3 * 86_400_000.0;
 
     /// <param name="request">Null: the change comes out of the quarantine, so the vector has counted it although no row has.</param>
     public static bool WasTaken(CommitGroup group, PendingRow row, ChangeKind kind, Stamp stamp, CommitRequest.Remote? request)
@@ -30,28 +30,13 @@ internal static class RepeatedChanges
         return wasSettled || group.Receipts.Has(stamp, row);
     }
 
-    /// <summary>
-    /// Sets an addition aside that a full counter may have added up long ago, when its receipt has gone with the log. Applying it might count it twice, and
-    /// dropping it might lose it. False: the change is no such addition.
-    /// </summary>
-    public static bool SetAsideIfInDoubt(CommitGroup group, PendingRow row, in Change change, Stamp stamp, CommitRequest.Remote? request)
-    {
-        if (request is null || row.Current is not { Adds.Length: >= Counter.MaxAdds } current || change.Kind != ChangeKind.Patch) return false;
-        if (stamp.Version > group.Positions.Floor.GetValueOrDefault(stamp.Origin) || current.Has(stamp) || !Counter.HasAdd(change.Value)) return false;
-
-        // Trimming leaves the newest of the old receipts, and none before it.
-        if (group.Receipts.Newest(stamp.Origin, stamp.Version) > 0 || group.Receipts.Newest(stamp.Origin, group.Now - ReceiptMs) == 0) return false;
-        const string Reason = "an addition came more than three days late, and its counter may have counted it before";
-        QuarantineResolution.SetDoubtedAside(group, new CopiedChange(change, stamp), request.Via, Reason);
-        return true;
-    }
-
     /// <summary>Gives receipts for changes that the vector will not vouch for, also for those that lost: the tombstone that beat them will go.</summary>
     public static void OnApplied(CommitGroup group, TransactionChanges changes, Stamp stamp, CommitRequest.Remote? request, bool inOrder, bool changed)
     {
         var mayWait = request is { HasBlobs: true } && (request.FromOriginal || group.Positions.Cursors.ContainsKey(stamp.Origin));
         if (group.State.Name.IsSystem) return;
         if (!group.Positions.Cursors.IsEmpty || request is { FromOriginal: true }) OnAdditions(group, changes, stamp);
+        if (inOrder && request is not null && (request.FromOriginal || request.Via != stamp.Origin)) ExpectEchoes(group, changes, stamp);
         if (inOrder && !mayWait) return;
         var isPassed = stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin);
         var isLate = isPassed && changed;
@@ -144,6 +129,14 @@ internal static class RepeatedChanges
             if (changes.Row(i) is { Current: { Adds.IsEmpty: false } current } row && current.Has(stamp)) group.Receipts.Add(stamp, row);
     }
 
+    /// <summary>An echo looks like a late change, so only a receipt tells the two apart.</summary>
+    private static void ExpectEchoes(CommitGroup group, TransactionChanges changes, Stamp stamp)
+    {
+        if (IsOurs(group, stamp.Origin)) return;
+        for (var i = 0; i < changes.Count; i++)
+            if (changes.Row(i) is { Table.Rules.GetsEchoes: true } row) group.Receipts.Add(stamp, row);
+    }
+
     /// <summary>A copy from 4.7 brings no vector, so the cursor stands in for it until the node's first change comes, if all tables were taken.</summary>
     private static IEnumerable<KeyValuePair<NodeName, double>> Reached(ReplicationPositions positions) => positions.CopyVector.Concat(positions.Cursors
         .Where(cursor => positions.Copy is null && !positions.Through.ContainsKey(cursor.Key) && !positions.Taken.ContainsKey(cursor.Key))
@@ -160,21 +153,16 @@ internal static class RepeatedChanges
 
         // What the origin itself sends from below its cursor is new: its clock was set back, or its commit took long.
         if (request.Via == stamp.Origin) return wasHere && isBeyondCursor;
-        return wasHere || (stamp.Version <= settled.Aged && MayHaveGaps(request) && IsCovered(group.Positions, stamp, table));
+        return wasHere || (stamp.Version <= settled.Aged && MayHaveGaps(request) && !MayBeLate(group, request) && IsCovered(group.Positions, stamp, table));
     }
 
     /// <summary>Whether a version below the vector shows that the change was applied here.</summary>
-    private static bool VectorVouches(CommitGroup group, CommitRequest.Remote request, TableName table)
-    {
-        var stamp = request.Transaction.Stamp;
+    private static bool VectorVouches(CommitGroup group, CommitRequest.Remote request, TableName table) =>
+        !MayBeLate(group, request) && IsCovered(group.Positions, request.Transaction.Stamp, table) && !IsSetAside(group, request.Transaction.Stamp);
 
-        // One of ours logs an original's change without order when it found it to be new, perhaps long after later ones.
-        var mayBeLate = !request.FromOriginal && MayHaveGaps(request) && !IsOurs(group, stamp.Origin) && !MayBeEcho(group, stamp.Origin, table);
-        return !mayBeLate && IsCovered(group.Positions, stamp, table) && !IsSetAside(group, stamp);
-    }
-
-    private static bool MayBeEcho(CommitGroup group, NodeName origin, TableName table) =>
-        !group.Positions.Cursors.ContainsKey(origin) && group.State.Tables.GetValueOrDefault(table) is { } found && found.Rules.GetsEchoes(found.Definition);
+    /// <summary>One of ours logs a change of an original or an edge without order when it found it to be new, perhaps long after later ones.</summary>
+    public static bool MayBeLate(CommitGroup group, CommitRequest.Remote request) =>
+        !request.FromOriginal && MayHaveGaps(request) && !IsOurs(group, request.Transaction.Stamp.Origin);
 
     private static bool IsOurs(CommitGroup group, NodeName origin) =>
         origin == group.State.Self || group.Positions.PeerIncarnations.GetValueOrDefault(origin) != Incarnations.OfOriginal;
@@ -191,6 +179,6 @@ internal static class RepeatedChanges
     private static bool MayHaveGaps(CommitRequest.Remote request) =>
         request.FromOriginal ? request.Via != request.Transaction.Stamp.Origin : request.Previous is RemoteResolution.Unordered;
 
-    private static bool IsCovered(ReplicationPositions positions, Stamp stamp, TableName table) =>
+    public static bool IsCovered(ReplicationPositions positions, Stamp stamp, TableName table) =>
         positions.CoveredOf(stamp.Origin).Allows(table) || stamp.Version <= positions.Parts.Of(stamp.Origin, table);
 }
