@@ -1,5 +1,6 @@
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Core.Messages;
 using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
@@ -115,6 +116,27 @@ public sealed class RepeatedMessageSpecs : IDisposable
         PassOn();
         _here.Reopen();
         Assert.Equal(900_100, RelayedMessages.Had(_here.Engine.Positions)[Old]);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_relay_should_send_confirmed_messages_of_47_that_a_node_lacks_also_after_a_copy_of_added_tables(bool addsTables)
+    {
+        var (ofHere, ofThere) = (Run(true, Old, 900_000), Run(true, Old, 900_000));
+        Direct(_here, ofHere, 900_100, 1);
+        Direct(_there, ofThere, 900_100, 1);
+        Direct(_there, ofThere, 900_200, 2);
+        _there.Now += 600_000;
+        _there.Write(Records.Insert("later"));
+        var positions = _there.Engine.Positions with { Confirmed = [new(TestDatabase.Self, _there.Engine.Positions.Head)] };
+
+        var request = RequestPlanner.ForOurs(TestDatabase.Self, A, _here.Engine.Positions with { Through = positions.Through }, TableFilter.All, [], null, false, null);
+        var context = new SendingContext(A, Guid.Empty, TestDatabase.Self, DatabaseName.Data, true, true, TableFilter.All);
+        var answer = SendPlanner.Plan(context, context.Peer, PeerKind.Ours, request, positions, added: addsTables ? TableFilter.Only([new("cats")]) : null);
+        var plan = addsTables ? Assert.IsType<SendAnswer.Copy>(answer).Plan.Then : Assert.IsType<SendAnswer.Stream>(answer).Plan;
+        var sent = new LogSelection(plan, A).Select(_there.Engine.ReadLog(plan.After, int.MaxValue), _there.Engine.Catalog, positions.Floor, true).Send;
+        Assert.Equal([2], Numbers(Heard(sent.SelectMany(entry => entry.Changes))));
     }
 
     [Fact]

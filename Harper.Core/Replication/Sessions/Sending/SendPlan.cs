@@ -26,7 +26,7 @@ public sealed record SendPlan(
     /// <summary>An original has this node's changes for so long beyond their start, so the log need not reach back further.</summary>
     internal double OwnOverlapMs { get; init; }
 
-    /// <summary>The position that a peer which asks by vector has confirmed.</summary>
+    /// <summary>The position up to which a peer that asks by vector has the entries without order.</summary>
     internal double Passed { get; init; }
 
     /// <summary>Original → the position in its log after which the peer lacks its messages, whatever the peer has confirmed.</summary>

@@ -90,7 +90,8 @@ internal static class MessageResolution
 
         // Requests state this position, and a peer refuses one with a position that is no time.
         if (!(after >= 0 && after <= group.NextVersion + MessageWay.ClocksMs)) return;
-        group.Positions = positions with { MessagesTo = positions.MessagesTo.SetItem(origin, (Math.Max(before.After, after), Math.Max(before.Until, until))) };
+        var reached = (Math.Max(before.After, after), Math.Max(before.Until, until));
+        if (reached != before) group.Positions = positions with { MessagesTo = positions.MessagesTo.SetItem(origin, reached) };
     }
 
     /// <summary>Whether positions show that a message was here, or is older than this log. The log itself might not show it any more.</summary>

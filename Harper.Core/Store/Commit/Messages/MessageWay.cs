@@ -43,6 +43,8 @@ internal sealed class MessageWay(NodeName origin, MessageRun run)
     {
         _readTo ??= Math.Max(0, Math.Min(come.Start, group.Now) - ClocksMs);
         var last = group.State.Heard.LastOf(origin, inOrder);
+
+        // Both must count the message, so the second runs also when the first has found it.
         for (var bytes = 0L; !(Take(come) | HasReturned(come)); bytes += Read(group))
             if (_readTo >= Math.Min(last, group.Head) || bytes > MaxReadBytes || _open.Count > MaxOpen) return false;
         return true;

@@ -16,11 +16,12 @@ internal static class RelayedMessages
     public static ImmutableDictionary<NodeName, double> Had(ReplicationPositions positions) =>
         positions.MessagesTo.Aggregate(positions.Cursors, (had, each) => had.SetItem(each.Key, Math.Max(each.Value.After, had.GetValueOrDefault(each.Key))));
 
-    /// <summary>Makes a stream begin early enough for the messages that the peer lacks.</summary>
+    /// <summary>Makes a stream begin early enough for the messages that the peer lacks. Nothing else is sent from the part of the log that this adds.</summary>
     /// <param name="had">Null: the peer is of a version that does not say.</param>
     public static SendPlan Including(SendPlan plan, ImmutableDictionary<NodeName, double>? had, ReplicationPositions positions)
     {
         if (had is null) return plan;
+        plan = plan with { Passed = Math.Max(plan.Passed, plan.After) };
         foreach (var (origin, here) in positions.MessagesTo)
         {
             var there = Math.Max(had.GetValueOrDefault(origin), plan.Starts.GetValueOrDefault(origin));

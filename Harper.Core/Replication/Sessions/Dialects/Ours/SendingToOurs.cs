@@ -74,7 +74,7 @@ internal sealed class SendingToOurs : SendingDialect
 
         if ((resume is null ? added : resume.Only?.Or(added ?? TableFilter.None)) is { } only && !BelowFloor(plan, positions, out _))
         {
-            var then = plan with { After = ScanStart(plan, positions, confirmed) };
+            var then = GoingOn(plan);
             return new SendAnswer.Copy(
                 new CopyPlan(CopyPlace.Beginning, positions.CopyVector, positions.Head, then, then.After) { Since = since, Only = only.And(filter) },
                 copy ?? "it takes more tables than before");
@@ -102,9 +102,10 @@ internal sealed class SendingToOurs : SendingDialect
             return whole with { IsForDecided = positions.Floor.Any(at => Agreement.AgreedOrigin.Is(at.Key) && starts.GetValueOrDefault(at.Key) < at.Value) };
         }
 
-        plan = plan with { RowsAfter = confirmed };
-        plan = plan with { After = ScanStart(plan, positions, confirmed), Passed = positions.Confirmed.GetValueOrDefault(peer) };
-        return new SendAnswer.Stream(RelayedMessages.Including(plan, request.Entries[0].MessagesTo, positions));
+        return new SendAnswer.Stream(GoingOn(plan with { RowsAfter = confirmed, Passed = positions.Confirmed.GetValueOrDefault(peer) }));
+
+        SendPlan GoingOn(SendPlan asked) =>
+            RelayedMessages.Including(asked with { After = ScanStart(asked, positions, confirmed) }, request.Entries[0].MessagesTo, positions);
     }
 
     /// <summary>An edge keeps a row that a copy lacks if the hub's vector was behind it. So when a copy has raised that vector, the edge gets another.</summary>
