@@ -434,14 +434,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
         _cut.Clear();
         _isHealed = false;
 
-        void Until(Func<RoutedTable, bool> holds)
-        {
-            for (var end = Time + 120_000; !others.TrueForAll(node => holds(HolderOf(node)!.Table.Routed)); Time += 1000)
-            {
-                if (Time > end) Assert.Fail($"the others do not go on\n{State()}");
-                for (var i = 0; i < 300; i++) Move();
-            }
-        }
+        void Until(Func<RoutedTable, bool> holds) => MoveUntil(() => others.TrueForAll(node => holds(HolderOf(node)!.Table.Routed)), stepMs: 1000);
     }
 
     /// <summary>Neither hub is a replica of the record, so their logs never show the hidden write.</summary>
@@ -455,21 +448,21 @@ internal sealed class RoutedWorld : SimulatedNetwork
         ComeToRest();
         Cut(writer, other);
         Write(writer, [new LocalWrite(Table, key, WriteMode.Patch, Support.Records.Record(("hidden", 1)))]);
-        Until(() => RoutedLedger.TextOf(RowOf(writer, key)).Contains("hidden", StringComparison.Ordinal)
+        MoveUntil(() => RoutedLedger.TextOf(RowOf(writer, key)).Contains("hidden", StringComparison.Ordinal)
             && edge.Engine.Positions.Through[writer.Self] == writer.Engine.Positions.Through[writer.Self]);
         _nodes.ForEach(node => Cut(writer, node));
         Write(other, [new LocalWrite(Table, key, WriteMode.Patch, Support.Records.Record(("x", 1)))]);
-        Until(() => RoutedLedger.TextOf(RowOf(edge, key)) == "x=1");
+        MoveUntil(() => RoutedLedger.TextOf(RowOf(edge, key)) == "x=1");
         if (Chance.Next(2) == 0) _nodes[..2].ForEach(Kill);
         _isHealed = false;
+    }
 
-        void Until(Func<bool> holds)
+    private void MoveUntil(Func<bool> holds, int stepMs = 100)
+    {
+        for (var end = Time + 120_000; !holds(); Time += stepMs)
         {
-            for (var end = Time + 120_000; !holds(); Time += 100)
-            {
-                if (Time > end) Assert.Fail($"the edge does not go on\n{State()}");
-                for (var i = 0; i < 300; i++) Move();
-            }
+            if (Time > end) Assert.Fail($"the nodes do not go on\n{State()}");
+            for (var i = 0; i < 300; i++) Move();
         }
     }
 

@@ -68,6 +68,10 @@ public sealed class RoutingModelSpecs
         CheckAsync(new(ByKey, Settles: true, Counts: true) { Attaches = [Attaching.Edge, Attaching.Receiver] }, 0, 1, 13, 24, 29);
 
     [Fact]
+    public Task Attached_edges_and_receivers_should_not_bring_a_forgotten_record_back() =>
+        CheckAsync(new(ByKey, Settles: true) { Attaches = [Attaching.Edge, Attaching.Receiver] });
+
+    [Fact]
     public Task An_edge_should_get_a_write_that_was_out_of_reach_when_its_record_entered_the_filter() =>
         CheckAsync(new(ByKey[..1]) { Attaches = [Attaching.Edge], HidesWrite = true });
 
@@ -102,6 +106,6 @@ public sealed class RoutingModelSpecs
         }
 
         Assert.True(failures.Count == 0, $"{string.Join('\n', failures.Select(failure => failure.Split('\n')[0]))}\n\n{failures.FirstOrDefault()}");
-        Assert.True(reads > 0 && (handed > 0 || traits.HidesWrite), $"only {reads} reads were answered, and {handed} rows handed over");
+        Assert.True(reads > 0 && handed > 0, $"only {reads} reads were answered, and {handed} rows handed over");
     }, TestContext.Current.CancellationToken);
 }
