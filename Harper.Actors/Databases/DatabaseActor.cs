@@ -39,7 +39,6 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
     private string _state = "opening";
     private string _folder = "";
     private EngineGuard? _engine;
-    private Action _rest = () => { };
     private (long Commits, int Looks) _idle;
     private LogTail? _tail;
     private DatabaseHandle? _handle;
@@ -150,7 +149,6 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         if (_left is { } left) TakeOver(left, engine);
         if (_name.IsSystem) MakeSystemTables(engine);
         _engine = new EngineGuard(engine);
-        _rest = store.Rest;
         if (engine.Statistics.UnreadablePositions is var unreadable and > 0)
             _log.Warning("Database [{0}]: {1} entries of what it knew of its position were damaged; what they spoke of is fetched again", _name, unreadable);
         _tail = new LogTail(_tails, engine.Positions.Head);
@@ -190,7 +188,7 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         if (_idle.Looks != IdleLooks) return;
         try
         {
-            _rest();
+            _engine!.Rest();
         }
         catch (StoreException failure)
         {

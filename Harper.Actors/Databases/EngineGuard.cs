@@ -106,6 +106,13 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
         finally { Leave(); }
     }
 
+    public void Rest()
+    {
+        if (!TryEnter()) return;
+        try { engine.Rest(); }
+        finally { Leave(); }
+    }
+
     public Core.Storage.StoreFigures? ReadStoreFigures() => Reading(engine.ReadStoreFigures);
 
     public void SaveTo(string folder) => Reading(() =>

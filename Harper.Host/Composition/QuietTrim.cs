@@ -1,4 +1,7 @@
 using System.Runtime.InteropServices;
+using Harper.Actors.Databases;
+using Harper.Core.Operations;
+using Harper.Core.Storage;
 
 namespace Harper.Host.Composition;
 
@@ -8,13 +11,31 @@ namespace Harper.Host.Composition;
 /// </summary>
 internal sealed partial class QuietTrim : IDisposable
 {
+    /// <summary>Smaller write buffers are not worth a file each, and wait until their database has been idle for long.</summary>
+    private const long BuffersWorthIt = 4 << 20;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     private readonly CancellationTokenSource _stopping = new();
 
-    private QuietTrim() => _ = RunAsync();
+    private QuietTrim(IDatabaseDirectory? databases) => _ = RunAsync(databases);
 
-    public static QuietTrim Start() => new();
+    public static QuietTrim Start(IDatabaseDirectory? databases) => new(databases);
+
+    public static void WriteOutBuffers(IEnumerable<IDatabaseHandle> databases)
+    {
+        foreach (var engine in databases.Select(database => database.Engine))
+        {
+            try
+            {
+                if (engine.ReadStoreFigures()?.WriteBufferBytes > BuffersWorthIt) engine.Rest();
+            }
+            catch (Exception failure) when (failure is StoreException or OperationError)
+            {
+                // The database has closed, or its next write meets the same failure and reports it.
+            }
+        }
+    }
 
     public void Dispose()
     {
@@ -22,7 +43,7 @@ internal sealed partial class QuietTrim : IDisposable
         _stopping.Dispose();
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(IDatabaseDirectory? databases)
     {
         // The compiler has freed much during the start, and giving that back needs no collection.
         TrimNative();
@@ -33,6 +54,7 @@ internal sealed partial class QuietTrim : IDisposable
             while (await timer.WaitForNextTickAsync(_stopping.Token).ConfigureAwait(false))
             {
                 (plan, var trim) = plan.Next(GC.GetTotalAllocatedBytes());
+                if (trim) WriteOutBuffers(databases?.All ?? []);
                 if (trim) GC.Collect(2, GCCollectionMode.Aggressive, blocking: true, compacting: true);
                 else if (plan.LooksLeft > 0) GC.WaitForPendingFinalizers();
                 else continue;

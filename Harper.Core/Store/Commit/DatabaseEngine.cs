@@ -95,6 +95,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     public StoreFigures? ReadStoreFigures() => _state.Store.ReadFigures();
 
+    void IDatabaseEngine.Rest() => _state.Store.Rest();
+
     /// <summary>Every table that the database ever had, with the dropped ones.</summary>
     internal IEnumerable<Storage.Layout.StoredTable> StoredTables => _state.ById.Values.Select(table => table.Stored);
 

@@ -43,6 +43,11 @@ public interface IDatabaseEngine : IDisposable
     /// <summary>As <see cref="Storage.IOrderedStore.ReadFigures"/>.</summary>
     Storage.StoreFigures? ReadStoreFigures() => null;
 
+    /// <summary>As <see cref="Storage.IOrderedStore.Rest"/>.</summary>
+    internal void Rest()
+    {
+    }
+
     /// <summary>Whether the database can continue after its store failed to write.</summary>
     bool Recovers => false;
 
