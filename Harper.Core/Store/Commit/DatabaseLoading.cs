@@ -27,6 +27,7 @@ internal static class DatabaseLoading
         state.Surveys.Load(state);
         state.Blobs.Load();
         state.Journal = Journal.RowJournal.ReadMark(state.Store, state.Positions.Head);
+        if (PositionsStore.IsOfEarlierVersion(state.Store)) state.Positions = state.Positions with { ReceiptsFrom = null };
         state.UnreadablePositions = unreadable.Count;
         PositionMending.Mend(state, unreadable);
         RowRecount.Mend(state, unreadable);
@@ -46,7 +47,7 @@ internal static class DatabaseLoading
 
     private static void MakeNew(DatabaseState state)
     {
-        state.Positions = new ReplicationPositions { Incarnation = state.NewGuid(), Head = 0 };
+        state.Positions = new ReplicationPositions { Incarnation = state.NewGuid(), Head = 0, ReceiptsFrom = [] };
         using var batch = state.Store.CreateBatch();
         GroupSealing.WriteFormat(batch);
         PositionsStore.Write(batch, null, state.Positions, state.Origins);

@@ -52,7 +52,7 @@ internal sealed class GroupSealing
         foreach (var table in group.ChangedTables) table.VectorIndexes?.Begin(group.State.Commits + 1);
         if (group.SchemaChanged) RaiseFormatOfTables(group);
         if (!group.Positions.RowFilters.IsEmpty) RaiseFormat(group, MetaKeys.RoutedFormat);
-        var positions = group.Positions with { Head = group.Head };
+        var positions = group.Positions with { Head = group.Head, ReceiptsFrom = group.Positions.ReceiptsFrom ?? group.State.Positions.Through };
         if (positions.Skipped is (var opened, null) && group.Head > opened)
             positions = positions with { Skipped = (opened, group.Logged is [var first, ..] ? first.Position : group.Head) };
         PositionsStore.Write(group.Batch, group.State.Positions, positions, group.State.Origins);

@@ -1,4 +1,5 @@
 using Harper.Core.Commit;
+using Harper.Core.Positions;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
@@ -31,8 +32,7 @@ internal static class RowJournal
         if (!store.TryGet(Family.Index, KeyOf(0), value)) return null;
         var from = new ByteParser(value.Written);
         var mark = new JournalMark(from.Guid(), from.Guid(), from.Double(), from.Number(), from.Number(), from.Number());
-        var wasKept = head == mark.Position
-            || (store.TryGet(Family.Meta, [(byte)MetaKind.Head], value.Clear()) && value.Length > sizeof(double) + sizeof(uint));
+        var wasKept = head == mark.Position || !PositionsStore.IsOfEarlierVersion(store);
         return wasKept ? mark : mark with { Incarnation = Guid.Empty };
     }
 

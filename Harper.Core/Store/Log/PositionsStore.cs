@@ -18,7 +18,7 @@ internal static class PositionsStore
         var key = new ByteBuilder(16);
         var value = new ByteBuilder(64);
 
-        // Versions that keep no journal leave out the byte behind the head, which shows that one of them has written.
+        // Earlier versions leave out the byte behind the head, which shows that one of them has written.
         if (before?.Head != after.Head) Put(batch, MetaKind.Head, key, value, to => to.Double(after.Head).Byte(1));
         if (before?.Incarnation != after.Incarnation) Put(batch, MetaKind.Incarnation, key, value, to => to.Guid(after.Incarnation));
         if (before?.HasHistory != after.HasHistory) Put(batch, MetaKind.HasHistory, key, value, to => to.Byte(after.HasHistory ? (byte)1 : (byte)0));
@@ -46,8 +46,16 @@ internal static class PositionsStore
         WriteEach(batch, MetaKind.RowFilter, before?.RowFilters, after.RowFilters, origins, static (to, filter) => to.Text(filter.Text));
         WriteEach(batch, MetaKind.GivenWhole, before?.GivenWhole, after.GivenWhole, origins, WriteParts);
         WriteEach(batch, MetaKind.LeftOut, before?.LeftOut, after.LeftOut, origins, WriteNames);
+        if (after.ReceiptsFrom is { } vector && !ReferenceEquals(before?.ReceiptsFrom, vector)) Put(batch, MetaKind.ReceiptsFrom, key, value, to => WriteVector(to, vector));
         if (!ReferenceEquals(before?.Copy, after.Copy)) WriteCopy(batch, after.Copy, key, value);
         if (!ReferenceEquals(before?.Rest, after.Rest)) WriteRest(batch, after.Rest, key, value);
+    }
+
+    /// <summary>Whether the head was last written by an earlier version.</summary>
+    public static bool IsOfEarlierVersion(IOrderedStore store)
+    {
+        var value = new ByteBuilder(16);
+        return !store.TryGet(Family.Meta, [(byte)MetaKind.Head], value) || value.Length <= sizeof(double) + sizeof(uint);
     }
 
     /// <summary>Reads one entry of the meta family, if it is one of positions.</summary>
@@ -84,6 +92,7 @@ internal static class PositionsStore
                 positions with { RowFilters = positions.RowFilters.SetItem(origins.Name(origin), Edges.RowFilter.Parse(parser.Name())) },
             MetaKind.GivenWhole => positions with { GivenWhole = positions.GivenWhole.SetItem(origins.Name(origin), ReadParts(ref parser)) },
             MetaKind.LeftOut => positions with { LeftOut = positions.LeftOut.SetItem(origins.Name(origin), ReadNames(ref parser)) },
+            MetaKind.ReceiptsFrom => positions with { ReceiptsFrom = ReadVector(ref parser) },
             MetaKind.Copy => positions with { Copy = ReadCopy(ref parser) },
             MetaKind.Rest => positions with { Rest = new CopyRest(new NodeName(parser.Name()), parser.Double(), ReadVector(ref parser)) },
             _ => positions,

@@ -123,6 +123,11 @@ public sealed record ReplicationPositions
     /// <summary>Origin → which of those changes were here (rule 33).</summary>
     internal ImmutableDictionary<NodeName, SettledOrigin> Settled { get; init; } = ImmutableDictionary<NodeName, SettledOrigin>.Empty;
 
+    /// <summary>
+    /// Origin → the version after which its changes of spread tables have receipts (rule 33). Null: an earlier version wrote last, and gave none.
+    /// </summary>
+    internal ImmutableDictionary<NodeName, double>? ReceiptsFrom { get; init; }
+
     /// <summary>Node of v5 → what was copied to it.</summary>
     public ImmutableDictionary<NodeName, GivenCopy> CopiedTo { get; init; } = ImmutableDictionary<NodeName, GivenCopy>.Empty;
 

@@ -132,6 +132,42 @@ public sealed class BlobContentSpecs : IDisposable
     }
 
     [Fact]
+    public void Content_of_a_row_that_waits_for_its_time_should_outlast_the_log()
+    {
+        foreach (var request in new[] { Piece("1", 0, "early", isLast: true), Row(_database.Now + 100_000, "k", "1") }) _database.Commit(request);
+        _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
+        _database.Now += 100_000;
+        _database.Commit(new CommitRequest.ReleaseQuarantine());
+        _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
+        Assert.Equal("early", Read("k"));
+
+        _database.Write(Delete("k"));
+        _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
+        Assert.Equal(0, Contents());
+    }
+
+    [Fact]
+    public void Content_in_the_quarantine_should_stay_until_that_is_empty()
+    {
+        foreach (var version in (double[])[500, 600])
+        {
+            _database.Commit(Piece("1", 0, "held", isLast: true));
+            var transaction = new Transaction(new Stamp(version, A), null, [Put("k", ("pic", Reference("1")))]);
+            _database.Commit(new CommitRequest.Quarantine(transaction, A, "unreadable", null, null) { FromOriginal = true, BlobFiles = ["1"] });
+        }
+
+        var cutOff = new Transaction(new Stamp(700, A), null, [Put("k", ("pic", Reference("1")[..9]))]);
+        _database.Commit<CommitResult.Applied>(new CommitRequest.Quarantine(cutOff, A, "unreadable", null, null) { FromOriginal = true });
+        foreach (var (version, left) in ((double, int)[])[(700, 1), (500, 1), (600, 0)])
+        {
+            _database.Reopen();
+            _database.Commit(new CommitRequest.ClearQuarantine(version));
+            _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
+            Assert.Equal(left, Contents());
+        }
+    }
+
+    [Fact]
     public void What_came_in_and_was_never_spoken_of_should_be_gone_after_a_restart()
     {
         _database.Commit(Piece("2a", 0, "abc", isLast: true));

@@ -7,6 +7,7 @@ using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
@@ -170,20 +171,41 @@ public sealed class ReplayedChangeSpecs : IDisposable
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void A_change_of_an_unmet_origin_that_no_receipt_can_show_should_be_set_aside(bool wasCopied)
+    [InlineData("in a copy")]
+    [InlineData("in a copy", true)]
+    [InlineData("days ago")]
+    [InlineData("before the table was spread")]
+    [InlineData("before the upgrade")]
+    [InlineData("while an earlier version was back")]
+    public void A_change_of_an_unmet_origin_that_no_receipt_can_show_should_be_set_aside(string came, bool hasBlobs = false)
     {
-        Spread();
+        if (came != "before the table was spread") Spread();
         var copy = new CopyCursor(Relay, Guid.NewGuid(), ImmutableDictionary<NodeName, double>.Empty.Add(Origin, 500), 0, null, default, 0, 0, true);
-        if (wasCopied) _database.Commit(new CommitRequest.CopyChunk([new CopiedChange(One, new Stamp(500, Origin))], copy));
-        _database.Commit(wasCopied ? new CommitRequest.CopyComplete(copy, null) : By("ours", 500, One) with { Via = Relay });
-        if (!wasCopied) _database.Now += 4 * 86_400_000.0;
+        if (came == "in a copy") _database.Commit(new CommitRequest.CopyChunk([new CopiedChange(One, new Stamp(500, Origin))], copy));
+        _database.Commit(came == "in a copy" ? new CommitRequest.CopyComplete(copy, null) : By("ours", 500, One) with { Via = Relay });
+        if (came == "days ago") _database.Now += 4 * 86_400_000.0;
+        if (came == "before the table was spread") Spread();
+        if (came is "before the upgrade" or "while an earlier version was back") AsAnEarlierVersionWrote(knowsToday: came != "before the upgrade");
         Settle();
-        _database.Commit(WithoutOrder(500, One));
-        _database.Commit(WithoutOrder(400, Put("either"), Patch("sum", ("x", 1))));
+        _database.Commit(WithoutOrder(500, One) with { HasBlobs = hasBlobs });
+        _database.Commit(WithoutOrder(400, Put("either"), Patch("sum", ("x", 1))) with { HasBlobs = hasBlobs });
         Assert.Equal(("id=sum n=1 x=1", null), (_database.Read("sum"), _database.Read("either")));
         Assert.Equal([400, 500], _database.Engine.ReadQuarantine(9).Select(held => held.Transaction.Stamp.Version));
+    }
+
+    [Fact]
+    public void Only_what_was_written_before_the_upgrade_should_be_in_doubt()
+    {
+        Spread();
+        _database.Commit(By("ours", 500, One) with { Via = Relay });
+        Settle();
+        AsAnEarlierVersionWrote(knowsToday: false);
+        _database.Commit(WithoutOrder(500, One));
+        _database.Commit(By("ours", 700, One) with { Via = Relay, Previous = 500 });
+        Settle();
+        foreach (var version in (double[])[600, 700]) _database.Commit(WithoutOrder(version, One));
+        Assert.Equal("id=sum n=3", _database.Read("sum"));
+        Assert.Equal(500, Assert.Single(_database.Engine.ReadQuarantine(9)).Transaction.Stamp.Version);
     }
 
     [Fact]
@@ -333,6 +355,17 @@ public sealed class ReplayedChangeSpecs : IDisposable
         By("ours", version, changes) with { Via = Relay, Previous = double.NaN };
 
     private void Spread() => _database.Commit(new CommitRequest.Schema([new SchemaEdit.Spread(TestDatabase.Dogs, ResidencyRule.Parse("""{"copies":2}"""))]));
+
+    /// <summary>Earlier versions give no receipts for echoes, and store the head alone. They leave the entries that they do not know.</summary>
+    private void AsAnEarlierVersionWrote(bool knowsToday)
+    {
+        using var batch = _database.Store.CreateBatch();
+        Receipts.RemoveAll(batch);
+        MetaKeys.Put(batch, [(byte)MetaKind.Head], new ByteBuilder(16).Double(_database.Engine.Positions.Head));
+        if (!knowsToday) batch.Delete(Family.Meta, [(byte)MetaKind.ReceiptsFrom]);
+        _database.Store.Write(batch, sync: false);
+        _database.Reopen();
+    }
 
     private void Move(PositionUpdate update) => _database.Commit(new CommitRequest.Positions([update]));
 

@@ -59,10 +59,14 @@ internal sealed class BlobContents(DatabaseState state)
     /// <summary>Longer pieces are cut, because a reader takes each piece into memory whole.</summary>
     private const int MaxPieceBytes = 256 * 1024;
 
+    /// <summary>No table has this id.</summary>
+    private const int Quarantine = 0;
+
     private readonly Dictionary<(NodeName Via, string File), IncomingBlob> _incoming = [];
     private readonly Dictionary<NodeName, AdoptedFiles> _adopted = [];
     private readonly Dictionary<string, KnownBlob> _changed = [];
     private readonly Dictionary<(int Table, string Digest), long> _tables = [];
+    private bool _mayRelease;
 
     /// <summary>False when no content is stored, so that no row can refer to one.</summary>
     public bool Any { get; private set; }
@@ -180,15 +184,30 @@ internal sealed class BlobContents(DatabaseState state)
             Refer(table, BlobKeys.DigestOfTable(cursor.Key), -new ByteParser(cursor.Value).Number());
     }
 
-    /// <summary>Adds a reference for a change that is set aside. It is never removed.</summary>
+    /// <summary>
+    /// Adds a reference for a change that is set aside. These references go together once the quarantine is empty, because earlier versions did not add one
+    /// for every entry.
+    /// </summary>
     public void Hold(in Change change)
     {
-        foreach (var file in BlobValue.Files(change.Value) ?? []) Refer(0, file, 1);
+        if (!Any) return;
+        try
+        {
+            foreach (var file in BlobValue.Files(change.Value) ?? []) Refer(Quarantine, file, 1);
+        }
+        catch (Exception malformed) when (MalformedChange.Is(malformed))
+        {
+            // A change may be set aside because its value cannot be read, and such a value has taken no content.
+        }
     }
+
+    public void OnLeftQuarantine() => _mayRelease = true;
 
     /// <summary>Writes the reference counts that this group changed.</summary>
     public void Seal(CommitGroup group)
     {
+        if (_mayRelease && state.Quarantine.Transactions == 0) DropTable(Quarantine);
+        _mayRelease = false;
         if (_changed.Count == 0) return;
         var value = new ByteBuilder(64);
         foreach (var (digest, blob) in _changed)

@@ -23,10 +23,7 @@ internal static class QuarantineResolution
         if (!request.Copied && !request.FromOriginal && IsFullFor(group, transaction))
             return new CommitResult.Rejected(CommitRejection.Overloaded, $"{reason}, and the quarantine is full: see 'get_quarantine' and 'clear_quarantine'");
         if (request.BlobFiles is { Count: > 0 })
-        {
             transaction = transaction with { Changes = [.. transaction.Changes.Select(change => group.State.Blobs.Adopt(group, request.Via, change))] };
-            foreach (ref readonly var change in transaction.Changes.AsSpan()) group.State.Blobs.Hold(change);
-        }
 
         if (request.Copied)
         {
@@ -55,7 +52,6 @@ internal static class QuarantineResolution
     {
         var (entry, isCopied) = request.Transaction;
         entry = entry with { Transaction = entry.Transaction with { Changes = [.. entry.Transaction.Changes.Select(change => group.State.Blobs.Adopt(group, request.Via, change))] } };
-        foreach (ref readonly var change in entry.Transaction.Changes.AsSpan()) group.State.Blobs.Hold(change);
         var (version, origin) = entry.Transaction.Stamp;
         if (version <= group.Positions.Through.GetValueOrDefault(origin) && version > group.Positions.Floor.GetValueOrDefault(origin))
             return new CommitResult.Applied(false);
@@ -257,6 +253,7 @@ internal static class QuarantineResolution
         var isNew = !group.State.Store.TryGet(Family.Quarantine, key.Written, old);
         if (!isNew) Count(group, -1, -old.Length);
         group.Batch.Put(Family.Quarantine, key.Written, value.Written);
+        foreach (ref readonly var change in stored.Entry.Transaction.Changes.AsSpan()) group.State.Blobs.Hold(change);
         Count(group, 1, value.Length);
         if (stored.Entry.ReleaseAt < group.State.Quarantine.NextRelease)
             group.State.Quarantine = group.State.Quarantine with { NextRelease = stored.Entry.ReleaseAt.Value };
@@ -289,5 +286,6 @@ internal static class QuarantineResolution
         var before = group.State.Quarantine;
         group.State.Quarantine = before with { Transactions = before.Transactions + transactions, Bytes = before.Bytes + bytes };
         group.OnUndo(() => group.State.Quarantine = before);
+        if (transactions < 0) group.State.Blobs.OnLeftQuarantine();
     }
 }

@@ -1,3 +1,5 @@
+using Harper.Core.Identity;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Transactions;
 
@@ -30,18 +32,23 @@ internal static class DoubtedChanges
         return group.Receipts.Newest(stamp.Origin, stamp.Version) == 0 && group.Receipts.Newest(stamp.Origin, group.Now - RepeatedChanges.ReceiptMs) > 0;
     }
 
-    /// <summary>The change is late or an echo. Its receipt may have aged, or it may have come in a copy, which gives none.</summary>
+    /// <summary>The change is late or an echo, and it would have no receipt if it were an echo.</summary>
     private static bool MayBeForgotten(CommitGroup group, PendingRow row, in Change change, CommitRequest.Remote request)
     {
         if (change.Kind == ChangeKind.Delete || !RepeatedChanges.MayBeLate(group, request)) return false;
         var stamp = request.Transaction.Stamp;
-        var settled = group.Positions.Settled.GetValueOrDefault(stamp.Origin);
-
-        // A record that has waited for its blobs is late as a rule, and the quarantine would not keep their contents.
-        var mayBeCopied = row.Table.Rules.GetsEchoes && !request.HasBlobs
-            && stamp.Version <= Math.Min(settled.Through, group.Positions.Floor.GetValueOrDefault(stamp.Origin));
-        if ((!mayBeCopied && stamp.Version > settled.Aged) || !RepeatedChanges.IsCovered(group.Positions, stamp, row.Table.Name)) return false;
+        if (stamp.Version > WithoutReceipts(group.Positions, stamp.Origin, row.Table.Rules) || !RepeatedChanges.IsCovered(group.Positions, stamp, row.Table.Name))
+            return false;
         return row.Current is not { } current
             || (!current.Has(stamp) && (current.Base == default || (current.Base < stamp && change.Kind == ChangeKind.Patch && Counter.HasAdd(change.Value))));
+    }
+
+    /// <summary>The version up to which settled changes may have no receipts. Receipts age, and neither a copy nor an earlier version gives any.</summary>
+    private static double WithoutReceipts(ReplicationPositions positions, NodeName origin, RowRules rules)
+    {
+        var settled = positions.Settled.GetValueOrDefault(origin);
+        if (!rules.GetsEchoes) return settled.Aged;
+        var neverGiven = Math.Max(positions.Floor.GetValueOrDefault(origin), (positions.ReceiptsFrom ?? positions.Through).GetValueOrDefault(origin));
+        return Math.Max(settled.Aged, Math.Min(settled.Through, neverGiven));
     }
 }

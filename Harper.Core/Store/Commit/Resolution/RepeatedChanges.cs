@@ -35,8 +35,7 @@ internal static class RepeatedChanges
     {
         var mayWait = request is { HasBlobs: true } && (request.FromOriginal || group.Positions.Cursors.ContainsKey(stamp.Origin));
         if (group.State.Name.IsSystem) return;
-        if (!group.Positions.Cursors.IsEmpty || request is { FromOriginal: true }) OnAdditions(group, changes, stamp);
-        if (inOrder && request is not null && (request.FromOriginal || request.Via != stamp.Origin)) ExpectEchoes(group, changes, stamp);
+        if (!IsOurs(group, stamp.Origin)) ExpectRepeats(group, changes, stamp, request, inOrder);
         if (inOrder && !mayWait) return;
         var isPassed = stamp.Version <= group.Positions.Through.GetValueOrDefault(stamp.Origin);
         var isLate = isPassed && changed;
@@ -121,20 +120,21 @@ internal static class RepeatedChanges
         }
     }
 
-    /// <summary>Another node of ours may pass an original's addition on out of order, and then the vector cannot vouch for it.</summary>
-    private static void OnAdditions(CommitGroup group, TransactionChanges changes, Stamp stamp)
+    /// <summary>
+    /// One of ours may pass a change of an original or an edge on again, out of order: an addition, or any change of a spread table. That looks like a late
+    /// change, so only a receipt tells the two apart.
+    /// </summary>
+    private static void ExpectRepeats(CommitGroup group, TransactionChanges changes, Stamp stamp, CommitRequest.Remote? request, bool inOrder)
     {
-        if (group.Positions.PeerIncarnations.IsEmpty || IsOurs(group, stamp.Origin)) return;
+        var ofAdditions = (!group.Positions.Cursors.IsEmpty || request is { FromOriginal: true }) && !group.Positions.PeerIncarnations.IsEmpty;
+        var ofSpread = inOrder && request is not null && (request.FromOriginal || request.Via != stamp.Origin);
+        if (!ofAdditions && !ofSpread) return;
         for (var i = 0; i < changes.Count; i++)
-            if (changes.Row(i) is { Current: { Adds.IsEmpty: false } current } row && current.Has(stamp)) group.Receipts.Add(stamp, row);
-    }
-
-    /// <summary>An echo looks like a late change, so only a receipt tells the two apart.</summary>
-    private static void ExpectEchoes(CommitGroup group, TransactionChanges changes, Stamp stamp)
-    {
-        if (IsOurs(group, stamp.Origin)) return;
-        for (var i = 0; i < changes.Count; i++)
-            if (changes.Row(i) is { Table.Rules.GetsEchoes: true } row) group.Receipts.Add(stamp, row);
+        {
+            if (changes.Row(i) is not { } row) continue;
+            if ((ofSpread && row.Table.Rules.GetsEchoes) || (ofAdditions && row.Current is { Adds.IsEmpty: false } current && current.Has(stamp)))
+                group.Receipts.Add(stamp, row);
+        }
     }
 
     /// <summary>A copy from 4.7 brings no vector, so the cursor stands in for it until the node's first change comes, if all tables were taken.</summary>

@@ -88,8 +88,9 @@ internal static class TableChanges
 
     public static void Become(CommitGroup group, TableState table, StoredTable next)
     {
-        var before = table.Stored;
+        var (before, gotEchoes) = (table.Stored, table.Rules.GetsEchoes);
         table.Become(next);
+        if (table.Rules.GetsEchoes && !gotEchoes) group.Positions = group.Positions with { ReceiptsFrom = group.Positions.Through };
         group.State.NewestTable = Math.Max(group.State.NewestTable, next.Definition.Born);
         group.ChangedTables.Add(table);
         group.SchemaChanged = true;

@@ -23,7 +23,6 @@ internal static class WithheldRecords
         var put = new Change(table.Name, key, ChangeKind.Put, Counter.Visible(row), row.ExpiresAt);
         var bytes = EntryBytes + key.Length + put.Value.Values.Length + put.Value.Shape.Names.Sum(name => 4L * (name.Length + 1));
         if (group.State.Quarantine.Bytes + bytes > group.State.Settings.MaxQuarantineBytes) return false;
-        group.State.Blobs.Hold(put);
         QuarantineResolution.SetDoubtedAside(group, new CopiedChange(put, row.Latest), group.State.Self, Reason);
         return true;
     }

@@ -39,6 +39,7 @@ internal enum MetaKind : byte
     LeftOut,
     MessagesTo,
     RowsOwed,
+    ReceiptsFrom,
     Survey = 60,
     Seeded = 50,
     Disguised = 70,
