@@ -158,7 +158,8 @@ public sealed record EngineStatistics(
     internal long Conflicts { get; init; }
 
     /// <summary>Who has written to which agreed table without asking the cluster, since the start.</summary>
-    internal ImmutableDictionary<(TableName Table, NodeName Origin), UndecidedWrite> Undecided { get; init; } = [];
+    internal ImmutableDictionary<(TableName Table, NodeName Origin), UndecidedWrite> Undecided { get; init; } =
+        ImmutableDictionary<(TableName, NodeName), UndecidedWrite>.Empty;
 
     internal Routing.Shares Shares { get; init; } = Routing.Shares.None;
 

@@ -80,7 +80,11 @@ internal static class RowJournal
     /// <summary>Called when a request has succeeded, and before the group keeps it.</summary>
     public static void Note(CommitGroup group, CommitRequest request)
     {
-        if (group.State.Journal is not { } mark) return;
+        if (group.State.Journal is { } mark) Note(group, request, mark);
+    }
+
+    private static void Note(CommitGroup group, CommitRequest request, JournalMark mark)
+    {
         if (mark.Bytes > MaxBytes || group.Positions.IsFirstCopyRunning || mark.Incarnation != group.Positions.Incarnation
             || request is CommitRequest.Positions { Updates: [PositionUpdate.Restored] })
         {

@@ -46,7 +46,8 @@ internal static class PositionsStore
         WriteEach(batch, MetaKind.RowFilter, before?.RowFilters, after.RowFilters, origins, static (to, filter) => to.Text(filter.Text));
         WriteEach(batch, MetaKind.GivenWhole, before?.GivenWhole, after.GivenWhole, origins, WriteParts);
         WriteEach(batch, MetaKind.LeftOut, before?.LeftOut, after.LeftOut, origins, WriteNames);
-        if (after.ReceiptsFrom is { } vector && !ReferenceEquals(before?.ReceiptsFrom, vector)) Put(batch, MetaKind.ReceiptsFrom, key, value, to => WriteVector(to, vector));
+        if (after.ReceiptsFrom is { } vector && !ReferenceEquals(before?.ReceiptsFrom, vector))
+            Put(batch, MetaKind.ReceiptsFrom, key, value, to => WriteVector(to, vector));
         if (!ReferenceEquals(before?.Copy, after.Copy)) WriteCopy(batch, after.Copy, key, value);
         if (!ReferenceEquals(before?.Rest, after.Rest)) WriteRest(batch, after.Rest, key, value);
     }
@@ -99,11 +100,18 @@ internal static class PositionsStore
         };
     }
 
+    /// <summary>Every commit calls this for each type of entry. The rest stands apart, so that it is compiled anew only for types that change.</summary>
     private static void WriteEach<T>(
         IStoreBatch batch, MetaKind kind, ImmutableDictionary<NodeName, T>? before, ImmutableDictionary<NodeName, T> after, OriginTable origins,
         Action<ByteBuilder, T> write)
     {
-        if (ReferenceEquals(before, after)) return;
+        if (!ReferenceEquals(before, after)) WriteChanged(batch, kind, before, after, origins, write);
+    }
+
+    private static void WriteChanged<T>(
+        IStoreBatch batch, MetaKind kind, ImmutableDictionary<NodeName, T>? before, ImmutableDictionary<NodeName, T> after, OriginTable origins,
+        Action<ByteBuilder, T> write)
+    {
         var key = new ByteBuilder(16);
         var value = new ByteBuilder(64);
         foreach (var (name, position) in after)

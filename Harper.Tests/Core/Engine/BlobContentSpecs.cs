@@ -131,6 +131,27 @@ public sealed class BlobContentSpecs : IDisposable
         Assert.Equal(0, Contents());
     }
 
+    [Theory]
+    [InlineData("trim piece row")]
+    [InlineData("piece row trim")]
+    [InlineData("awaited, trim, row")]
+    public void Content_that_comes_again_while_the_log_lets_go_of_it_should_stay(string groups)
+    {
+        foreach (var request in new[] { Piece("1", 0, "again", isLast: true), Row(500, "k", "1") }) _database.Commit(request);
+        _database.Write(Delete("k"));
+        var (trim, piece) = (new CommitRequest.TrimLog(_database.Engine.Positions.Head), (CommitRequest.LooseBlob)Piece("2", 0, "again", isLast: true));
+        _database.Write(Upsert("other"));
+        foreach (var group in groups.Split(", ")) _database.Engine.Commit([.. group.Split(' ').Select(Request)], _database.Now);
+        Assert.Equal("again", Read("l"));
+
+        CommitRequest Request(string name) => name switch
+        {
+            "trim" => trim,
+            "row" => Row(600, "l", "2"),
+            _ => piece with { IsAwaited = name == "awaited" },
+        };
+    }
+
     [Fact]
     public void Content_of_a_row_that_waits_for_its_time_should_outlast_the_log()
     {
@@ -146,8 +167,10 @@ public sealed class BlobContentSpecs : IDisposable
         Assert.Equal(0, Contents());
     }
 
-    [Fact]
-    public void Content_in_the_quarantine_should_stay_until_that_is_empty()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Content_in_the_quarantine_should_stay_while_an_entry_names_it(bool reopens)
     {
         foreach (var version in (double[])[500, 600])
         {
@@ -158,11 +181,11 @@ public sealed class BlobContentSpecs : IDisposable
 
         var cutOff = new Transaction(new Stamp(700, A), null, [Put("k", ("pic", Reference("1")[..9]))]);
         _database.Commit<CommitResult.Applied>(new CommitRequest.Quarantine(cutOff, A, "unreadable", null, null) { FromOriginal = true });
-        foreach (var (version, left) in ((double, int)[])[(700, 1), (500, 1), (600, 0)])
+        foreach (var (version, left) in ((double, int)[])[(500, 1), (600, 0)])
         {
-            _database.Reopen();
-            _database.Commit(new CommitRequest.ClearQuarantine(version));
-            _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
+            _database.Engine.Commit([new CommitRequest.ClearQuarantine(version), new CommitRequest.ClearQuarantine(version)], _database.Now);
+            if (reopens) _database.Reopen();
+            for (var trim = 0; trim < 2; trim++) _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
             Assert.Equal(left, Contents());
         }
     }

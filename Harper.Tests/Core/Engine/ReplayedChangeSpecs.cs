@@ -25,6 +25,7 @@ public sealed class ReplayedChangeSpecs : IDisposable
 {
     private static readonly NodeName Origin = new("origin"), Relay = new("relay"), Other = new("other");
     private static readonly Change One = Patch("sum", ("n", Add(1)));
+    private static readonly ResidencyRule TwoCopies = ResidencyRule.Parse("""{"copies":2}""");
     private readonly TemporaryFolder _folder = new();
     private readonly RocksStoreFactory _factory = new(RocksSettings.Default);
     private readonly TestDatabase _database;
@@ -202,6 +203,8 @@ public sealed class ReplayedChangeSpecs : IDisposable
         AsAnEarlierVersionWrote(knowsToday: false);
         _database.Commit(WithoutOrder(500, One));
         _database.Commit(By("ours", 700, One) with { Via = Relay, Previous = 500 });
+        var cats = new TableSpec(new TableName("cats"), "id", []);
+        _database.Commit(new CommitRequest.Schema([new SchemaEdit.CreateTable(cats), new SchemaEdit.Spread(cats.Name, TwoCopies)]));
         Settle();
         foreach (var version in (double[])[600, 700]) _database.Commit(WithoutOrder(version, One));
         Assert.Equal("id=sum n=3", _database.Read("sum"));
@@ -354,7 +357,7 @@ public sealed class ReplayedChangeSpecs : IDisposable
     private static CommitRequest.Remote WithoutOrder(double version, params Change[] changes) =>
         By("ours", version, changes) with { Via = Relay, Previous = double.NaN };
 
-    private void Spread() => _database.Commit(new CommitRequest.Schema([new SchemaEdit.Spread(TestDatabase.Dogs, ResidencyRule.Parse("""{"copies":2}"""))]));
+    private void Spread() => _database.Commit(new CommitRequest.Schema([new SchemaEdit.Spread(TestDatabase.Dogs, TwoCopies)]));
 
     /// <summary>Earlier versions give no receipts for echoes, and store the head alone. They leave the entries that they do not know.</summary>
     private void AsAnEarlierVersionWrote(bool knowsToday)

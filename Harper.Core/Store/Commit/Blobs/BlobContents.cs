@@ -66,7 +66,11 @@ internal sealed class BlobContents(DatabaseState state)
     private readonly Dictionary<NodeName, AdoptedFiles> _adopted = [];
     private readonly Dictionary<string, KnownBlob> _changed = [];
     private readonly Dictionary<(int Table, string Digest), long> _tables = [];
-    private bool _mayRelease;
+
+    /// <summary>Entries have left the quarantine in this group, or in the one before it. Only the latter shows in the store.</summary>
+    private (bool Now, bool Before) _left = (false, true);
+
+    private double? _cleanUpTo;
 
     /// <summary>False when no content is stored, so that no row can refer to one.</summary>
     public bool Any { get; private set; }
@@ -184,10 +188,7 @@ internal sealed class BlobContents(DatabaseState state)
             Refer(table, BlobKeys.DigestOfTable(cursor.Key), -new ByteParser(cursor.Value).Number());
     }
 
-    /// <summary>
-    /// Adds a reference for a change that is set aside. These references go together once the quarantine is empty, because earlier versions did not add one
-    /// for every entry.
-    /// </summary>
+    /// <summary>Adds the references of a change that is set aside.</summary>
     public void Hold(in Change change)
     {
         if (!Any) return;
@@ -201,14 +202,28 @@ internal sealed class BlobContents(DatabaseState state)
         }
     }
 
-    public void OnLeftQuarantine() => _mayRelease = true;
+    public void OnLeftQuarantine() => _left.Now = true;
 
     /// <summary>Writes the reference counts that this group changed.</summary>
     public void Seal(CommitGroup group)
     {
-        if (_mayRelease && state.Quarantine.Transactions == 0) DropTable(Quarantine);
-        _mayRelease = false;
-        if (_changed.Count == 0) return;
+        if (_left.Before && Any) CountHeld();
+        if (_cleanUpTo is { } upTo && Any) RemoveReleased(group, upTo);
+        (_left, _cleanUpTo) = ((false, _left.Now), null);
+        if (_changed.Count > 0) WriteCounts(group);
+    }
+
+    /// <summary>Counts the references of the quarantine anew. Subtracting those of one entry is not safe, because earlier versions left some out.</summary>
+    private void CountHeld()
+    {
+        DropTable(Quarantine);
+        using var cursor = state.Store.Cursor(Family.Quarantine);
+        for (cursor.Seek([]); cursor.Valid && !HeldBlobCodec.IsPiece(cursor.Key); cursor.Next())
+            foreach (var change in QuarantineCodec.Read(cursor.Value).Entry.Transaction.Changes) Hold(change);
+    }
+
+    private void WriteCounts(CommitGroup group)
+    {
         var value = new ByteBuilder(64);
         foreach (var (digest, blob) in _changed)
         {
@@ -235,22 +250,25 @@ internal sealed class BlobContents(DatabaseState state)
         _tables.Clear();
     }
 
-    /// <summary>Removes contents without references, once the log no longer reaches back to the position at which the last reference went.</summary>
-    public void Clean(CommitGroup group, double upTo)
+    /// <summary>
+    /// Removes contents without references, once the log no longer reaches back to the position at which the last reference went. That waits for the end of
+    /// the group, because one of its rows may refer to such a content again.
+    /// </summary>
+    public void Clean(double upTo) => _cleanUpTo = Math.Max(upTo, _cleanUpTo ?? upTo);
+
+    private void RemoveReleased(CommitGroup group, double upTo)
     {
-        if (!Any) return;
         using var cursor = state.Store.Cursor(Family.Blobs);
         for (cursor.Seek(BlobKeys.ReleasedPrefix); cursor.Valid && cursor.Key.StartsWith(BlobKeys.ReleasedPrefix); cursor.Next())
         {
             var (position, digest) = BlobKeys.ReadReleased(cursor.Key);
             if (position > upTo) return;
             group.Batch.Delete(Family.Blobs, cursor.Key);
-            if (Find(digest) is not { References: 0 } blob || blob.ReleasedAt != position) continue;
+            if (_changed.ContainsKey(digest) || Stored(digest) is not { References: 0 } blob || blob.ReleasedAt != position) continue;
             var prefix = BlobKeys.ContentPrefix(blob.Id);
             group.Batch.DeleteRange(Family.Blobs, prefix, StoreKeys.After(prefix));
             group.Batch.Delete(Family.Blobs, BlobKeys.KnownKey(digest));
-            ReleasedBytes -= Stored(digest)?.ReleasedBytes ?? 0;
-            _changed.Remove(digest);
+            ReleasedBytes -= blob.ReleasedBytes;
         }
     }
 
@@ -270,14 +288,22 @@ internal sealed class BlobContents(DatabaseState state)
             if (file != digest) (_adopted.GetValueOrDefault(via) ?? (_adopted[via] = new())).Add(file, digest);
             _incoming.Remove((via, file));
             group.Batch.Delete(Family.Blobs, BlobKeys.LooseKey(came.Id));
-            if (Find(digest) is null) _changed[digest] = new KnownBlob(came.Id, came.Length, 0, 0);
+            if (Renew(digest) is null) _changed[digest] = new KnownBlob(came.Id, came.Length, 0, 0);
             else Remove(group, came.Id);
             came.Dispose();
             return (digest, came.Length);
         }
 
         var name = _adopted.GetValueOrDefault(via)?.DigestOf(file) ?? file;
-        return BlobValue.IsDigest(name) && Find(name) is { } known ? (name, known.Length) : null;
+        return BlobValue.IsDigest(name) && Renew(name) is { } known ? (name, known.Length) : null;
+    }
+
+    /// <summary>Finds a content. One without references then stays as if the last had gone just now.</summary>
+    private KnownBlob? Renew(string digest)
+    {
+        var known = Find(digest);
+        if (known is { References: 0 }) _changed[digest] = known;
+        return known;
     }
 
     private void Refer(int table, string digest, long difference)

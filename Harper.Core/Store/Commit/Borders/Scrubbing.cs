@@ -134,7 +134,7 @@ internal static class Scrubbing
         foreach (var life in state.ById.Values.Where(each => each.Name == table.Name))
             Receipts.RemoveOf(group, life.Id, key => IsOutside(state, table, new Change(table.Name, key, ChangeKind.Delete, default)));
         group.RemoveRange(Family.Index, Edges.GivenMarks.PrefixOf(table.Id));
-        state.Blobs.Clean(group, state.Positions.Head);
+        state.Blobs.Clean(state.Positions.Head);
     }
 
     /// <summary>Where an attribute decides, the rows tell: by now only those that belong here are left.</summary>

@@ -29,8 +29,12 @@ internal static class DeclaredIndexing
     /// <summary>Builds and removes indexes by the rows as they are stored. The rows of the group follow.</summary>
     public static void Follow(CommitGroup group)
     {
+        if (group.SchemaChanged || group.State.HasUncheckedIndexes) Revise(group);
+    }
+
+    private static void Revise(CommitGroup group)
+    {
         var state = group.State;
-        if (!group.SchemaChanged && !state.HasUncheckedIndexes) return;
         foreach (var table in state.HasUncheckedIndexes ? [.. state.ById.Values] : group.ChangedTables.ToArray())
         {
             var (before, wanted) = (table.Definition.Indexes, Wanted(state, table));

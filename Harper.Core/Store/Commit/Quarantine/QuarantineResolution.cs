@@ -248,7 +248,7 @@ internal static class QuarantineResolution
         var staysWhole = isShare && (stored.Entry.ReleaseAt is not null || !IsFullFor(group, stored.Entry.Transaction));
         group.MustSync |= isShare;
         if (group.State.Quarantine.Bytes + value.Length > group.State.Settings.MaxQuarantineBytes && !staysWhole)
-            QuarantineCodec.Write(value.Clear(), WithoutBytes(stored));
+            QuarantineCodec.Write(value.Clear(), stored = WithoutBytes(stored));
         var old = new ByteBuilder(1024);
         var isNew = !group.State.Store.TryGet(Family.Quarantine, key.Written, old);
         if (!isNew) Count(group, -1, -old.Length);

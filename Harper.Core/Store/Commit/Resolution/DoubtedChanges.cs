@@ -37,8 +37,8 @@ internal static class DoubtedChanges
     {
         if (change.Kind == ChangeKind.Delete || !RepeatedChanges.MayBeLate(group, request)) return false;
         var stamp = request.Transaction.Stamp;
-        if (stamp.Version > WithoutReceipts(group.Positions, stamp.Origin, row.Table.Rules) || !RepeatedChanges.IsCovered(group.Positions, stamp, row.Table.Name))
-            return false;
+        if (stamp.Version > WithoutReceipts(group.Positions, stamp.Origin, row.Table.Rules)) return false;
+        if (!RepeatedChanges.IsCovered(group.Positions, stamp, row.Table.Name)) return false;
         return row.Current is not { } current
             || (!current.Has(stamp) && (current.Base == default || (current.Base < stamp && change.Kind == ChangeKind.Patch && Counter.HasAdd(change.Value))));
     }

@@ -62,6 +62,12 @@ internal static class RepeatedChanges
             || (earlier.Value.Shape.Names.SequenceEqual(change.Value.Shape.Names) && earlier.Value.Values.Span.SequenceEqual(change.Value.Values.Span)));
     }
 
+    /// <summary>Notes that the changes which a table has had so far got no receipts for echoes. A new table has had none.</summary>
+    public static void OnSpread(CommitGroup group, TableState table)
+    {
+        if (group.State.Published.Find(table.Name)?.Id == table.Id) group.Positions = group.Positions with { ReceiptsFrom = group.Positions.Through };
+    }
+
     /// <summary>Notes that an original's clock may have been set back, so that new changes of it may lie below the vector.</summary>
     public static ReplicationPositions WentBack(ReplicationPositions positions, NodeName origin) => KeepCursor(positions, origin, positions.Through.GetValueOrDefault(origin));
 

@@ -90,7 +90,7 @@ internal static class TableChanges
     {
         var (before, gotEchoes) = (table.Stored, table.Rules.GetsEchoes);
         table.Become(next);
-        if (table.Rules.GetsEchoes && !gotEchoes) group.Positions = group.Positions with { ReceiptsFrom = group.Positions.Through };
+        if (table.Rules.GetsEchoes && !gotEchoes) RepeatedChanges.OnSpread(group, table);
         group.State.NewestTable = Math.Max(group.State.NewestTable, next.Definition.Born);
         group.ChangedTables.Add(table);
         group.SchemaChanged = true;
