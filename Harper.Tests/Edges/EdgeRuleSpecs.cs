@@ -93,6 +93,38 @@ public sealed class EdgeRuleSpecs
         }
     }
 
+    [Fact]
+    public void A_counter_that_two_hubs_bring_in_one_group_should_have_its_addition_once()
+    {
+        var (engine, key) = (Open(Edge), KeyCodec.FromNumber(1));
+        engine.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Hub, Filter())]), new CommitRequest.Settle(Now - 5)], Now);
+        var add = new CopiedChange(new Change(Table, key, ChangeKind.Patch, new EncodedRecord(new Shape(["n"]), Counter.EncodeAdd(1))), new(Now - 10, Hub));
+        engine.Commit([Bring(Hub, Base(1)), Bring(Other, Base(0), add)], Now);
+        using var view = engine.OpenView(Now);
+        Assert.Equal("n=1 store=1", Core.Replication.RoutedLedger.TextOf(view.ReadRow(view.Catalog.Find(Table)!, key)));
+
+        CopiedChange Base(byte n) =>
+            new(Put(1, store: 1) with { Value = new EncodedRecord(new Shape(["n", "store"]), new byte[] { n, 1 }) }, new(Now - 20, Hub));
+
+        CommitRequest Bring(NodeName hub, params CopiedChange[] row) =>
+            new CommitRequest.FilteredRows(Filter(), hub, [.. row.Select(each => new FilteredChange(each, Leaves: false))], null);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_edge_should_keep_a_row_that_it_gave_away_until_its_hub_has_that_write(bool inOneGroup)
+    {
+        var engine = Open(Edge);
+        engine.Commit([new CommitRequest.Positions([new PositionUpdate.FiltersRows(Hub, Filter())])], Now - 100);
+        Take(engine, Hub, -20, Put(1, store: 1));
+        var giving = new CommitRequest.Local([new LocalWrite(Table, KeyCodec.FromNumber(1), WriteMode.Patch, Value("store", 3))], null);
+        var leaving = new CommitRequest.FilteredRows(Filter(), Hub, [new FilteredChange(new(Put(1, store: 4), new Stamp(Now - 10, Hub)), Leaves: true)], null);
+        if (!inOneGroup) engine.Commit([giving], Now);
+        engine.Commit(inOneGroup ? [giving, leaving] : [leaving], Now);
+        Assert.Equal([1], Keys(engine));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -30,6 +30,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     private long? _boundedTo;
     private Receipts? _receipts;
     private GroupConflicts? _conflicts;
+    private QuarantineEntries? _quarantine;
 
     public DatabaseState State { get; } = state;
 
@@ -86,6 +87,13 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
 
     public void SealConflicts() => _conflicts?.Seal();
 
+    public QuarantineEntries Quarantine => _quarantine ??= new QuarantineEntries(this);
+
+    public void SealQuarantine() => _quarantine?.Seal();
+
+    /// <summary>The last position that this group has taken out of the log, although the store still shows it; 0: none.</summary>
+    public double Trimmed { get; set; }
+
     public KeptProperties Properties => field ??= new KeptProperties(this);
 
     /// <summary>The group stores a message, or the properties of one.</summary>
@@ -110,6 +118,9 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         _touched.Add(row);
         return row;
     }
+
+    /// <summary>Whether a request of this group has used the row, so that the store may not tell whether it exists.</summary>
+    public bool HasUsed(TableState table, RecordKey key) => _rows.ContainsKey(new RowAddress(table.Id, key));
 
     public bool Apply(PendingRow row, in Change change, Stamp stamp) => row.Table.Rules.Merge(this, row, change, stamp);
 

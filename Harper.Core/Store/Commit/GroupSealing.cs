@@ -46,6 +46,7 @@ internal sealed class GroupSealing
         group.State.Blobs.Seal(group);
         group.SealReceipts();
         group.SealConflicts();
+        group.SealQuarantine();
         if (group.HasMessages) RaiseFormat(group, MetaKeys.MessageFormat);
         if (group.State.Format >= MetaKeys.MessageFormat) group.Properties.Seal();
         foreach (var table in group.ChangedTables) WriteTable(group.Batch, table);

@@ -152,6 +152,18 @@ public sealed class BlobContentSpecs : IDisposable
         };
     }
 
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(3_600_000, 0)]
+    public void Content_should_wait_some_minutes_for_its_row_although_the_whole_log_goes(double passedMs, int left)
+    {
+        _database.Write(Upsert("other"));
+        _database.Commit((CommitRequest.LooseBlob)Piece("1", 0, "awaited", isLast: true) with { IsAwaited = true });
+        _database.Now += passedMs;
+        _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
+        Assert.Equal(left, Contents());
+    }
+
     [Fact]
     public void Content_of_a_row_that_waits_for_its_time_should_outlast_the_log()
     {

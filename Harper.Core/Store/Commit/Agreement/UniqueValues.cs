@@ -41,7 +41,7 @@ internal sealed class UniqueValues(CommitGroup group)
         return row.Table.Definition.Attributes.Any(attribute => attribute.IsUnique && Refuse(row, attribute) is { Reason: CommitRejection.RecordExists });
     }
 
-    /// <summary>The keys of two stored records that have the same value; null: there are none.</summary>
+    /// <summary>The keys of two records that have the same value; null: there are none.</summary>
     public (RecordKey, RecordKey)? FindTwins(TableState table, AttributeDefinition attribute)
     {
         var (prefix, value, alike) = (StoreKeys.Attribute(table.Id, attribute.Id), new ByteBuilder(), new List<RecordKey>());
@@ -56,6 +56,13 @@ internal sealed class UniqueValues(CommitGroup group)
             alike.Add(key);
         }
 
+        foreach (var row in group.Touched.Where(row => row.Changed && row.Table == table).ToList())
+        {
+            Note(row);
+            foreach (var own in ValuesOf(row, attribute))
+                if (Twin(row, attribute, own) is { } other) return (other.Key, row.Key);
+        }
+
         return null;
     }
 
@@ -67,7 +74,7 @@ internal sealed class UniqueValues(CommitGroup group)
         foreach (var value in values)
         {
             // The other record's key is not told, because the caller may have no right to read it.
-            if (Candidates(row.Table, attribute, value).Exists(other => other != row && ValuesOf(other, attribute).Contains(value)))
+            if (Twin(row, attribute, value) is not null)
                 return new(CommitRejection.RecordExists, $"Another record of '{row.Table.Name}' has this value of the unique attribute '{attribute.Name}'");
         }
 
@@ -83,6 +90,9 @@ internal sealed class UniqueValues(CommitGroup group)
             if (reader.Kind is ValueKind.Array or ValueKind.Record or ValueKind.Map) return false;
         return true;
     }
+
+    private PendingRow? Twin(PendingRow row, AttributeDefinition attribute, RecordKey value) =>
+        Candidates(row.Table, attribute, value).Find(other => other != row && ValuesOf(other, attribute).Contains(value));
 
     private List<PendingRow> Candidates(TableState table, AttributeDefinition attribute, RecordKey value)
     {

@@ -59,6 +59,9 @@ internal sealed class BlobContents(DatabaseState state)
     /// <summary>Longer pieces are cut, because a reader takes each piece into memory whole.</summary>
     private const int MaxPieceBytes = 256 * 1024;
 
+    /// <summary>How long a content that came ahead of its row stays, however far the log is trimmed.</summary>
+    private const double AwaitedMs = 600_000;
+
     /// <summary>No table has this id.</summary>
     private const int Quarantine = 0;
 
@@ -66,6 +69,9 @@ internal sealed class BlobContents(DatabaseState state)
     private readonly Dictionary<NodeName, AdoptedFiles> _adopted = [];
     private readonly Dictionary<string, KnownBlob> _changed = [];
     private readonly Dictionary<(int Table, string Digest), long> _tables = [];
+
+    /// <summary>Digest → until when the content waits for its row.</summary>
+    private readonly Dictionary<string, double> _awaited = [];
 
     /// <summary>Entries have left the quarantine in this group, or in the one before it. Only the latter shows in the store.</summary>
     private (bool Now, bool Before) _left = (false, true);
@@ -143,7 +149,7 @@ internal sealed class BlobContents(DatabaseState state)
     public CommitResult Keep(CommitGroup group, NodeName via, BlobPiece piece)
     {
         var taken = Take(group, via, piece);
-        if (piece.IsLast) _ = Adopt(group, via, piece.File);
+        if (piece.IsLast && Adopt(group, via, piece.File) is var (digest, _)) _awaited[digest] = group.Now + AwaitedMs;
         return taken;
     }
 
@@ -258,11 +264,14 @@ internal sealed class BlobContents(DatabaseState state)
 
     private void RemoveReleased(CommitGroup group, double upTo)
     {
+        foreach (var (digest, until) in _awaited)
+            if (until < group.Now) _awaited.Remove(digest);
         using var cursor = state.Store.Cursor(Family.Blobs);
         for (cursor.Seek(BlobKeys.ReleasedPrefix); cursor.Valid && cursor.Key.StartsWith(BlobKeys.ReleasedPrefix); cursor.Next())
         {
             var (position, digest) = BlobKeys.ReadReleased(cursor.Key);
             if (position > upTo) return;
+            if (_awaited.ContainsKey(digest)) continue;
             group.Batch.Delete(Family.Blobs, cursor.Key);
             if (_changed.ContainsKey(digest) || Stored(digest) is not { References: 0 } blob || blob.ReleasedAt != position) continue;
             var prefix = BlobKeys.ContentPrefix(blob.Id);
@@ -310,6 +319,7 @@ internal sealed class BlobContents(DatabaseState state)
     {
         if (!BlobValue.IsDigest(digest) || Find(digest) is not { } blob) return;
         _changed[digest] = blob with { References = blob.References + difference };
+        if (difference > 0) _awaited.Remove(digest);
         if (!_tables.TryGetValue((table, digest), out var references))
         {
             var value = new ByteBuilder(16);

@@ -110,7 +110,7 @@ internal static class Scrubbing
         var state = group.State;
 
         // The store still shows the entries that this group has trimmed.
-        if (!ReferenceEquals(group.Positions.Floor, state.Positions.Floor)) return new CommitResult.Scrubbed(after);
+        if (group.Trimmed > 0) return new CommitResult.Scrubbed(after);
         using var cursor = state.Store.Cursor(Family.Log);
         var (start, read) = (new ByteBuilder(16), 0L);
         StoreKeys.Log(start, Math.BitIncrement(after), 0);

@@ -17,7 +17,7 @@ internal static class EdgeRefusals
     /// <summary>Stored entries of the quarantine have no kind, so these words tell a refusal from a change that cannot be read.</summary>
     private const string Because = "may write only records of";
 
-    /// <summary>A change of a row enters the quarantine at the end of the group, because the rest of the group could not find it there.</summary>
+    /// <summary>A change of a row enters the quarantine at the end of the group, because the rest of the group may yet end its refusal.</summary>
     public static void Add(CommitGroup group, RowFilter filter, in CopiedChange copied)
     {
         if (copied.Change.Kind == ChangeKind.Message)
@@ -53,9 +53,7 @@ internal static class EdgeRefusals
     /// <summary>Comes after the last request of a group.</summary>
     public static void Revise(CommitGroup group)
     {
-        // The store still shows the entries that this group has removed.
-        if (group.Logged.Count > 0 && group.QuarantineBefore.Transactions is > 0 and var kept && group.State.Quarantine.Transactions >= kept)
-            ReviseStored(group);
+        if (group.Logged.Count > 0 && group.QuarantineBefore.Transactions > 0) ReviseStored(group);
         foreach (var (filter, copied) in group.Refused?.DistinctBy(each => (each.Copied.Stamp, each.Copied.Change.Table, each.Copied.Change.Key)) ?? [])
             if (!Ends(group, filter, copied)) SetAside(group, filter, copied);
     }
@@ -72,21 +70,10 @@ internal static class EdgeRefusals
             return true;
         }
 
-        if (group.State.Quarantine.Transactions == 0) return false;
-        var (key, value) = (new ByteBuilder(32), new ByteBuilder(256));
-        QuarantineCodec.WriteKey(key, stamp, group.State.Origins, change.Key);
-
-        // The store still shows the entry when the change comes from two peers in one group.
-        if (!group.State.Store.TryGet(Family.Quarantine, key.Written, value) || group.Logged.Any(HasTaken)
-            || QuarantineCodec.Read(value.Written).Entry is not { ReleaseAt: null } entry || !entry.Transaction.Changes.All(IsSame))
-            return false;
-        group.Batch.Delete(Family.Quarantine, key.Written);
-        QuarantineResolution.Count(group, -1, -value.Length);
-        return true;
+        return group.State.Quarantine.Transactions > 0 && group.Quarantine.Find(stamp, change.Table, change.Key) is (var key, { ReleaseAt: null })
+            && group.Quarantine.Remove(key.Span);
 
         bool IsSame(Change other) => other.Table == change.Table && other.Key == change.Key;
-
-        bool HasTaken(LoggedTransaction logged) => logged.Stamp == stamp && logged.Changes.Any(each => IsSame(each.Change));
     }
 
     /// <summary>Only a change that is not newer than a refused one can end its refusal, so most groups read no entry.</summary>
@@ -98,12 +85,10 @@ internal static class EdgeRefusals
         for (cursor.Seek(oldest.Written); cursor.Valid && !HeldBlobCodec.IsPiece(cursor.Key); cursor.Next())
         {
             changed ??= [.. group.Touched.Where(row => row.Changed).Select(row => row.Key)];
-            if (!changed.Contains(QuarantineCodec.RowOf(cursor.Key))) continue;
+            if (!changed.Contains(QuarantineCodec.RowOf(cursor.Key)) || group.Quarantine.IsChanged(cursor.Key)) continue;
             if (QuarantineCodec.Read(cursor.Value).Entry is not { ReleaseAt: null, Transaction: { Changes: [var change], Stamp: var stamp } } entry) continue;
             if (!entry.Reason.Contains(Because, StringComparison.Ordinal) || group.Positions.FilterOfEdge(stamp.Origin) is not { } filter) continue;
-            if (!Ends(group, filter, new CopiedChange(change, stamp))) continue;
-            group.Batch.Delete(Family.Quarantine, cursor.Key);
-            QuarantineResolution.Count(group, -1, -cursor.Value.Length);
+            if (Ends(group, filter, new CopiedChange(change, stamp))) group.Quarantine.Remove(cursor.Key);
         }
     }
 

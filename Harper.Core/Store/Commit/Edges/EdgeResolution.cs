@@ -156,7 +156,7 @@ internal static class EdgeResolution
     public static Stamp? GivenAwayAt(CommitGroup group, PendingRow row, RowCondition condition) =>
         row.Current is { } current && condition.DecidedBy(current) is var left && left.Origin == group.State.Self
         && condition.StandingOf(current) == Standing.Foreign && !SpreadFilter.Applies(row.Table.Definition) && Values.BlobValue.Files(current.Value) is null
-        && GivenMarks.Of(group.State.Store, row.Table.Id, row.Key) >= left.Version ? left : null;
+        && GivenMarks.Reaches(group, row, left) ? left : null;
 
     public static bool IsOfSpreadTable(CommitGroup group, in Change change) =>
         group.State.Tables.TryGetValue(change.Table, out var table) && SpreadFilter.Applies(table.Definition);
@@ -240,7 +240,7 @@ internal static class EdgeResolution
     {
         if (!changes.Exists(IsSettled)) return;
         var table = group.State.Tables[changes[0].Change.Table];
-        if (group.Find(table, changes[0].Change.Key) is not { Stored.Alive: true, Current: { Alive: true } own }) return;
+        if (group.Find(table, changes[0].Change.Key).Current is not { Alive: true } own) return;
         var theirs = Merged(table, null, changes);
         changes.RemoveAll(copied => IsSettled(copied) && AddsToOwnValue(copied.Change));
 

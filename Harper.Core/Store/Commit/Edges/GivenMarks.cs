@@ -1,6 +1,7 @@
 using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
+using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
@@ -22,6 +23,11 @@ internal static class GivenMarks
     /// <summary>0: the row has no mark.</summary>
     public static double Of(IReadView view, TableDefinition table, RecordKey key) =>
         new ByteBuilder(8) is var mark && view.StoreOf(table)?.Snapshot.TryGet(Family.Index, KeyOf(table.Id, key), mark) == true ? VersionIn(mark) : 0;
+
+    /// <summary>Whether the edge gives its write with this stamp to its hubs. A write of this group has no mark yet.</summary>
+    public static bool Reaches(CommitGroup group, PendingRow row, Stamp stamp) => Of(group.State.Store, row.Table.Id, row.Key) >= stamp.Version
+        || (row.Changed && group.Logged.Any(entry => entry.Stamp == stamp && entry.Changes.Any(logged => logged.Change.Key == row.Key
+            && logged.Change.Table == row.Table.Name && logged.Note is { } note && (double.IsNaN(entry.Previous) || note.Kind.HasFlag(RowNoteKind.Given)))));
 
     /// <summary>Marks the rows that a group gives, and removes the marks of those that it ends. A write that a hub brings back was given too.</summary>
     public static void Write(CommitGroup group)

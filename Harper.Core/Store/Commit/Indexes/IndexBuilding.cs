@@ -8,7 +8,7 @@ namespace Harper.Core.Commit;
 
 /// <summary>
 /// Builds the index of an attribute from existing rows. The entries are written in batches of their own, before the definition that makes the index visible. A
-/// crash in between leaves entries under an unused id; the next attempt removes them first.
+/// crash or a refusal in between leaves entries under an unused id. So the next attribute with that id is built too, which removes them first.
 /// </summary>
 internal static class IndexBuilding
 {
@@ -38,6 +38,14 @@ internal static class IndexBuilding
         }
 
         Flush(store, entries, batch);
+    }
+
+    /// <summary>Whether entries lie under an id that the table has not given yet.</summary>
+    public static bool HasLeftovers(IOrderedStore store, TableState table)
+    {
+        using var cursor = store.Cursor(Family.Index);
+        cursor.Seek(StoreKeys.Attribute(table.Id, table.Stored.LastAttributeId + 1));
+        return cursor.Valid && cursor.Key.SequenceCompareTo(StoreKeys.Attribute(table.Id, StoreKeys.ExpiryAttribute)) < 0;
     }
 
     public static void Flush(IOrderedStore store, IndexWriting entries, IStoreBatch batch)

@@ -39,7 +39,7 @@ internal abstract class RowRules
 
     /// <summary>The row under another form of a client's key; null: there can be none.</summary>
     public virtual PendingRow? FindOther(CommitGroup group, TableState table, RecordKey key) =>
-        table.MayHoldKindOf(key, group.State.Store) ? group.Find(table, key) : null;
+        table.MayHoldKindOf(key, group.State.Store) || group.HasUsed(table, key) ? group.Find(table, key) : null;
 
     /// <summary>An upsert whose key no new record may have, and whose record is not here. Null: there is no such record, so it is refused at once.</summary>
     public virtual LocalWrite? WithOddKey(in LocalWrite write) => null;

@@ -23,15 +23,29 @@ internal static class QuarantineCodec
 
     private const byte Format = 1;
 
-    /// <summary>Writes the version first, so that entries lie in the order of their release, then the origin and, for a row of a copy, its key.</summary>
+    /// <summary>No key of a row begins with this byte.</summary>
+    private const byte WithTable = 0xFE;
+
+    /// <summary>Writes the version first, so that entries lie in the order of their release, then the origin and, for a single change, its place.</summary>
     public static void WriteKey(ByteBuilder to, Stamp stamp, OriginTable origins, RecordKey? copiedRow)
     {
         to.Double(Math.Abs(stamp.Version)).UInt32((uint)origins.Id(stamp.Origin));
         if (copiedRow is { } row) to.Bytes(row.Span);
     }
 
+    /// <summary>A transaction may change the same key in several tables.</summary>
+    public static RecordKey PlaceOf(TableName table, RecordKey row) =>
+        new(new ByteBuilder(64).Byte(WithTable).Text(table.Value).Bytes(row.Span).Written.ToArray());
+
     /// <summary>The key of the row in a key of the quarantine; empty: the entry is a whole transaction.</summary>
-    public static RecordKey RowOf(ReadOnlySpan<byte> key) => new(key[(sizeof(double) + sizeof(uint))..].ToArray());
+    public static RecordKey RowOf(ReadOnlySpan<byte> key)
+    {
+        var place = key[(sizeof(double) + sizeof(uint))..];
+        if (place is not [WithTable, .. var named]) return new(place.ToArray());
+        var parser = new ByteParser(named);
+        parser.Name();
+        return new(named[parser.Position..].ToArray());
+    }
 
     public static void Write(ByteBuilder to, StoredQuarantine stored)
     {

@@ -56,7 +56,7 @@ internal static class QuarantineResolution
         if (version <= group.Positions.Through.GetValueOrDefault(origin) && version > group.Positions.Floor.GetValueOrDefault(origin))
             return new CommitResult.Applied(false);
         Put(group, new StoredQuarantine(entry with { At = group.Now, Via = request.Via }, RemoteResolution.Unordered, isCopied),
-            isCopied ? entry.Transaction.Changes[0].Key : null);
+            isCopied && entry.Transaction.Changes is [var row, ..] ? PlaceOf(row) : null);
         return new CommitResult.Applied(true);
     }
 
@@ -98,7 +98,7 @@ internal static class QuarantineResolution
 
         var entry = new QuarantinedTransaction(
             new Transaction(copied.Stamp, null, [copied.Change]), source, $"a row of a copy: {reason}", group.Now, releaseAt);
-        Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), copied.Change.Key);
+        Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), PlaceOf(copied.Change));
         OriginalCopies.ChangedAny(group);
     }
 
@@ -107,7 +107,7 @@ internal static class QuarantineResolution
     {
         var entry = new QuarantinedTransaction(new Transaction(copied.Stamp, null, [copied.Change]), source, reason, group.Now, null);
         if (copied.Change.Kind == ChangeKind.Message) SetCopiedAside(group, copied, source, reason, null);
-        else Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), copied.Change.Key);
+        else Put(group, new StoredQuarantine(entry, RemoteResolution.Unordered, true), PlaceOf(copied.Change));
     }
 
     /// <summary>Keeps one change that may have been applied before. Its key differs from that of a refused change, which counts as not applied.</summary>
@@ -120,16 +120,12 @@ internal static class QuarantineResolution
     /// <summary>Takes back <see cref="SetDoubtedAside"/>, also where a copy has brought the entry.</summary>
     public static void RemoveDoubted(CommitGroup group, in CopiedChange copied)
     {
-        var (key, value) = (new ByteBuilder(32), new ByteBuilder(1024));
-        foreach (var row in (Keys.RecordKey[])[DoubtedKeyOf(copied.Change), copied.Change.Key])
-        {
-            QuarantineCodec.WriteKey(key.Clear(), copied.Stamp, group.State.Origins, row);
-            if (!group.State.Store.TryGet(Family.Quarantine, key.Written, value.Clear())) continue;
-            group.Batch.Delete(Family.Quarantine, key.Written);
-            Count(group, -1, -value.Length);
-            return;
-        }
+        var (entries, (change, stamp)) = (group.Quarantine, copied);
+        if (!entries.Remove(entries.KeyOf(stamp, DoubtedKeyOf(change)).Span) && entries.Find(stamp, change.Table, change.Key) is var (key, _))
+            entries.Remove(key.Span);
     }
+
+    private static Keys.RecordKey PlaceOf(in Change change) => QuarantineCodec.PlaceOf(change.Table, change.Key);
 
     private static Keys.RecordKey DoubtedKeyOf(in Change change) =>
         new(new ByteBuilder(64).Byte(byte.MaxValue).Text(change.Table.Value).Bytes(change.Key.Span).Written.ToArray());
@@ -167,12 +163,11 @@ internal static class QuarantineResolution
         using var cursor = group.State.Store.Cursor(Family.Quarantine);
         for (cursor.Seek([]); cursor.Valid && cleared < MaxReleased && !HeldBlobCodec.IsPiece(cursor.Key); cursor.Next())
         {
-            if (double.IsFinite(QuarantineCodec.ReadReleaseAt(cursor.Value))) continue;
+            if (double.IsFinite(QuarantineCodec.ReadReleaseAt(cursor.Value)) || group.Quarantine.IsChanged(cursor.Key)) continue;
             var stamp = QuarantineCodec.Read(cursor.Value).Entry.Transaction.Stamp;
             if (request.Version is { } version && version != stamp.Version) continue;
             HeldBlobs.Drop(group, stamp);
-            group.Batch.Delete(Family.Quarantine, cursor.Key);
-            Count(group, -1, -cursor.Value.Length);
+            group.Quarantine.Remove(cursor.Key);
             cleared++;
         }
 
@@ -187,8 +182,7 @@ internal static class QuarantineResolution
         try
         {
             Apply(group, stored);
-            group.Batch.Delete(Family.Quarantine, cursor.Key);
-            Count(group, -1, -cursor.Value.Length);
+            group.Quarantine.Remove(cursor.Key);
         }
         catch (Exception malformed) when (MalformedChange.Is(malformed))
         {
@@ -197,7 +191,7 @@ internal static class QuarantineResolution
             var value = new ByteBuilder(1024);
             var reason = $"{stored.Entry.Reason}; then it could not be merged: {malformed.Message}";
             QuarantineCodec.Write(value, stored with { Entry = stored.Entry with { ReleaseAt = null, Reason = reason } });
-            group.Batch.Put(Family.Quarantine, cursor.Key, value.Written);
+            group.Quarantine.Set(new Keys.RecordKey(cursor.Key.ToArray()), value.Written.ToArray());
         }
 
         group.Keep();
@@ -237,11 +231,9 @@ internal static class QuarantineResolution
     /// Stores the transaction. If the quarantine is full, stores only the names of the tables that must be copied. The share of a routed
     /// table stays whole, because the next one is refused instead. Returns false when there was an entry already.
     /// </summary>
-    private static bool Put(CommitGroup group, StoredQuarantine stored, Keys.RecordKey? copiedRow)
+    private static bool Put(CommitGroup group, StoredQuarantine stored, Keys.RecordKey? place)
     {
         group.HasMessages |= stored.Entry.Transaction.Changes.Any(static change => change.Kind == ChangeKind.Message);
-        var key = new ByteBuilder(32);
-        QuarantineCodec.WriteKey(key, stored.Entry.Transaction.Stamp, group.State.Origins, copiedRow);
         var value = new ByteBuilder(1024);
         QuarantineCodec.Write(value, stored);
         var isShare = ShareTracking.HasShare(group, stored.Entry.Transaction);
@@ -249,12 +241,8 @@ internal static class QuarantineResolution
         group.MustSync |= isShare;
         if (group.State.Quarantine.Bytes + value.Length > group.State.Settings.MaxQuarantineBytes && !staysWhole)
             QuarantineCodec.Write(value.Clear(), stored = WithoutBytes(stored));
-        var old = new ByteBuilder(1024);
-        var isNew = !group.State.Store.TryGet(Family.Quarantine, key.Written, old);
-        if (!isNew) Count(group, -1, -old.Length);
-        group.Batch.Put(Family.Quarantine, key.Written, value.Written);
+        var isNew = !group.Quarantine.Set(group.Quarantine.KeyOf(stored.Entry.Transaction.Stamp, place), value.Written.ToArray());
         foreach (ref readonly var change in stored.Entry.Transaction.Changes.AsSpan()) group.State.Blobs.Hold(change);
-        Count(group, 1, value.Length);
         if (stored.Entry.ReleaseAt < group.State.Quarantine.NextRelease)
             group.State.Quarantine = group.State.Quarantine with { NextRelease = stored.Entry.ReleaseAt.Value };
         return isNew;
@@ -286,6 +274,5 @@ internal static class QuarantineResolution
         var before = group.State.Quarantine;
         group.State.Quarantine = before with { Transactions = before.Transactions + transactions, Bytes = before.Bytes + bytes };
         group.OnUndo(() => group.State.Quarantine = before);
-        if (transactions < 0) group.State.Blobs.OnLeftQuarantine();
     }
 }

@@ -117,6 +117,7 @@ internal static class CopyResolution
         var (changed, changedUpTo) = (0L, 0.0);
         var newest = new Dictionary<NodeName, double>();
         List<(PendingRow Row, Stamp Stamp)>? unique = null;
+        (PendingRow? Row, Row? Own) merging = default;
         var mayCross = fromOriginal && group.Positions.CopiedTo.ContainsKey(source);
         for (var i = 0; i < changes.Length; i++)
         {
@@ -139,6 +140,9 @@ internal static class CopyResolution
                     if (table.Definition.DroppedUpTo is > 0 and var dropped && stamp.Version <= dropped) continue;
                     var row = group.Find(table, copied.Change.Key);
                     var before = row.Current;
+
+                    // A row of a copy may have begun in the chunk before.
+                    if (row != merging.Row) merging = (row, copy is null ? before : row.Stored);
                     if (before is not null && copy is not null && !fromOriginal && copied.Change.Kind == ChangeKind.Put)
                     {
                         var ofRow = RowHealing.OfOneRow(changes.AsSpan()[i..]);
@@ -147,7 +151,7 @@ internal static class CopyResolution
 
                     var isChanged = fromOriginal
                         ? Merge(group, row, WithTimeOfItsVersion(row, copied), out wasHere, isLate, mayCross)
-                        : Heal(group, row, copied, changes.AsSpan()[i..], compared, out wasHere, isLate);
+                        : Heal(group, row, merging.Own, copied, changes.AsSpan()[i..], compared, out wasHere, isLate);
                     if (isChanged && stamp.Origin == group.State.Self) group.State.ConflictWatch.OnGivenBack(stamp.Version);
 
                     // An original copies rows under its own name, so a write of this node may come back as one that was never here.
@@ -195,12 +199,12 @@ internal static class CopyResolution
 
     /// <summary>Merges a change of a row that another node of ours has (rule 34).</summary>
     private static bool Heal(
-        CommitGroup group, PendingRow row, in CopiedChange copied, ReadOnlySpan<CopiedChange> rest, CommitRequest.MergeRows? compared, out bool wasHere,
-        bool isLate)
+        CommitGroup group, PendingRow row, Row? own, in CopiedChange copied, ReadOnlySpan<CopiedChange> rest, CommitRequest.MergeRows? compared,
+        out bool wasHere, bool isLate)
     {
         wasHere = false;
         if (!RowHealing.Admit(group, row, rest, compared?.Taken)) return false;
-        var isMerged = !RowHealing.IsAddedUp(group, row, copied) && Merge(group, row, copied, out wasHere, isLate);
+        var isMerged = !RowHealing.IsAddedUp(group, row, own, copied) && Merge(group, row, copied, out wasHere, isLate);
         var isTimed = RowHealing.TakeTime(group, row, copied);
         if (isTimed && !isMerged) group.State.MergedChanges++;
         return isMerged || isTimed;

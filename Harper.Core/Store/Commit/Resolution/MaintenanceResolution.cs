@@ -90,8 +90,9 @@ internal static class MaintenanceResolution
         var trimmed = 0L;
         var bytes = 0L;
         byte[]? end = null;
-        byte[] start = new byte[8];
-        for (cursor.Seek(start); cursor.Valid && bytes < MaxTrimBytes; cursor.Next())
+        var start = new ByteBuilder(8);
+        StoreKeys.Log(start, group.Trimmed > 0 ? Math.BitIncrement(group.Trimmed) : 0, 0);
+        for (cursor.Seek(start.Written); cursor.Valid && bytes < MaxTrimBytes; cursor.Next())
         {
             if (!StoreKeys.IsFirstPart(cursor.Key)) continue;
             if (StoreKeys.PositionOf(cursor.Key) > request.UpTo) break;
@@ -103,10 +104,11 @@ internal static class MaintenanceResolution
         }
 
         if (end is null) return new CommitResult.Maintained(0);
-        group.Batch.DeleteRange(Family.Log, start, StoreKeys.After(end));
+        group.Batch.DeleteRange(Family.Log, start.Written, StoreKeys.After(end));
+        group.Trimmed = StoreKeys.PositionOf(end);
         group.State.LogBytes -= bytes;
-        Journal.RowJournal.OnTrimmed(group, StoreKeys.PositionOf(end));
-        group.Positions = group.Positions with { Floor = floor, TrimmedTo = group.Positions.RowFilters.IsEmpty ? 0 : StoreKeys.PositionOf(end) };
+        Journal.RowJournal.OnTrimmed(group, group.Trimmed);
+        group.Positions = group.Positions with { Floor = floor, TrimmedTo = group.Positions.RowFilters.IsEmpty ? 0 : group.Trimmed };
         return new CommitResult.Maintained(trimmed);
     }
 

@@ -1,8 +1,6 @@
 using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Records;
-using Harper.Core.Storage;
-using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 
@@ -26,7 +24,7 @@ internal static class RepeatedChanges
         if ((kind != ChangeKind.Patch && row.Current is { } current && current.Base != default) || group.State.Name.IsSystem) return false;
 
         // The vector also passes over a change of an edge that this hub has refused. Without a row, a delete has beaten it since.
-        var wasSettled = request is not null && WasSettled(group, request, row.Table.Name) && (row.Current is null || !IsSetAside(group, stamp, row.Key));
+        var wasSettled = request is not null && WasSettled(group, request, row.Table.Name) && (row.Current is null || !IsSetAside(group, stamp, row));
         return wasSettled || group.Receipts.Has(stamp, row);
     }
 
@@ -173,14 +171,13 @@ internal static class RepeatedChanges
     private static bool IsOurs(CommitGroup group, NodeName origin) =>
         origin == group.State.Self || group.Positions.PeerIncarnations.GetValueOrDefault(origin) != Incarnations.OfOriginal;
 
-    /// <param name="row">Asks for a change that was set aside by itself; null: for a whole transaction.</param>
-    public static bool IsSetAside(CommitGroup group, Stamp stamp, Keys.RecordKey? row = null)
-    {
-        if (group.State.Quarantine.Transactions == 0) return false;
-        var key = new ByteBuilder(32);
-        QuarantineCodec.WriteKey(key, stamp, group.State.Origins, row);
-        return group.State.Store.TryGet(Family.Quarantine, key.Written, group.Scratch.Value.Clear());
-    }
+    /// <summary>Whether the whole transaction lies in the quarantine.</summary>
+    public static bool IsSetAside(CommitGroup group, Stamp stamp) =>
+        group.State.Quarantine.Transactions > 0 && group.Quarantine.Find(group.Quarantine.KeyOf(stamp, null)) is not null;
+
+    /// <summary>Whether the change of this row lies there by itself.</summary>
+    public static bool IsSetAside(CommitGroup group, Stamp stamp, PendingRow row) =>
+        group.State.Quarantine.Transactions > 0 && group.Quarantine.Find(stamp, row.Table.Name, row.Key) is not null;
 
     private static bool MayHaveGaps(CommitRequest.Remote request) =>
         request.FromOriginal ? request.Via != request.Transaction.Stamp.Origin : request.Previous is RemoteResolution.Unordered;

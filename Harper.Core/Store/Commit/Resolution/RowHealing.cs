@@ -51,15 +51,16 @@ internal static class RowHealing
     }
 
     /// <summary>Whether the change has an addition that the value here holds already, because this node has settled before the other one (rule 33).</summary>
-    public static bool IsAddedUp(CommitGroup group, PendingRow row, in CopiedChange copied)
+    /// <param name="own">The row before the other node's changes of it were merged.</param>
+    public static bool IsAddedUp(CommitGroup group, PendingRow row, Row? own, in CopiedChange copied)
     {
         var stamp = copied.Stamp;
-        if (copied.Change.Kind != ChangeKind.Patch || row.Stored is not { Alive: true } stored || stored.Base != row.Current?.Base) return false;
+        if (copied.Change.Kind != ChangeKind.Patch || own is not { Alive: true } || own.Base != row.Current?.Base) return false;
         if (stamp.Version > group.Positions.Settled.GetValueOrDefault(stamp.Origin).Through) return false;
         if (group.State.TakenSums.Contains((row.Table.Id, row.Key))) return false;
 
         // What edges may not write lies in the quarantine for long, so only this change counts here, and not whether anything lies there.
-        return HasTaken(group, row, stamp, quarantined: 0) && !RepeatedChanges.IsSetAside(group, stamp) && !RepeatedChanges.IsSetAside(group, stamp, row.Key)
+        return HasTaken(group, row, stamp, quarantined: 0) && !RepeatedChanges.IsSetAside(group, stamp) && !RepeatedChanges.IsSetAside(group, stamp, row)
             && Counter.HasAdd(copied.Change.Value);
     }
 

@@ -113,13 +113,14 @@ internal static class TableChanges
         all.AddRange(definition.Attributes);
         var toIndex = new List<AttributeDefinition>();
         var last = stored.LastAttributeId;
+        var hasLeftovers = IndexBuilding.HasLeftovers(group.State.Store, table);
         foreach (var attribute in attributes)
         {
             var dropped = stored.FindDropped(attribute.Name);
             var added = attribute with { Id = ++last, Born = dropped is null || attribute.Born > 0 ? attribute.Born : Birth(group, dropped.Life) };
             var mayHaveValues = definition.SchemaDefined || dropped is not null || last > DynamicAttributes.MaxAttributes;
             all.Add(added);
-            if (added is { Indexed: true, IsPrimaryKey: false } && mayHaveValues) toIndex.Add(added);
+            if (added is { Indexed: true, IsPrimaryKey: false } && (mayHaveValues || hasLeftovers)) toIndex.Add(added);
         }
 
         Become(group, table, stored with

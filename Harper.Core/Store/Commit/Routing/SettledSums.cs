@@ -28,7 +28,7 @@ internal static class SettledSums
         if (own.Value.Values.Span.SequenceEqual(theirs!.Value.Values.Span) || Differing(own, theirs) is not [_, ..] counters) return false;
         if (!HasAllThatIsAddedUp(copy, group.Positions, row.Table.Name) || own.Adds.Any(add => add.IsSum)) return false;
         foreach (ref readonly var copied in changes)
-            if (RowHealing.IsAddedUp(group, row, copied)) return false;
+            if (RowHealing.IsAddedUp(group, row, row.Stored, copied)) return false;
 
         // A patch with a blob has come ahead of the row, and its additions do not follow.
         if (own.Patched.Any(patch => own.Adds.Any(add => add.Stamp == patch.Stamp) && HasBlob(own, patch.Name))) return false;
