@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
+using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Schema;
+using Harper.Core.Values;
 
 namespace Harper.Actors.Databases;
 
@@ -26,6 +28,9 @@ internal static class KeptTables
             var changes = ImmutableArray.CreateBuilder<CopiedChange>();
             while (rows.MoveNext())
             {
+                foreach (var piece in BlobValue.Files(rows.Row.Value)?.SelectMany(view.ReadPieces) ?? [])
+                    to.Commit([new CommitRequest.LooseBlob(self, piece) { IsAwaited = true }], now);
+
                 // Copy the bytes: the cursor uses its memory again for the next row.
                 changes.AddRange(RowChanges.Of(table.Name, new RecordKey(rows.Key.Bytes.ToArray()), rows.Row).Select(Owned));
                 if (changes.Count >= RowsPerCommit) to.Commit([new CommitRequest.MergeRows(changes.DrainToImmutable(), self)], now);

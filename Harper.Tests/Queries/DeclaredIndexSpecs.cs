@@ -63,6 +63,28 @@ public sealed class DeclaredIndexSpecs : IDisposable
     }
 
     [Fact]
+    public async Task An_attribute_that_becomes_a_computed_one_should_not_be_searched_by_its_old_index()
+    {
+        await _node.Sql.DeclareAsync("type t @table { id: Int @primaryKey first: String label: String @indexed }");
+        await _node.FillAsync("t", $"[{string.Join(',', Enumerable.Range(0, 3000).Select(id => $"{{'id':{id},'first':'n{id}','label':'old{id}'}}"))}]");
+        await _node.Sql.DeclareAsync("""
+            type t @table { id: Int @primaryKey first: String label: String @computed(from: "first + '!'") }
+            type u @table { id: Int @primaryKey x: String }
+            """);
+        await _node.Sql.RunAsync("INSERT INTO t (id, first) VALUES (5000, 'Ann')");
+        await _node.Sql.RunAsync("INSERT INTO u (id, x) VALUES (1, 'Ann!'), (2, 'n7!')");
+        for (var asked = 0; asked < 3; asked++)
+        {
+            Assert.Equal("5000;7", await _node.Sql.RunAsync("SELECT t.id FROM u JOIN t ON t.label = u.x ORDER BY u.id"));
+            Assert.Equal("5000", await _node.Sql.RunAsync("SELECT id FROM t WHERE label LIKE 'Ann%'"));
+            Assert.Equal("5000", await _node.Sql.RunAsync("SELECT id FROM t ORDER BY label LIMIT 1"));
+        }
+
+        Assert.Equal(200, (await CallAsync("drop_attribute", "'attribute':'label'")).Status);
+        Assert.Equal("7", await _node.UrlAsync("t", "label=n7!"));
+    }
+
+    [Fact]
     public async Task A_plan_should_tell_a_role_of_no_index_with_a_hidden_attribute()
     {
         await _node.Sql.DeclareAsync("""type t @table @index(attributes: ["a", "secret"]) { id: Int @primaryKey a: Int secret: Int }""");

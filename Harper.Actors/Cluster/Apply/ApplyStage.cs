@@ -12,7 +12,7 @@ namespace Harper.Actors.Apply;
 
 /// <summary>
 /// Step ⑧ of the way of a write (ARCHITECTURE.md): hands the requests of one session to the writer of its database, in order and with a bounded number in
-/// flight. It emits their results in order, many at once. <see cref="InboundWindow"/> bounds what waits here. After a refusal nothing more is tried.
+/// flight. It emits their results in order, many at once. <see cref="InboundWindow"/> bounds what waits here. After a refusal the writer takes nothing more.
 /// </summary>
 /// <param name="session">Is told <see cref="ApplyProtocol.Ready"/> before anything else of the stream.</param>
 internal sealed class ApplyStage(IDatabaseHandle database, int maxInFlight, long maxBytes, IActorRef session, EdgeLoans? loans)
@@ -33,6 +33,7 @@ internal sealed class ApplyStage(IDatabaseHandle database, int maxInFlight, long
         private readonly Action<Task> _answered;
         private readonly Queue<ReceivingEffect.Apply> _waiting = new();
         private readonly Queue<(Task<CommitResult>? Answer, ReceivingEffect.Apply Item)> _inFlight = new();
+        private readonly RequestChain _chain = new();
         private long _inFlightBytes;
         private bool _failed, _isBorrowing;
 
@@ -70,7 +71,8 @@ internal sealed class ApplyStage(IDatabaseHandle database, int maxInFlight, long
             {
                 if (AwaitsLoan()) return;
                 var item = _waiting.Dequeue();
-                _inFlight.Enqueue((item.Request is { } request ? _database.CommitForWritersTurnAsync(Loans?.Complete(request) ?? request) : null, item));
+                var request = item.Request is { } own ? (Loans?.Complete(own) ?? own) with { Chain = _chain } : null;
+                _inFlight.Enqueue((request is null ? null : _database.CommitForWritersTurnAsync(request), item));
                 _inFlightBytes += item.Bytes;
             }
         }

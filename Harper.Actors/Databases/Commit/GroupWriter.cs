@@ -105,6 +105,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         var refused = _group.FindAll(which);
         if (refused.Count == 0) return;
         _group.RemoveAll(refused.ToHashSet().Contains);
+        foreach (var pending in refused) pending.Request.Chain?.Note(rejected);
         queue.Release(refused);
         foreach (var pending in refused) WritersTurn.Answer(pending, rejected);
     }
@@ -117,6 +118,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         var rejected = new CommitResult.Rejected(
             CommitRejection.NoRoom, $"Database '{engine.Name}' takes no writes: {failure.Message.TrimEnd('.')}. It is not known yet whether this one is kept; reads go on.")
         { Case = Core.Operations.WriteCase.Unknown };
+        foreach (var pending in _group) pending.Request.Chain?.Note(rejected);
         foreach (var pending in _group) WritersTurn.Answer(pending, rejected);
     }
 

@@ -17,6 +17,9 @@ public abstract record CommitRequest
     /// <summary>Encoded size. It counts towards the limits of the commit group, of the queue and of the connection.</summary>
     public long Bytes { get; init; }
 
+    /// <summary>Null: the request depends on no other.</summary>
+    internal RequestChain? Chain { get; init; }
+
     /// <summary>Writes of a client of this node. The answer is <see cref="CommitResult.Written"/>.</summary>
     public sealed record Local(ImmutableArray<LocalWrite> Writes, string? User) : CommitRequest
     {

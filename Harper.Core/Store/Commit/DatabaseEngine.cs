@@ -175,7 +175,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
     public void Dispose() => _state.Store.Dispose();
 
     /// <summary>Reads the committer's state from the store again, because it may contain parts of a group that was never written.</summary>
-    private void BeginAgain()
+    /// <param name="copy">Where the running copy stands by what was written, if connections go on; null: they begin again too.</param>
+    private void BeginAgain(CopyProgress? copy = null)
     {
         (_scratch, _sealing) = (new CommitScratch(), new GroupSealing());
         GC.Collect();
@@ -185,6 +186,12 @@ public sealed class DatabaseEngine : IDatabaseEngine
             Unlogged = _state.Unlogged, Conflicts = _state.Conflicts, Undecided = _state.Undecided, DroppedKeys = new(_state.Commits),
             HasBorders = _state.HasBorders,
         };
+        if (copy is { } progress)
+        {
+            (state.LastCopied, state.TakenSums) = progress;
+            state.Blobs.GoOnFrom(_state.Blobs);
+        }
+
         DatabaseLoading.Load(state);
         state.Shares = Routing.Shares.AtStart(state.Positions, state.Self);
         DeclaredIndexing.IsBehind(state);
@@ -213,6 +220,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
             var request = requests[outcome.Results.Length];
             var alone = new CommitStep([request], 1);
             var next = TryWrite(alone, now) && alone.Done == 1 ? alone.Outcome() : InPieces(request, alone.IsOutOfMemory, now);
+            request.Chain?.Note(next.Results[0]);
             outcome = new CommitOutcome(outcome.Results.AddRange(next.Results), outcome.Logged.AddRange(next.Logged), outcome.SchemaChanged || next.SchemaChanged);
         }
 
@@ -248,6 +256,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
     /// <summary>Returns false when there was not enough memory; nothing was written then.</summary>
     private bool TryWrite(CommitStep step, double now)
     {
+        var before = new CopyProgress(_state.LastCopied, _state.TakenSums);
         try
         {
             Write(step, now);
@@ -256,7 +265,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
         catch (OutOfMemoryException)
         {
             step.IsOutOfMemory = true;
-            BeginAgain();
+            BeginAgain(step.IsDurable ? new CopyProgress(_state.LastCopied, _state.TakenSums) : before);
             if (step.IsDurable) return true;
             step.Forget();
             return false;
@@ -339,4 +348,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
             OwnVersion = ShareTracking.OwnVersion(_state),
         };
     }
+
+    /// <summary>What a running copy keeps only in memory.</summary>
+    private readonly record struct CopyProgress((TableName, RecordKey)? LastCopied, HashSet<(int, RecordKey)> TakenSums);
 }

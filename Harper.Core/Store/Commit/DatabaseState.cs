@@ -67,7 +67,7 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     public (TableName Table, Keys.RecordKey Key)? LastCopied { get; set; }
 
     /// <summary>The rows of the running copy that have got <see cref="SettledSums"/> of the source, whose additions count however old they are.</summary>
-    public HashSet<(int Table, Keys.RecordKey Key)> TakenSums { get; } = [];
+    public HashSet<(int Table, Keys.RecordKey Key)> TakenSums { get; set; } = [];
 
     /// <summary>Null: no bucket follows the database.</summary>
     public Journal.JournalMark? Journal { get; set; }

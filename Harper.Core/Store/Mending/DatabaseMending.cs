@@ -28,17 +28,18 @@ public static class DatabaseMending
         DatabaseLoading.Load(state);
         var gone = new HashSet<RowAddress>(RowsFromLog.Restore(state, lost));
         foreach (var key in doubtful.Where(key => key.Length > StoreKeys.TablePrefix)) gone.Add(AddressOf(key));
-        var nameless = 0L;
+        var (nameless, blobs) = (0L, new BlobMending());
         var tables = ImmutableArray.CreateBuilder<MendedTable>();
         foreach (var table in state.ById.Values.OrderBy(table => table.Id))
         {
             var before = table.Rows;
-            Build(state, table, gone);
+            Build(state, table, gone, blobs);
             if (table.IsDropped) continue;
             tables.Add(new MendedTable(table.Name, table.Rows, Math.Max(0, before - table.Rows), [.. gone.Where(row => row.Table == table.Id).Select(row => Text(row.Key)).Order(StringComparer.Ordinal)]));
         }
 
         nameless += DropNameless(state);
+        blobs.Write(state);
         Finish(state);
         return new MendingReport(name, [.. damage], tables.DrainToImmutable()) { Nameless = nameless, MayLack = damage.Any(each => each.MayLose) || HidesLoss(lost) };
     }
@@ -54,7 +55,7 @@ public static class DatabaseMending
         new((int)System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(key), new RecordKey(key[StoreKeys.TablePrefix..].ToArray()));
 
     /// <summary>Builds the indexes of a table and counts its rows. Deletes rows that cannot be read.</summary>
-    private static void Build(DatabaseState state, TableState table, HashSet<RowAddress> gone)
+    private static void Build(DatabaseState state, TableState table, HashSet<RowAddress> gone, BlobMending blobs)
     {
         var prefix = StoreKeys.Table(table.Id);
         using var batch = state.Store.CreateBatch();
@@ -74,6 +75,7 @@ public static class DatabaseMending
             }
 
             if (row.IsListed) table.Rows++;
+            blobs.Count(table.Id, row.Value);
             var pending = new PendingRow().Become(table, key, null);
             pending.Current = row;
             index.Add(pending);

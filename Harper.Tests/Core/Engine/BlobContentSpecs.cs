@@ -1,9 +1,13 @@
 using System.Security.Cryptography;
 using System.Text;
+using Harper.Actors.Databases;
+using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Mending;
 using Harper.Core.Reading;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Storage;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
@@ -20,7 +24,7 @@ namespace Harper.Tests.Core.Engine;
 public sealed class BlobContentSpecs : IDisposable
 {
     private static readonly NodeName A = new("a");
-    private readonly TestDatabase _database = new();
+    private readonly TestDatabase _database = new(new ScarceStore());
 
     public void Dispose() => _database.Dispose();
 
@@ -164,6 +168,84 @@ public sealed class BlobContentSpecs : IDisposable
         Assert.Equal(left, Contents());
     }
 
+    [Theory]
+    [InlineData("k", "l")]
+    [InlineData("l", "k")]
+    public void A_row_that_came_ahead_of_its_content_should_count_like_any_other(string deleted, string kept)
+    {
+        _database.Commit(Row(500, "k", Digest("late")));
+        _database.Reopen();
+        foreach (var request in new[] { Piece("1", 0, "late", isLast: true), Row(600, "l", "1") }) _database.Commit(request);
+        _database.Write(Delete(deleted));
+        _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
+        Assert.Equal("late", Read(kept));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Content_on_its_way_should_outlast_a_commit_that_runs_out_of_memory(int piecesBefore)
+    {
+        CommitRequest[] all = [Piece("1", 0, "abc"), Piece("1", 3, "def", isLast: true), Row(500, "k", "1")];
+        foreach (var request in all[..piecesBefore]) _database.Commit(request);
+        ((ScarceStore)_database.Store).Room = 30;
+        var tooMany = new CommitRequest.Local([.. Enumerable.Range(0, 100).Select(key => Insert($"k{key}"))], null);
+        Assert.IsType<CommitResult.Rejected>(_database.Engine.Commit([.. all[piecesBefore..], tooMany], _database.Now).Results[^1]);
+        Assert.Equal(("abcdef", 1), (Read("k"), Contents()));
+    }
+
+    /// <param name="kind">The first byte of the key that is lost (<see cref="BlobKeys"/>).</param>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void A_mended_database_should_take_a_damaged_content_again_and_keep_it(byte kind)
+    {
+        foreach (var request in new[] { Piece("1", 0, "abc", isLast: true), Row(500, "k", "1") }) _database.Commit(request);
+        using (var batch = _database.Store.CreateBatch())
+        {
+            batch.DeleteRange(Family.Blobs, [kind], [(byte)(kind + 1)]);
+            _database.Store.Write(batch, sync: true);
+        }
+
+        DatabaseMending.Mend(_database.Store, DatabaseName.Data, _database.Name, Guid.NewGuid, [], [], []);
+        _database.Reopen();
+        foreach (var request in new[] { Piece("2", 0, "abc", isLast: true), Row(600, "l", "2") }) _database.Commit(request);
+        _database.Write(Delete("l"));
+        _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
+        Assert.Equal("abc", Read("k"));
+    }
+
+    [Fact]
+    public void Content_should_come_along_with_the_tables_that_stay_on_a_node()
+    {
+        using var former = new TestDatabase();
+        foreach (var request in new[] { Piece("1", 0, "ab"), Piece("1", 2, "cd", isLast: true), Row(500, "k", "1") }) former.Commit(request);
+        KeptTables.Take(former.Engine, _database.Engine, replicates: false, _database.Name, _database.Now);
+        Assert.Equal("abcd", Read("k"));
+    }
+
+    [Fact]
+    public void A_draft_should_not_name_a_content_although_its_leader_has_none()
+    {
+        _database.CreateTable(new TableName("cats"), spec => spec with { IsAgreed = true });
+        var write = new CommitRequest.Local([Upsert("k", ("pic", Reference(Digest("far")))) with { Table = new TableName("cats") }], null);
+        var drafted = _database.Commit<CommitResult.Drafted>(new CommitRequest.Draft([write], new Stamp(0, AgreedOrigin.Of(Guid.NewGuid())), _database.Now));
+        Assert.Contains("cannot keep a blob", Assert.IsType<CommitResult.Rejected>(drafted.Results.Single()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_store_should_not_be_cleaned_while_a_content_waits_for_its_row()
+    {
+        _database.Commit(new CommitRequest.Schema([new Harper.Core.Schema.SchemaEdit.Spread(TestDatabase.Dogs, ResidencyRule.Parse("""{"copies":2}"""))]));
+        _database.Commit((CommitRequest.LooseBlob)Piece("1", 0, "awaited", isLast: true) with { IsAwaited = true });
+        var traces = new CommitRequest.Scrub(TestDatabase.Dogs, _database.Table.Residency!, ScrubStep.Traces, 0, 0);
+        _database.Commit<CommitResult.Rejected>(traces);
+        _database.Now += 3_600_000;
+        _database.Commit<CommitResult.Scrubbed>(traces);
+        Assert.Equal(0, Contents());
+    }
+
     [Fact]
     public void Content_of_a_row_that_waits_for_its_time_should_outlast_the_log()
     {
@@ -262,7 +344,7 @@ public sealed class BlobContentSpecs : IDisposable
     /// <summary>What stands in a record for content beside it: <c>[{type, size}, 0, file]</c>.</summary>
     private static byte[] Reference(string file, string type = "text/plain")
     {
-        byte[] content = [0x93, 0xDE, 0, 2, 0xA4, .. "type"u8, (byte)(0xA0 + type.Length), .. Encoding.ASCII.GetBytes(type), 0xA4, .. "size"u8, 9, 0, (byte)(0xA0 + file.Length), .. Encoding.ASCII.GetBytes(file)];
+        byte[] content = [0x93, 0xDE, 0, 2, 0xA4, .. "type"u8, (byte)(0xA0 + type.Length), .. Encoding.ASCII.GetBytes(type), 0xA4, .. "size"u8, 9, 0, 0xD9, (byte)file.Length, .. Encoding.ASCII.GetBytes(file)];
         return [0xC7, (byte)content.Length, 0x0B, .. content];
     }
 

@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
-using Harper.Core.Storage;
-using Harper.Core.Storage.Memory;
 using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using Xunit;
@@ -89,51 +87,4 @@ public sealed class CommitMemorySpecs
     private static CommitRequest.Local Local(LocalWrite[] writes) => new([.. writes], "me");
 
     private static LocalWrite[] Writes(int first, int count, string attribute = "x") => [.. Enumerable.Range(first, count).Select(key => Insert($"k{key}", (attribute, 1)))];
-
-    /// <summary>A store whose batches have room for so many entries.</summary>
-    private sealed class ScarceStore : IOrderedStore
-    {
-        private readonly MemoryStore _store = new();
-
-        public int Room { get; set; } = int.MaxValue;
-
-        public bool TryGet(Family family, ReadOnlySpan<byte> key, System.Buffers.IBufferWriter<byte> value) => _store.TryGet(family, key, value);
-
-        public IStoreSnapshot Snapshot() => _store.Snapshot();
-
-        public IStoreBatch CreateBatch() => new ScarceBatch(_store.CreateBatch(), Room);
-
-        public void Write(IStoreBatch batch, bool sync) => _store.Write(((ScarceBatch)batch).Inner, sync);
-
-        public IStoreCursor Cursor(Family family) => _store.Cursor(family);
-
-        public long ApproximateBytes(Family family) => _store.ApproximateBytes(family);
-
-        public void Dispose() => _store.Dispose();
-    }
-
-    private sealed class ScarceBatch(IStoreBatch inner, int room) : IStoreBatch
-    {
-        private int _entries;
-
-        public IStoreBatch Inner => inner;
-
-        public long Bytes => inner.Bytes;
-
-        public void Put(Family family, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
-        {
-            #pragma warning disable CA2201 // The runtime's own exception is what this stands for.
-            if (++_entries > room) throw new OutOfMemoryException();
-#pragma warning restore CA2201
-            inner.Put(family, key, value);
-        }
-
-        public void Delete(Family family, ReadOnlySpan<byte> key) => inner.Delete(family, key);
-
-        public void DeleteRange(Family family, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => inner.DeleteRange(family, from, to);
-
-        public void Clear() => inner.Clear();
-
-        public void Dispose() => inner.Dispose();
-    }
 }

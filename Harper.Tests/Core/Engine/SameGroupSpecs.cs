@@ -104,6 +104,30 @@ public sealed class SameGroupSpecs : IDisposable
         Assert.Equal("id=sum n=1", _database.Read("sum"));
     }
 
+    [Fact]
+    public void A_row_that_leaves_the_quarantine_should_enter_the_journal()
+    {
+        _database.Commit(new CommitRequest.KeepJournal(Guid.NewGuid()));
+        _database.Commit(new CommitRequest.MergeRows([new(Put("a"), new Stamp(_database.Now + 120_000, Peer))], Peer));
+        _database.Now += 120_000;
+        _database.Commit(new CommitRequest.ReleaseQuarantine());
+        Assert.Equal(("id=a", 1), (_database.Read("a"), ((IDatabaseEngine)_database.Engine).Journal!.Last));
+    }
+
+    [Theory]
+    [MemberData(nameof(InOneGroup))]
+    public void Messages_of_one_transaction_should_each_come_once_from_the_quarantine_of_a_peer(bool inOneGroup)
+    {
+        Commit(inOneGroup, [.. ((int[])[1, 2, 1, 2]).Select(Held)]);
+        Assert.Equal(2, _database.Engine.Statistics.QuarantinedTransactions);
+
+        static CommitRequest Held(int number)
+        {
+            var message = new Transaction(new Stamp(500, Peer), null, [Put("a", ("n", number)) with { Kind = ChangeKind.Message }]);
+            return new CommitRequest.Held(new HeldTransaction(new QuarantinedTransaction(message, Peer, "refused", 0, null), IsCopied: false), Peer);
+        }
+    }
+
     private CommitResult[] Commit(bool inOneGroup, params CommitRequest[] requests) =>
         inOneGroup ? [.. _database.Engine.Commit(requests, _database.Now).Results] : [.. requests.Select(_database.Commit)];
 }

@@ -228,6 +228,16 @@ public sealed class SchemaSpecs : IDisposable
     }
 
     [Fact]
+    public void A_table_that_has_lost_its_schema_should_index_the_values_that_it_got_meanwhile()
+    {
+        Assert.True(Edit(new SchemaEdit.EnsureTable(Spec("dogs") with { SchemaDefined = true }, Declared: true)));
+        _database.Write(Insert("a", ("x", 1)));
+        Assert.True(Edit(new SchemaEdit.EnsureTable(Spec("dogs") with { SchemaDefined = false }, Declared: true)));
+        _database.Write(Insert("b", ("x", 2)));
+        Assert.Equal("a b", Keys("x"));
+    }
+
+    [Fact]
     public void A_dropped_attribute_should_find_its_old_values_again_when_it_comes_back()
     {
         _database.Write(Insert("a", ("x", 2)), Insert("b", ("x", 1)));

@@ -17,7 +17,7 @@ public sealed class SetBackSpecs : IDisposable
     private static readonly NodeName A = new("a");
     private static readonly NodeName B = new("b");
     private static readonly Guid Incarnation = new(9, 9, 9, [1, 2, 3, 4, 5, 6, 7, 8]);
-    private readonly TestDatabase _database = new();
+    private readonly TestDatabase _database = new(new ScarceStore());
 
     public SetBackSpecs()
     {
@@ -28,6 +28,17 @@ public sealed class SetBackSpecs : IDisposable
     }
 
     public void Dispose() => _database.Dispose();
+
+    [Fact]
+    public void A_copy_should_keep_the_last_row_of_a_chunk_although_a_commit_runs_out_of_memory_before_the_next()
+    {
+        Begin();
+        Chunk("k1", Copied(501, Put("k1", ("x", 1))), Copied(502, Put("k2", ("x", 2))));
+        ((ScarceStore)_database.Store).Room = 30;
+        var next = new CommitRequest.CopyChunk([Copied(504, Put("k4", ("x", 4)))], Cursor("k2"));
+        _database.Engine.Commit([next, new CommitRequest.Local([.. Enumerable.Range(0, 100).Select(key => Insert($"z{key}"))], null)], _database.Now);
+        Assert.Equal(("id=k2 x=2", null), (_database.Read("k2"), _database.Read("k3")));
+    }
 
     [Fact]
     public void A_copy_should_remove_rows_that_its_source_has_had_and_has_no_more()

@@ -23,7 +23,7 @@ internal static class BlobRepair
             writer.WriteStartObject();
             writer.WriteString("message", failed == 0
                 ? "Every blob has its content"
-                : $"Records whose blobs still lack content: {failed}. If an original has it, resync_database with 'from' fetches it; otherwise write them again");
+                : $"Records whose blobs still lack content: {failed}. If another node has it, resync_database with 'from' fetches it; otherwise write them again");
             writer.WriteNumber("repaired", repaired);
             writer.WriteNumber("failed", failed);
             writer.WriteEndObject();
@@ -40,7 +40,7 @@ internal static class BlobRepair
             while (records.MoveNext())
             {
                 cancellation.ThrowIfCancellationRequested();
-                if (BlobValue.LacksContent(records.Current.Record)) count++;
+                if (BlobValue.Files(records.Current.Record)?.Exists(file => view.ReadBlob(file, long.MaxValue) is null) == true) count++;
             }
         }
 

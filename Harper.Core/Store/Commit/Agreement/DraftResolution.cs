@@ -142,7 +142,7 @@ internal sealed class DraftResolution
                 + "and that would outlast this write, so nothing was written: set the clock right");
         }
 
-        return TransactionChanges.HeldOf(_group, change) == TransactionLog.HeldKind.None ? null : new(
+        return BlobValue.Files(change.Value) is null ? null : new(
             CommitRejection.InvalidValue,
             "A write to an agreed table cannot keep a blob that an original has stored: leave it out of a patch, or send its content");
     }

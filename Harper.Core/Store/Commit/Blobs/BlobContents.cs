@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Harper.Core.Identity;
 using Harper.Core.Reading;
 using Harper.Core.Storage;
@@ -24,29 +23,6 @@ internal sealed record KnownBlob(Guid Id, long Length, long References, double R
     }
 }
 
-/// <summary>Content that is coming in, under its sender's name for it.</summary>
-internal sealed class IncomingBlob(Guid id) : IDisposable
-{
-    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-
-    public Guid Id { get; } = id;
-
-    public long Length { get; private set; }
-
-    /// <summary>The SHA-256 of the content once it is complete; null before.</summary>
-    public string? Digest { get; private set; }
-
-    public void Add(ReadOnlySpan<byte> content)
-    {
-        _hash.AppendData(content);
-        Length += content.Length;
-    }
-
-    public void End() => Digest = Convert.ToHexStringLower(_hash.GetHashAndReset());
-
-    public void Dispose() => _hash.Dispose();
-}
-
 /// <summary>
 /// Stores the contents of blobs beside the rows. Takes them in piece by piece, keeps equal contents once, and removes a content when no row and no log entry
 /// refers to it any more. Only the committer uses it, like everything that writes.
@@ -66,25 +42,30 @@ internal sealed class BlobContents(DatabaseState state)
     private const int Quarantine = 0;
 
     private readonly Dictionary<(NodeName Via, string File), IncomingBlob> _incoming = [];
-    private readonly Dictionary<NodeName, AdoptedFiles> _adopted = [];
     private readonly Dictionary<string, KnownBlob> _changed = [];
     private readonly Dictionary<(int Table, string Digest), long> _tables = [];
 
     /// <summary>Digest → until when the content waits for its row.</summary>
-    private readonly Dictionary<string, double> _awaited = [];
+    private Dictionary<string, double> _awaited = [];
+
+    private Dictionary<NodeName, AdoptedFiles> _adopted = [];
+    private bool _sendersGoOn;
 
     /// <summary>Entries have left the quarantine in this group, or in the one before it. Only the latter shows in the store.</summary>
     private (bool Now, bool Before) _left = (false, true);
 
     private double? _cleanUpTo;
 
-    /// <summary>False when no content is stored, so that no row can refer to one.</summary>
+    /// <summary>False when no content is stored or named, so that no row can refer to one.</summary>
     public bool Any { get; private set; }
 
     /// <summary>The bytes of the contents that stay only for the log. They count in its size, since trimming it frees them.</summary>
     public long ReleasedBytes { get; private set; }
 
-    /// <summary>Removes contents that came in earlier and to which no record ever referred.</summary>
+    /// <summary>Takes over from the state that ran out of memory, whose senders know nothing of that. Comes before <see cref="Load"/>.</summary>
+    public void GoOnFrom(BlobContents former) => (_adopted, _awaited, _sendersGoOn) = (former._adopted, former._awaited, true);
+
+    /// <summary>Removes contents that came in earlier and to which no record ever referred, unless their senders go on.</summary>
     public void Load()
     {
         using var cursor = state.Store.Cursor(Family.Blobs);
@@ -94,6 +75,14 @@ internal sealed class BlobContents(DatabaseState state)
         using var batch = state.Store.CreateBatch();
         for (cursor.Seek([BlobKeys.FirstLoose]); cursor.Valid && cursor.Key[0] == BlobKeys.FirstLoose; cursor.Next())
         {
+            if (_sendersGoOn)
+            {
+                var loose = new ByteParser(cursor.Value);
+                var name = (new NodeName(loose.Name()), loose.Name());
+                _incoming[name] = IncomingBlob.Read(state.Store, BlobKeys.IdOfLoose(cursor.Key), isComplete: loose.Byte() != 0);
+                continue;
+            }
+
             var prefix = BlobKeys.ContentPrefix(BlobKeys.IdOfLoose(cursor.Key));
             batch.DeleteRange(Family.Blobs, prefix, StoreKeys.After(prefix));
             batch.Delete(Family.Blobs, cursor.Key);
@@ -119,7 +108,6 @@ internal sealed class BlobContents(DatabaseState state)
         {
             Drop(group, name);
             _incoming[name] = known = new IncomingBlob(state.NewGuid());
-            group.Batch.Put(Family.Blobs, BlobKeys.LooseKey(known.Id), []);
             Any = true;
         }
 
@@ -141,6 +129,12 @@ internal sealed class BlobContents(DatabaseState state)
         }
 
         if (piece.IsLast) known.End();
+        if (piece.Offset == 0 || piece.IsLast)
+        {
+            var loose = new ByteBuilder(64).Text(via.Value).Text(piece.File).Byte(piece.IsLast ? (byte)1 : (byte)0);
+            group.Batch.Put(Family.Blobs, BlobKeys.LooseKey(known.Id), loose.Written);
+        }
+
         if (piece.IsRepeated && Find(known.Digest!) is not null) _ = Adopt(group, via, piece.File);
         return new CommitResult.Applied(true);
     }
@@ -168,6 +162,7 @@ internal sealed class BlobContents(DatabaseState state)
     public Change Adopt(CommitGroup group, NodeName via, in Change change)
     {
         if (BlobValue.Files(change.Value) is not { } files) return change;
+        Any |= files.Exists(BlobValue.IsDigest);
         var names = new Dictionary<string, (string, long)>(files.Count);
         foreach (var file in files)
         {
@@ -208,6 +203,9 @@ internal sealed class BlobContents(DatabaseState state)
         }
     }
 
+    /// <summary>Whether a content is kept only for a row that has yet to come.</summary>
+    public bool AwaitsRows(double now) => _awaited.Any(each => each.Value >= now && Find(each.Key) is { References: 0 });
+
     public void OnLeftQuarantine() => _left.Now = true;
 
     /// <summary>Writes the reference counts that this group changed.</summary>
@@ -216,7 +214,7 @@ internal sealed class BlobContents(DatabaseState state)
         if (_left.Before && Any) CountHeld();
         if (_cleanUpTo is { } upTo && Any) RemoveReleased(group, upTo);
         (_left, _cleanUpTo) = ((false, _left.Now), null);
-        if (_changed.Count > 0) WriteCounts(group);
+        if (_changed.Count > 0 || _tables.Count > 0) WriteCounts(group);
     }
 
     /// <summary>Counts the references of the quarantine anew. Subtracting those of one entry is not safe, because earlier versions left some out.</summary>
@@ -297,7 +295,10 @@ internal sealed class BlobContents(DatabaseState state)
             if (file != digest) (_adopted.GetValueOrDefault(via) ?? (_adopted[via] = new())).Add(file, digest);
             _incoming.Remove((via, file));
             group.Batch.Delete(Family.Blobs, BlobKeys.LooseKey(came.Id));
-            if (Renew(digest) is null) _changed[digest] = new KnownBlob(came.Id, came.Length, 0, 0);
+
+            // Rows may have come ahead of the content.
+            if (Renew(digest) is null)
+                _changed[digest] = new KnownBlob(came.Id, came.Length, state.ById.Keys.Append(Quarantine).Sum(table => ReferencesOf(table, digest)), 0);
             else Remove(group, came.Id);
             came.Dispose();
             return (digest, came.Length);
@@ -317,16 +318,21 @@ internal sealed class BlobContents(DatabaseState state)
 
     private void Refer(int table, string digest, long difference)
     {
-        if (!BlobValue.IsDigest(digest) || Find(digest) is not { } blob) return;
-        _changed[digest] = blob with { References = blob.References + difference };
-        if (difference > 0) _awaited.Remove(digest);
-        if (!_tables.TryGetValue((table, digest), out var references))
-        {
-            var value = new ByteBuilder(16);
-            references = state.Store.TryGet(Family.Blobs, BlobKeys.TableKey(table, digest), value) ? new ByteParser(value.Written).Number() : 0;
-        }
+        if (!BlobValue.IsDigest(digest)) return;
 
+        // Earlier versions did not count a row that came ahead of its content.
+        var references = ReferencesOf(table, digest);
+        difference = Math.Max(difference, -references);
         _tables[(table, digest)] = references + difference;
+        if (Find(digest) is { } blob) _changed[digest] = blob with { References = blob.References + difference };
+        if (difference > 0) _awaited.Remove(digest);
+    }
+
+    private long ReferencesOf(int table, string digest)
+    {
+        if (_tables.TryGetValue((table, digest), out var references)) return references;
+        var value = new ByteBuilder(16);
+        return state.Store.TryGet(Family.Blobs, BlobKeys.TableKey(table, digest), value) ? new ByteParser(value.Written).Number() : 0;
     }
 
     private KnownBlob? Find(string digest) => _changed.GetValueOrDefault(digest) ?? Stored(digest);

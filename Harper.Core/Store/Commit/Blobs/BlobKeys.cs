@@ -7,10 +7,10 @@ namespace Harper.Core.Commit;
 /// The keys of blob contents. Each content is stored once, under an id of its own, and is found by its SHA-256.
 /// <code>
 /// 1, id, offset                content, in pieces
-/// 2, id                        no record refers to it yet: removed when the database is opened
+/// 2, id                        sender, file, whether it is complete. No record refers to it yet: removed when the database is opened
 /// 3, digest                    id, length, references, position at which the last reference went
 /// 4, position, digest          without references since then: removed when the log up to there is
-/// 5, table, digest             references of one table
+/// 5, table, digest             references of one table, also to a content that is not here
 /// </code>
 /// </summary>
 internal static class BlobKeys
@@ -34,6 +34,10 @@ internal static class BlobKeys
     public static Guid IdOfLoose(ReadOnlySpan<byte> key) => new ByteParser(key[1..]).Guid();
 
     public static byte[] KnownKey(string digest) => new ByteBuilder(40).Byte(Known).Bytes(Convert.FromHexString(digest)).Written.ToArray();
+
+    public static byte[] KnownPrefix => [Known];
+
+    public static string DigestOfKnown(ReadOnlySpan<byte> key) => Convert.ToHexStringLower(key[1..]);
 
     public static byte[] ReleasedKey(double position, string digest) => new ByteBuilder(48).Byte(Released).Double(position).Bytes(Convert.FromHexString(digest)).Written.ToArray();
 

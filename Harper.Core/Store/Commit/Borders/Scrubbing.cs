@@ -43,6 +43,8 @@ internal static class Scrubbing
         switch (request.Step)
         {
             case ScrubStep.Log: return ScrubLog(group, table, request.After, request.UpTo);
+            case ScrubStep.Traces when group.State.Blobs.AwaitsRows(group.Now):
+                return new CommitResult.Rejected(CommitRejection.Overloaded, "the content of a blob waits for its record");
             case ScrubStep.Traces: RemoveTraces(group, table); break;
             case ScrubStep.Mark: Mark(group, table, group.Now); break;
             case ScrubStep.Unmark: group.Batch.Delete(Family.Index, KeyOf(table.Id)); break;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Journal;
 using Harper.Core.Messages;
 using Harper.Core.Membership;
 using Harper.Core.Records;
@@ -56,9 +57,18 @@ internal static class QuarantineResolution
         if (version <= group.Positions.Through.GetValueOrDefault(origin) && version > group.Positions.Floor.GetValueOrDefault(origin))
             return new CommitResult.Applied(false);
         Put(group, new StoredQuarantine(entry with { At = group.Now, Via = request.Via }, RemoteResolution.Unordered, isCopied),
-            isCopied && entry.Transaction.Changes is [var row, ..] ? PlaceOf(row) : null);
+            isCopied && entry.Transaction.Changes is [var row, ..] ? PlaceOf(row) : PlaceBesideOthers(group, entry.Transaction));
         return new CommitResult.Applied(true);
     }
+
+    /// <summary>A message that was set aside by itself comes like a whole transaction, so it must not replace another of the same stamp.</summary>
+    private static Keys.RecordKey? PlaceBesideOthers(CommitGroup group, Transaction transaction) =>
+        transaction.Changes is [{ Kind: ChangeKind.Message } message] && group.Quarantine.Find(group.Quarantine.KeyOf(transaction.Stamp, null)) is { } taken
+        && !(QuarantineCodec.Read(taken).Entry.Transaction.Changes is [var other] && Message.FingerprintOf(other) == Message.FingerprintOf(message))
+            ? PlaceOfMessage(message, 0) : null;
+
+    private static Keys.RecordKey PlaceOfMessage(in Change message, long order) =>
+        new(new ByteBuilder(24).Byte(byte.MaxValue).Double(order).Double(Message.FingerprintOf(message)).Written.ToArray());
 
     /// <summary>
     /// Keeps the transaction in the quarantine. One that waits for its time is logged when it is released. One that will never be applied is logged now, so
@@ -91,8 +101,7 @@ internal static class QuarantineResolution
         {
             // A message must not be merged as a row. Its key keeps it apart from the others of its transaction, and in their order.
             var message = new QuarantinedTransaction(new Transaction(copied.Stamp, null, [copied.Change]), source, reason, group.Now, releaseAt);
-            var key = new ByteBuilder(24).Byte(byte.MaxValue).Double(group.State.Quarantine.Transactions).Double(Message.FingerprintOf(copied.Change));
-            Put(group, new StoredQuarantine(message, RemoteResolution.Unordered, false), new Keys.RecordKey(key.Written.ToArray()));
+            Put(group, new StoredQuarantine(message, RemoteResolution.Unordered, false), PlaceOfMessage(copied.Change, group.State.Quarantine.Transactions));
             return;
         }
 
@@ -194,6 +203,7 @@ internal static class QuarantineResolution
             group.Quarantine.Set(new Keys.RecordKey(cursor.Key.ToArray()), value.Written.ToArray());
         }
 
+        RowJournal.Note(group, new CommitRequest.ReleaseQuarantine());
         group.Keep();
     }
 

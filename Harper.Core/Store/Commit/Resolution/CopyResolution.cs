@@ -251,7 +251,7 @@ internal static class CopyResolution
         var cursor = request.Cursor;
         var self = group.State.Self;
 
-        group.State.TakenSums.Clear();
+        group.State.TakenSums = [];
         if (cursor.IsPartial) return OfAddedTables(group, request);
         CopySweep.End(group, cursor);
         foreach (var (origin, version) in cursor.Vector) group.State.Shares = group.State.Shares.Relayed(origin, version);

@@ -8,7 +8,8 @@ internal static class GroupResolution
 {
     public static CommitResult Resolve(CommitGroup group, CommitRequest request)
     {
-        var savepoint = group.Save();
+        if (request.Chain?.Refusal is { } earlier) return earlier;
+        var (savepoint, chain) = (group.Save(), request.Chain);
         // All other requests come in small portions, or must be committed whatever they take.
         group.Bound(request switch
         {
@@ -39,6 +40,7 @@ internal static class GroupResolution
         if (result is not CommitResult.Rejected) RowJournal.Note(group, request);
         if (result is CommitResult.Rejected) group.Restore(savepoint);
         else group.Keep();
+        chain?.Note(result);
         return result;
     }
 
@@ -47,8 +49,6 @@ internal static class GroupResolution
     {
         if (group.State.Quarantine.NextRelease > group.Now) return;
         group.Released = QuarantineResolution.Release(group);
-        RowJournal.Note(group, new CommitRequest.ReleaseQuarantine());
-        group.Keep();
     }
 
     private static CommitResult Dispatch(CommitGroup group, CommitRequest request) => request switch

@@ -118,7 +118,10 @@ internal static class TableChanges
         {
             var dropped = stored.FindDropped(attribute.Name);
             var added = attribute with { Id = ++last, Born = dropped is null || attribute.Born > 0 ? attribute.Born : Birth(group, dropped.Life) };
-            var mayHaveValues = definition.SchemaDefined || dropped is not null || last > DynamicAttributes.MaxAttributes;
+
+            // While a table had a schema, it listed no new names.
+            var mayHaveValues = definition.SchemaDefined || dropped is not null || last > DynamicAttributes.MaxAttributes
+                || ((stored.Declared || definition.Ruled > 0) && table.Shapes.MayName(attribute.Name));
             all.Add(added);
             if (added is { Indexed: true, IsPrimaryKey: false } && (mayHaveValues || hasLeftovers)) toIndex.Add(added);
         }

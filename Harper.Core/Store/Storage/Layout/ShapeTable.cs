@@ -45,6 +45,9 @@ internal sealed class ShapeTable(OriginTable origins) : IRowDictionary
     public Shape Shape(int id) =>
         _shapes.TryGetValue(id, out var shape) ? shape : throw new StoreException(StoreFault.Corrupt, $"a record names shape {id}, which is not in the store");
 
+    /// <summary>Whether a stored record may have a value of this name.</summary>
+    public bool MayName(string attribute) => _last >= MaxShapes || _ids.Keys.Any(shape => shape.IndexOf(attribute) >= 0);
+
     public void Load(int id, Shape shape)
     {
         _shapes[id] = shape;
