@@ -64,6 +64,34 @@ public sealed class SchemaChangeSpecs(WritingNode node)
     }
 
     [Fact]
+    public async Task A_field_that_becomes_computed_should_read_its_old_value_and_let_a_record_be_written_back()
+    {
+        const string teams = """type Crew @table @export { id: ID  hands: [Hand] @relationship(to: "crew") }""";
+        await DeployAsync("crews", $"{teams} type Hand @table @export {{ id: ID  crew: String @indexed }}");
+        await node.AskAsync("PUT", "/Crew/red", "{}");
+        await node.AskAsync("PUT", "/Hand/a", """{"crew":"red"}""");
+        await DeployAsync("crews", $$"""{{teams}} type Hand @table @export { id: ID  crew: String @computed(from: "(crew ?? 'blue') + '!'") }""");
+        Assert.Equal("\"red!\"", await node.ReadAsync("/Hand/a.crew"));
+        Assert.Matches("^400.*Hand.crew.*not stored", await node.AskAsync("GET", "/Crew/red?select(hands)"));
+
+        Assert.Equal("204", await node.AskAsync("PUT", "/Hand/a", await node.ReadAsync("/Hand/a")));
+        Assert.Equal("""{"id":"a"}""", await node.ReadAsync("/Hand/a"));
+    }
+
+    [Fact]
+    public async Task A_key_that_becomes_a_number_should_warn_of_records_under_texts()
+    {
+        await DeployAsync("seats", "type Seat @table @export { id: ID @primaryKey }");
+        await node.AskAsync("PUT", "/Seat/5", "{}");
+        var answer = await DeployAsync("seats", "type Seat @table @export { id: Int @primaryKey }");
+        Assert.Matches("Seat.id: records have a text as their key", (string)Assert.Single(answer["warnings"]!.AsArray())!);
+
+        await node.AskAsync("DELETE", "/Seat/5");
+        await node.AskAsync("PUT", "/Seat/5", "{}");
+        Assert.Equal("""[{"id":5}]""", await node.ReadAsync("/Seat/"));
+    }
+
+    [Fact]
     public async Task Values_of_a_former_type_should_raise_an_alarm_that_outlasts_a_restart_until_the_last_is_updated()
     {
         await using var own = await new ComponentNode(Loopback.TakePrefix() + ".2").StartAsync();

@@ -1,4 +1,5 @@
 using Harper.Core.Keys;
+using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Values;
@@ -55,7 +56,7 @@ public sealed record RelatedTable(Relationship Relationship, TableDefinition Own
 
     /// <param name="known">Owners that may be left out.</param>
     internal IEnumerable<VisibleRecord> OwnersOf(EncodedRecord related, KeyNotes<bool>? known) =>
-        Values(ValueOf(related, Relationship.To, Other)).SelectMany(value => Named(value, ofOwner: true, known));
+        Values(ValueOf(related, StoredTo, Other)).SelectMany(value => Named(value, ofOwner: true, known));
 
     /// <summary>Whether a related record matches. The outcome is noted, because a path that goes back and forth would multiply the work at each step.</summary>
     internal bool HasMatch(in EncodedRecord record, SearchCondition condition)
@@ -76,7 +77,7 @@ public sealed record RelatedTable(Relationship Relationship, TableDefinition Own
     private IEnumerable<VisibleRecord> Named(ReadOnlyMemory<byte> value, bool ofOwner, KeyNotes<bool>? known)
     {
         Scope.Tick();
-        var (table, name, attribute) = ofOwner ? (Owner, Relationship.From, From) : (Other, Relationship.To, To);
+        var (table, name, attribute) = ofOwner ? (Owner, Relationship.From, From) : (Other, StoredTo, To);
         var view = Scope.View(ofOwner ? OwnerDatabase : Relationship.Database);
         if (name is null || name == table.PrimaryKey)
             return KeyOf(value, table) is { } key && known?.Has(key.Key) != true && view.TryRead(table, key, out var one) ? [one] : [];
@@ -106,6 +107,11 @@ public sealed record RelatedTable(Relationship Relationship, TableDefinition Own
 
     /// <summary>The database of <see cref="Owner"/>.</summary>
     public required Identity.DatabaseName OwnerDatabase { get; init; }
+
+    /// <summary>Records are related by their stored values, which such an attribute has none of, or only old ones.</summary>
+    private string? StoredTo => Relationship.To is { } to && Other.Derived.Find(to) is not null
+        ? throw OperationError.Bad($"A relationship of '{Owner.Name}' leads to '{Other.Name}.{to}', which is not stored: let it lead to a stored attribute")
+        : Relationship.To;
 
     private static ReadOnlyMemory<byte> ValueOf(in EncodedRecord record, string? attribute, TableDefinition table) =>
         RecordReader.TryFindMemory(record, attribute ?? table.PrimaryKey, out var value) ? value : default;

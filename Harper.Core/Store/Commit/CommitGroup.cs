@@ -63,6 +63,9 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     /// <summary>Tables whose definition differs from the stored one.</summary>
     public HashSet<TableState> ChangedTables { get; } = [];
 
+    /// <summary>Attributes that have lost their index. Its entries go at the end, because a later request may build it again. Null: none.</summary>
+    public List<(TableState Table, int Attribute)>? Unindexed { get; set; }
+
     /// <summary>The changes of edges that this group has refused; null: none.</summary>
     public List<(Edges.RowFilter Filter, CopiedChange Copied)>? Refused { get; set; }
 

@@ -40,6 +40,7 @@ internal sealed class GroupSealing
         foreach (var (key, stored) in _uncopied) DefinitionCopies.Put(group.Batch, key, stored);
         _uncopied.Clear();
         DeclaredIndexing.Follow(group);
+        if (group.Unindexed is { } unindexed) IndexBuilding.Remove(group.Batch, unindexed);
         WriteRows(group);
         foreach (var table in group.ChangedTables)
             if (table.IsDropped) group.State.Blobs.DropTable(table.Id);

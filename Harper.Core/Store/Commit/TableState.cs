@@ -19,7 +19,7 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     private const int BusyRows = 1000;
 
     /// <summary>The lowest first byte of a text key. Null, booleans and numbers come before texts.</summary>
-    private const byte FirstOfText = 0x1B;
+    public const byte FirstOfText = 0x1B;
 
     private readonly Dictionary<Shape, ShapePlan> _plans = [];
     private Shape? _lastShape;
@@ -85,6 +85,9 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     /// <summary>Whether any row has <see cref="KeptProperties"/>, or had them since the start; null: not looked up yet.</summary>
     public bool? HasProperties { get; set; }
+
+    /// <summary>Since when <see cref="ScrubStep.Traces"/> waits. Contents that come later are of other tables. Null: it does not wait.</summary>
+    public double? TracesAskedAt { get; set; }
 
     /// <summary>A row with a time of expiry was written since the start. Any thread may read this.</summary>
     public bool GotTimes { get; set; }

@@ -22,10 +22,11 @@ internal static class SchemaFit
     /// <param name="retyped">Gets the attributes that have a value of a former type (true), or may have one among the records that were not read.</param>
     public static List<string> Review(IReadView view, TableDefinition before, TableDefinition after, Dictionary<string, bool> retyped)
     {
+        List<string> warnings = [.. KeysOfFormerType(view, before, after)];
         var nested = before.NestedTypes == after.NestedTypes ? null : FieldType.Of(after);
         var changed = after.Attributes.Where(attribute => nested?.ContainsKey(attribute.Name) == true || IsStricter(before, after, attribute))
             .Where(attribute => !attribute.IsPrimaryKey && attribute.Assigned is AssignedTime.None or AssignedTime.ExpiresAt).ToList();
-        if (changed.Count == 0) return [];
+        if (changed.Count == 0) return warnings;
         var policy = new TablePolicy(after);
         var found = new (int Count, string Example)[changed.Count];
         var seen = 0;
@@ -43,13 +44,11 @@ internal static class SchemaFit
         foreach (var attribute in isCut ? changed : [])
             if (before.Find(attribute.Name) is { } old && (nested?.ContainsKey(attribute.Name) == true || HasNewType(old, attribute)))
                 retyped.TryAdd(attribute.Name, false);
-        List<string> warnings =
-        [
-            .. changed.Zip(found).Where(pair => pair.Second.Count > 0).Select(pair =>
+        warnings.AddRange(
+            changed.Zip(found).Where(pair => pair.Second.Count > 0).Select(pair =>
                 $"{view.Catalog.Database}.{after.Name}.{pair.First.Name}: {pair.Second.Count} {(pair.Second.Count == 1 ? "record does" : "records do")} "
                 + $"not follow the schema ({pair.Second.Example}). Such records stay as they are, "
-                + "and ranges and sorting miss or misplace a value of another type: in each, update the field with a value that follows it"),
-        ];
+                + "and ranges and sorting miss or misplace a value of another type: in each, update the field with a value that follows it"));
         var unsure = changed.Where(attribute => before.Find(attribute.Name) is not null || !attribute.Nullable).Select(attribute => attribute.Name).ToList();
         if (!after.Allows(TableFeature.SchemaCheck) && unsure.Count > 0)
             warnings.Add($"{view.Catalog.Database}.{after.Name}: only the records that this node holds were compared "
@@ -74,6 +73,16 @@ internal static class SchemaFit
             passed = new RecordKey(records.Current.Key.Span.ToArray());
         }
         return null;
+    }
+
+    /// <summary>Texts come after numbers, so the last key tells whether there are any.</summary>
+    private static IEnumerable<string> KeysOfFormerType(IReadView view, TableDefinition before, TableDefinition after)
+    {
+        if (after.KeyType is not ("Int" or "Long" or "Float") || before.KeyType is "Int" or "Long" or "Float") yield break;
+        using var last = view.Scan(after, descending: true);
+        if (last.MoveNext() && last.Current.Key.Span[0] >= TableState.FirstOfText)
+            yield return $"{view.Catalog.Database}.{after.Name}.{after.PrimaryKey}: records have a text as their key ({WriteRefusals.TextOf(last.Current.Key)}). "
+                + "A number does not find them, and a write under it makes a second record: read each by its text, delete it, and insert it again";
     }
 
     /// <summary>A record that only lacks a required value is searched and sorted rightly.</summary>

@@ -181,6 +181,22 @@ public sealed class BlobContentSpecs : IDisposable
         Assert.Equal("late", Read(kept));
     }
 
+    [Fact]
+    public void A_copy_should_bring_for_good_the_content_of_a_row_that_an_earlier_version_has_not_counted()
+    {
+        _database.Commit(Row(500, "k", Digest("late")));
+        using (var batch = _database.Store.CreateBatch())
+        {
+            batch.Delete(Family.Blobs, BlobKeys.TableKey(_database.Table.Id, Digest("late")));
+            _database.Store.Write(batch, sync: true);
+        }
+
+        _database.Commit(Piece("1", 0, "late", isLast: true));
+        _database.Commit(new CommitRequest.BlobRows([new CopiedChange(Put("k", ("pic", Reference("1"))), new Stamp(500, A))], A));
+        _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
+        Assert.Equal("late", Read("k"));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -242,8 +258,9 @@ public sealed class BlobContentSpecs : IDisposable
         var traces = new CommitRequest.Scrub(TestDatabase.Dogs, _database.Table.Residency!, ScrubStep.Traces, 0, 0);
         _database.Commit<CommitResult.Rejected>(traces);
         _database.Now += 3_600_000;
+        _database.Commit((CommitRequest.LooseBlob)Piece("2", 0, "of another table", isLast: true) with { IsAwaited = true });
         _database.Commit<CommitResult.Scrubbed>(traces);
-        Assert.Equal(0, Contents());
+        Assert.Equal(1, Contents());
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
+using Harper.Core.Vectors;
 using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Support.Records;
@@ -102,6 +103,20 @@ public sealed class SameGroupSpecs : IDisposable
             inOneGroup, new CommitRequest.MergeRows([new(Put("sum", ("n", 1)), put)], Peer),
             new CommitRequest.MergeRows([new(Put("sum", ("n", 0)), put), new(Patch("sum", ("n", Add(1))), added)], new NodeName("unsettled")));
         Assert.Equal("id=sum n=1", _database.Read("sum"));
+    }
+
+    [Theory]
+    [MemberData(nameof(InOneGroup))]
+    public void An_index_that_was_one_of_vectors_for_a_moment_should_have_its_entries(bool inOneGroup)
+    {
+        _database.Write(Insert("a", ("x", 1)));
+        var ordinary = new TableSpec(TestDatabase.Dogs, "id", [new(0, "x", Indexed: true)]);
+        var vectors = ordinary with { NestedTypes = VectorDeclarations.AddTo(null, new Dictionary<string, VectorMeasure> { ["x"] = VectorMeasure.Cosine }) };
+        Commit(inOneGroup, [.. ((TableSpec[])[vectors, ordinary]).Select(spec => new CommitRequest.Schema([new SchemaEdit.EnsureTable(spec, Declared: true)]))]);
+
+        using var view = _database.Engine.OpenView(_database.Now);
+        using var found = view.ScanIndex(_database.Table, _database.Table.Find("x")!, default);
+        Assert.True(found.MoveNext());
     }
 
     [Fact]

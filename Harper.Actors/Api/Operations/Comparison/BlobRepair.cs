@@ -1,4 +1,5 @@
 using Harper.Actors.Databases;
+using Harper.Core.Reading;
 using Harper.Core.Values;
 
 namespace Harper.Actors.Operations.Verification;
@@ -40,7 +41,7 @@ internal static class BlobRepair
             while (records.MoveNext())
             {
                 cancellation.ThrowIfCancellationRequested();
-                if (BlobValue.Files(records.Current.Record)?.Exists(file => view.ReadBlob(file, long.MaxValue) is null) == true) count++;
+                if (BlobValue.Files(records.Current.Record)?.Exists(file => !view.ReadPieces(file).Any(piece => piece.IsLast)) == true) count++;
             }
         }
 

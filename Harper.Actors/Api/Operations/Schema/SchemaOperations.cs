@@ -140,10 +140,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         DatabaseLookup.RefuseSystem(arguments.Database);
         var database = databases.Require(arguments.Database, 404);
         var table = database.Require(arguments.Table, 404);
-
-        // Readers do not see a stored attribute that has become a derived one.
         var attribute = table.Find(arguments.Attribute)
-            ?? database.Engine.StoredTables.FirstOrDefault(stored => stored.Definition.Id == table.Id)?.Definition.Find(arguments.Attribute)
             ?? throw OperationError.NotFound($"Attribute '{arguments.Attribute}' does not exist on '{arguments.Database}.{arguments.Table}'");
         if (attribute.IsPrimaryKey) throw OperationError.Bad("You cannot drop a hash attribute");
         if (attribute.Name is CreateTableArguments.CreatedTime or CreateTableArguments.UpdatedTime)

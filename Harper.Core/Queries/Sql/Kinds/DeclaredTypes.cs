@@ -15,7 +15,7 @@ internal static class DeclaredTypes
     /// <summary>A stored or a computed attribute, with its kind and its declared type.</summary>
     public static Field Of(Field field, TableDefinition table)
     {
-        var attribute = table.Find(field.Name);
+        var attribute = table.Derived.Find(field.Name) is null ? table.Find(field.Name) : null;
         var name = attribute is not null ? attribute.Type : table.Derived.Find(field.Name) is { } derived ? NameOf(derived) : null;
         var type = name is null or "Any" ? null : NotPlain.GetValue(table, Read).GetValueOrDefault(field.Name) ?? new FieldType(name, false);
         // A computed value is not converted to its type, so a time may be a text.

@@ -203,8 +203,16 @@ internal sealed class BlobContents(DatabaseState state)
         }
     }
 
-    /// <summary>Whether a content is kept only for a row that has yet to come.</summary>
-    public bool AwaitsRows(double now) => _awaited.Any(each => each.Value >= now && Find(each.Key) is { References: 0 });
+    /// <summary>Whether a content that came before a time is kept only for a row that has yet to come.</summary>
+    public bool AwaitsRows(double before, double now) =>
+        _awaited.Any(each => each.Value >= now && each.Value <= before + AwaitedMs && Find(each.Key) is { References: 0 });
+
+    /// <summary>Counts a stored row that an earlier version left out, because it came ahead of its content.</summary>
+    public void CountIfMissed(int table, in EncodedRecord stored)
+    {
+        foreach (var file in BlobValue.Files(stored)?.Where(file => BlobValue.IsDigest(file) && ReferencesOf(table, file) == 0).ToList() ?? [])
+            Refer(table, file, 1);
+    }
 
     public void OnLeftQuarantine() => _left.Now = true;
 

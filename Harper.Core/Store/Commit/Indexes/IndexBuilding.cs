@@ -40,6 +40,13 @@ internal static class IndexBuilding
         Flush(store, entries, batch);
     }
 
+    /// <summary>Removes the entries of those of the attributes that have no index now.</summary>
+    public static void Remove(IStoreBatch batch, List<(TableState Table, int Attribute)> attributes)
+    {
+        foreach (var (table, id) in attributes.Where(each => !each.Table.Definition.Attributes.Any(one => one.Id == each.Attribute && one.Indexed)))
+            batch.DeleteRange(Family.Index, StoreKeys.Attribute(table.Id, id), StoreKeys.After(StoreKeys.Attribute(table.Id, id)));
+    }
+
     /// <summary>Whether entries lie under an id that the table has not given yet.</summary>
     public static bool HasLeftovers(IOrderedStore store, TableState table)
     {

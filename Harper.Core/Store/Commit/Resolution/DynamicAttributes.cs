@@ -20,16 +20,16 @@ internal static class DynamicAttributes
     /// <summary>Whether a name in a record of such a table is one that it had no room for.</summary>
     public static bool IsUnlisted(TableDefinition table, string name) => table.Find(name) is null && table.DroppedNames?.Contains(name) != true;
 
-    /// <summary>The definition that readers get. It lacks a stored attribute that has become a derived one, whose old values and index say nothing.</summary>
+    /// <summary>The definition that readers get. A stored attribute that has become a derived one has no index there, since that holds the old values.</summary>
     public static TableDefinition ForReaders(StoredTable table)
     {
         var definition = table.Definition;
         if (!table.DroppedAttributes.IsEmpty && WasFull(definition))
             definition = definition with { DroppedNames = [.. table.DroppedAttributes.Select(dropped => dropped.Name)] };
-        return definition.Derived.Items.IsEmpty || !definition.Attributes.Any(IsReplaced)
-            ? definition : definition with { Attributes = definition.Attributes.RemoveAll(IsReplaced) };
+        return definition.Derived.Items.IsEmpty || !definition.Attributes.Any(IsStale) ? definition
+            : definition with { Attributes = [.. definition.Attributes.Select(one => IsStale(one) ? one with { Indexed = false } : one)] };
 
-        bool IsReplaced(AttributeDefinition attribute) => !attribute.IsPrimaryKey && table.Definition.Derived.Find(attribute.Name) is not null;
+        bool IsStale(AttributeDefinition attribute) => attribute.Indexed && table.Definition.Derived.Find(attribute.Name) is not null;
     }
 
     /// <summary>Adds the attributes that the changes use and their tables lack. Returns them as <c>table.attribute</c>.</summary>

@@ -10,7 +10,7 @@ internal static class TableRules
     public static void Alter(CommitGroup group, TableState table, AttributeDefinition present, AttributeDefinition wanted)
     {
         var isIndexed = (present.Indexed || wanted.Indexed) && Vectors.VectorDeclarations.Find(table.Definition, present.Name) is null;
-        if (present.Indexed && !isIndexed) group.RemoveRange(Storage.Family.Index, Storage.Layout.StoreKeys.Attribute(table.Id, present.Id));
+        if (present.Indexed && !isIndexed) (group.Unindexed ??= []).Add((table, present.Id));
         var next = wanted with { Id = present.Id, Indexed = isIndexed, IsPrimaryKey = present.IsPrimaryKey };
         if (next != present) TableChanges.ReplaceAttribute(group, table, present, next);
     }

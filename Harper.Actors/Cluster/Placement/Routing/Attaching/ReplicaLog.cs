@@ -168,7 +168,8 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         {
             var silent = new List<NodeName>();
             var found = keys.Zip(await ReplicaRows.OfAsync(_tables[name], keys, changed.AtLeast, default, silent).ConfigureAwait(false)).ToList();
-            await RoutedBlobs.BringAsync(_tables[name].Routed, found.Select(each => each.Second).OfType<Row>(), default).ConfigureAwait(false);
+            var own = found.Select(each => each.Second).OfType<Row>().Where(plan.Rows!.Down[name].Matches);
+            await RoutedBlobs.BringAsync(_tables[name].Routed, own, default).ConfigureAwait(false);
             foreach (var (key, row) in found) changed.Found(name, key, row);
             if (_owed.UndeliveredBy(_tables[name], silent) is > 0 and var lacked && !_owed.AwaitsMember
                 && found.Exists(each => changed.MayHaveEntered(name, each.First, each.Second, lacked)))

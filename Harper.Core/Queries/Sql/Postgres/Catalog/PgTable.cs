@@ -24,7 +24,8 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
     /// <summary>Those that the node fills come last, so that the values of an INSERT without columns go to the first.</summary>
     public List<PgColumn> Columns => field ??=
     [
-        .. definition.Attributes.Select(attribute => new PgColumn(attribute, isComputed: false, () => SortsOf(attribute)))
+        .. definition.Attributes.Where(attribute => definition.Derived.Find(attribute.Name) is not { Relationship: null })
+            .Select(attribute => new PgColumn(attribute, isComputed: false, () => SortsOf(attribute)))
             .Concat(from derived in definition.Derived.Items
                     where derived.Relationship is null
                     select new PgColumn(new(-1, derived.Name, derived.IsList ? AttributeTypes.Array : derived.Type), isComputed: true, () => Sorts.None))
