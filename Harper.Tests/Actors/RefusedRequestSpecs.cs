@@ -25,7 +25,8 @@ public sealed class RefusedRequestSpecs
         using var system = ActorSystem.Create("refused", "akka.loglevel = OFF");
         using var database = new MemoryDatabase(DatabaseName.Data, TestDatabase.Self);
         using var session = Inbox.Create(system);
-        var applied = Source.FromGraph(new ApplyStage(database, 100, 1 << 20, session.Receiver, null)).RunWith(Sink.First<AppliedBatch>(), system.Materializer());
+        var applied = Source.FromGraph(new ApplyStage(database, 100, 1 << 20, session.Receiver, null))
+            .RunWith(Sink.First<AppliedBatch>(), system.Materializer());
         var ready = (ApplyProtocol.Ready)await session.ReceiveAsync(TimeSpan.FromSeconds(Wait.Seconds));
         CommitRequest[] requests = [TestDatabase.Remote(Peer, 600, previous: 500, Put("a")), Position];
         ready.Apply(requests.Select(request => new ReceivingEffect.Apply(request, null, 0)).ToImmutableArray());

@@ -334,7 +334,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
         var rows = allTables ? _state.Tables.ToImmutableDictionary(pair => pair.Key, pair => pair.Value.Rows) : _statistics.Rows;
         for (var i = 0; i < _sealing.Moved.Count; i++)
             if (_sealing.Moved[i] is { IsDropped: false } table) rows = rows.SetItem(table.Name, table.Rows);
-        var logBytes = _state.LogBytes + _state.Blobs.ReleasedBytes;
+        var logBytes = _state.LogBytes + _state.Blobs.References.ReleasedBytes;
         return new EngineStatistics(_state.Commits, _state.Records, logBytes, _state.Quarantine.Transactions, _state.Quarantine.Bytes, rows)
         {
             UnreadablePositions = _state.UnreadablePositions,

@@ -43,8 +43,8 @@ internal sealed class GroupSealing
         if (group.Unindexed is { } unindexed) IndexBuilding.Remove(group.Batch, unindexed);
         WriteRows(group);
         foreach (var table in group.ChangedTables)
-            if (table.IsDropped) group.State.Blobs.DropTable(table.Id);
-        group.State.Blobs.Seal(group);
+            if (table.IsDropped) group.State.Blobs.References.DropTable(table.Id);
+        group.State.Blobs.References.Seal(group);
         group.SealReceipts();
         group.SealConflicts();
         group.SealQuarantine();
@@ -108,7 +108,7 @@ internal sealed class GroupSealing
             }
             else group.Batch.Delete(Family.Rows, _key.Written);
 
-            if (mayHaveBlobs) group.State.Blobs.Count(row.Table.Id, row.Stored?.Value ?? EncodedRecord.Empty, row.Current?.Value ?? EncodedRecord.Empty);
+            if (mayHaveBlobs) group.State.Blobs.References.Count(row.Table.Id, row.Stored?.Value ?? EncodedRecord.Empty, row.Current?.Value ?? EncodedRecord.Empty);
             Count(row);
             row.Table.VectorIndexes?.Note(group.State.Commits + 1, row.Key, Kept(row.Stored), Kept(row.Current), row.Table.Rows);
             row.Table.Touches(row.Key);

@@ -81,7 +81,8 @@ internal static class SchemaFit
         if (after.KeyType is not ("Int" or "Long" or "Float") || before.KeyType is "Int" or "Long" or "Float") yield break;
         using var last = view.Scan(after, descending: true);
         if (last.MoveNext() && last.Current.Key.Span[0] >= TableState.FirstOfText)
-            yield return $"{view.Catalog.Database}.{after.Name}.{after.PrimaryKey}: records have a text as their key ({WriteRefusals.TextOf(last.Current.Key)}). "
+            yield return $"{view.Catalog.Database}.{after.Name}.{after.PrimaryKey}: records have a text as their key "
+                + $"({WriteRefusals.TextOf(last.Current.Key)}). "
                 + "A number does not find them, and a write under it makes a second record: read each by its text, delete it, and insert it again";
     }
 

@@ -87,8 +87,7 @@ public sealed class SameGroupSpecs : IDisposable
     {
         _database.Write(Insert("a", ("chip", 1)));
         var spec = new TableSpec(TestDatabase.Dogs, "id", [new(0, "chip", Indexed: true) { IsUnique = true }]) { IsAgreed = true };
-        var results = Commit(
-            inOneGroup, new CommitRequest.Local([Insert("b", ("chip", 1))], null), new CommitRequest.Schema([new SchemaEdit.EnsureTable(spec, Declared: true)]));
+        var results = Commit(inOneGroup, new CommitRequest.Local([Insert("b", ("chip", 1))], null), Declaring(spec));
         Assert.Contains("cannot become unique", Assert.IsType<CommitResult.Rejected>(results[1]).Message, StringComparison.Ordinal);
     }
 
@@ -112,7 +111,7 @@ public sealed class SameGroupSpecs : IDisposable
         _database.Write(Insert("a", ("x", 1)));
         var ordinary = new TableSpec(TestDatabase.Dogs, "id", [new(0, "x", Indexed: true)]);
         var vectors = ordinary with { NestedTypes = VectorDeclarations.AddTo(null, new Dictionary<string, VectorMeasure> { ["x"] = VectorMeasure.Cosine }) };
-        Commit(inOneGroup, [.. ((TableSpec[])[vectors, ordinary]).Select(spec => new CommitRequest.Schema([new SchemaEdit.EnsureTable(spec, Declared: true)]))]);
+        Commit(inOneGroup, Declaring(vectors), Declaring(ordinary));
 
         using var view = _database.Engine.OpenView(_database.Now);
         using var found = view.ScanIndex(_database.Table, _database.Table.Find("x")!, default);
@@ -142,6 +141,8 @@ public sealed class SameGroupSpecs : IDisposable
             return new CommitRequest.Held(new HeldTransaction(new QuarantinedTransaction(message, Peer, "refused", 0, null), IsCopied: false), Peer);
         }
     }
+
+    private static CommitRequest.Schema Declaring(TableSpec spec) => new([new SchemaEdit.EnsureTable(spec, Declared: true)]);
 
     private CommitResult[] Commit(bool inOneGroup, params CommitRequest[] requests) =>
         inOneGroup ? [.. _database.Engine.Commit(requests, _database.Now).Results] : [.. requests.Select(_database.Commit)];

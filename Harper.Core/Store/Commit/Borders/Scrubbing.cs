@@ -43,7 +43,7 @@ internal static class Scrubbing
         switch (request.Step)
         {
             case ScrubStep.Log: return ScrubLog(group, table, request.After, request.UpTo);
-            case ScrubStep.Traces when group.State.Blobs.AwaitsRows(table.TracesAskedAt ??= group.Now, group.Now):
+            case ScrubStep.Traces when group.State.Blobs.References.AwaitsRows(table.TracesAskedAt ??= group.Now, group.Now):
                 return new CommitResult.Rejected(CommitRejection.Overloaded, "the content of a blob waits for its record");
             case ScrubStep.Traces: RemoveTraces(group, table); break;
             case ScrubStep.Mark: Mark(group, table, group.Now); break;
@@ -136,7 +136,7 @@ internal static class Scrubbing
         foreach (var life in state.ById.Values.Where(each => each.Name == table.Name))
             Receipts.RemoveOf(group, life.Id, key => IsOutside(state, table, new Change(table.Name, key, ChangeKind.Delete, default)));
         group.RemoveRange(Family.Index, Edges.GivenMarks.PrefixOf(table.Id));
-        state.Blobs.Clean(state.Positions.Head);
+        state.Blobs.References.Clean(state.Positions.Head);
         table.TracesAskedAt = null;
     }
 

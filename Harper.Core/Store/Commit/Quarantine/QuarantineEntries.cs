@@ -55,7 +55,7 @@ internal sealed class QuarantineEntries(CommitGroup group)
             else _changed.Remove(key);
         });
         QuarantineResolution.Count(group, (value is null ? 0 : 1) - (old is null ? 0 : 1), (value?.Length ?? 0) - (old?.Length ?? 0));
-        if (old is not null) group.State.Blobs.OnLeftQuarantine();
+        if (old is not null) group.State.Blobs.References.OnLeftQuarantine();
         return old is not null;
     }
 

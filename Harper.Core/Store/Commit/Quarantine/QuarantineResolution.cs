@@ -252,7 +252,7 @@ internal static class QuarantineResolution
         if (group.State.Quarantine.Bytes + value.Length > group.State.Settings.MaxQuarantineBytes && !staysWhole)
             QuarantineCodec.Write(value.Clear(), stored = WithoutBytes(stored));
         var isNew = !group.Quarantine.Set(group.Quarantine.KeyOf(stored.Entry.Transaction.Stamp, place), value.Written.ToArray());
-        foreach (ref readonly var change in stored.Entry.Transaction.Changes.AsSpan()) group.State.Blobs.Hold(change);
+        foreach (ref readonly var change in stored.Entry.Transaction.Changes.AsSpan()) group.State.Blobs.References.Hold(change);
         if (stored.Entry.ReleaseAt < group.State.Quarantine.NextRelease)
             group.State.Quarantine = group.State.Quarantine with { NextRelease = stored.Entry.ReleaseAt.Value };
         return isNew;

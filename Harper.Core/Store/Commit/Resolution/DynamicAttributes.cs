@@ -20,7 +20,7 @@ internal static class DynamicAttributes
     /// <summary>Whether a name in a record of such a table is one that it had no room for.</summary>
     public static bool IsUnlisted(TableDefinition table, string name) => table.Find(name) is null && table.DroppedNames?.Contains(name) != true;
 
-    /// <summary>The definition that readers get. A stored attribute that has become a derived one has no index there, since that holds the old values.</summary>
+    /// <summary>The definition that readers get. An attribute that has become a derived one has no index there, since that holds old values.</summary>
     public static TableDefinition ForReaders(StoredTable table)
     {
         var definition = table.Definition;

@@ -83,7 +83,7 @@ internal static class MaintenanceResolution
     /// <summary>Removes the old end of the log, and raises the floor to cover what is no longer there (rule 13).</summary>
     public static CommitResult Trim(CommitGroup group, CommitRequest.TrimLog request)
     {
-        group.State.Blobs.Clean(request.UpTo);
+        group.State.Blobs.References.Clean(request.UpTo);
         RepeatedChanges.OnTrimmed(group, request.UpTo);
         using var cursor = group.State.Store.Cursor(Family.Log);
         var floor = group.Positions.Floor;
