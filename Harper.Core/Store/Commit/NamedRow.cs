@@ -19,8 +19,9 @@ internal static class NamedRow
             // An insert says that the record is new, so a row that shares only the rounded form of the key is another record.
             if (write.Mode == WriteMode.Insert && other.IsRounded) continue;
             if (table.Rules.FindOther(group, table, other.Key) is not { } found) continue;
-            if ((changes.Exists(found) ?? found.IsVisible(group.Now)) && (found.Current is not { } stored || other.Fits(stored.Value, table.Definition.PrimaryKey)))
-                return (found, true);
+            if (!(changes.Exists(found) ?? found.IsVisible(group.Now))) continue;
+            var record = changes.Of(found) is { Kind: ChangeKind.Put } put ? put.Value : found.Current?.Value;
+            if (record is not { } known || other.Fits(known, table.Definition.PrimaryKey)) return (found, true);
         }
 
         return (row, false);
