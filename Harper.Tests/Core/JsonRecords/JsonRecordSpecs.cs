@@ -244,10 +244,10 @@ public class JsonRecordSpecs
             JsonRecordWriter.Write(record, writer);
         }
 
-        for (var i = 0; i < 100; i++) Once();
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < 100; i++) Once();
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.Equal(0, Allocation.Of(() =>
+        {
+            for (var i = 0; i < 100; i++) Once();
+        }));
     }
 
     private static string Select(in EncodedRecord record, bool absentAsNull, params string[] names)
