@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Buckets;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
@@ -29,7 +30,7 @@ internal static class KeptTables
             while (rows.MoveNext())
             {
                 foreach (var piece in BlobValue.Files(rows.Row.Value)?.SelectMany(view.ReadPieces) ?? [])
-                    to.Commit([new CommitRequest.LooseBlob(self, piece) { IsAwaited = true }], now);
+                    to.Commit([Replica.Keeping(piece)], now);
 
                 // Copy the bytes: the cursor uses its memory again for the next row.
                 changes.AddRange(RowChanges.Of(table.Name, new RecordKey(rows.Key.Bytes.ToArray()), rows.Row).Select(Owned));

@@ -57,6 +57,9 @@ public readonly record struct BlobValue(string? Type, long? Size, ReadOnlyMemory
         return files;
     }
 
+    /// <summary>Those of the <see cref="Files"/> that are named by their digest.</summary>
+    internal static IEnumerable<string> Digests(in EncodedRecord record) => Files(record)?.Where(IsDigest) ?? [];
+
     /// <summary>Whether the record refers to content that never arrived.</summary>
     public static bool LacksContent(in EncodedRecord record) => Files(record) is { } files && files.Exists(file => !IsDigest(file));
 

@@ -177,6 +177,9 @@ public abstract record CommitRequest
     /// <summary>Removes incomplete blobs that an earlier connection to the peer left behind. The peer sends them again.</summary>
     public sealed record DropLooseBlobs(NodeName Via) : CommitRequest;
 
+    /// <inheritdoc cref="BlobReferences.Doubt"/>
+    internal sealed record DoubtBlobs(ImmutableArray<string> Digests) : CommitRequest;
+
     /// <summary>Content of a blob that is kept in the quarantine, as earlier versions did. It comes before the transaction that refers to it.</summary>
     public sealed record HeldBlob(BlobPiece Piece) : CommitRequest;
 

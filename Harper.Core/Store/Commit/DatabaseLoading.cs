@@ -27,7 +27,7 @@ internal static class DatabaseLoading
         state.Surveys.Load(state);
         state.Blobs.Load();
         state.Journal = Journal.RowJournal.ReadMark(state.Store, state.Positions.Head);
-        if (PositionsStore.IsOfEarlierVersion(state.Store)) state.Positions = state.Positions with { ReceiptsFrom = null };
+        if (PositionsStore.IsOfEarlierVersion(state.Store)) Upgrade(state);
         state.UnreadablePositions = unreadable.Count;
         PositionMending.Mend(state, unreadable);
         RowRecount.Mend(state, unreadable);
@@ -43,6 +43,14 @@ internal static class DatabaseLoading
         PositionsStore.Write(batch, state.Positions, positions, state.Origins);
         state.Store.Write(batch, sync: true);
         state.Positions = positions;
+    }
+
+    /// <summary>Makes up for what an earlier version did not keep. The first commit stores the result.</summary>
+    private static void Upgrade(DatabaseState state)
+    {
+        state.Positions = state.Positions with { ReceiptsFrom = null };
+        if (!state.Blobs.Any) return;
+        foreach (var table in state.Tables.Values) state.Blobs.References.CountMissed(table);
     }
 
     private static void MakeNew(DatabaseState state)

@@ -14,7 +14,7 @@ internal sealed class BlobMending
 
     public void Count(int table, in EncodedRecord value)
     {
-        foreach (var digest in BlobValue.Files(value)?.Where(BlobValue.IsDigest) ?? [])
+        foreach (var digest in BlobValue.Digests(value))
             _references[(table, digest)] = _references.GetValueOrDefault((table, digest)) + 1;
     }
 
@@ -34,14 +34,7 @@ internal sealed class BlobMending
         for (cursor.Seek(BlobKeys.KnownPrefix); cursor.Valid && cursor.Key.StartsWith(BlobKeys.KnownPrefix); cursor.Next())
         {
             var (digest, known) = (BlobKeys.DigestOfKnown(cursor.Key), KnownBlob.Read(cursor.Value));
-            using var stored = IncomingBlob.Read(state.Store, known.Id, isComplete: true);
-            if (stored.Digest != digest)
-            {
-                batch.DeleteRange(Family.Blobs, BlobKeys.ContentPrefix(known.Id), StoreKeys.After(BlobKeys.ContentPrefix(known.Id)));
-                batch.Delete(Family.Blobs, cursor.Key);
-                continue;
-            }
-
+            if (known.ForgetIfDamaged(digest, state.Store, batch)) continue;
             (known with { References = totals.GetValueOrDefault(digest), ReleasedAt = state.Positions.Head }).Write(value.Clear());
             batch.Put(Family.Blobs, cursor.Key, value.Written);
             if (!totals.ContainsKey(digest)) batch.Put(Family.Blobs, BlobKeys.ReleasedKey(state.Positions.Head, digest), []);

@@ -67,7 +67,7 @@ public static class DatabaseMending
         for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             var key = new RecordKey(cursor.Key[StoreKeys.TablePrefix..].ToArray());
-            if (Read(cursor.Value.ToArray(), table) is not { } row)
+            if (RowCodec.ReadIfWhole(cursor.Value.ToArray(), table.Shapes) is not { } row)
             {
                 batch.Delete(Family.Rows, cursor.Key);
                 gone.Add(new RowAddress(table.Id, key));
@@ -97,18 +97,6 @@ public static class DatabaseMending
         index.WriteTo(batch);
         state.Store.Write(batch, sync: false);
         batch.Clear();
-    }
-
-    private static Row? Read(byte[] stored, TableState table)
-    {
-        try
-        {
-            return RowCodec.Read(stored, table.Shapes);
-        }
-        catch (Exception unreadable) when (unreadable is StoreException or InvalidDataException)
-        {
-            return null;
-        }
     }
 
     /// <summary>

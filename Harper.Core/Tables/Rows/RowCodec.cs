@@ -111,6 +111,19 @@ public static class RowCodec
         return stored[at++] < 0x80;
     }
 
+    /// <summary>Null: the bytes are damaged, or name a shape or an origin that is lost.</summary>
+    internal static Row? ReadIfWhole(ReadOnlyMemory<byte> stored, IRowDictionary dictionary)
+    {
+        try
+        {
+            return Read(stored, dictionary);
+        }
+        catch (Exception unreadable) when (unreadable is Storage.StoreException or InvalidDataException)
+        {
+            return null;
+        }
+    }
+
     public static void WriteShape(ref StoredWriter writer, Shape shape, IRowDictionary dictionary)
     {
         var id = shape.Count == 0 ? 0 : dictionary.ShapeId(shape);

@@ -9,6 +9,7 @@ using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
@@ -181,20 +182,38 @@ public sealed class BlobContentSpecs : IDisposable
         Assert.Equal("late", Read(kept));
     }
 
-    [Fact]
-    public void A_copy_should_bring_for_good_the_content_of_a_row_that_an_earlier_version_has_not_counted()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Rows_that_an_earlier_version_has_not_counted_should_keep_their_content(bool comesByCopy)
     {
-        _database.Commit(Row(500, "k", Digest("late")));
-        using (var batch = _database.Store.CreateBatch())
-        {
-            batch.Delete(Family.Blobs, BlobKeys.TableKey(_database.Table.Id, Digest("late")));
-            _database.Store.Write(batch, sync: true);
-        }
-
+        foreach (var (version, key) in ((double, string)[])[(500, "k"), (501, "l")]) _database.Commit(Row(version, key, Digest("late")));
+        ChangeStore(batch => batch.Delete(Family.Blobs, BlobKeys.TableKey(_database.Table.Id, Digest("late"))));
         _database.Commit(Piece("1", 0, "late", isLast: true));
-        _database.Commit(new CommitRequest.BlobRows([new CopiedChange(Put("k", ("pic", Reference("1"))), new Stamp(500, A))], A));
+        _database.Commit(comesByCopy ? new CommitRequest.BlobRows([new(Put("k", ("pic", Reference("1"))), new Stamp(500, A))], A) : Row(600, "m", "1"));
+        ChangeStore(batch => MetaKeys.Put(batch, [(byte)MetaKind.Head], new ByteBuilder(16).Double(_database.Engine.Positions.Head)));
+        if (!comesByCopy) _database.Reopen();
+
+        _database.Write(Delete("k"), Delete("m"));
         _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
-        Assert.Equal("late", Read("k"));
+        Assert.Equal("late", Read("l"));
+        _database.Write(Delete("l"));
+        _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
+        Assert.Equal(0, Contents());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_doubted_content_should_be_taken_again_only_if_it_is_damaged(bool isDamaged)
+    {
+        foreach (var request in new[] { Piece("1", 0, "abc", isLast: true), Row(500, "k", "1") }) _database.Commit(request);
+        if (isDamaged) ChangeStore(batch => batch.DeleteRange(Family.Blobs, [1], [2]));
+        _database.Commit(new CommitRequest.DoubtBlobs([Digest("abc")]));
+        if (isDamaged) _database.Commit((CommitRequest.LooseBlob)Piece("2", 0, "abc", isLast: true) with { IsAwaited = true });
+        _database.Now += 3_600_000;
+        _database.Commit(new CommitRequest.TrimLog(_database.Engine.Positions.Head));
+        Assert.Equal("abc", Read("k"));
     }
 
     [Theory]
@@ -218,12 +237,7 @@ public sealed class BlobContentSpecs : IDisposable
     public void A_mended_database_should_take_a_damaged_content_again_and_keep_it(byte kind)
     {
         foreach (var request in new[] { Piece("1", 0, "abc", isLast: true), Row(500, "k", "1") }) _database.Commit(request);
-        using (var batch = _database.Store.CreateBatch())
-        {
-            batch.DeleteRange(Family.Blobs, [kind], [(byte)(kind + 1)]);
-            _database.Store.Write(batch, sync: true);
-        }
-
+        ChangeStore(batch => batch.DeleteRange(Family.Blobs, [kind], [(byte)(kind + 1)]));
         DatabaseMending.Mend(_database.Store, DatabaseName.Data, _database.Name, Guid.NewGuid, [], [], []);
         _database.Reopen();
         foreach (var request in new[] { Piece("2", 0, "abc", isLast: true), Row(600, "l", "2") }) _database.Commit(request);
@@ -357,6 +371,13 @@ public sealed class BlobContentSpecs : IDisposable
 
     private static CommitRequest Row(double version, string key, string file) =>
         TestDatabase.FromOriginal(A, A, version, version, Put(key, ("pic", Reference(file)))) with { HasBlobs = true };
+
+    private void ChangeStore(Action<IStoreBatch> change)
+    {
+        using var batch = _database.Store.CreateBatch();
+        change(batch);
+        _database.Store.Write(batch, sync: true);
+    }
 
     /// <summary>What stands in a record for content beside it: <c>[{type, size}, 0, file]</c>.</summary>
     private static byte[] Reference(string file, string type = "text/plain")

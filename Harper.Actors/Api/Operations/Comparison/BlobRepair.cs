@@ -1,4 +1,6 @@
+using Harper.Actors.Data;
 using Harper.Actors.Databases;
+using Harper.Core.Commit;
 using Harper.Core.Reading;
 using Harper.Core.Values;
 
@@ -7,15 +9,20 @@ namespace Harper.Actors.Operations.Verification;
 /// <summary><c>repair_blob_data</c>: finds records whose blobs came without their content, and lets a comparison fetch it from peers that have it.</summary>
 internal static class BlobRepair
 {
+    /// <summary>The writer reads each of these contents, and other writes wait meanwhile.</summary>
+    private const int DoubtedAtOnce = 16;
+
     public static async ValueTask<OperationAnswer> RunAsync(IReadOnlyList<IDatabaseHandle> databases, DatabaseComparison comparison, CancellationToken cancellation)
     {
         var (repaired, failed) = (0L, 0L);
         foreach (var database in databases)
         {
-            var before = await Task.Run(() => Lacking(database, cancellation), cancellation).ConfigureAwait(false);
+            var (before, files) = await Task.Run(() => Lacking(database, cancellation), cancellation).ConfigureAwait(false);
             if (before == 0) continue;
+            foreach (var digests in files.Where(BlobValue.IsDigest).Chunk(DoubtedAtOnce))
+                await database.CommitOrThrowAsync<CommitResult.Applied>(new CommitRequest.DoubtBlobs([.. digests])).ConfigureAwait(false);
             await comparison.RunAsync([database], inStep: false, cancellation).ConfigureAwait(false);
-            var after = await Task.Run(() => Lacking(database, cancellation), cancellation).ConfigureAwait(false);
+            var (after, _) = await Task.Run(() => Lacking(database, cancellation), cancellation).ConfigureAwait(false);
             (repaired, failed) = (repaired + Math.Max(0, before - after), failed + after);
         }
 
@@ -31,20 +38,22 @@ internal static class BlobRepair
         });
     }
 
-    private static long Lacking(IDatabaseHandle database, CancellationToken cancellation)
+    private static (long Records, HashSet<string> Files) Lacking(IDatabaseHandle database, CancellationToken cancellation)
     {
         using var view = database.OpenView();
-        var count = 0L;
+        var (count, files) = (0L, new HashSet<string>());
         foreach (var table in view.Catalog.Tables.Values)
         {
             using var records = view.Scan(table);
             while (records.MoveNext())
             {
                 cancellation.ThrowIfCancellationRequested();
-                if (BlobValue.Files(records.Current.Record)?.Exists(file => !view.ReadPieces(file).Any(piece => piece.IsLast)) == true) count++;
+                if (BlobValue.Files(records.Current.Record)?.FindAll(file => !view.ReadPieces(file).Any(piece => piece.IsLast)) is not [_, ..] lacking) continue;
+                count++;
+                files.UnionWith(lacking);
             }
         }
 
-        return count;
+        return (count, files);
     }
 }

@@ -53,8 +53,7 @@ internal sealed class BlobContents(DatabaseState state)
                 continue;
             }
 
-            var prefix = BlobKeys.ContentPrefix(BlobKeys.IdOfLoose(cursor.Key));
-            batch.DeleteRange(Family.Blobs, prefix, StoreKeys.After(prefix));
+            BlobKeys.RemoveContent(batch, BlobKeys.IdOfLoose(cursor.Key));
             batch.Delete(Family.Blobs, cursor.Key);
         }
 
@@ -154,7 +153,7 @@ internal sealed class BlobContents(DatabaseState state)
             _incoming.Remove((via, file));
             group.Batch.Delete(Family.Blobs, BlobKeys.LooseKey(came.Id));
             if (References.Renew(digest) is null) References.Add(digest, came.Id, came.Length);
-            else Remove(group, came.Id);
+            else BlobKeys.RemoveContent(group.Batch, came.Id);
             came.Dispose();
             return (digest, came.Length);
         }
@@ -166,14 +165,8 @@ internal sealed class BlobContents(DatabaseState state)
     private void Drop(CommitGroup group, (NodeName, string) name)
     {
         if (!_incoming.Remove(name, out var gone)) return;
-        Remove(group, gone.Id);
+        BlobKeys.RemoveContent(group.Batch, gone.Id);
         group.Batch.Delete(Family.Blobs, BlobKeys.LooseKey(gone.Id));
         gone.Dispose();
-    }
-
-    private static void Remove(CommitGroup group, Guid id)
-    {
-        var prefix = BlobKeys.ContentPrefix(id);
-        group.Batch.DeleteRange(Family.Blobs, prefix, StoreKeys.After(prefix));
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 
 namespace Harper.Core.Commit;
@@ -20,6 +21,8 @@ internal static class BlobKeys
     private const int OffsetBytes = 8;
 
     public static byte[] ContentPrefix(Guid id) => new ByteBuilder(32).Byte(Content).Guid(id).Written.ToArray();
+
+    public static void RemoveContent(IStoreBatch batch, Guid id) => batch.DeleteRange(Family.Blobs, ContentPrefix(id), StoreKeys.After(ContentPrefix(id)));
 
     public static byte[] Piece(Guid id, long offset)
     {

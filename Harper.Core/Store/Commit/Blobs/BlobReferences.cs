@@ -1,25 +1,10 @@
+using Harper.Core.Records;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 
 namespace Harper.Core.Commit;
-
-/// <summary>What is stored about the content of a blob.</summary>
-/// <param name="References">How often rows refer to it.</param>
-/// <param name="ReleasedAt">The log position at which the last reference went; has no meaning while there are references.</param>
-internal sealed record KnownBlob(Guid Id, long Length, long References, double ReleasedAt)
-{
-    public long ReleasedBytes => References > 0 ? 0 : Length;
-
-    public void Write(ByteBuilder to) => to.Guid(Id).Number(Length).Number(References).Double(ReleasedAt);
-
-    public static KnownBlob Read(ReadOnlySpan<byte> value)
-    {
-        var parser = new ByteParser(value);
-        return new KnownBlob(parser.Guid(), parser.Number(), parser.Number(), parser.Double());
-    }
-}
 
 /// <summary>Counts how often rows and the quarantine refer to each content, and removes one when neither they nor the log do any more.</summary>
 internal sealed class BlobReferences(DatabaseState state)
@@ -32,6 +17,7 @@ internal sealed class BlobReferences(DatabaseState state)
 
     private readonly Dictionary<string, KnownBlob> _changed = [];
     private readonly Dictionary<(int Table, string Digest), long> _tables = [];
+    private readonly HashSet<string> _doubted = [];
 
     /// <summary>Digest → until when the content waits for its row.</summary>
     private Dictionary<string, double> _awaited = [];
@@ -99,11 +85,26 @@ internal sealed class BlobReferences(DatabaseState state)
     public bool AwaitsRows(double before, double now) =>
         _awaited.Any(each => each.Value >= now && each.Value <= before + AwaitedMs && Find(each.Key) is { References: 0 });
 
-    /// <summary>Counts a stored row that an earlier version left out, because it came ahead of its content.</summary>
-    public void CountIfMissed(int table, in EncodedRecord stored)
+    /// <summary>Counts the stored rows that earlier versions left out, because they came ahead of their content. The next group writes the counts.</summary>
+    public void CountMissed(TableState table)
     {
-        foreach (var file in BlobValue.Files(stored)?.Where(file => BlobValue.IsDigest(file) && ReferencesOf(table, file) == 0).ToList() ?? [])
-            Refer(table, file, 1);
+        var (counts, prefix) = (new Dictionary<string, long>(), StoreKeys.Table(table.Id));
+        using var cursor = state.Store.Cursor(Family.Rows);
+        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+            foreach (var digest in BlobValue.Digests(RowCodec.ReadIfWhole(cursor.Value.ToArray(), table.Shapes)?.Value ?? EncodedRecord.Empty))
+                counts[digest] = counts.GetValueOrDefault(digest) + 1;
+        foreach (var (digest, count) in counts)
+            if (count - ReferencesOf(table.Id, digest) is > 0 and var missed) Refer(table.Id, digest, missed);
+    }
+
+    /// <summary>Whether a stored row is one that was left out. An opening finds none of those in a database that had no content yet.</summary>
+    public bool IsMissed(int table, in EncodedRecord stored) => BlobValue.Digests(stored).Any(digest => ReferencesOf(table, digest) == 0);
+
+    /// <summary>Forgets those of the contents that cannot be read whole, so that a peer's copy of them is taken. Their references stay.</summary>
+    public CommitResult Doubt(IEnumerable<string> digests)
+    {
+        _doubted.UnionWith(digests);
+        return new CommitResult.Applied(true);
     }
 
     public void OnLeftQuarantine() => _left.Now = true;
@@ -113,6 +114,7 @@ internal sealed class BlobReferences(DatabaseState state)
     {
         if (_left.Before && Any) CountHeld();
         if (_cleanUpTo is { } upTo && Any) RemoveReleased(group, upTo);
+        if (_doubted.Count > 0) ForgetDamaged(group);
         (_left, _cleanUpTo) = ((false, _left.Now), null);
         if (_changed.Count > 0 || _tables.Count > 0) WriteCounts(group);
     }
@@ -124,6 +126,13 @@ internal sealed class BlobReferences(DatabaseState state)
         using var cursor = state.Store.Cursor(Family.Quarantine);
         for (cursor.Seek([]); cursor.Valid && !HeldBlobCodec.IsPiece(cursor.Key); cursor.Next())
             foreach (var change in QuarantineCodec.Read(cursor.Value).Entry.Transaction.Changes) Hold(change);
+    }
+
+    private void ForgetDamaged(CommitGroup group)
+    {
+        foreach (var digest in _doubted)
+            if (Stored(digest) is { References: > 0 } blob && blob.ForgetIfDamaged(digest, state.Store, group.Batch)) _changed.Remove(digest);
+        _doubted.Clear();
     }
 
     private void WriteCounts(CommitGroup group)
@@ -172,9 +181,7 @@ internal sealed class BlobReferences(DatabaseState state)
             if (_awaited.ContainsKey(digest)) continue;
             group.Batch.Delete(Family.Blobs, cursor.Key);
             if (_changed.ContainsKey(digest) || Stored(digest) is not { References: 0 } blob || blob.ReleasedAt != position) continue;
-            var prefix = BlobKeys.ContentPrefix(blob.Id);
-            group.Batch.DeleteRange(Family.Blobs, prefix, StoreKeys.After(prefix));
-            group.Batch.Delete(Family.Blobs, BlobKeys.KnownKey(digest));
+            blob.Forget(digest, group.Batch);
             ReleasedBytes -= blob.ReleasedBytes;
         }
     }

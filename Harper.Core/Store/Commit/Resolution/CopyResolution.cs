@@ -91,7 +91,8 @@ internal static class CopyResolution
     {
         if (copied.Change.Kind != ChangeKind.Put || !group.State.Tables.TryGetValue(copied.Change.Table, out var table) || BlobValue.LacksContent(copied.Change.Value)) return false;
         var row = group.Find(table, copied.Change.Key);
-        if (row.Stored is { } stored && group.State.Blobs.Any) group.State.Blobs.References.CountIfMissed(table.Id, stored.Value);
+        var blobs = group.State.Blobs;
+        if (row.Stored is { } stored && blobs.Any && blobs.References.IsMissed(table.Id, stored.Value)) blobs.References.CountMissed(table);
         if (row.Current is not { Alive: true, Patched.IsEmpty: true, OpenAdds.IsEmpty: true } current || current.Base != copied.Stamp || !BlobValue.LacksContent(current.Value)) return false;
         group.Replace(row, current with { Value = copied.Change.Value });
         return true;

@@ -64,6 +64,7 @@ internal static class GroupResolution
         CommitRequest.Quarantine quarantine => QuarantineResolution.Resolve(group, quarantine),
         CommitRequest.LooseBlob { IsAwaited: true } blob => group.State.Blobs.Keep(group, blob.Via, blob.Piece),
         CommitRequest.LooseBlob blob => group.State.Blobs.Take(group, blob.IsCompared ? BlobContents.Compared(blob.Via) : blob.Via, blob.Piece),
+        CommitRequest.DoubtBlobs doubted => group.State.Blobs.References.Doubt(doubted.Digests),
         CommitRequest.DropLooseBlobs drop => group.State.Blobs.DropAll(group, drop.Via),
         CommitRequest.BlobRows rows => CopyResolution.Resolve(group, rows),
         CommitRequest.HeldBlob blob => HeldBlobs.Keep(group, blob.Piece),
