@@ -45,9 +45,13 @@ internal static class TestBinding
             _ when test.Value is QueryValue.Text text => (Checked(name, OfText(name, text, type, isNested: path.Length > 1), test.Comparator, type), null),
             _ => (Checked(name, OfJson(((QueryValue.Json)test.Value).Value, type), test.Comparator, type), (SearchOperand?)null),
         };
+        var isKey = path is [var only] && only == table.PrimaryKey;
+        if (isKey && test.Comparator is Comparator.Equals or Comparator.NotEqual && operand is { Class: ValueClass.Number, Others.IsEmpty: true }
+            && AttributeTypes.IsNumber(type) && table.MayHaveTextKeys)
+            operand = operand.Or(operand.ToText());
         return new SearchCondition.Comparison(path, test.Comparator, operand, high)
         {
-            IsKey = path is [var only] && only == table.PrimaryKey,
+            IsKey = isKey,
             IsStored = !rules.AbsentIsNull,
         };
     }

@@ -24,7 +24,8 @@ internal static class OtherForms
 
     /// <param name="value">An encoded value.</param>
     /// <param name="type">The declared type of the attribute.</param>
-    public static ImmutableArray<OtherForm> Of(ReadOnlySpan<byte> value, string? type)
+    /// <param name="mayBeText">Whether a number of a number's type is also sought as the text that it was under a former type.</param>
+    public static ImmutableArray<OtherForm> Of(ReadOnlySpan<byte> value, string? type, bool mayBeText = false)
     {
         var reader = new ValueReader(value);
         switch (reader.Kind)
@@ -32,6 +33,9 @@ internal static class OtherForms
             case ValueKind.BigInteger when type is null or "Any" or "BigInt":
                 var whole = reader.ReadBigInteger();
                 return [new OtherForm(Text(whole)), .. Rounded(whole)];
+            case ValueKind.Number or ValueKind.BigInteger when mayBeText && Operations.AttributeTypes.IsNumber(type):
+                var text = new ArrayBufferWriter<byte>(32);
+                return Schema.TypedValue.TryConvert(value, "ID", text) ? [new OtherForm(text.WrittenSpan.ToArray())] : [];
             case ValueKind.Text when type is null or "Any" or "ID" or "String":
                 return OfText(reader.ReadText(), isTyped: type is "ID" or "String");
             default:

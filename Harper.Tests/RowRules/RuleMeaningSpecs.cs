@@ -42,6 +42,17 @@ public sealed class RuleMeaningSpecs
         }
     }
 
+    [Theory]
+    [InlineData("String", "3", "3", "4")]
+    [InlineData("Int", "3", "\"3\"", "\"4\"")]
+    [InlineData("Boolean", "true", "\"true\"", "\"false\"")]
+    [InlineData("String", "'true'", "true", "false")]
+    public void A_value_from_before_a_change_of_type_should_not_differ_from_the_one_that_it_spells(string type, string literal, string same, string other)
+    {
+        var rule = Bind($"v != {literal}", Table with { Attributes = [new(1, "v", type)] });
+        Assert.Equal([false, true], ((string[])[same, other]).Select(json => rule.Passes(RecordOf(to => JsonValueReader.Read(JsonElement.Parse(json), to)))));
+    }
+
     [Fact]
     public void The_deepest_rule_should_reach_the_replicas_whole()
     {
@@ -68,9 +79,9 @@ public sealed class RuleMeaningSpecs
         Assert.Same(RowTest.Never, Bind("v LIKE 'of a later release'"));
     }
 
-    private static RowTest Bind(string read) =>
+    private static RowTest Bind(string read, TableDefinition? table = null) =>
         new RuleBinding(RolePermissionReader.Read(JsonSerializer.SerializeToElement(RuledShop.Role("T", new { read }))), "ann", null)
-            .On(new("data"), Table)!.Read;
+            .On(new("data"), table ?? Table)!.Read;
 
     private static EncodedRecord RecordOf(Action<RecordBuffer> write)
     {

@@ -35,11 +35,10 @@ internal static class ToldTypes
         return types.ToFrozenDictionary();
     }
 
-    public static bool IsNumber(string? type) => type is "Int" or "Long" or "Float" or "BigInt";
-
     /// <summary>Whether values of the type that the caller named can be values of the declared type.</summary>
     public static bool Suits(string told, string declared) =>
-        told == declared || (IsNumber(told) && IsNumber(declared)) || (told is "String" or "ID" && declared is "String" or "ID");
+        told == declared || (AttributeTypes.IsNumber(told) && AttributeTypes.IsNumber(declared))
+        || (told is "String" or "ID" && declared is "String" or "ID");
 
     /// <summary>Writes a cell that is not null as a value of its column's type. False: it is none.</summary>
     /// <param name="json">Null: the cell is only checked.</param>

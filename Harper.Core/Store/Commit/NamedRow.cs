@@ -14,14 +14,15 @@ internal static class NamedRow
     {
         var row = group.Find(table, write.Key);
         if (changes.Exists(row) ?? row.IsVisible(group.Now)) return (row, true);
-        foreach (var other in new KeyName(write.Key, sentKey).Others(table.Definition.KeyType))
+        var definition = table.Definition;
+        foreach (var other in new KeyName(write.Key, sentKey).Others(definition.KeyType, table.Rules.MayHaveTextKeys(group, table)))
         {
             // An insert says that the record is new, so a row that shares only the rounded form of the key is another record.
             if (write.Mode == WriteMode.Insert && other.IsRounded) continue;
             if (table.Rules.FindOther(group, table, other.Key) is not { } found) continue;
             if (!(changes.Exists(found) ?? found.IsVisible(group.Now))) continue;
             var record = changes.Of(found) is { Kind: ChangeKind.Put } put ? put.Value : found.Current?.Value;
-            if (record is not { } known || other.Fits(known, table.Definition.PrimaryKey)) return (found, true);
+            if (record is not { } known || other.Fits(known, definition.PrimaryKey)) return (found, true);
         }
 
         return (row, false);

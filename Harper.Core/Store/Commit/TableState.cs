@@ -140,6 +140,12 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
         return _holdsNumbers.Value;
     }
 
+    public bool MayHoldTexts(IOrderedStore store)
+    {
+        if (!_greatestKnown) FindGreatest(store);
+        return _greatestLength > 0 && _greatest[0] >= FirstOfText;
+    }
+
     private ReadOnlySpan<byte> Greatest => _greatest.AsSpan(0, _greatestLength);
 
     private bool IsAboveAll(RecordKey key) => _greatestLength < 0 || key.Span.SequenceCompareTo(Greatest) > 0;

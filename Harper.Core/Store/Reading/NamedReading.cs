@@ -10,9 +10,16 @@ public static class NamedReading
     public static bool TryRead(this IReadView view, TableDefinition table, in KeyName name, out VisibleRecord record)
     {
         if (view.TryRead(table, name.Key, out record)) return true;
-        foreach (var other in name.Others(table.KeyType))
+        foreach (var other in name.Others(table))
             if (view.TryRead(table, other.Key, out record) && other.Fits(record.Record, table.PrimaryKey)) return true;
         record = default;
         return false;
+    }
+
+    /// <summary>Whether a key is a text that begins as a number does.</summary>
+    internal static bool HasSpelledKeys(this IReadView view, TableDefinition table)
+    {
+        using var records = view.Scan(table, after: KeyCodec.FromText(","));
+        return records.MoveNext() && records.Current.Key.Span[0] <= '9';
     }
 }

@@ -23,6 +23,7 @@ internal static class SchemaFit
     public static List<string> Review(IReadView view, TableDefinition before, TableDefinition after, Dictionary<string, bool> retyped)
     {
         List<string> warnings = [.. KeysOfFormerType(view, before, after)];
+        if (warnings.Count > 0) retyped[after.PrimaryKey] = true;
         var nested = before.NestedTypes == after.NestedTypes ? null : FieldType.Of(after);
         var changed = after.Attributes.Where(attribute => nested?.ContainsKey(attribute.Name) == true || IsStricter(before, after, attribute))
             .Where(attribute => !attribute.IsPrimaryKey && attribute.Assigned is AssignedTime.None or AssignedTime.ExpiresAt).ToList();
@@ -63,6 +64,7 @@ internal static class SchemaFit
     /// <param name="passed">The last key up to which all values fit, after which the next call goes on.</param>
     public static bool? HasMisfit(IReadView view, TableDefinition table, string name, ref RecordKey? passed)
     {
+        if (name == table.PrimaryKey) return KeyOfFormerType(view, table) is not null;
         if (table.Find(name) is not { Type: not (null or "Any") } attribute) return false;
         var policy = new TablePolicy(table);
         using var records = view.Scan(table, passed);
@@ -75,15 +77,24 @@ internal static class SchemaFit
         return null;
     }
 
-    /// <summary>Texts come after numbers, so the last key tells whether there are any.</summary>
     private static IEnumerable<string> KeysOfFormerType(IReadView view, TableDefinition before, TableDefinition after)
     {
-        if (after.KeyType is not ("Int" or "Long" or "Float") || before.KeyType is "Int" or "Long" or "Float") yield break;
-        using var last = view.Scan(after, descending: true);
-        if (last.MoveNext() && last.Current.Key.Span[0] >= TableState.FirstOfText)
-            yield return $"{view.Catalog.Database}.{after.Name}.{after.PrimaryKey}: records have a text as their key "
-                + $"({WriteRefusals.TextOf(last.Current.Key)}). "
-                + "A number does not find them, and a write under it makes a second record: read each by its text, delete it, and insert it again";
+        if (KindOfKeys(before) != KindOfKeys(after) && KeyOfFormerType(view, after) is { } key)
+            yield return $"{view.Catalog.Database}.{after.Name}.{after.PrimaryKey}: records have a {(KindOfKeys(after) == ValueKind.Text ? "number" : "text")} "
+                + $"as their key ({WriteRefusals.TextOf(key)}). Their ids still find them, but SQL and ranges do not: delete each, and insert it again";
+    }
+
+    private static ValueKind? KindOfKeys(TableDefinition table) =>
+        AttributeTypes.IsNumber(table.KeyType) ? ValueKind.Number : table.KeyType is "ID" or "String" ? ValueKind.Text : null;
+
+    private static RecordKey? KeyOfFormerType(IReadView view, TableDefinition table)
+    {
+        if (KindOfKeys(table) is not { } kind) return null;
+
+        // Numbers come before texts, so the key at one end tells.
+        using var records = view.Scan(table, descending: kind == ValueKind.Number);
+        return records.MoveNext() && (records.Current.Key.Span[0] < TableState.FirstOfText) != (kind == ValueKind.Number)
+            ? new RecordKey(records.Current.Key.Span.ToArray()) : (RecordKey?)null;
     }
 
     /// <summary>A record that only lacks a required value is searched and sorted rightly.</summary>

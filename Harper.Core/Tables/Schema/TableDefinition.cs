@@ -151,4 +151,7 @@ public sealed record TableDefinition
 
     /// <summary>The declared type of the primary key; null: none.</summary>
     public string? KeyType => Find(PrimaryKey)?.Type;
+
+    /// <summary>Whether a key of a number's type is sought as a text too. In a routed table that takes other nodes, so it needs a reason.</summary>
+    internal bool MayHaveTextKeys => Routing is not { IsRouted: true, HadTextKeys: false };
 }

@@ -92,18 +92,21 @@ public readonly record struct KeyName(RecordKey Key, RecordKey Sent = default)
     public bool Names(RecordKey key, string? type)
     {
         if (key == Key) return true;
-        foreach (var other in Others(type))
+        foreach (var other in Others(type, mayBeText: true))
             if (key == other.Key) return true;
         return false;
     }
 
     /// <summary>The other keys under which the record may be stored if it is not under <see cref="Key"/>.</summary>
-    internal ImmutableArray<OtherKey> Others(string? type)
+    internal ImmutableArray<OtherKey> Others(TableDefinition table) => Others(table.KeyType, table.MayHaveTextKeys);
+
+    /// <param name="mayBeText">False: the table is known to have no texts from before its key got a number's type.</param>
+    internal ImmutableArray<OtherKey> Others(string? type, bool mayBeText)
     {
         // A key that begins with a printable byte is a text as it stands. Most keys are such, and need not be decoded.
         if (Sent.Length == 0 && Key.Span[0] >= ' ' && OtherForms.SpellsNoNumber(Key.Span)) return [];
         var single = Key.Span[0] >= 0x08 && !OrderedKeyReader.IsCompound(Key.Span);
-        var others = single ? OtherForms.Of(ValueOf(Key), type) : [];
+        var others = single ? OtherForms.Of(ValueOf(Key), type, mayBeText) : [];
         if (Sent.Length == 0 && others.IsEmpty) return [];
         var keys = ImmutableArray.CreateBuilder<OtherKey>(others.Length + 1);
         if (Sent.Length > 0) keys.Add(new OtherKey(Sent, MustBeFloat: false, IsRounded: false));

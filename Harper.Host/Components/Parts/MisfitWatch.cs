@@ -26,7 +26,7 @@ internal sealed class MisfitWatch(IDatabaseDirectory databases) : IAsyncDisposab
     private Task? _watching;
 
     public IEnumerable<string> Alarms() => _found.Select(place =>
-        $"{place.Database}.{place.Table}.{place.Attribute} has values of a former type, which ranges miss and sorts misplace: update them");
+        $"{place.Database}.{place.Table}.{place.Attribute} has values of a former type, which searches and rules can miss and sorts misplace: update them");
 
     /// <summary>Goes on with the attributes that were watched when the node stopped.</summary>
     public Task ResumeAsync() =>

@@ -5,6 +5,7 @@ using Harper.Actors.Residency;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Reading;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
 using Harper.Core.Schema;
@@ -99,8 +100,18 @@ internal sealed class RoutedSteering(RoutedTable routed)
         if (now.Heard.Prepend(now.Own).Any(report => report.Routing is { IsRouted: true })) _routedAt = Table.Now;
         var (own, next) = (now.Own.Routing, RoutingSteps.Next(now));
         if (next is not null && Notes is { } notes) next = next with { ListHolders = notes.Lists.HoldersIn(now) };
+        if (next is { HadTextKeys: false } && HasTextKeys()) next = next with { HadTextKeys = true };
         var lingers = next is null && own is { IsRouted: false } && now.Refusal is not null && Table.Now - _routedAt < LingerMs;
         return next == own || lingers ? null : new SchemaEdit.Route(Table.Name, next) { Of = own, IsConditional = true };
+    }
+
+    /// <summary>A key that is declared a text counts at once, so that all nodes know before its type can change.</summary>
+    private bool HasTextKeys()
+    {
+        if (Table.Definition is not { KeyType: { } type } table) return false;
+        if (!AttributeTypes.IsNumber(type)) return type is "ID" or "String";
+        using var view = Table.Database.OpenView();
+        return view.HasSpelledKeys(table);
     }
 
     /// <summary>A peer that is slow with its own walk says so itself, and the keeper names peers with other layouts.</summary>

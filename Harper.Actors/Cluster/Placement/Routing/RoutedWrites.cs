@@ -126,14 +126,14 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
     /// <summary>The keys in all their forms of which other nodes may know more than this one, each with the place of its write.</summary>
     private static (List<RecordKey> Keys, List<int> Writes) KeysToBorrow(RoutedTable routed, TableDefinition table, CommitRequest.Local request)
     {
-        var (keys, writes, layout, keyType) = (new List<RecordKey>(), new List<int>(), table.Routing!.Layout, table.KeyType);
+        var (keys, writes, layout) = (new List<RecordKey>(), new List<int>(), table.Routing!.Layout);
         var hasItsShare = !layout.IsScattered && routed.IsProven && !routed.IsBehind && routed.Layout.Id == layout.Id;
         for (var i = 0; i < request.Writes.Length; i++)
         {
             ref readonly var write = ref request.Writes.ItemRef(i);
             if (write.Table != table.Name || !RuledWrites.NeedsRow(write, request.RightsOn(write.Table) is not null) || write.HasRandomKey) continue;
             Add(write.Key, i);
-            foreach (var other in new KeyName(write.Key, request.SentKeys?.GetValueOrDefault(i) ?? default).Others(keyType)) Add(other.Key, i);
+            foreach (var other in new KeyName(write.Key, request.SentKeys?.GetValueOrDefault(i) ?? default).Others(table)) Add(other.Key, i);
         }
 
         return (keys, writes);

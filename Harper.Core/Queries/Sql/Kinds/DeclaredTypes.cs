@@ -10,13 +10,14 @@ internal static class DeclaredTypes
 {
     private static readonly ConditionalWeakTable<TableDefinition, Dictionary<string, FieldType>> NotPlain = [];
 
-    public static bool IsNumber(FieldType? type) => type?.Name is "Int" or "Long" or "Float" or "BigInt";
+    public static bool IsNumber(FieldType? type) => AttributeTypes.IsNumber(type?.Name);
 
     /// <summary>A stored or a computed attribute, with its kind and its declared type.</summary>
     public static Field Of(Field field, TableDefinition table)
     {
-        var attribute = table.Derived.Find(field.Name) is null ? table.Find(field.Name) : null;
-        var name = attribute is not null ? attribute.Type : table.Derived.Find(field.Name) is { } derived ? NameOf(derived) : null;
+        var derived = table.Derived.Find(field.Name);
+        var attribute = derived is null ? table.Find(field.Name) : null;
+        var name = derived is null ? attribute?.Type : NameOf(derived);
         var type = name is null or "Any" ? null : NotPlain.GetValue(table, Read).GetValueOrDefault(field.Name) ?? new FieldType(name, false);
         // A computed value is not converted to its type, so a time may be a text.
         var kind = name == "Date" ? attribute is null ? TimeKind.Mixed : TimeKind.Number

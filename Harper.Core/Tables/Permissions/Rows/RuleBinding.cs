@@ -69,6 +69,11 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
             || (TypedValue.TryConvert(typed.Written, "String", spelled) && !ValueComparison.Equal(spelled.Written, value)) ? null : typed.Written.ToArray();
     }
 
+    /// <summary>A value, and the text, number or truth that spells the same.</summary>
+    private static IEnumerable<byte[]> FormsOf(byte[] value) => new ValueReader(value).Kind == ValueKind.Boolean
+        ? [value, Encoded(RuleParser.JsonOf(new ValueReader(value).ReadBoolean() ? "true" : "false"))]
+        : ((string?[])[null, "String", "Float", "Boolean"]).Select(type => Typed(value, type)).OfType<byte[]>().Distinct();
+
     private RowRights? Bind(DatabaseName database, TableDefinition table)
     {
         var rules = new[] { role.Rows.GetValueOrDefault((database.Value, table.Name.Value)), TableRule.DeclaredIn(table.NestedTypes) }.OfType<TableRule>();
@@ -90,8 +95,11 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
         if (how >= RuleOperator.IsNull) return new RowTest.Comparison(name, how, Encoded(ValueOf(right)));
         if (how == RuleOperator.Has && name == table.PrimaryKey) how = RuleOperator.Equal;
         var type = table.Find(name) is { } attribute ? attribute.Elements ?? attribute.Type : null;
-        return RowTest.Join(
-            needsAll: false, values.Select(value => Typed(value, type)).OfType<byte[]>().Select(value => new RowTest.Comparison(name, how, value)));
+        return RowTest.Join(needsAll: false, values.Select(value => Typed(value, type)).OfType<byte[]>().Select(Test));
+
+        // A value from before the attribute got its type must not pass for another one.
+        RowTest Test(byte[] value) => RowTest.Join(needsAll: true,
+            (how == RuleOperator.NotEqual && type is not (null or "Any") ? FormsOf(value) : [value]).Select(form => new RowTest.Comparison(name, how, form)));
     }
 
     /// <summary>A claim that is missing, null or an object has no value, so nothing matches it.</summary>

@@ -29,6 +29,7 @@ internal static class RoutingSteps
             Wished = LayoutChoice.Wished(now),
             Loss = before?.Loss,
             Joined = before?.Joined ?? 0,
+            HadTextKeys = now.Heard.Append(now.Own).Any(report => report.Routing is { HadTextKeys: true }),
         };
         return layout.Equals(before?.Layout) && mode == before.Mode && IsProven(now) ? next with { Relied = [layout], Loss = LossOf(now) ?? next.Loss } : next;
     }

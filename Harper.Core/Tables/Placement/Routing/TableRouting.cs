@@ -44,6 +44,9 @@ internal sealed record TableRouting(RoutingMode Mode, Layout Layout, ImmutableAr
     /// <summary>The nodes that may have a record with a list in the deciding attribute, by name (<see cref="DecidingLists"/>).</summary>
     public ImmutableArray<NodeName> ListHolders { get; init; } = [];
 
+    /// <summary>Some node may have a record under the text of a number, which that number must find if the key gets a number's type.</summary>
+    public bool HadTextKeys { get; init; }
+
     /// <summary>The lesser of two numbers of wished copies, of which 0 means none.</summary>
     public static int Fewest(int one, int other) => one == 0 || other == 0 ? one + other : Math.Min(one, other);
 
@@ -59,6 +62,7 @@ internal sealed record TableRouting(RoutingMode Mode, Layout Layout, ImmutableAr
             Loss = from.Text() is { Length: > 0 } loss ? loss : null,
             Joined = from.Double(),
             ListHolders = from.AtEnd ? [] : RoutingBytes.ReadNames(ref from),
+            HadTextKeys = !from.AtEnd && from.Byte() != 0,
         };
     }
 
@@ -73,13 +77,14 @@ internal sealed record TableRouting(RoutingMode Mode, Layout Layout, ImmutableAr
         to.Number(Wished);
         to.Text(Loss ?? "");
         to.Double(Joined);
-        if (!ListHolders.IsEmpty) RoutingBytes.Write(to, ListHolders);
+        if (!ListHolders.IsEmpty || HadTextKeys) RoutingBytes.Write(to, ListHolders);
+        if (HadTextKeys) to.Byte(1);
         return bytes.WrittenMemory;
     }
 
     public bool Equals(TableRouting? other) => other is not null
         && (Mode, Layout.Id, Since, Wished, Loss, Joined) == (other.Mode, other.Layout.Id, other.Since, other.Wished, other.Loss, other.Joined)
-        && Relied.SequenceEqual(other.Relied) && ListHolders.SequenceEqual(other.ListHolders);
+        && Relied.SequenceEqual(other.Relied) && ListHolders.SequenceEqual(other.ListHolders) && HadTextKeys == other.HadTextKeys;
 
     public override int GetHashCode() => HashCode.Combine(Mode, Layout, Since);
 }
