@@ -8,14 +8,14 @@ namespace Harper.Core.Commit;
 
 /// <summary>
 /// The receipts as one group sees them. Each says that a row has taken the change with a stamp (rule 33). They lie behind all index entries, by origin and
-/// version.
+/// version. That of an addition to a full counter also keeps what <see cref="EarlySums"/> needs of it.
 /// </summary>
 internal sealed class Receipts(CommitGroup group)
 {
     /// <summary>No table has this id.</summary>
     private static readonly byte[] Prefix = StoreKeys.Table(int.MaxValue);
 
-    private readonly HashSet<(Stamp Stamp, RowAddress Row)> _added = [];
+    private readonly Dictionary<(Stamp Stamp, RowAddress Row), byte[]> _added = [];
     private readonly ByteBuilder _key = new(64);
 
     public static void RemoveAll(IStoreBatch batch) => batch.DeleteRange(Family.Index, Prefix, StoreKeys.After(Prefix));
@@ -32,18 +32,52 @@ internal sealed class Receipts(CommitGroup group)
         }
     }
 
-    public bool Has(Stamp stamp, PendingRow row) =>
-        _added.Contains((stamp, AddressOf(row))) || group.State.Store.TryGet(Family.Index, KeyOf(stamp, AddressOf(row)), group.Scratch.Value.Clear());
+    public bool Has(Stamp stamp, PendingRow row) => _added.ContainsKey((stamp, AddressOf(row))) || IsStored(stamp, row);
+
+    /// <summary>The value of a receipt, which is mostly empty; null: there is no receipt.</summary>
+    public byte[]? Find(Stamp stamp, PendingRow row) =>
+        _added.GetValueOrDefault((stamp, AddressOf(row))) ?? (IsStored(stamp, row) ? group.Scratch.Value.Written.ToArray() : null);
 
     public void Add(Stamp stamp, PendingRow row)
     {
+        if (!_added.ContainsKey((stamp, AddressOf(row)))) Put(stamp, row, []);
+    }
+
+    public void Put(Stamp stamp, PendingRow row, byte[] value)
+    {
         var receipt = (stamp, AddressOf(row));
-        if (_added.Add(receipt)) group.OnUndo(() => _added.Remove(receipt));
+        var before = _added.GetValueOrDefault(receipt);
+        _added[receipt] = value;
+        group.OnUndo(() =>
+        {
+            if (before is null) _added.Remove(receipt);
+            else _added[receipt] = before;
+        });
+    }
+
+    /// <summary>The receipts of a row above a stamp, with their values. It passes over those of all other rows since then.</summary>
+    public IEnumerable<(Stamp Stamp, byte[] Value)> After(Stamp stamp, PendingRow row)
+    {
+        var address = AddressOf(row);
+        using var cursor = group.State.Store.Cursor(Family.Index);
+        foreach (var origin in Origins())
+        {
+            var start = StartOf(origin).Written.ToArray();
+            for (cursor.Seek(StartOf(origin).Double(stamp.Version).Written); cursor.Valid && cursor.Key.StartsWith(start); cursor.Next())
+            {
+                var taken = new Stamp(BinaryPrimitives.ReadDoubleBigEndian(cursor.Key[start.Length..]), origin);
+                if (taken > stamp && cursor.Key.SequenceEqual(KeyOf(taken, address)) && !_added.ContainsKey((taken, address)))
+                    yield return (taken, cursor.Value.ToArray());
+            }
+        }
+
+        foreach (var ((taken, of), value) in _added)
+            if (taken > stamp && of == address) yield return (taken, value);
     }
 
     public void Seal()
     {
-        foreach (var (stamp, row) in _added) group.Batch.Put(Family.Index, KeyOf(stamp, row), default);
+        foreach (var ((stamp, row), value) in _added) group.Batch.Put(Family.Index, KeyOf(stamp, row), value);
     }
 
     /// <summary>The origins that have stored receipts.</summary>
@@ -75,6 +109,8 @@ internal sealed class Receipts(CommitGroup group)
         if (!cursor.Valid || !cursor.Key.StartsWith(start)) return 0;
         return BinaryPrimitives.ReadDoubleBigEndian(cursor.Key[start.Length..]);
     }
+
+    private bool IsStored(Stamp stamp, PendingRow row) => group.State.Store.TryGet(Family.Index, KeyOf(stamp, AddressOf(row)), group.Scratch.Value.Clear());
 
     private static RowAddress AddressOf(PendingRow row) => new(row.Table.Id, row.Key);
 

@@ -41,6 +41,9 @@ internal abstract class RowRules
     public virtual PendingRow? FindOther(CommitGroup group, TableState table, RecordKey key) =>
         table.MayHoldKindOf(key, group.State.Store) || group.HasUsed(table, key) ? group.Find(table, key) : null;
 
+    /// <summary>Whether a number may name a record under its text. The group may have written such a key just before it changed the key's type.</summary>
+    public virtual bool MayHaveTextKeys(CommitGroup group, TableState table) => group.SchemaChanged || table.MayHoldTexts(group.State.Store);
+
     /// <summary>An upsert whose key no new record may have, and whose record is not here. Null: there is no such record, so it is refused at once.</summary>
     public virtual LocalWrite? WithOddKey(in LocalWrite write) => null;
 
@@ -57,6 +60,9 @@ internal abstract class RowRules
 
     /// <summary>Merges a change into its row. False: it has changed nothing.</summary>
     public abstract bool Merge(CommitGroup group, PendingRow row, in Change change, Stamp stamp);
+
+    /// <inheritdoc cref="EarlySums.Merge"/>
+    public virtual bool MergeInOrder(CommitGroup group, PendingRow row, in Change change, Stamp stamp) => EarlySums.Merge(group, row, change, stamp);
 
     /// <summary>The stamp under which a row has a version that an original's copy may have brought without its origin; default: none.</summary>
     public virtual Stamp MergedAt(CommitGroup group, Row row, double version) => default;
@@ -112,10 +118,10 @@ internal abstract class RowRules
     protected static Row? Remains(CommitGroup group, Row gone) => gone.IsEvicted ? Eviction.NextStep(gone, group.Now) : null;
 
     /// <summary>Stores a merged row whose counters this node folds by itself.</summary>
-    protected static bool Keep(CommitGroup group, PendingRow row, MergeResult merged, Stamp stamp)
+    protected static bool Keep(CommitGroup group, PendingRow row, MergeResult merged, in Change change, Stamp stamp)
     {
         if (!merged.Changed) return false;
-        if (merged.Row.Adds.Length >= Counter.MaxAdds) RepeatedChanges.OnFullCounter(group, row, merged.Row, stamp);
+        if (merged.Row.Adds.Length >= Counter.MaxAdds) EarlySums.OnMerged(group, row, merged.Row, change, stamp);
         group.Replace(row, merged.Row);
         return true;
     }

@@ -30,7 +30,7 @@ internal sealed class WholeRowRules : RowRules
             if (change.Kind == ChangeKind.Put) stamp = MergedRows.StampOfPut(current, stamp);
         }
 
-        return Keep(group, row, RowMerge.Apply(row.Current, change, stamp, row.Table.Expiry, keepsAdds: false), stamp);
+        return Keep(group, row, RowMerge.Apply(row.Current, change, stamp, row.Table.Expiry, keepsAdds: false), change, stamp);
     }
 
     public override Stamp MergedAt(CommitGroup group, Row row, double version) => IsBesideOriginals(group) ? MergedRows.StampAt(row, version) : default;

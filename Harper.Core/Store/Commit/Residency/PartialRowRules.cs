@@ -21,7 +21,7 @@ internal sealed class PartialRowRules : RowRules
     { Case = Operations.WriteCase.Replan };
 
     public override bool Merge(CommitGroup group, PendingRow row, in Change change, Stamp stamp) =>
-        Keep(group, row, Referral.Merge(row.Current, change, stamp, row.Table.Expiry, group.State.Self), stamp);
+        Keep(group, row, Referral.Merge(row.Current, change, stamp, row.Table.Expiry, group.State.Self), change, stamp);
 
     /// <summary>The replicas have the entry of a partial row, unless it has a change that may not have reached them, or an original holds it.</summary>
     public override EntryForm EntryOf(TableDefinition table, DeclaredIndex index, Row row)

@@ -97,7 +97,8 @@ internal static class LocalResolution
         }
 
         if (skipped is not null) return skipped;
-        if (draft is null && request.Name is { IsInDoubt: true } name && OvertakenRepeat.Refuse(changes, name.Began) is { } overtaken) return overtaken;
+        if (draft is null && request.Name is { IsInDoubt: true } name && OvertakenRepeat.Refuse(group, changes, name.Began) is { } overtaken)
+            return overtaken;
         var added = DynamicAttributes.Add(group, changes);
         changes.FixExpiry(stamp.Version);
         routed?.NoteOwnRows(changes);

@@ -59,10 +59,10 @@ internal static class RemoteResolution
     {
         var changes = Collect(group, transaction, request, out var guards);
         DynamicAttributes.Add(group, changes, transaction.Stamp);
-        var logged = changes.ApplyAll(transaction.Stamp, out var changed);
+        var inOrder = !double.IsNaN(previous);
+        var logged = changes.ApplyAll(transaction.Stamp, out var changed, inOrder);
         foreach (var guard in changed ? guards : []) guard.OnMerged(group, changes, transaction.Stamp);
         if (changed && transaction.Stamp.Origin == group.State.Self) group.State.ConflictWatch.OnGivenBack(transaction.Stamp.Version);
-        var inOrder = !double.IsNaN(previous);
         RepeatedChanges.OnApplied(group, changes, transaction.Stamp, request, inOrder, changed);
         var isHeard = changes.HasMessages && MessageResolution.Sift(group, transaction.Stamp, request, inOrder, ref logged);
         changes.KeepMessages(transaction.Stamp);

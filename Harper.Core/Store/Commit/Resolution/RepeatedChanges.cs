@@ -72,20 +72,6 @@ internal static class RepeatedChanges
     public static ReplicationPositions KeepCursor(ReplicationPositions positions, NodeName origin, double cursor) =>
         positions with { Settled = positions.Settled.SetItem(origin, positions.Settled.GetValueOrDefault(origin).WithCursor(cursor)) };
 
-    /// <summary>Gives receipts for the additions that a full counter adds up early. Those that stay keep their order.</summary>
-    public static void OnFullCounter(CommitGroup group, PendingRow row, Row next, Stamp stamp)
-    {
-        var kept = 0;
-        foreach (var add in row.Current?.Adds ?? [])
-        {
-            if (kept < next.Adds.Length && next.Adds[kept] == add) kept++;
-            else group.Receipts.Add(add.Stamp, row);
-        }
-
-        // The new addition may be the oldest itself.
-        group.Receipts.Add(stamp, row);
-    }
-
     /// <summary>Stores what is here as the rows begin to forget it, and removes the receipts that this makes needless.</summary>
     public static void OnSettled(CommitGroup group, double upTo)
     {

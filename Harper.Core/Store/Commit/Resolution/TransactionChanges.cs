@@ -97,7 +97,8 @@ internal sealed class TransactionChanges
     /// or will be. A change that a copy had brought already, beyond the copy's vector, changes nothing but is logged whole, because the log does not have it
     /// yet. The value is also kept for a third node that may have won a conflict against it (rule 38).
     /// </summary>
-    public ImmutableArray<LoggedChange> ApplyAll(Stamp stamp, out bool anyChanged)
+    /// <param name="inOrder">It came in the order of its origin, so it is no merged row of a copy.</param>
+    public ImmutableArray<LoggedChange> ApplyAll(Stamp stamp, out bool anyChanged, bool inOrder = false)
     {
         var logged = ImmutableArray.CreateBuilder<LoggedChange>(_changes.Count);
         anyChanged = false;
@@ -108,7 +109,7 @@ internal sealed class TransactionChanges
             if (row is not null && !change.IsExpiryFixed) _changes[i] = row.Table.Expiry.Assume(change, stamp.Version);
             var was = row?.Current;
             var before = Received is null ? null : was;
-            var changed = row is not null && _group.Apply(row, change, stamp);
+            var changed = row is not null && (inOrder && was is not null ? row.Table.Rules.MergeInOrder(_group, row, change, stamp) : _group.Apply(row, change, stamp));
             var isWanted = before is not null && before.Latest > stamp
                 && _group.State.ConflictWatch.OnLate(_group, row!, before, change, stamp, Received!.User);
             anyChanged |= changed;

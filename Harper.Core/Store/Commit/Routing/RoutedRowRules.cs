@@ -36,6 +36,11 @@ internal sealed class RoutedRowRules : RowRules
     /// <summary>A loan may have brought a kind of key that the store lacks.</summary>
     public override PendingRow FindOther(CommitGroup group, TableState table, RecordKey key) => group.Find(table, key);
 
+    public override bool MayHaveTextKeys(CommitGroup group, TableState table) => table.Definition.MayHaveTextKeys;
+
+    /// <summary>No addition goes into its value here (rule 46).</summary>
+    public override bool MergeInOrder(CommitGroup group, PendingRow row, in Change change, Stamp stamp) => Merge(group, row, change, stamp);
+
     public override bool Merge(CommitGroup group, PendingRow row, in Change change, Stamp stamp)
     {
         var merged = RowMerge.Apply(row.Current, change, stamp, row.Table.Expiry, keepsAdds: true);

@@ -1,0 +1,111 @@
+using Harper.Core.Records;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// Keeps the additions that a full counter has added up early in their receipts. A change that sets the counter may still come from before them, and they
+/// must count on top of it as they do where it came in time (rule 4).
+/// </summary>
+internal static class EarlySums
+{
+    /// <summary>Gives receipts for the additions that a full counter no longer lists, before its next row replaces the current one.</summary>
+    public static void OnMerged(CommitGroup group, PendingRow row, Row next, in Change change, Stamp stamp)
+    {
+        if (row.Current is not { } before) return;
+        group.Receipts.Add(stamp, row);
+
+        // The new addition may be the oldest itself.
+        var adds = before.Adds;
+        for (var reader = new RecordReader(change.Value); change.Kind == ChangeKind.Patch && reader.MoveNext();)
+            if (Counter.TryReadAdd(reader.Value, out var amount)) adds = adds.Add(new CounterAdd(reader.Name, stamp, amount));
+
+        // Those that stay keep their order.
+        var (kept, stamps) = (0, new AttributeStamps(before, 1));
+        foreach (var add in adds)
+        {
+            if (kept < next.Adds.Length && next.Adds[kept] == add) kept++;
+            else Keep(group, row, add, next.Alive ? 0 : SetAt(group, row, add.Name, stamps.Of(add.Name)));
+        }
+    }
+
+    /// <summary>Merges a change that came in the order of its origin. Any other may be the row of a copy, which contains additions already.</summary>
+    public static bool Merge(CommitGroup group, PendingRow row, in Change change, Stamp stamp) =>
+        row.Current is { Adds.Length: >= Counter.MaxAdds } current && stamp > current.Base && stamp < current.Latest
+        && !(change.Kind == ChangeKind.Patch && MergedRows.Holds(current, stamp))
+            ? MergeLate(group, row, current, change, stamp) : group.Apply(row, change, stamp);
+
+    private static bool MergeLate(CommitGroup group, PendingRow row, Row current, Change change, Stamp stamp)
+    {
+        // In a row without a record below, a sum has the stamp of its newest addition, which would pass for a later write.
+        var hiding = current.Patched.RemoveAll(one => one.Stamp <= stamp || !Writes(one.Name) || SetAt(group, row, one.Name, one.Stamp) >= stamp.Version);
+        if (!hiding.IsEmpty) group.Replace(row, current with { Patched = current.Patched.RemoveRange(hiding) });
+        var changed = group.Apply(row, change, stamp);
+        var merged = row.Current!;
+        var stamps = new AttributeStamps(merged, 1);
+        foreach (var (name, hidden) in hiding)
+            if (!Sets(name)) stamps.Set(name, hidden);
+
+        // Only a counter that lists nothing but later additions can have later ones in its value.
+        var values = new RowOverlay(merged.Value);
+        var counters = current.Adds.Where(add => add.Stamp > stamp).CountBy(add => add.Name);
+        foreach (var (name, listed) in changed ? counters : [])
+        {
+            if (listed < Counter.MaxAdds || !Sets(name) || stamps.Of(name) != stamp) continue;
+            var (sum, newest) = AddAgain(group, row, name, values.Get(name).Span, stamp);
+            if (newest.Stamp == default) continue;
+            values.Set(name, sum);
+            if (merged.Alive) continue;
+            stamps.Set(name, newest.Stamp);
+            Keep(group, row, newest, setAt: stamp.Version);
+        }
+
+        if (changed || !hiding.IsEmpty) group.Replace(row, row.Table.Expiry.Follow(merged with { Value = values.Build(), Patched = stamps.Build() }));
+        return changed;
+
+        bool Writes(string name) => change.Kind != ChangeKind.Patch || change.Value.Shape.IndexOf(name) >= 0;
+
+        bool Sets(string name) => Writes(name) && (change.Kind != ChangeKind.Patch || !Counter.TryReadAdd(RowOverlay.Find(change.Value, name).Span, out _));
+    }
+
+    /// <summary>Adds to a value what was added up early after its stamp. There may be millions of receipts, so none is held.</summary>
+    private static (byte[] Sum, CounterAdd Newest) AddAgain(CommitGroup group, PendingRow row, string name, ReadOnlySpan<byte> value, Stamp stamp)
+    {
+        var (listed, newest) = (row.Current!.Adds.Where(add => add.Name == name).Select(add => add.Stamp).ToHashSet(), default(CounterAdd));
+        return (Counter.Sum(value, Amounts()), newest);
+
+        IEnumerable<double> Amounts()
+        {
+            foreach (var (taken, receipt) in group.Receipts.After(stamp, row))
+            {
+                if (listed.Contains(taken) || Read(receipt).Find(one => one.Name == name) is not { } summed) continue;
+                if (taken > newest.Stamp) newest = new CounterAdd(name, taken, summed.Amount);
+                yield return summed.Amount;
+            }
+        }
+    }
+
+    private static void Keep(CommitGroup group, PendingRow row, CounterAdd add, double setAt)
+    {
+        var value = new ByteBuilder(32);
+        foreach (var summed in Read(group.Receipts.Find(add.Stamp, row)).Where(other => other.Name != add.Name).Append(new(add.Name, add.Amount, setAt)))
+            value.Text(summed.Name).Double(summed.Amount).Double(summed.SetAt);
+        group.Receipts.Put(add.Stamp, row, value.Written.ToArray());
+    }
+
+    /// <summary>The version of the change that last set an attribute with this stamp.</summary>
+    private static double SetAt(CommitGroup group, PendingRow row, string name, Stamp stamp) =>
+        (stamp == default ? null : Read(group.Receipts.Find(stamp, row)).Find(summed => summed.Name == name))?.SetAt ?? stamp.Version;
+
+    private static List<Summed> Read(ReadOnlySpan<byte> receipt)
+    {
+        var all = new List<Summed>();
+        for (var from = new ByteParser(receipt); from.Left > 0;) all.Add(new(from.Name(), from.Double(), from.Double()));
+        return all;
+    }
+
+    /// <param name="SetAt">In a row without a record below: the version of the change that had last set the counter.</param>
+    private sealed record Summed(string Name, double Amount, double SetAt);
+}
