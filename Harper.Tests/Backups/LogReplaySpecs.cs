@@ -41,6 +41,18 @@ public sealed class LogReplaySpecs
     }
 
     [Fact]
+    public void A_table_without_a_schema_should_come_back_with_the_rules_that_its_attributes_were_given()
+    {
+        using var live = new TestDatabase(withTable: false);
+        using var restored = new TestDatabase(CopyOf(live), withTable: false);
+        live.Now += 10;
+        live.CreateTable(TestDatabase.Dogs, spec => spec with { Attributes = [new AttributeDefinition(0, "age", "Int", Indexed: true, Nullable: false)] });
+        live.Write(Insert("a", ("age", 3)));
+        AssertReplay(0, Picture(live), restored, live, live.Now + 5);
+        Assert.True(restored.Table.Find("age") is { Type: "Int", Nullable: false });
+    }
+
+    [Fact]
     public void A_database_should_remember_when_a_comparison_last_changed_a_table()
     {
         using var live = new TestDatabase();

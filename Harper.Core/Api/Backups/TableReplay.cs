@@ -89,10 +89,10 @@ internal sealed class TableReplay
         bool WasUnique(AttributeDefinition attribute) => attribute.IsUnique && (Math.Max(definition.AgreedSince, definition.Ruled) <= _untilMs
             || _database.Catalog.Find(definition.Name)?.Find(attribute.Name) is { IsUnique: true });
 
-        // An attribute that a record brought has no time. It comes back with that record.
+        // An attribute that a record brought has no time and no rules. It comes back with that record.
         bool Existed(AttributeDefinition attribute) => attribute.Born > 0
             ? attribute.Born <= _untilMs
-            : definition.SchemaDefined || attribute.IsPrimaryKey || attribute.Assigned != AssignedTime.None;
+            : definition.SchemaDefined || attribute != new AttributeDefinition(attribute.Id, attribute.Name, Indexed: true);
     }
 
     private void Edit(SchemaEdit edit, double now) => LogReplay.Commit(_database, new CommitRequest.Schema([edit]), now);

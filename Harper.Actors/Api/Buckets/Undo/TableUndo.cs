@@ -14,6 +14,7 @@ using Harper.Core.Operations;
 using Harper.Core.Permissions;
 using Harper.Core.Reading;
 using Harper.Core.Records;
+using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Transactions;
@@ -127,7 +128,7 @@ internal sealed class TableUndo(UndoArguments undo, IReadView past, DataAccess d
                 var (then, now) = (past.TryRead(_table, key, out var record) ? record : (VisibleRecord?)null, present.GetValueOrDefault(key));
                 var change = then is null ? undo.DeletesNewer ? UndoTally.Deleted : UndoTally.Kept
                     : now is null ? UndoTally.Restored
-                    : TagOf(record) == TagOf(now.Value) ? UndoTally.Unchanged : UndoTally.Reverted;
+                    : IsSame(record, now.Value) ? UndoTally.Unchanged : UndoTally.Reverted;
                 Tally.Count(change, key, then, now);
                 if (undo.IsPreview || change is UndoTally.Kept or UndoTally.Unchanged) continue;
                 session.WritesTo(access!).MaySplit = true;
@@ -155,9 +156,31 @@ internal sealed class TableUndo(UndoArguments undo, IReadView past, DataAccess d
         return found;
     }
 
-    private ImmutableArray<string> WrittenOf(VisibleRecord record) => record.Record.Shape.Names.RemoveAll(name => !ConflictRule.IsWritten(_table, name));
+    /// <summary>The values of a dropped attribute stay in the rows, and to write one would bring the attribute back.</summary>
+    private static bool IsDropped(TableDefinition table, string name) => !table.SchemaDefined && table.Find(name) is null
+        && name != Placement.Attribute && !(DynamicAttributes.WasFull(table) && DynamicAttributes.IsUnlisted(table, name));
 
-    private string TagOf(VisibleRecord record) => RecordTag.Of(record.Record, WrittenOf(record));
+    /// <summary>Under a schema that assigns no times, their usual names are names like any other.</summary>
+    private static bool IsPlainTime(TableDefinition table, string name) => name is CreateTableArguments.CreatedTime or CreateTableArguments.UpdatedTime
+        && table.SchemaDefined && table.Find(name)?.Assigned is null or AssignedTime.None;
+
+    private static ImmutableArray<string> WrittenOf(TableDefinition table, VisibleRecord record) =>
+        [.. record.Record.Shape.Names.Where(name => (ConflictRule.IsWritten(table, name) || IsPlainTime(table, name)) && !IsDropped(table, name))];
+
+    private bool IsSame(VisibleRecord then, VisibleRecord now) =>
+        RecordTag.Of(then.Record, WrittenOf(_table, then)) == RecordTag.Of(now.Record, WrittenOf(_target!, now))
+        && (now.ExpiresAt == then.ExpiresAt || (OwnTime(then) is null && now.ExpiresAt == now.Version + (_target!.ExpirationSeconds * 1000)));
+
+    /// <summary>Null: the table or a field gives the time of expiry, so it must move with later writes.</summary>
+    private double? OwnTime(VisibleRecord then) => past.ReadRow(_table, Named(then).Key)?.ExpirySource switch
+    {
+        ExpirySource.Own => then.ExpiresAt,
+        ExpirySource.Field => ExpiryRule.Of(_target!).Field is null ? then.ExpiresAt : null,
+
+        // Originals and version 0.1.0 do not say that a time is the write's own, but the table gives no time outside this span.
+        _ => then.ExpiresAt - (_target!.ExpirationSeconds * 1000) is { } written && written >= then.Version - 1 && written <= undo.Until + 1
+            ? null : then.ExpiresAt,
+    };
 
     private async Task PutAsync(DataSession session, TableAccess access, VisibleRecord record)
     {
@@ -165,15 +188,17 @@ internal sealed class TableUndo(UndoArguments undo, IReadView past, DataAccess d
         if (BlobValue.Files(record.Record) is { } files)
         {
             foreach (var piece in files.SelectMany(past.ReadPieces)) await CommitAsync(access.Database, Replica.Keeping(piece)).ConfigureAwait(false);
-            session.WritesTo(access).Add(new LocalWrite(undo.Target, Named(record).Key, WriteMode.Put, Owned(record), ExpiresAt: record.ExpiresAt));
+            var kept = record.Record.Shape.Names.Where(name => IsDropped(_table, name))
+                .Aggregate(Owned(record), (value, name) => RecordBuilder.Without(value, name, new ShapeCache(4)));
+            session.WritesTo(access).Add(new LocalWrite(undo.Target, Named(record).Key, WriteMode.Put, kept, ExpiresAt: OwnTime(record)));
             return;
         }
 
         var bytes = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(bytes, new JsonWriterOptions { Encoder = ExactValue.EncoderWithBlobs }))
-            JsonRecordWriter.Write(record.Record, new JsonSelection([.. WrittenOf(record)], absentAsNull: false), json);
+            JsonRecordWriter.Write(record.Record, new JsonSelection([.. WrittenOf(_table, record)], absentAsNull: false), json);
         session.Write(access, WriteMode.Put, new KeyName(Named(record).Key), bytes.WrittenMemory);
-        if (record.ExpiresAt is { } expires) session.ExpireLastWrite(access, expires);
+        if (OwnTime(record) is { } expires) session.ExpireLastWrite(access, expires);
 
         var created = _table.Attributes.FirstOrDefault(attribute => attribute.Assigned == AssignedTime.Created)?.Name ?? "__createdtime__";
         if (RecordReader.TryFind(record.Record, created, out var value) && ExpiryRule.TimeIn(value) is { } time)

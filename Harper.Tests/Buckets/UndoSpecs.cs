@@ -1,0 +1,81 @@
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Tests.Components;
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Buckets.TestBucket;
+
+namespace Harper.Tests.Buckets;
+
+/// <summary>An undo gives records back as readers had them, with their attributes and their times of expiry.</summary>
+public sealed class UndoSpecs : BucketNodes
+{
+    [Fact]
+    public async Task An_undo_should_bring_back_the_attributes_of_its_moment_and_no_others()
+    {
+        var node = await StartAsync();
+        await CreateAsync(node, "dog");
+        await WriteAsync(node, "INSERT INTO data.dog (id, chip, breed) VALUES (1, 'a', 'pug'), (2, 'b', 'mutt')");
+        await node.CallAsync(new { operation = "drop_attribute", table = "dog", attribute = "chip" });
+        var until = await FollowedAsync(node);
+        await WriteAsync(node, "DELETE FROM data.dog WHERE id = 1");
+        await node.CallAsync(new { operation = "drop_attribute", table = "dog", attribute = "breed" });
+
+        Assert.Equal((1, 1, 0), await UndoAsync(node, "dog", until));
+        Assert.Equal("1:pug 2:mutt", await SqlAsync(node, "SELECT id, breed FROM data.dog ORDER BY id"));
+        Assert.DoesNotContain("chip", $"{await node.CallAsync(new { operation = "describe_table", table = "dog" })}", StringComparison.Ordinal);
+        Assert.Equal((0, 0, 2), await UndoAsync(node, "dog", until));
+    }
+
+    [Fact]
+    public async Task An_undo_should_give_a_record_the_expiry_that_it_had()
+    {
+        var (node, own) = (await StartAsync(), Math.Floor(Now) + 7_200_000);
+        await node.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", expiration = 3600 });
+        await WriteAsync(node, "INSERT INTO data.dog (id) VALUES (1), (2)");
+        await UpsertAsync(3, own);
+        var until = await FollowedAsync(node);
+        await WriteAsync(node, "DELETE FROM data.dog WHERE id = 1");
+        foreach (var id in (int[])[2, 3]) await UpsertAsync(id, Now + 600_000);
+
+        Assert.Equal((1, 2, 0), await UndoAsync(node, "dog", until));
+        Assert.Equal((0, 0, 3), await UndoAsync(node, "dog", until));
+        var patched = Now;
+        await WriteAsync(node, "UPDATE data.dog SET name = 'Rex'");
+        using var view = node.Running.Bucket.Parts.Node.Databases.Find(DatabaseName.Data)!.OpenView();
+        var times = Enumerable.Range(1, 3).Select(id => view.ReadRow(view.Catalog.Find(new TableName("dog"))!, KeyCodec.FromNumber(id))!.ExpiresAt).ToList();
+        Assert.All(times[..2], time => Assert.InRange(time!.Value, patched + 3_599_999, own - 1));
+        Assert.Equal(own, times[2]);
+
+        Task UpsertAsync(int id, double expiresAt) => node.CallAsync(new { operation = "upsert", table = "dog", records = new[] { new { id } }, expiresAt });
+    }
+
+    [Fact]
+    public async Task An_undo_should_keep_values_under_the_names_of_times_that_the_table_does_not_assign()
+    {
+        var node = await StartAsync();
+        await node.CallAsync(new Application { ["schema.graphql"] = "type Cat @table { id: ID @primaryKey }" }.Deployment("cats", replicated: false));
+        await node.CallAsync(new { operation = "insert", table = "Cat", records = new[] { new { id = "a", __createdtime__ = 5, __updatedtime__ = 6 } } });
+        var read = new { operation = "search_by_id", table = "Cat", ids = (string[])["a"], get_attributes = (string[])["*"] };
+        var (before, until) = ($"{await node.CallAsync(read)}", await FollowedAsync(node));
+        await WriteAsync(node, "DELETE FROM data.Cat");
+
+        Assert.Equal((1, 0, 0), await UndoAsync(node, "Cat", until));
+        Assert.Equal(before, $"{await node.CallAsync(read)}");
+    }
+
+    private static async Task<(int Restored, int Reverted, int Unchanged)> UndoAsync(LocalNode node, string table, double until)
+    {
+        var counts = (await JobAsync(node, new { operation = "undo_table", table, until })).Member("result").Member("counts");
+        return (counts.Member("restored").GetInt32(), counts.Member("reverted").GetInt32(), counts.Member("unchanged").GetInt32());
+    }
+
+    private static async Task<double> FollowedAsync(LocalNode node)
+    {
+        await UntilFollowingAsync(node);
+        return await MomentAsync();
+    }
+
+    private Task<LocalNode> StartAsync() => Node([("STORAGE_BUCKET_URL", Bucket.Url), .. Bucket.Secrets]).StartAndWaitAsync();
+}
