@@ -33,9 +33,11 @@ public sealed class OnceSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<Brok
     [Theory]
     [InlineData("other", true)]
     [InlineData("same", false)]
-    public async Task A_node_that_has_missed_a_release_should_not_take_the_next_publish_under_that_id_for_a_repeat(string payload, bool isDup)
+    [InlineData("same", false, true)]
+    public async Task A_node_that_has_missed_a_release_should_not_take_the_next_publish_under_that_id_for_a_repeat(
+        string payload, bool isDup, bool connectsTwice = false)
     {
-        var name = $"released-{payload}";
+        var name = $"released-{payload}-{connectsTwice}";
         using var reader = await ConnectAsync(pair.B.Address);
         await reader.SubscribeAsync(name);
         using var writer = await ConnectAsync(pair.A.Address, Hello(name, expiry: 100));
@@ -46,6 +48,7 @@ public sealed class OnceSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<Brok
         await writer.NextAsync<MqttPubCompPacket>();
         await RewindAsync(writer, name, pair.B, state => state.Contains("\"received\":[7]", StringComparison.Ordinal));
 
+        using var first = connectsTwice ? await ConnectAsync(pair.B.Address, Hello(name, expiry: 100)) : null;
         using var moved = await ConnectAsync(pair.B.Address, Hello(name, expiry: 100));
         await SendAsync(moved, name, payload, isDup);
         await moved.PublishAsync(name, "end");
@@ -56,8 +59,16 @@ public sealed class OnceSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<Brok
     public void A_node_that_may_have_missed_a_release_should_take_no_publish_to_a_strict_table_for_a_repeat()
     {
         var state = new Harper.Core.Mqtt.SessionState { Received = [7] };
-        Assert.True(state.IsRepeatedBy(7, mark: 0, isDup: true));
-        Assert.False((state with { MayBeOutdated = true }).IsRepeatedBy(7, mark: 0, isDup: true));
+        Assert.True(state.IsRepeatedBy(7, mark: 0, isDup: true, isCutOff: false));
+        Assert.False((state with { MayBeOutdated = true }).IsRepeatedBy(7, mark: 0, isDup: true, isCutOff: false));
+    }
+
+    [Fact]
+    public void A_node_that_is_cut_off_should_take_only_a_publish_with_DUP_for_a_repeat()
+    {
+        var state = new Harper.Core.Mqtt.SessionState { Received = [7] };
+        Assert.True(state.IsRepeatedBy(7, mark: 0, isDup: true, isCutOff: true));
+        Assert.False(state.IsRepeatedBy(7, mark: 0, isDup: false, isCutOff: true));
     }
 
     [Fact]

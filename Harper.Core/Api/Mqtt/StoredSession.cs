@@ -92,6 +92,9 @@ internal sealed record SessionState
     /// <summary>Another node was still using the session when it stored this, so the client may have released ids since.</summary>
     public bool MayBeOutdated { get; init; }
 
+    /// <summary>The received ids of which an earlier connection could not tell whether they were released; null: none.</summary>
+    public ushort[]? Doubted { get; init; }
+
     /// <summary>By database: the changes whose records must be told again; null: none.</summary>
     public ImmutableDictionary<string, StoredLateness>? Late { get; init; }
 
@@ -109,8 +112,11 @@ internal sealed record SessionState
     /// <summary>
     /// Whether a publish with a received id is the one that is stored. A client uses an id again after its release, and this node may have missed that release.
     /// </summary>
-    public bool IsRepeatedBy(ushort id, uint mark, bool isDup) =>
-        MayBeOutdated ? isDup && mark != 0 && MarkOf(id) == mark : mark == 0 || MarkOf(id) == 0 || MarkOf(id) == mark;
+    /// <param name="isCutOff">A peer is not in step, so the client may have gone on there.</param>
+    public bool IsRepeatedBy(ushort id, uint mark, bool isDup, bool isCutOff) => IsInDoubt(id)
+        ? isDup && mark != 0 && MarkOf(id) == mark : (isDup || !isCutOff) && (mark == 0 || MarkOf(id) == 0 || MarkOf(id) == mark);
+
+    public bool IsInDoubt(ushort id) => MayBeOutdated || Doubted?.Contains(id) == true;
 }
 
 /// <summary>Publishes of QoS 2 that may have been stored after the session was.</summary>

@@ -18,6 +18,7 @@ internal sealed class OncePublishes(MqttBroker broker, StoredSession session)
 {
     private readonly SessionState _resumed = session.State;
     private readonly bool _isDurable = session.ExpirySeconds > 0;
+    private readonly bool _wasCutOff = !session.State.Received.IsEmpty && broker.Tables.Peers.Any(peer => !peer.InStep);
 
     /// <summary>Each with its <see cref="SessionState.Marks">mark</see>.</summary>
     private readonly Dictionary<ushort, uint> _received = session.State.Received.ToDictionary(id => id, session.State.MarkOf);
@@ -29,7 +30,7 @@ internal sealed class OncePublishes(MqttBroker broker, StoredSession session)
     public static bool Is(MqttPublishPacket packet) => packet.QualityOfServiceLevel == MqttQualityOfServiceLevel.ExactlyOnce;
 
     public bool IsRepeat(MqttPublishPacket packet) => packet.PacketIdentifier is var id && _inherited.Contains(id)
-        ? _resumed.IsRepeatedBy(id, MarkOf(packet, TableOf(packet)), packet.Dup)
+        ? _resumed.IsRepeatedBy(id, MarkOf(packet, TableOf(packet)), packet.Dup, _wasCutOff)
         : _received.ContainsKey(id) || IsBeingStored(id);
 
     public bool IsUnannounced(MqttPublishPacket packet) =>
@@ -79,6 +80,8 @@ internal sealed class OncePublishes(MqttBroker broker, StoredSession session)
     public SessionState AddTo(SessionState state) => state with
     {
         Received = [.. _received.Keys],
+        Doubted = _inherited.Where(id => _resumed.IsInDoubt(id) || (_wasCutOff && _resumed.MarkOf(id) != 0)).ToArray()
+            is { Length: > 0 } doubted ? doubted : null,
         Announced = _announced is { Count: > 0 } ? _announcement! with { Ids = [.. _announced.Keys] } : null,
         Marks = _received.Concat(_announced ?? []).Where(each => each.Value != 0).ToImmutableDictionary() is { IsEmpty: false } marks ? marks : null,
     };
