@@ -22,14 +22,14 @@ internal sealed class ShownValues(DataAccess data, Caller caller, DatabaseName d
         using var session = data.Open(caller);
         IQueryScope scope = session;
         if (scope.Find(database, table.Name) is null) return false;
+        var isStored = scope.View(database).TryRead(table, key, out var stored);
+
+        // An earlier read may have shown the value that the record got before the attribute became a derived one.
+        if (isStored && RecordReader.TryFind(stored.Record, attribute.Name, out var old) && old.SequenceEqual(value)
+            && scope.MayRead(database, table, attribute.Name)) return true;
         var text = new ArrayBufferWriter<byte>(value.Length + 16);
         using (var json = new Utf8JsonWriter(text)) JsonRecordWriter.WriteValue(value, json);
         var sent = JsonElement.Parse(text.WrittenSpan);
-        var isStored = scope.View(database).TryRead(table, key, out var stored);
-
-        // A whole record shows the value that it got before the attribute became a derived one.
-        if (isStored && RecordReader.TryFind(stored.Record, attribute.Name, out var old) && old.SequenceEqual(value)
-            && scope.MayRead(database, table, attribute.Name)) return true;
         return (isStored && IsShownFor(stored)) || IsShownFor(new VisibleRecord(key.Key, written, 0, null));
 
         bool IsShownFor(VisibleRecord record)

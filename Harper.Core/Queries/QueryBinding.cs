@@ -66,7 +66,7 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
         path = Checked(path);
         if (table.Derived.Find(path[0]) is not { } derived) return TestBinding.OfStored(path, test, table, Rules);
         if (derived.Relationship is not { } relationship)
-            return path.Length > 1 ? TestBinding.OfField(path, test, table, Rules, Computed) : Computed(TestBinding.Of(path, test, derived.Type, table, Rules));
+            return path.Length > 1 ? TestBinding.OfField(path, test, table, Rules, Computed) : OfWhole(TestBinding.Of(path, test, derived.Type, table, Rules));
 
         var related = RelatedOf(relationship);
         if (path.Length == 1) throw OperationError.Bad($"{path[0]} is a relationship: compare an attribute of it, as in {path[0]}.{related.Other.PrimaryKey}=…");
@@ -74,6 +74,20 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
 
         SearchCondition Computed(SearchCondition.Comparison comparison) =>
             new SearchCondition.Computed(path[0], record => scope.Compute(table, derived, record), comparison);
+
+        // An expression may give a number or a time as a text, as toFixed does. An equality seeks that text by itself.
+        SearchCondition OfWhole(SearchCondition.Comparison comparison) =>
+            comparison is { Comparator: not (Comparator.Equals or Comparator.NotEqual), Operand.Class: ValueClass.Number }
+            && (AttributeTypes.IsNumber(derived.Type) || derived.Type == "Date")
+                ? new SearchCondition.Computed(path[0], record => Typed(scope.Compute(table, derived, record), derived.Type), comparison) { ConvertsTexts = true }
+                : Computed(comparison);
+    }
+
+    private static ReadOnlyMemory<byte> Typed(ReadOnlyMemory<byte> value, string type)
+    {
+        if (value.IsEmpty || new ValueReader(value.Span).Kind != ValueKind.Text) return value;
+        var typed = new System.Buffers.ArrayBufferWriter<byte>(16);
+        return TypedValue.TryConvert(value.Span, type, typed) ? typed.WrittenMemory : value;
     }
 
     private static SearchCondition.Near Threshold(DistanceTo distance, QueryCondition.Test test) =>

@@ -25,4 +25,9 @@ public sealed record SelectedAttribute(string Name, Selection? Inner = null)
 {
     /// <summary>What <c>$distance</c> measures; null for other names.</summary>
     internal QuerySort? From { get; init; }
+
+    /// <summary>The derived attribute is shown only in the place of a value that a record has from before it became one.</summary>
+    internal bool IsInPlace { get; init; }
+
+    internal bool IsShownIn(in Values.EncodedRecord record) => !IsInPlace || record.Shape.IndexOf(Name) >= 0;
 }

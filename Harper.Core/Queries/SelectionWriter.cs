@@ -51,7 +51,7 @@ public sealed class SelectionWriter
             return;
         }
         _beginsWhole = _form == SelectionForm.Object && readable is null && selection.Attributes.Any(attribute => attribute.Name == "*");
-        _parts = [.. selection.Attributes.SelectMany(attribute => attribute.Name != "*" ? [attribute] : _beginsWhole ? [] : All(readable))
+        _parts = [.. selection.Attributes.SelectMany(attribute => attribute.Name != "*" ? [attribute] : _beginsWhole ? [] : All(readable, selection))
             .Select(attribute => Part.Of(attribute, database, table, scope, shared!))
             .Where(part => part is not null).Select(part => part!)];
         if (_form == SelectionForm.Object && !_beginsWhole && _parts.All(part => part.IsPlain)) _plain = new JsonSelection([.. _parts.Select(part => part.Name)], absentAsNull: false);
@@ -61,6 +61,10 @@ public sealed class SelectionWriter
     internal bool AbsentAsNull { get; init; }
 
     internal Selection? Selection { get; }
+
+    /// <summary>A writer of whole records that adds no <c>@enumerable</c> attribute, and only replaces stored values of derived ones.</summary>
+    internal static SelectionWriter Replacing(DatabaseName database, TableDefinition table, IQueryScope scope) =>
+        new(EnumerableAttributes.InPlace(table), database, table, null, scope, outer: null);
 
     public void Write(in VisibleRecord record, Utf8JsonWriter json)
     {
@@ -83,7 +87,8 @@ public sealed class SelectionWriter
             json.WriteStartObject();
             if (_beginsWhole) JsonRecordWriter.WriteProperties(Stored(record.Record), json);
             foreach (var part in _parts)
-                if (!part.TryWrite(record, record.Record, [], part.JsonName, json) && AbsentAsNull) json.WriteNull(part.JsonName);
+                if (part.IsShownIn(record.Record) && !part.TryWrite(record, record.Record, [], part.JsonName, json) && AbsentAsNull)
+                    json.WriteNull(part.JsonName);
             json.WriteEndObject();
         }
     }
@@ -101,8 +106,10 @@ public sealed class SelectionWriter
         return record;
     }
 
-    private IEnumerable<SelectedAttribute> All(ImmutableArray<string>? readable) =>
-        (readable ?? [.. _table.Attributes.Select(attribute => attribute.Name)]).Select(name => new SelectedAttribute(name));
+    private IEnumerable<SelectedAttribute> All(ImmutableArray<string>? readable, Selection selection) =>
+        (readable ?? [.. _table.Attributes.Select(attribute => attribute.Name)])
+            .Where(name => _form != SelectionForm.Object || selection.Attributes.All(attribute => attribute.Name != name))
+            .Select(name => new SelectedAttribute(name));
 
     /// <summary>What the writers of a record and of its related records have in common.</summary>
     private sealed class Shared
@@ -129,6 +136,8 @@ public sealed class SelectionWriter
         public JsonEncodedText JsonName { get; } = JsonEncodedText.Encode(selected.Name, Encoder);
 
         public bool IsPlain => _derived is null && selected.Inner is null && !Name.StartsWith('$');
+
+        public bool IsShownIn(in EncodedRecord record) => selected.IsShownIn(record);
 
         /// <summary>Returns null if the attribute is left out.</summary>
         public static Part? Of(SelectedAttribute selected, DatabaseName database, TableDefinition table, IQueryScope scope, Shared shared)

@@ -33,7 +33,7 @@ internal sealed class ComputedExpressions : IComputedValues
     {
         try
         {
-            Engine.PrepareScript($"({expression})");
+            Engine.PrepareScript($"({expression})", strict: true);
             return null;
         }
         catch (ScriptPreparationException error)
@@ -70,7 +70,7 @@ internal sealed class ComputedExpressions : IComputedValues
     /// </summary>
     private sealed class Formula(TableDefinition table, string expression)
     {
-        private readonly string[] _names = [.. table.Attributes.Select(attribute => attribute.Name).Where(name => IsIdentifier(name) && expression.Contains(name, StringComparison.Ordinal))];
+        private readonly string[] _names = ExpressionNames.Of(table, expression);
         private readonly ConcurrentBag<Worker> _idle = [];
 
         public ReadOnlyMemory<byte> Compute(in EncodedRecord record)
@@ -80,9 +80,6 @@ internal sealed class ComputedExpressions : IComputedValues
             _idle.Add(worker);
             return value;
         }
-
-        private static bool IsIdentifier(string name) =>
-            name.Length > 0 && !char.IsAsciiDigit(name[0]) && name.All(letter => char.IsLetterOrDigit(letter) || letter is '_' or '$');
     }
 
     private sealed class Worker

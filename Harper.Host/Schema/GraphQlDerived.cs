@@ -37,7 +37,10 @@ internal static class GraphQlDerived
                 else derived.Add(attribute with { Relationship = relationship });
             }
         }
-        return derived.Count == 0 ? DerivedAttributes.None : new DerivedAttributes([.. derived]);
+        return derived.Count == 0 ? DerivedAttributes.None : new DerivedAttributes([.. derived.Select(Complete)]);
+
+        DerivedAttribute Complete(DerivedAttribute one) =>
+            ComputedChains.Complete(one, derived, problem => problems.Add($"type {type.Name.StringValue}: field {one.Name} {problem}"));
     }
 
     private static Relationship Relationship(GraphQLDirective directive, string related, string database, GraphQLDocument document)

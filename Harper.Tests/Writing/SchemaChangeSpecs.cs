@@ -72,23 +72,54 @@ public sealed class SchemaChangeSpecs(WritingNode node)
         await node.AskAsync("PUT", "/Hand/a", """{"crew":"red"}""");
         await DeployAsync("crews", $$"""{{teams}} type Hand @table @export { id: ID  crew: String @computed(from: "(crew ?? 'blue') + '!'") }""");
         Assert.Equal("\"red!\"", await node.ReadAsync("/Hand/a.crew"));
+        await node.AskAsync("PUT", "/Hand/b", "{}");
+        const string whole = """[{"id":"a","crew":"red!"},{"id":"b"}]""";
+        Assert.Equal(whole, await node.ReadAsync("/Hand/"));
+        Assert.Equal($"200 {whole}", await node.CallAsync("""{"operation":"search_by_id","table":"Hand","ids":["a","b"],"get_attributes":["*"]}"""));
         Assert.Matches("^400.*Hand.crew.*not stored", await node.AskAsync("GET", "/Crew/red?select(hands)"));
 
         Assert.Equal("204", await node.AskAsync("PUT", "/Hand/a", await node.ReadAsync("/Hand/a")));
         Assert.Equal("""{"id":"a"}""", await node.ReadAsync("/Hand/a"));
     }
 
-    [Fact]
-    public async Task A_key_that_becomes_a_number_should_warn_of_records_under_texts()
+    [Theory]
+    [InlineData("Int")]
+    [InlineData("Long")]
+    [InlineData("Float")]
+    [InlineData("BigInt")]
+    public async Task A_key_that_becomes_a_number_should_name_the_records_under_texts_and_warn_of_them(string type)
     {
-        await DeployAsync("seats", "type Seat @table @export { id: ID @primaryKey }");
-        await node.AskAsync("PUT", "/Seat/5", "{}");
-        var answer = await DeployAsync("seats", "type Seat @table @export { id: Int @primaryKey }");
-        Assert.Matches("Seat.id: records have a text as their key", (string)Assert.Single(answer["warnings"]!.AsArray())!);
+        var table = $"Seat{type}";
+        await DeployAsync(table, $"type {table} @table @export {{ id: ID @primaryKey }}");
+        await node.AskAsync("PUT", $"/{table}/5", "{}");
+        var answer = await DeployAsync(table, $"type {table} @table @export {{ id: {type} @primaryKey }}");
+        Assert.Matches(".id: records have a text as their key", (string)Assert.Single(answer["warnings"]!.AsArray())!);
+        Assert.Contains($"{table}.id has values of a former type", await AlarmsAsync(), StringComparison.Ordinal);
 
-        await node.AskAsync("DELETE", "/Seat/5");
-        await node.AskAsync("PUT", "/Seat/5", "{}");
-        Assert.Equal("""[{"id":5}]""", await node.ReadAsync("/Seat/"));
+        await node.Node.DoAsync(new { operation = "upsert", table, records = (object[])[new { id = 5, row = 1 }] });
+        await node.Node.DoAsync(new { operation = "insert", table, records = (object[])[new { id = 5, row = 2 }] });
+        const string one = """[{"id":"5","row":1}]""";
+        string[] all = ["*"];
+        Assert.Equal(one, await node.ReadAsync($"/{table}/"));
+        Assert.Equal(one, (await node.Node.DoAsync(new { operation = "search_by_id", table, ids = (int[])[5], get_attributes = all })).ToJsonString());
+        Assert.Equal(one, (await node.Node.DoAsync(new { operation = "search_by_value", table, attribute = "id", value = 5 })).ToJsonString());
+
+        await node.Node.DoAsync(new { operation = "delete", table, ids = (int[])[5] });
+        await node.AskAsync("PUT", $"/{table}/5", "{}");
+        Assert.Equal("""[{"id":5}]""", await node.ReadAsync($"/{table}/"));
+        await Wait.UntilAsync(async () => !(await AlarmsAsync()).Contains(table, StringComparison.Ordinal), "the alarm has gone");
+
+        async Task<string> AlarmsAsync() => (await node.Node.DoAsync(new { operation = "cluster_status" }))["alarms"]?.ToJsonString() ?? "";
+    }
+
+    [Fact]
+    public async Task A_key_that_becomes_a_text_should_warn_of_records_under_numbers()
+    {
+        await DeployAsync("rows", "type Row @table @export { id: Int @primaryKey }");
+        await node.AskAsync("PUT", "/Row/5", "{}");
+        var answer = await DeployAsync("rows", "type Row @table @export { id: ID @primaryKey }");
+        Assert.Matches("Row.id: records have a number as their key", (string)Assert.Single(answer["warnings"]!.AsArray())!);
+        Assert.StartsWith("200", await node.AskAsync("DELETE", "/Row/5"), StringComparison.Ordinal);
     }
 
     [Fact]

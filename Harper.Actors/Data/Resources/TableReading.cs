@@ -48,7 +48,8 @@ internal static class TableReading
                 ? With(answer, json => SelectionWriter.TryWriteOne(record, property, access.DatabaseName, access.Definition, request.Data, json), IsDerived(access, property))
                 : ResourceAnswer.Missing;
         }
-        return With(select is null ? answer : answer with { Columns = ColumnsOf(select) }, json => writer.Write(record, json), select?.Attributes.Any(selected => IsDerived(access, selected.Name)) == true);
+        var showsDerived = select?.Attributes.Any(selected => selected.IsShownIn(record.Record) && IsDerived(access, selected.Name)) == true;
+        return With(select is null ? answer : answer with { Columns = ColumnsOf(select) }, json => writer.Write(record, json), showsDerived);
     }
 
     public static async ValueTask<ResourceAnswer> CollectionAsync(

@@ -42,12 +42,13 @@ public static class SearchBinding
 
     /// <summary>Whether the answer shall have a computed attribute, related records, a part of a value or a distance.</summary>
     internal static bool WantsDerived(SearchArguments arguments, TableDefinition table) =>
-        (!table.Derived.Items.IsEmpty && DerivedNames(arguments, table).Any()) || WantsDistance(arguments) || !arguments.Parts.IsEmpty;
+        NamesDerived(arguments, table) || (!table.Derived.Items.IsEmpty && ReplacesStored(arguments, table));
 
     /// <summary>The writer for a search that <see cref="WantsDerived"/>.</summary>
     /// <exception cref="OperationError">403: the caller may not read one of these attributes, or a related table.</exception>
     internal static SelectionWriter Writer(SearchArguments arguments, TableDefinition table, IQueryScope scope)
     {
+        if (!NamesDerived(arguments, table)) return SelectionWriter.Replacing(arguments.Database, table, scope);
         foreach (var name in DerivedNames(arguments, table))
         {
             scope.CheckReadable(arguments.Database, table, name);
@@ -57,13 +58,19 @@ public static class SearchBinding
         return new SelectionWriter(selection, arguments.Database, table, null, scope) { AbsentAsNull = true };
     }
 
+    private static bool NamesDerived(SearchArguments arguments, TableDefinition table) =>
+        (!table.Derived.Items.IsEmpty && DerivedNames(arguments, table).Any()) || WantsDistance(arguments) || !arguments.Parts.IsEmpty;
+
+    private static bool ReplacesStored(SearchArguments arguments, TableDefinition table) =>
+        arguments.Wanted is null && table.Derived.Items.Any(derived => EnumerableAttributes.WasStored(table, derived));
+
     private static bool WantsDistance(SearchArguments arguments) =>
         arguments.Wanted?.Contains(DistanceTo.Name) == true || arguments.BesideAll.Contains(DistanceTo.Name);
 
     private static IEnumerable<string> DerivedNames(SearchArguments arguments, TableDefinition table) =>
         (arguments.Wanted ?? []).Concat(arguments.BesideAll).Where(name => table.Derived.Find(name) is not null);
 
-    private static Selection? Wanted(SearchArguments arguments, TableDefinition table) => arguments.Wanted is null && !WantsDerived(arguments, table)
+    private static Selection? Wanted(SearchArguments arguments, TableDefinition table) => arguments.Wanted is null && !NamesDerived(arguments, table)
         ? null
         : new Selection([.. (arguments.Wanted ?? ["*"]).Union(DerivedNames(arguments, table)).Union(arguments.Parts.Select(part => part.Name))
             .Union(WantsDistance(arguments) ? [DistanceTo.Name] : [])

@@ -107,6 +107,9 @@ public abstract record SearchCondition
     /// <param name="Value">Computes the encoded value.</param>
     public sealed record Computed(string Name, Func<EncodedRecord, ReadOnlyMemory<byte>> Value, Comparison Test) : SearchCondition
     {
+        /// <summary><see cref="Value"/> gives a text as the number or time that it spells, while an index has it as a text.</summary>
+        internal bool ConvertsTexts { get; init; }
+
         public override IEnumerable<string> Attributes => [Name];
 
         public override bool Matches(in EncodedRecord record) => Value(record) is { IsEmpty: false } value

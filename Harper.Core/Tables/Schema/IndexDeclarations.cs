@@ -67,10 +67,7 @@ internal static partial class IndexDeclarations
         return string.Concat(names.Select(name =>
             table.Derived.Find(name)?.Expression is { } expression ? $"({expression} of {Read(expression)})" : "(stored)"));
 
-        // An expression sees only those attributes that the table has.
-        string Read(string expression) =>
-            string.Join(',', table.Attributes.Select(attribute => attribute.Name)
-                .Where(name => expression.Contains(name, StringComparison.Ordinal)).Order(StringComparer.Ordinal));
+        string Read(string expression) => string.Join(',', ExpressionNames.Of(table, expression).Order(StringComparer.Ordinal));
     }
 
     /// <summary>The words by which an expression reaches the clock, chance, the time zone, or what it kept from another record.</summary>

@@ -36,7 +36,7 @@ internal static class DeclaredIndexes
             if (order.Descending != terms[0].Descending || (at > 0 && order.MissingFirst == order.Descending)) return null;
         }
 
-        if (matched.IsBounded) return matched.Source.Stretches;
+        if (matched.IsBounded) return terms[0].Descending ? [.. matched.Source.Stretches.Reverse()] : matched.Source.Stretches;
         var (missing, present) = (Of(index, prefix, Missing, matched.Equal), Of(index, prefix, Present, matched.Equal));
         return ValueOrder.Of(terms[0], missingLast).MissingFirst ? [missing, present] : [present, missing];
     }
@@ -46,15 +46,19 @@ internal static class DeclaredIndexes
         var start = StoreKeys.Attribute(DeclaredIndex.SpaceOf(table.Id), index.Id);
         List<byte[]> prefixes = [start];
         List<SearchCondition> used = [], proven = [];
-        var (equal, bounds) = (0, (IndexRange[]?)null);
+        var (equal, bounds, addsTexts) = (0, (IndexRange[]?)null, false);
         for (; equal < index.Attributes.Length && Narrowest(table, index.Attributes[equal], parts) is var (part, ranges, isProven); equal++)
         {
             if (prefixes.Count * ranges.Length > MaxPrefixes) break;
             used.Add(part);
             if (isProven) proven.Add(part);
-            if (!Array.TrueForAll(ranges, IsPoint))
+            if (!Array.TrueForAll(ranges, IsPoint) || ConvertsTexts(part))
             {
                 bounds = ranges is [var range] ? [Narrowed(range, parts.Where(other => !ReferenceEquals(other, part)), index.Attributes[equal])] : ranges;
+                var place = equal;
+                addsTexts = used.Exists(ConvertsTexts) && prefixes.Exists(prefix => sizes?.IsEmpty(Of(index, prefix, ValueRanges.Texts, place)) != true);
+                if (addsTexts) bounds = [.. bounds, ValueRanges.Texts];
+                if (addsTexts) proven.Remove(part);
                 break;
             }
 
@@ -71,7 +75,7 @@ internal static class DeclaredIndexes
         var odd = new Stretch(index.Name, [.. start, 0, 0], [.. start, 0, 1], 1) { IsPoint = true };
         var hasOdd = sizes?.IsEmpty(odd) == false;
         var source = new KeySource([.. used], [.. hasOdd ? stretches.Append(odd) : stretches], []);
-        var isOneRun = !hasOdd && source.Stretches.Length == 1;
+        var isOneRun = !hasOdd && source.Stretches.Length == (addsTexts ? 2 : 1);
         return new Matched(index, source, equal, isOneRun ? prefixes[0] : null, bounds is not null, [.. proven]);
 
         // The bounds of a computed attribute come as conditions of their own.
@@ -93,6 +97,9 @@ internal static class DeclaredIndexes
 
     private static Stretch Of(DeclaredIndex index, byte[] prefix, IndexRange range, int place) =>
         Stretch.OfIndex(index.Name, prefix, range, index.Attributes.Length, isLast: place == index.Attributes.Length - 1);
+
+    private static bool ConvertsTexts(SearchCondition part) =>
+        part is SearchCondition.Computed { ConvertsTexts: true } || (part is SearchCondition.Or or && or.Parts.Any(ConvertsTexts));
 
     private static bool IsPoint(IndexRange range) =>
         range is { From: { } from, To: { } to, FromInclusive: true, ToInclusive: true } && from.Span.SequenceEqual(to.Span);
