@@ -199,6 +199,19 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
     }
 
     [Fact]
+    public async Task A_put_through_a_class_should_keep_an_attribute_that_the_role_may_update_but_is_not_shown()
+    {
+        var rights = ((string[])["name", "cost"]).Select(name => new { attribute_name = name, read = name == "name", insert = false, update = true });
+        var product = new { read = true, insert = false, update = true, delete = false, attribute_permissions = rights };
+        var tables = new Dictionary<string, object> { ["Product"] = product };
+        await Node.Server.CallAsync(new { operation = "add_role", role = "blind", permission = new { data = new { tables } } });
+        await Node.Server.CallAsync(new { operation = "add_user", role = "blind", username = "blind", password = "Abc1234!", active = true });
+        await Node.DoAsync("PUT", "/Product/pot", """{"name":"Pot","cost":7}""");
+        await Node.SendAsync("PUT", "/Old/pot", """{"name":"Kettle"}""", "blind:Abc1234!");
+        Assert.Equal("""["Kettle",7]""", await Node.ReadAsync("/Product/pot?select([name,cost])"));
+    }
+
+    [Fact]
     public async Task What_a_post_assigns_should_be_written_and_tags_should_follow()
     {
         await Node.DoAsync("PUT", "/Old/cup", """{"name":"Cup","stock":5}""");
@@ -242,9 +255,9 @@ public sealed class ScriptSpecs(Shop shop) : IClassFixture<Shop>
         using var socket = new ClientWebSocket();
         socket.Options.SetRequestHeader("Authorization", SecuredNode.Basic("admin"));
         await socket.ConnectAsync(new Uri($"ws://{Shop.Address}:9926/Echo"), Cancellation);
-        await socket.SendAsync("[1]"u8.ToArray(), WebSocketMessageType.Text, true, Cancellation);
+        await socket.SendAsync("[1234567890123456789]"u8.ToArray(), WebSocketMessageType.Text, true, Cancellation);
         var buffer = new byte[100];
-        foreach (var expected in new[] { "\"welcome\"", """{"echo":[1]}""" })
+        foreach (var expected in new[] { "\"welcome\"", """{"echo":[1234567890123456789]}""" })
             Assert.Equal(expected, Encoding.UTF8.GetString(buffer, 0, (await socket.ReceiveAsync(buffer, Cancellation).WaitAsync(Wait.Deadline, Cancellation)).Count));
     }
 

@@ -1,4 +1,5 @@
 // The classes of other applications. Each runs in its own application's isolates, so here a stand-in passes calls of its static methods on: see NeighbourCalls.cs.
+const { noteDigits } = require('harper/digits');
 const { databases } = require('harper/databases');
 const { HarperError } = require('harper/errors');
 const { logger } = require('harper/logger');
@@ -45,6 +46,7 @@ async function answer(id, path, question, asker) {
 	const call = beginCall(id, `Another application's call of /${path}`, undefined, asker);
 	try {
 		const { method, url, values, user, wishes } = decode(question);
+		noteDigits(call.work, question);
 		if (url !== undefined) values[0] = targetWith(url, values[0]);
 		call.reply(200, 0, await transact({ user, ...wishes, headers: new Headers(), responseHeaders: new Headers() }, async () => {
 			const returned = await classes.get(path)[method](...values);

@@ -36,8 +36,19 @@ class RecordView {
 		return !(name in Object.getPrototypeOf(this.#object)) && !this.#fields.includes(name);
 	}
 
+	/** Whether the code has assigned a value to the name of a method. Only code can, so that value is meant for the record. */
+	#isOverMethod(name) {
+		return Object.hasOwn(this.#object, name) && typeof this.#object[name] !== 'function' && !this.#fields.includes(name)
+			&& name in Object.getPrototypeOf(this.#object) && typeof Object.getPrototypeOf(this.#object)[name] === 'function';
+	}
+
+	#isAssigned(name) {
+		return this.#isShown(name) || this.#isOverMethod(name);
+	}
+
 	show(entry) {
-		for (const name in this.entry?.record) if (this.#isShown(name)) delete this.#object[name];
+		for (const name in this.entry?.record) if (this.#isAssigned(name)) delete this.#object[name];
+		for (const name in entry?.record) if (this.#isOverMethod(name)) delete this.#object[name];
 		this.entry = entry;
 		this.#saved = undefined;
 		for (const name in entry?.record) if (this.#isShown(name)) this.#object[name] = withSetter(entry.record[name]);
@@ -45,17 +56,17 @@ class RecordView {
 
 	/** Shows a record, and forgets all that was assigned. */
 	reset(entry) {
-		for (const name of Object.keys(this.#object)) if (this.#isShown(name)) delete this.#object[name];
+		for (const name of Object.keys(this.#object)) if (this.#isAssigned(name)) delete this.#object[name];
 		this.show(entry);
 	}
 
 	get(name) {
-		const holder = this.#isShown(name) ? this.#object : this.entry?.record;
+		const holder = this.#isAssigned(name) ? this.#object : this.entry?.record;
 		return holder && Object.hasOwn(holder, name) ? holder[name] : undefined;
 	}
 
 	set(name, value) {
-		if (this.#isShown(name)) this.#object[name] = value;
+		if (this.#isAssigned(name)) this.#object[name] = value;
 		else this.entry = { ...this.entry, record: { ...this.entry?.record, [name]: value } };
 	}
 
@@ -68,7 +79,7 @@ class RecordView {
 	toRecord() {
 		const record = { ...this.entry?.record };
 		for (const name in record) if (this.#isShown(name) && !Object.hasOwn(this.#object, name)) delete record[name];
-		for (const name of Object.keys(this.#object)) if (this.#isShown(name)) record[name] = this.#object[name];
+		for (const name of Object.keys(this.#object)) if (this.#isAssigned(name)) record[name] = this.#object[name];
 		return record;
 	}
 

@@ -2,6 +2,7 @@
 const { answerOf, send, sendFailure } = require('harper/answers');
 const { noteConditions } = require('harper/conditions');
 const { RequestContext } = require('harper/context');
+const { noteDigits } = require('harper/digits');
 const { HarperError } = require('harper/errors');
 const { Resource, LOAD, ADMITTED, isNewForm, missingMethod } = require('harper/resource');
 const { classes } = require('harper/paths');
@@ -112,6 +113,7 @@ async function request(id, path, text, username, isSuperUser, body, asker) {
 	const forget = call.work.ifStopped(undo);
 	try {
 		context.data = context.method === 'CONNECT' ? openConnection(id, context, body) : dataOf(body, context);
+		if (typeof body === 'string') noteDigits(call.work, body);
 		noteConditions(call.work, id, head, context, classes.get(path)?.[STORE]);
 		const result = await run(classes.get(path), head[1], context.data, context, isSuperUser);
 		const answer = context[CONNECTION] ? eventsOf(id, result) : await answerOf(id, result, context);

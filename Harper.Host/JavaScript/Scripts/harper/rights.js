@@ -19,9 +19,10 @@ function allows(instance, store, user, right, data) {
 	return true;
 }
 
-/** A put keeps the attributes that the role may not change. */
-function keepingOthers(attributes, before, record) {
-	return { ...Object.fromEntries(Object.entries(before ?? {}).filter(([name]) => !(attributes[name] & UPDATE))), ...record };
+/** A put keeps the attributes that the role may not change, and those that it is not shown when it reads the record. */
+function keepingOthers({ attributes, reader }, before, record) {
+	const needed = reader ? UPDATE | READ : UPDATE;
+	return { ...Object.fromEntries(Object.entries(before ?? {}).filter(([name]) => (attributes[name] & needed) !== needed)), ...record };
 }
 
 /** Every text of a query that may name an attribute, wherever it stands. */

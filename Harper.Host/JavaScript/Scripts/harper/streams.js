@@ -1,7 +1,8 @@
 // Answers that go on after their reply: long lists, and the events of a connection. The host pulls the next piece when its client has the last.
+const { noteDigits } = require('harper/digits');
 const { HarperError } = require('harper/errors');
 const { logger } = require('harper/logger');
-const { beginCall, currentAsker, inContext } = require('harper/turns');
+const { beginCall, currentAsker, currentScope, inContext } = require('harper/turns');
 const { encodeAnswer, decode } = require('harper/values');
 const { setTimeout, clearTimeout } = require('web/timers');
 
@@ -25,7 +26,7 @@ async function elements(iterator) {
 }
 
 async function firstElements(id, iterable, context) {
-	const stream = { context, asker: currentAsker(), iterator: iterable[Symbol.asyncIterator]() };
+	const stream = { context, asker: currentAsker(), digits: currentScope()?.work?.digits, iterator: iterable[Symbol.asyncIterator]() };
 	streams.set(id, stream);
 	const first = await elements(stream.iterator);
 	if (first.done) streams.delete(id);
@@ -38,7 +39,8 @@ async function firstElements(id, iterable, context) {
 function openConnection(id, context, hasMessages) {
 	const incoming = hasMessages ? new (require('harper/event-queue').EventQueue)() : undefined;
 	context[CONNECTION] = incoming ? [incoming] : [];
-	streams.set(id, { context, asker: currentAsker(), incoming, earlyBytes: 0 });
+	const digits = (currentScope().work.digits = incoming && new Map());
+	streams.set(id, { context, asker: currentAsker(), incoming, earlyBytes: 0, digits });
 	return incoming;
 }
 
@@ -53,6 +55,7 @@ function eventsOf(id, events) {
 async function serve(id, number, action) {
 	const stream = streams.get(number);
 	const call = beginCall(id, `The stream of /${stream?.context.handlerPath}`, stream?.context, stream?.asker);
+	call.work.digits = stream?.digits;
 	try {
 		if (!stream) throw new HarperError(504, 'The answer was not read in time');
 		call.reply(200, 0, await action(stream));
@@ -80,7 +83,10 @@ const message = (id, number, bytes) => serve(id, number, (stream) => {
 	const { incoming } = stream;
 	// Early messages are kept for code that begins to read late, but most code never reads any.
 	if (!incoming.hasReader && (stream.earlyBytes += bytes.length + 64) > PIECE_CHARS) throw new HarperError(400, 'This resource reads no messages');
-	incoming.send(typeof bytes === 'string' ? decode(bytes) : parsed(host.fromUtf8(bytes)));
+	const text = typeof bytes === 'string' ? bytes : host.fromUtf8(bytes);
+	const value = typeof bytes === 'string' ? decode(text) : parsed(text);
+	if (value !== text) noteDigits(currentScope().work, text);
+	incoming.send(value);
 	// The host reads the next message only after this reply, so a client cannot fill the isolate.
 	return incoming.hasReader ? incoming.drained() : undefined;
 });

@@ -116,7 +116,7 @@ class Table extends Resource {
 		const [target, record] = this.#aimWith(first, second);
 		const limited = this.#admitted?.attributes;
 		const id = this.#keyOf(target, record);
-		const whole = limited && id != null ? when(this.#read(id), (entry) => keepingOthers(limited, entry?.record, record)) : record;
+		const whole = limited && id != null ? when(this.#read(id), (entry) => keepingOthers(this.#admitted, entry?.record, record)) : record;
 		return this.#write('put', 'Put', id, whole, () => undefined);
 	}
 

@@ -12,6 +12,8 @@ let running;
 /** A call of the host, or a timer's run, with what must be undone if it is stopped halfway. */
 class Work {
 	#undo = new Set();
+	/** See digits.js. */
+	digits;
 
 	constructor(name) {
 		this.name = name;

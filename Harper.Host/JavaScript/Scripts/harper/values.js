@@ -1,4 +1,5 @@
 // Values as they cross to the host and back: see ScriptValues.cs.
+const { asSent } = require('harper/digits');
 const { HarperError } = require('harper/errors');
 const { Blob, contentOf, storedBlob } = require('web/blob');
 const { Buffer } = require('node/buffer');
@@ -31,7 +32,9 @@ function marked(value, depth, onLoss, name) {
 	if (typeof value !== 'object' || value === null) {
 		if (typeof value === 'function') return onLoss(value, name);
 		if (typeof value === 'bigint') return `${mark}I${value}`;
-		return typeof value === 'number' && !Number.isFinite(value) ? `${mark}N${value}` : value;
+		if (typeof value !== 'number') return value;
+		if (!Number.isFinite(value)) return `${mark}N${value}`;
+		return onLoss === asMarked ? value : asSent(value, onLoss === refuseLoss);
 	}
 	if (depth > MAX_DEPTH) throw new TypeError(`A value contains itself, or is nested deeper than ${MAX_DEPTH} levels`);
 	if (Array.isArray(value)) return value.map((element) => marked(element, depth + 1, onLoss, name));
@@ -80,6 +83,7 @@ module.exports = {
 		let attribute;
 		return stringify(body, function (name, value) {
 			if (!Array.isArray(this)) attribute = name;
+			if (typeof value === 'number') return asSent(value, true);
 			return typeof value === 'function' || isInvalidDate(this[name]) ? refuseLoss(this[name], attribute) : value;
 		});
 	},
