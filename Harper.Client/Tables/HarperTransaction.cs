@@ -1,3 +1,6 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+
 namespace Harper.Client;
 
 /// <summary>
@@ -9,6 +12,9 @@ public sealed class HarperTransaction
     private List<(TableWrite Write, ReadOnlyMemory<byte> Json)> _steps = [];
     private List<(string Database, ReadOnlyMemory<byte> Json)> _reads = [], _checks = [];
     private bool _allowsSkips;
+
+    /// <summary>The records that were read, as the node gave them.</summary>
+    private readonly ConcurrentDictionary<(string Table, string Key), JsonElement> _shown = [];
 
     internal HarperTransaction(HarperClient client) => _client = client;
 
@@ -23,7 +29,7 @@ public sealed class HarperTransaction
     public async Task<T?> GetAsync<T>(ITable<T> table, object key, CancellationToken cancellation = default) where T : class
     {
         var binding = Bind(table);
-        var found = await VersionedWrites.ReadAsync<T>(binding, key, cancellation).ConfigureAwait(false);
+        var found = await VersionedWrites.ReadAsync<T>(binding, key, cancellation, record => _shown[(table.Name, $"{key}")] = record).ConfigureAwait(false);
         lock (_reads) _reads.Add(CheckOf(binding, key, found?.Version));
         return found?.Record;
     }
@@ -38,7 +44,8 @@ public sealed class HarperTransaction
 
     public HarperTransaction Insert<T>(ITable<T> table, params IEnumerable<T> records) where T : class => Add(TableWrite.Insert(Bind(table), records));
 
-    public HarperTransaction Upsert<T>(ITable<T> table, params IEnumerable<T> records) where T : class => Add(TableWrite.Upsert(Bind(table), records));
+    public HarperTransaction Upsert<T>(ITable<T> table, params IEnumerable<T> records) where T : class =>
+        Add(TableWrite.Upsert(Bind(table), records, shownOf: key => _shown.GetValueOrDefault((table.Name, $"{key}"))));
 
     public HarperTransaction Update<T>(ITable<T> table, object key, Action<Patch<T>> change) where T : class => Add(TableWrite.Update(Bind(table), key, change));
 

@@ -20,7 +20,7 @@ public interface ITable<T> : IQuery<T> where T : class
     /// <summary>Adds records. Those whose keys are taken are skipped, and the result names them.</summary>
     Task<WriteResult> InsertAsync(IEnumerable<T> records, CancellationToken cancellation = default);
 
-    /// <summary>Adds the record, or overwrites all of its properties. Stored attributes that the type does not know stay.</summary>
+    /// <summary>Adds the record, or overwrites its properties. Stored attributes stay that the type does not know, or that its JSON leaves out.</summary>
     Task<WriteResult> UpsertAsync(T record, CancellationToken cancellation = default);
 
     /// <inheritdoc cref="UpsertAsync(T, CancellationToken)"/>

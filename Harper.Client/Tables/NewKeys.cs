@@ -2,6 +2,7 @@ using System.ComponentModel.DataAnnotations.Schema;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Harper.Client;
@@ -32,6 +33,9 @@ internal sealed class NewKeys
         }
     }
 
+    /// <summary>Gives by its key the record as it was read before; undefined: it was not.</summary>
+    public Func<object?, JsonElement>? ShownOf { get; init; }
+
     public static bool IsZero(object? key) => key is 0 or 0L || Guid.Empty.Equals(key);
 
     /// <summary>
@@ -50,7 +54,9 @@ internal sealed class NewKeys
         {
             if (!_made.TryGetValue(i, out var key))
             {
-                JsonSerializer.Serialize(json, (T)_records[i]!, _table.Client.Json.Info<T>());
+                if (_records[i] is T own && ShownOf?.Invoke(_table.Key.Get!(own)) is { ValueKind: JsonValueKind.Object } shown)
+                    WithCleared(own, shown).WriteTo(json);
+                else JsonSerializer.Serialize(json, (T)_records[i]!, _table.Client.Json.Info<T>());
                 continue;
             }
             var record = JsonSerializer.SerializeToNode((T)_records[i]!, _table.Client.Json.Info<T>())!.AsObject();
@@ -59,6 +65,21 @@ internal sealed class NewKeys
             record.WriteTo(json);
         }
         json.WriteEndArray();
+    }
+
+    /// <summary>The serializer may leave out null and defaults. Where a value was read, the program has cleared it, and that must be written.</summary>
+    private JsonObject WithCleared<T>(T record, JsonElement shown)
+    {
+        var type = _table.Client.Json.Info<T>();
+        var whole = JsonSerializer.SerializeToNode(record, type)!.AsObject();
+        foreach (var property in type.Stored().Where(one => one.Set is not null || one.AssociatedParameter is not null))
+        {
+            if (whole.ContainsKey(property.Name) || !shown.TryGetProperty(property.Name, out var old) || old.ValueKind == JsonValueKind.Null) continue;
+            var value = property.Get!(record!);
+            if (Equals(value, RecordJson.DefaultOf(property.PropertyType))) whole[property.Name] = property.ToJson(value).ToNode();
+        }
+
+        return whole;
     }
 
     /// <summary>Refuses the write if the node would make a key that the property cannot hold, because the record could then not be read.</summary>

@@ -10,7 +10,8 @@ internal sealed record TableWrite(TableBinding Table, string Operation, string W
 
     public static TableWrite Insert<T>(TableBinding table, IEnumerable<T> records) => Whole(table, "insert", "inserted_hashes", records);
 
-    public static TableWrite Upsert<T>(TableBinding table, IEnumerable<T> records) => Whole(table, "upsert", "upserted_hashes", records);
+    public static TableWrite Upsert<T>(TableBinding table, IEnumerable<T> records, Func<object?, JsonElement>? shownOf = null) =>
+        Whole(table, "upsert", "upserted_hashes", records, shownOf);
 
     public static TableWrite Delete<TKey>(TableBinding table, IEnumerable<TKey> keys) => new(table, "delete", "deleted_hashes", json => table.WriteKeys(keys, json));
 
@@ -57,9 +58,9 @@ internal sealed record TableWrite(TableBinding Table, string Operation, string W
         return result;
     }
 
-    private static TableWrite Whole<T>(TableBinding table, string operation, string writtenKeys, IEnumerable<T> records)
+    private static TableWrite Whole<T>(TableBinding table, string operation, string writtenKeys, IEnumerable<T> records, Func<object?, JsonElement>? shownOf = null)
     {
-        var keys = new NewKeys(table, [.. records.Cast<object?>()], isUpsert: operation == "upsert");
+        var keys = new NewKeys(table, [.. records.Cast<object?>()], isUpsert: operation == "upsert") { ShownOf = shownOf };
         return new TableWrite(table, operation, writtenKeys, keys.Write<T>) { NewKeys = keys };
     }
 

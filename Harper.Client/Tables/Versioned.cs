@@ -52,7 +52,8 @@ public static class VersionedWrites
             },
             cancellation);
 
-    internal static async Task<Versioned<T>?> ReadAsync<T>(TableBinding table, object key, CancellationToken cancellation) where T : class
+    internal static async Task<Versioned<T>?> ReadAsync<T>(TableBinding table, object key, CancellationToken cancellation, Action<JsonElement>? onRead = null)
+        where T : class
     {
         var search = RecordJson.Object(json =>
         {
@@ -62,9 +63,10 @@ public static class VersionedWrites
         });
         var answer = await table.Client.RunAsync(search, isRepeatable: true, cancellation).ConfigureAwait(false);
         if (answer.GetArrayLength() == 0) return null;
-        return answer[0].TryGetProperty("version", out var version) && answer[0].TryGetProperty("record", out var record) && answer[0].GetPropertyCount() == 2
-            ? new Versioned<T>(record.Deserialize(table.Client.Json.Info<T>())!, version.GetString()!)
-            : throw new NotSupportedException("This node is too old to give the versions of records");
+        if (!answer[0].TryGetProperty("version", out var version) || !answer[0].TryGetProperty("record", out var record) || answer[0].GetPropertyCount() != 2)
+            throw new NotSupportedException("This node is too old to give the versions of records");
+        onRead?.Invoke(record);
+        return new Versioned<T>(record.Deserialize(table.Client.Json.Info<T>())!, version.GetString()!);
     }
 
     private static HarperTransaction Checked<T>(ITable<T> table, object key, string version) where T : class =>

@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.ComponentModel.DataAnnotations.Schema;
+using System.Text.Json.Serialization;
 using Harper.Client;
 using Harper.Tests.Components;
 using Harper.Tests.Support;
@@ -21,6 +22,17 @@ public sealed class ClientWriteSpecs(WritingNode node)
         Assert.Equal(409, (await Assert.ThrowsAsync<HarperException>(() => moving.CommitAsync())).Status);
         Assert.Equal(10, (await products.SingleAsync()).Stock);
         Assert.Equal(["nobody"], (await moving.AllowSkips().CommitAsync())[1].Skipped);
+    }
+
+    [Fact]
+    public async Task A_record_that_was_read_should_get_the_null_and_the_default_that_its_JSON_leaves_out()
+    {
+        var seats = await NewTableAsync<Seat>();
+        await seats.InsertAsync(new Seat("a", "ann", 3));
+        await seats.UpsertAsync(new Seat("a", null, 4));
+        Assert.Equal(new Seat("a", "ann", 4), await seats.GetAsync("a"));
+        await seats.ModifyAsync("a", seat => seat with { Owner = null, Row = 0 });
+        Assert.Equal(new Seat("a", null, 0), await seats.GetAsync("a"));
     }
 
     [Fact]
@@ -111,4 +123,8 @@ public sealed class ClientWriteSpecs(WritingNode node)
 
         public Keyed<int>? Door { get; set; }
     }
+
+    private sealed record Seat(
+        string Id, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Owner,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Row);
 }
