@@ -24,6 +24,9 @@ public sealed class TypedCounterSpecs : IAsyncLifetime
     [InlineData("BigInt", "9007199254740991", "4", "9007199254740995")]
     [InlineData("BigInt", "\"123456789012345678901234567890\"", "-1", "123456789012345678901234567889")]
     [InlineData("Any", "1", "1", "2")]
+    [InlineData("Float", "10000000000000000", "10000000000000000", "20000000000000000")]
+    [InlineData("Any", "1000000000000000000", "-1", "999999999999999999")]
+    [InlineData("Any", "1", "1000000000000000000", "1000000000000000001")]
     public async Task An_increment_should_add(string attribute, string value, string amount, string sum)
     {
         await _node.DoAsync($$"""{"operation":"insert","table":"t","records":[{"id":"a","{{attribute}}":{{value}}}]}""");
@@ -41,12 +44,13 @@ public sealed class TypedCounterSpecs : IAsyncLifetime
     [InlineData("Int", "1.5", "Value 1.5 in property Int must be an integer (from -2147483648 to 2147483647)")]
     [InlineData("Int", "3000000000", "Value 3000000000 in property Int must be an integer (from -2147483648 to 2147483647)")]
     [InlineData("Int", "2147483647", "Property Int would leave its range and must be an integer (from -2147483648 to 2147483647)")]
+    [InlineData("Any", "10000000000000001", "The amount for property Any would be rounded: add at most 2^53 at a time")]
     [InlineData("BigInt", "0.5", "Value 0.5 in property BigInt must be a bigint")]
     [InlineData("Int", "\"1\"", "Value {\"__op__\":\"add\",\"value\":\"1\"} in property Int must be an integer (from -2147483648 to 2147483647)")]
     [InlineData("String", "1", "Value {\"__op__\":\"add\",\"value\":1} in property String must be a string")]
     public async Task An_increment_that_does_not_fit_should_be_refused_and_change_nothing(string attribute, string amount, string message)
     {
-        await _node.DoAsync("""{"operation":"insert","table":"t","records":[{"id":"a","Int":1,"BigInt":1,"String":"x"}]}""");
+        await _node.DoAsync("""{"operation":"insert","table":"t","records":[{"id":"a","Int":1,"BigInt":1,"Any":1,"String":"x"}]}""");
         var before = await ReadAsync("a", attribute);
         var refused = await _node.CallAsync(Body("update", "a", attribute, amount));
         Assert.Equal((400, message), (refused.Status, refused.Error));

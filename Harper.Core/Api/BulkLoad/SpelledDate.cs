@@ -28,7 +28,10 @@ internal static class SpelledDate
         foreach (var year in (string[])["yyyy", "yy"])
             foreach (var time in Times)
                 if (Parse(text, $"{day}'{mark}'{month}'{mark}'{year}", time) is { } iso) return iso;
-        return null;
+
+        // Any other time is left to the reader of ISO dates, which would take the month first if it got the cell as it is.
+        var end = text.IndexOfAny([' ', 'T', ',']);
+        return end > 0 && ToIso(text[..end], order) is { } date ? date + text[end..] : null;
     }
 
     private static string? Parse(string text, string date, string time) =>

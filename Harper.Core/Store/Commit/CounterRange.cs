@@ -10,11 +10,18 @@ namespace Harper.Core.Commit;
 /// <summary>Refuses a client's increment of a value that is no number, or beyond the range of its declared type, as far as this node knows the value.</summary>
 internal static class CounterRange
 {
-    public static CommitResult.Rejected? Refuse(ImmutableArray<LocalWrite> writes, TransactionChanges changes)
+    public static CommitResult.Rejected? Refuse(CommitGroup group, ImmutableArray<LocalWrite> writes, TransactionChanges changes)
     {
         var any = false;
         foreach (ref readonly var write in writes.AsSpan()) any |= write.HasAdds;
         if (!any) return null;
+        foreach (ref readonly var write in writes.AsSpan())
+        {
+            for (var reader = new RecordReader(write.Value); write.HasAdds && reader.MoveNext();)
+                if (Counter.IsTooExact(reader.Value) && group.State.Tables.GetValueOrDefault(write.Table)?.Definition.Find(reader.Name)?.Type != "Float")
+                    return new(CommitRejection.InvalidValue, $"The amount for property {reader.Name} would be rounded: add at most 2^53 at a time");
+        }
+
         for (var i = 0; i < changes.Count; i++)
             if (changes[i].Kind == ChangeKind.Patch && changes.Row(i) is { Current: { } current } row && Refuse(row.Table.Definition, changes[i].Value, current) is { } refusal)
                 return refusal;

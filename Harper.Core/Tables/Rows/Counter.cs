@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using System.Numerics;
+using Harper.Core.Json;
 using Harper.Core.Residency;
 using Harper.Core.Values;
 
@@ -14,6 +15,8 @@ public static class Counter
 
     /// <summary>2^53: from here on not every whole number is a float64.</summary>
     private const long FirstInexact = 1L << 53;
+
+    private const double FirstWithExponent = 1e21;
 
     private static readonly byte[] AddHead = [0xd4, 0x72, 0x60, 0x92, 0xa6, .. "__op__"u8, 0xa5, .. "value"u8, 0xa3, .. "add"u8];
 
@@ -40,6 +43,16 @@ public static class Counter
         // A negative zero would pass for a trace.
         if (amount == 0) amount = 0;
         return isAdd && hasAmount;
+    }
+
+    /// <summary>Whether a value is an add whose amount has digits that a counter cannot keep.</summary>
+    internal static bool IsTooExact(ReadOnlySpan<byte> value)
+    {
+        if (!TryReadAdd(value, out var amount) || Math.Abs(amount) < FirstInexact) return false;
+        var reader = new ValueReader(value);
+        reader.ReadRecord();
+        if (reader.Kind == ValueKind.Text) reader.Skip();
+        return reader.Kind == ValueKind.BigInteger && reader.ReadBigInteger() != Exact(amount);
     }
 
     /// <summary>Encodes the value by which a patch adds an amount: <c>{"__op__": "add", "value": n}</c>.</summary>
@@ -156,29 +169,27 @@ public static class Counter
         // The holders of the value add the same amounts to it (rule 29).
         if (PartialRow.IsElsewhere(value)) return value.ToArray();
 
-        var sum = 0d;
-        BigInteger? exact = 0;
-        if (!value.IsEmpty)
-        {
-            var reader = new ValueReader(value);
-            var kind = reader.Kind;
-            if (IsNumeric(kind)) sum = reader.ReadNumber();
-            if (IsNumeric(kind)) exact = kind == ValueKind.BigInteger ? new ValueReader(value).ReadBigInteger() : Exact(sum);
-        }
+        var kind = value.IsEmpty ? ValueKind.Undefined : new ValueReader(value).Kind;
+        var sum = IsNumeric(kind) ? new ValueReader(value).ReadNumber() : 0;
+        var big = kind == ValueKind.BigInteger ? new ValueReader(value).ReadBigInteger() : (BigInteger?)null;
 
+        // Each step gives what it would store by itself, because nodes settle between different additions.
         foreach (var amount in amounts)
         {
-            sum += amount;
-            exact += Exact(amount);
+            var exact = (big ?? Exact(sum)) + Exact(amount);
+            var staysFloat = exact is null || (big is null && Math.Max(Math.Abs(sum), Math.Abs(amount)) > FirstInexact && Exact(sum + amount) == exact);
+            (sum, big) = staysFloat ? (sum + amount, null) : ((double)exact!, BigInteger.Abs(exact.Value) >= FirstInexact ? exact : null);
         }
 
-        if (exact is not { } whole || BigInteger.Abs(whole) < FirstInexact) return EncodeNumber(exact is null ? sum : (double)exact);
+        if (big is not { } whole || BigInteger.Abs(whole) < FirstInexact) return EncodeNumber(sum);
         var buffer = new ArrayBufferWriter<byte>(32);
         new ValueWriter(buffer).BigInteger(whole);
         return buffer.WrittenSpan.ToArray();
     }
 
-    private static BigInteger? Exact(double number) => double.IsInteger(number) && Math.Abs(number) <= FirstInexact ? new BigInteger(number) : null;
+    /// <summary>A round number such as 10^18 is stored as a float64, and means the digits that it shows.</summary>
+    private static BigInteger? Exact(double number) => !double.IsInteger(number) ? null : Math.Abs(number) <= FirstInexact ? new BigInteger(number)
+        : Math.Abs(number) < FirstWithExponent && JsonNumber.IsTold(number) ? JsonNumber.WholeOf(number) : (BigInteger?)null;
 
     private static bool IsNumeric(ValueKind kind) => kind is ValueKind.Number or ValueKind.BigInteger;
 

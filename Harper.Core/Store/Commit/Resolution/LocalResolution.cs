@@ -105,7 +105,7 @@ internal static class LocalResolution
         var logged = changes.ApplyAll(stamp, out _);
         if (ruled?.RefuseAfter(changes) is { } foreign) return foreign;
         if (TooLargeRow(group, changes) is { } grown) return grown;
-        if (CounterRange.Refuse(request.Writes, changes) is { } left) return left;
+        if (CounterRange.Refuse(group, request.Writes, changes) is { } left) return left;
         if (draft is not null) return (CommitResult?)draft.Take(request, changes, stamp) ?? new CommitResult.Written(stamp, done.MoveToImmutable(), added);
         if (request.Holders is { } wished) RoutingResolution.NoteWish(group, request.Writes, wished);
         changes.KeepMessages(stamp);
