@@ -78,7 +78,7 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
         // An expression may give a number or a time as a text, as toFixed does. An equality seeks that text by itself.
         SearchCondition OfWhole(SearchCondition.Comparison comparison) =>
             comparison is { Comparator: not (Comparator.Equals or Comparator.NotEqual), Operand.Class: ValueClass.Number }
-            && (AttributeTypes.IsNumber(derived.Type) || derived.Type == "Date")
+            && (TypedValue.IsNumber(derived.Type) || derived.Type == "Date")
                 ? new SearchCondition.Computed(path[0], record => Typed(scope.Compute(table, derived, record), derived.Type), comparison) { ConvertsTexts = true }
                 : Computed(comparison);
     }

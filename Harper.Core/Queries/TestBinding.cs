@@ -47,7 +47,7 @@ internal static class TestBinding
         };
         var isKey = path is [var only] && only == table.PrimaryKey;
         if (isKey && test.Comparator is Comparator.Equals or Comparator.NotEqual && operand is { Class: ValueClass.Number, Others.IsEmpty: true }
-            && AttributeTypes.IsNumber(type) && table.MayHaveTextKeys)
+            && TypedValue.IsNumber(type) && table.MayHaveTextKeys)
             operand = operand.Or(operand.ToText());
         return new SearchCondition.Comparison(path, test.Comparator, operand, high)
         {

@@ -33,7 +33,7 @@ internal static class OtherForms
             case ValueKind.BigInteger when type is null or "Any" or "BigInt":
                 var whole = reader.ReadBigInteger();
                 return [new OtherForm(Text(whole)), .. Rounded(whole)];
-            case ValueKind.Number or ValueKind.BigInteger when mayBeText && Operations.AttributeTypes.IsNumber(type):
+            case ValueKind.Number or ValueKind.BigInteger when mayBeText && Schema.TypedValue.IsNumber(type):
                 var text = new ArrayBufferWriter<byte>(32);
                 return Schema.TypedValue.TryConvert(value, "ID", text) ? [new OtherForm(text.WrittenSpan.ToArray())] : [];
             case ValueKind.Text when type is null or "Any" or "ID" or "String":

@@ -37,6 +37,8 @@ public static class TypedValue
         };
     }
 
+    internal static bool IsNumber(string? type) => type is "Int" or "Long" or "Float" or "BigInt";
+
     /// <summary>An ISO date or date-time; without an offset it is UTC. Four digits are a year, which is its first moment.</summary>
     public static bool TryDate(string text, out double milliseconds)
     {

@@ -3,8 +3,8 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Schema;
 
 namespace Harper.Core.BulkLoad;
 
@@ -82,7 +82,7 @@ public static partial class CellCoercion
         if (rules.IsTold && !rules.IsOfSheet && cell is ['=', '"', .. var formula, '"']) cell = formula;
         if (rules.Type == "Date" && rules.Dates == DateOrder.Unknown && SpelledDate.IsUnclear(cell))
             return $"'{cell}' may have the day or the month first: say which with 'dates': 'dmy' or 'mdy'";
-        if (AttributeTypes.IsNumber(rules.Type) && SpelledNumber.Read(cell) is not NumberMarks.None and var marks && !rules.IsClear(marks)) return Unclear(cell);
+        if (TypedValue.IsNumber(rules.Type) && SpelledNumber.Read(cell) is not NumberMarks.None and var marks && !rules.IsClear(marks)) return Unclear(cell);
         return rules.IsTold && !ToldTypes.TryWrite(null, cell, rules) ? $"'{CsvBatches.Short(cell)}' is no {rules.Type}" : null;
     }
 

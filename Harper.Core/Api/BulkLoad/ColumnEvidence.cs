@@ -1,5 +1,5 @@
 using System.Collections.Frozen;
-using Harper.Core.Operations;
+using Harper.Core.Schema;
 
 namespace Harper.Core.BulkLoad;
 
@@ -51,7 +51,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
             IsOdd |= order != DateOrder.Unknown;
             return;
         }
-        if (Column.Type is not (null or "Any") && !AttributeTypes.IsNumber(Column.Type)) return;
+        if (Column.Type is not (null or "Any") && !TypedValue.IsNumber(Column.Type)) return;
         var marks = char.IsLetter(cell[0]) ? NumberMarks.None : CellCoercion.MarksOf(cell, isDeclared: Column.Type is not (null or "Any"));
         if (marks == NumberMarks.None) AddOther(cell, row);
         else AddNumber(cell, marks, row);
@@ -65,7 +65,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
         var rules = first with { IsNumeric = IsNumeric, Dates = options.Dates != DateOrder.Unknown ? options.Dates : seen };
         if (options.Decimal is { } told) return rules with { HasDecimalCommas = told == ',', HasThousands = true };
         // If commas separate the columns, a comma within quotes may also separate the parts of a list, unless the column is known to hold numbers.
-        var isDeclared = AttributeTypes.IsNumber(Column.Type);
+        var isDeclared = TypedValue.IsNumber(Column.Type);
         var (points, commas) = (HasPoints || (isDeclared && _groupsByComma), HasCommas || (isDeclared && _groupsByPoint));
         if (points && commas) return rules;
         if (points) return rules with { HasThousands = true };

@@ -37,7 +37,7 @@ internal static class ToldTypes
 
     /// <summary>Whether values of the type that the caller named can be values of the declared type.</summary>
     public static bool Suits(string told, string declared) =>
-        told == declared || (AttributeTypes.IsNumber(told) && AttributeTypes.IsNumber(declared))
+        told == declared || (TypedValue.IsNumber(told) && TypedValue.IsNumber(declared))
         || (told is "String" or "ID" && declared is "String" or "ID");
 
     /// <summary>Writes a cell that is not null as a value of its column's type. False: it is none.</summary>

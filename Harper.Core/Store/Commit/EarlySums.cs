@@ -18,15 +18,16 @@ internal static class EarlySums
         group.Receipts.Add(stamp, row);
 
         // The new addition may be the oldest itself.
-        var adds = before.Adds;
+        var adds = before.Adds.ToList();
         for (var reader = new RecordReader(change.Value); change.Kind == ChangeKind.Patch && reader.MoveNext();)
-            if (Counter.TryReadAdd(reader.Value, out var amount)) adds = adds.Add(new CounterAdd(reader.Name, stamp, amount));
+            if (Counter.TryReadAdd(reader.Value, out var amount)) adds.Add(new CounterAdd(reader.Name, stamp, amount));
 
         // Those that stay keep their order.
-        var (kept, stamps) = (0, new AttributeStamps(before, 1));
+        var (kept, stamps, full) = (0, new AttributeStamps(before, 1), FullIn(next, above: default));
         foreach (var add in adds)
         {
             if (kept < next.Adds.Length && next.Adds[kept] == add) kept++;
+            else if (!full.Contains(add.Name)) group.Receipts.Add(add.Stamp, row);
             else Keep(group, row, add, next.Alive ? 0 : SetAt(group, row, add.Name, stamps.Of(add.Name)));
         }
     }
@@ -39,8 +40,14 @@ internal static class EarlySums
 
     private static bool MergeLate(CommitGroup group, PendingRow row, Row current, Change change, Stamp stamp)
     {
+        // Only a counter that lists nothing but later additions can have later ones in its value.
+        var counters = FullIn(current, above: stamp);
+        counters.RemoveWhere(name => change.Kind == ChangeKind.Patch && change.Value.Shape.IndexOf(name) < 0);
+        if (counters.Count == 0) return group.Apply(row, change, stamp);
+
         // In a row without a record below, a sum has the stamp of its newest addition, which would pass for a later write.
-        var hiding = current.Patched.RemoveAll(one => one.Stamp <= stamp || !Writes(one.Name) || SetAt(group, row, one.Name, one.Stamp) >= stamp.Version);
+        var hiding = current.Patched.RemoveAll(one =>
+            one.Stamp <= stamp || !counters.Contains(one.Name) || SetAt(group, row, one.Name, one.Stamp) >= stamp.Version);
         if (!hiding.IsEmpty) group.Replace(row, current with { Patched = current.Patched.RemoveRange(hiding) });
         var changed = group.Apply(row, change, stamp);
         var merged = row.Current!;
@@ -48,12 +55,10 @@ internal static class EarlySums
         foreach (var (name, hidden) in hiding)
             if (!Sets(name)) stamps.Set(name, hidden);
 
-        // Only a counter that lists nothing but later additions can have later ones in its value.
         var values = new RowOverlay(merged.Value);
-        var counters = current.Adds.Where(add => add.Stamp > stamp).CountBy(add => add.Name);
-        foreach (var (name, listed) in changed ? counters : [])
+        foreach (var name in changed ? counters : [])
         {
-            if (listed < Counter.MaxAdds || !Sets(name) || stamps.Of(name) != stamp) continue;
+            if (!Sets(name) || stamps.Of(name) != stamp) continue;
             var (sum, newest) = AddAgain(group, row, name, values.Get(name).Span, stamp);
             if (newest.Stamp == default) continue;
             values.Set(name, sum);
@@ -65,10 +70,11 @@ internal static class EarlySums
         if (changed || !hiding.IsEmpty) group.Replace(row, row.Table.Expiry.Follow(merged with { Value = values.Build(), Patched = stamps.Build() }));
         return changed;
 
-        bool Writes(string name) => change.Kind != ChangeKind.Patch || change.Value.Shape.IndexOf(name) >= 0;
-
-        bool Sets(string name) => Writes(name) && (change.Kind != ChangeKind.Patch || !Counter.TryReadAdd(RowOverlay.Find(change.Value, name).Span, out _));
+        bool Sets(string name) => change.Kind != ChangeKind.Patch || !Counter.TryReadAdd(RowOverlay.Find(change.Value, name).Span, out _);
     }
+
+    private static HashSet<string> FullIn(Row row, Stamp above) =>
+        [.. row.Adds.Where(add => add.Stamp > above).CountBy(add => add.Name).Where(one => one.Value >= Counter.MaxAdds).Select(one => one.Key)];
 
     /// <summary>Adds to a value what was added up early after its stamp. There may be millions of receipts, so none is held.</summary>
     private static (byte[] Sum, CounterAdd Newest) AddAgain(CommitGroup group, PendingRow row, string name, ReadOnlySpan<byte> value, Stamp stamp)

@@ -10,7 +10,7 @@ public static class NamedReading
     public static bool TryRead(this IReadView view, TableDefinition table, in KeyName name, out VisibleRecord record)
     {
         if (view.TryRead(table, name.Key, out record)) return true;
-        foreach (var other in name.Others(table))
+        foreach (var other in table.OtherKeysOf(name))
             if (view.TryRead(table, other.Key, out record) && other.Fits(record.Record, table.PrimaryKey)) return true;
         record = default;
         return false;

@@ -85,7 +85,7 @@ internal static class SchemaFit
     }
 
     private static ValueKind? KindOfKeys(TableDefinition table) =>
-        AttributeTypes.IsNumber(table.KeyType) ? ValueKind.Number : table.KeyType is "ID" or "String" ? ValueKind.Text : null;
+        TypedValue.IsNumber(table.KeyType) ? ValueKind.Number : table.KeyType is "ID" or "String" ? ValueKind.Text : null;
 
     private static RecordKey? KeyOfFormerType(IReadView view, TableDefinition table)
     {

@@ -18,8 +18,6 @@ public static class AttributeTypes
 
     public static bool IsKnown(string type) => Known.Contains(type);
 
-    internal static bool IsNumber(string? type) => type is "Int" or "Long" or "Float" or "BigInt";
-
     /// <summary>Why the type is refused; null: it is allowed.</summary>
     public static string? Problem(string attribute, string? type, string? elements)
     {

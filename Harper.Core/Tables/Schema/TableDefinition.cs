@@ -154,4 +154,7 @@ public sealed record TableDefinition
 
     /// <summary>Whether a key of a number's type is sought as a text too. In a routed table that takes other nodes, so it needs a reason.</summary>
     internal bool MayHaveTextKeys => Routing is not { IsRouted: true, HadTextKeys: false };
+
+    /// <inheritdoc cref="Keys.KeyName.Others"/>
+    internal ImmutableArray<Keys.OtherKey> OtherKeysOf(in Keys.KeyName name) => name.Others(KeyType, MayHaveTextKeys);
 }

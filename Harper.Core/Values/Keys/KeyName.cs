@@ -98,8 +98,6 @@ public readonly record struct KeyName(RecordKey Key, RecordKey Sent = default)
     }
 
     /// <summary>The other keys under which the record may be stored if it is not under <see cref="Key"/>.</summary>
-    internal ImmutableArray<OtherKey> Others(TableDefinition table) => Others(table.KeyType, table.MayHaveTextKeys);
-
     /// <param name="mayBeText">False: the table is known to have no texts from before its key got a number's type.</param>
     internal ImmutableArray<OtherKey> Others(string? type, bool mayBeText)
     {

@@ -96,7 +96,7 @@ internal sealed class WritePlaces(SpreadTables tables, IDatabaseHandle database,
             {
                 var name = new KeyName(request.Writes[at].Key, request.SentKeys?.GetValueOrDefault(at) ?? default);
                 if (trustsOwn && view.ReadRow(table, name.Key) is { Alive: true } own && own.IsSeen(now)) rows[name.Key] = own;
-                else asked.AddRange(name.Others(table).Select(other => other.Key).Prepend(name.Key).Select(key => (name.Key, key)));
+                else asked.AddRange(table.OtherKeysOf(name).Select(other => other.Key).Prepend(name.Key).Select(key => (name.Key, key)));
             }
         }
 

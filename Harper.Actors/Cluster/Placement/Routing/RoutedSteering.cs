@@ -109,7 +109,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
     private bool HasTextKeys()
     {
         if (Table.Definition is not { KeyType: { } type } table) return false;
-        if (!AttributeTypes.IsNumber(type)) return type is "ID" or "String";
+        if (!TypedValue.IsNumber(type)) return type is "ID" or "String";
         using var view = Table.Database.OpenView();
         return view.HasSpelledKeys(table);
     }

@@ -133,7 +133,7 @@ internal sealed class RoutedWrites(Func<IDatabaseHandle, TableDefinition, Spread
             ref readonly var write = ref request.Writes.ItemRef(i);
             if (write.Table != table.Name || !RuledWrites.NeedsRow(write, request.RightsOn(write.Table) is not null) || write.HasRandomKey) continue;
             Add(write.Key, i);
-            foreach (var other in new KeyName(write.Key, request.SentKeys?.GetValueOrDefault(i) ?? default).Others(table)) Add(other.Key, i);
+            foreach (var other in table.OtherKeysOf(new KeyName(write.Key, request.SentKeys?.GetValueOrDefault(i) ?? default))) Add(other.Key, i);
         }
 
         return (keys, writes);

@@ -10,7 +10,7 @@ internal static class DeclaredTypes
 {
     private static readonly ConditionalWeakTable<TableDefinition, Dictionary<string, FieldType>> NotPlain = [];
 
-    public static bool IsNumber(FieldType? type) => AttributeTypes.IsNumber(type?.Name);
+    public static bool IsNumber(FieldType? type) => TypedValue.IsNumber(type?.Name);
 
     /// <summary>A stored or a computed attribute, with its kind and its declared type.</summary>
     public static Field Of(Field field, TableDefinition table)

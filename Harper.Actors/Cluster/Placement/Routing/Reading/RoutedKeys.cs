@@ -15,7 +15,7 @@ internal static class RoutedKeys
         for (var i = 0; i < names.Count; i++)
         {
             keys.Add(names[i].Key);
-            keys.AddRange((spellings[i] = names[i].Others(table)).Select(other => other.Key));
+            keys.AddRange((spellings[i] = table.OtherKeysOf(names[i])).Select(other => other.Key));
         }
 
         // The holders of another spelling are needed only if the first has no record, so they must not delay one that has.

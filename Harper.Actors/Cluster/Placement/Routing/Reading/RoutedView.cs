@@ -19,7 +19,7 @@ internal sealed class RoutedView(SpreadView view, RoutedReader reader, SearchPla
     public RoutedReader Reader => reader;
 
     public async ValueTask<VisibleRecord?> FindAsync(KeyName name, CancellationToken cancellation) =>
-        TryHere(name.Key, out var record) && (record is not null || name.Others(reader.Table).IsEmpty) ? record
+        TryHere(name.Key, out var record) && (record is not null || reader.Table.OtherKeysOf(name).IsEmpty) ? record
         : (await RoutedKeys.FindAsync(reader, [name], view.Local, cancellation).ConfigureAwait(false))[0];
 
     public bool TryRead(RecordKey key, out VisibleRecord record)
