@@ -29,7 +29,7 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
     {
         if (query.Sort.Length > MaxSortTerms) throw OperationError.Bad($"A sort has at most {MaxSortTerms} attributes");
         var binding = new QueryBinding(database, table, scope) { Rules = query.Rules, Room = new NoteRoom() };
-        return NearSearch.Complete(new SearchQuery(query.Condition is { } condition ? binding.Bind(condition) : null)
+        return NearSearch.Complete(new SearchQuery(query.Condition is { } condition ? FormerSearch.Widened(binding.Bind(condition), table) : null)
         {
             Sort = [.. query.Sort.Select(binding.Bind)],
             Reverse = query.Reverse,
@@ -66,28 +66,13 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
         path = Checked(path);
         if (table.Derived.Find(path[0]) is not { } derived) return TestBinding.OfStored(path, test, table, Rules);
         if (derived.Relationship is not { } relationship)
-            return path.Length > 1 ? TestBinding.OfField(path, test, table, Rules, Computed) : OfWhole(TestBinding.Of(path, test, derived.Type, table, Rules));
+            return path.Length > 1 ? TestBinding.OfField(path, test, table, Rules, Computed) : Computed(TestBinding.Of(path, test, derived.Type, table, Rules));
 
         var related = RelatedOf(relationship);
         if (path.Length == 1) throw OperationError.Bad($"{path[0]} is a relationship: compare an attribute of it, as in {path[0]}.{related.Other.PrimaryKey}=…");
-        return new SearchCondition.Related(path[0], related, Within(related).Bind(path[1..], test));
+        return new SearchCondition.Related(path[0], related, FormerSearch.Widened(Within(related).Bind(path[1..], test), related.Other));
 
-        SearchCondition Computed(SearchCondition.Comparison comparison) =>
-            new SearchCondition.Computed(path[0], record => scope.Compute(table, derived, record), comparison);
-
-        // An expression may give a number or a time as a text, as toFixed does. An equality seeks that text by itself.
-        SearchCondition OfWhole(SearchCondition.Comparison comparison) =>
-            comparison is { Comparator: not (Comparator.Equals or Comparator.NotEqual), Operand.Class: ValueClass.Number }
-            && (TypedValue.IsNumber(derived.Type) || derived.Type == "Date")
-                ? new SearchCondition.Computed(path[0], record => Typed(scope.Compute(table, derived, record), derived.Type), comparison) { ConvertsTexts = true }
-                : Computed(comparison);
-    }
-
-    private static ReadOnlyMemory<byte> Typed(ReadOnlyMemory<byte> value, string type)
-    {
-        if (value.IsEmpty || new ValueReader(value.Span).Kind != ValueKind.Text) return value;
-        var typed = new System.Buffers.ArrayBufferWriter<byte>(16);
-        return TypedValue.TryConvert(value.Span, type, typed) ? typed.WrittenMemory : value;
+        SearchCondition Computed(SearchCondition.Comparison comparison) => SearchCondition.Computed.Of(scope, table, derived, comparison);
     }
 
     private static SearchCondition.Near Threshold(DistanceTo distance, QueryCondition.Test test) =>
@@ -99,7 +84,7 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
     {
         if (sort.Near is { } near) return NearSearch.Term(Bind(sort.Path, near), sort.Descending);
         var path = Checked(sort.Path);
-        return table.Derived.Find(path[0]) is null
+        return table.Derived.Find(path[0]) is null && FormerValues.TypeOf(table, path[0]) is null
             ? new SortTerm(path, sort.Descending) { IsKey = path is [var only] && only == table.PrimaryKey }
             : new SortTerm(path, sort.Descending) { Value = ValueOf(path) };
     }
@@ -109,8 +94,11 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
     /// </summary>
     private Func<EncodedRecord, ReadOnlyMemory<byte>> ValueOf(ImmutableArray<string> path)
     {
+        if (FormerValues.TypeOf(table, path[0]) is { } type) return record => AttributePath.Within(FormerSearch.ValueOf(record, path[0], type), path);
         if (table.Derived.Find(path[0]) is not { } derived) return record => AttributePath.TryFind(record, path, out var value) ? value.ToArray() : default;
-        if (derived.Relationship is not { } relationship) return record => AttributePath.Within(scope.Compute(table, derived, record), path);
+        var compared = DeclaredForm.OfComputed(derived);
+        if (derived.Relationship is not { } relationship)
+            return record => AttributePath.Within(DeclaredForm.Of(scope.Compute(table, derived, record), compared), path);
         var related = RelatedOf(relationship);
         if (path.Length == 1) throw OperationError.Bad($"{path[0]} is a relationship: sort by an attribute of it, as in sort({path[0]}.{related.Other.PrimaryKey})");
         var binding = Within(related);

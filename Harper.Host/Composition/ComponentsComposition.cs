@@ -30,7 +30,6 @@ internal sealed class ComponentsComposition : IAsyncDisposable
     private static readonly TimeSpan StopDeadline = TimeSpan.FromSeconds(5), MajorityPause = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _stopping = new();
-    private readonly MisfitWatch _misfits;
     private readonly Dictionary<string, Lazy<IApplicationRuntime>> _runtimes;
     private readonly ComponentStore _store;
     private readonly Deployments _deployments;
@@ -60,9 +59,7 @@ internal sealed class ComponentsComposition : IAsyncDisposable
 
         _log = loggers.CreateLogger<Deployments>();
         var schemas = new ComponentSchemas(new GraphQlSchemaReader(), databases, loggers.CreateLogger<ComponentSchemas>());
-        _misfits = new MisfitWatch(databases);
-        node.Cluster.AddAlarms(_misfits.Alarms);
-        var tables = new ComponentTables(databases, schemas, _misfits) { WithoutRules = () => data.Spread.Peers.WithoutRules() };
+        var tables = new ComponentTables(databases, schemas) { WithoutRules = () => data.Spread.Peers.WithoutRules() };
         node.Cluster.AddAlarms(tables.Alarms);
         var trust = new PeerTrust(config.Get<string>(ConfigCatalogue.DeploymentFromPeers)!);
         Resources = new ResourceDirectory(databases);
@@ -123,7 +120,6 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         {
             _log.LogWarning("The job that restarted this node cannot be ended: {Reason}", refusal.Message);
         }
-        await _misfits.ResumeAsync().ConfigureAwait(false);
         var told = SchemaFiles.Misplaced(_store.Root).Select(file => $"{file.Path}: {file.Problem}").ToList();
         foreach (var warning in told) _log.LogWarning("Schema {Warning}", warning);
         if (_store.Names().Count == 0) return told;
@@ -142,7 +138,6 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         await Running.DisposeAsync().ConfigureAwait(false);
         foreach (var runtime in _runtimes.Values.Where(runtime => runtime.IsValueCreated).Select(runtime => runtime.Value).OfType<IAsyncDisposable>())
             await runtime.DisposeAsync().ConfigureAwait(false);
-        await _misfits.DisposeAsync().ConfigureAwait(false);
         Resources.Dispose();
         _stopping.Dispose();
     }

@@ -31,7 +31,7 @@ public sealed partial class RuledRoadShapeSpecs
 
         // They work for the node or its operator.
         "RecalledColumns", "JobTable", "JobOperations", "ResumableJobs", "MqttTables", "Wills", "CrossedWills", "NodeStatus", "ComponentRecords",
-        "AnnouncedPublishes", "ComponentTables", "MisfitWatch", "DotNetRuntime", "Leader", "EmbeddedNode", "Security", "CommandLine",
+        "AnnouncedPublishes", "ComponentTables", "DotNetRuntime", "Leader", "EmbeddedNode", "Security", "CommandLine",
     ];
 
     [Fact]

@@ -177,13 +177,19 @@ public sealed class RoutingLifeSpecs
     [Fact]
     public async Task Last_copies_behind_a_closed_direction_should_be_missed_aloud()
     {
-        await using var cluster = await RoutedCluster.StartAsync(3, new { copies = 1 });
+        await using var cluster = await RoutedCluster.StartAsync(3, new { copies = 1 }, options: given => given with { Faults = new TransportFaults() });
         await InsertAsync(cluster[0]);
         await UntilAsync(cluster, Rows);
 
+        // Between the two closings the third node could hand its share over through the second, so that one must not reach the first meanwhile.
+        await Task.WhenAll(cluster[0].Faulty!.CutAsync(cluster[1].Name), cluster[1].Faulty!.CutAsync(cluster[0].Name));
         object[] system = [new { database = "system" }], all = [.. system, new { database = "data" }];
         foreach (var other in cluster.Nodes[..2])
             await cluster[2].CallAsync(new { operation = "update_node", hostname = other.Name, sendsTo = system, receivesFrom = all });
+        await Wait.UntilAsync(
+            () => cluster.Nodes[..2].TrueForAll(node => !RoutedCluster.Routed(node).Members.Contains(new NodeName(cluster[2].Name))), "it is no member");
+        cluster[0].Faulty!.Mend(cluster[1].Name);
+        cluster[1].Faulty!.Mend(cluster[0].Name);
         await Wait.UntilAsync(
             async () => (await StatusAsync(cluster[0])).GetProperty("missing").GetInt64() > 0, "records are missed",
             ask: async () => $"{Held(cluster[0]).Count} {Held(cluster[1]).Count} {await StatusAsync(cluster[0])}");

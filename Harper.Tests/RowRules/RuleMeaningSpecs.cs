@@ -47,10 +47,12 @@ public sealed class RuleMeaningSpecs
     [InlineData("Int", "3", "\"3\"", "\"4\"")]
     [InlineData("Boolean", "true", "\"true\"", "\"false\"")]
     [InlineData("String", "'true'", "true", "false")]
-    public void A_value_from_before_a_change_of_type_should_not_differ_from_the_one_that_it_spells(string type, string literal, string same, string other)
+    public void A_value_from_before_a_change_of_type_should_be_the_one_that_it_spells(string type, string literal, string same, string other)
     {
-        var rule = Bind($"v != {literal}", Table with { Attributes = [new(1, "v", type)] });
-        Assert.Equal([false, true], ((string[])[same, other]).Select(json => rule.Passes(RecordOf(to => JsonValueReader.Read(JsonElement.Parse(json), to)))));
+        var table = Table with { Attributes = [new(1, "v", type)], Former = FormerValues.None with { Here = ["v"] } };
+        var records = ((string[])[same, other]).Select(json => RecordOf(to => JsonValueReader.Read(JsonElement.Parse(json), to))).ToList();
+        Assert.Equal([false, true], records.Select(record => Bind($"v != {literal}", table).Passes(record)));
+        Assert.Equal([true, false], records.Select(record => Bind($"v = {literal}", table).Passes(record)));
     }
 
     [Fact]

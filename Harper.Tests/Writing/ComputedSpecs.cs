@@ -37,7 +37,7 @@ public sealed class ComputedSpecs(WritingNode node)
     [Theory]
     [InlineData("Plain", "")]
     [InlineData("Indexed", "@indexed")]
-    public async Task A_range_should_find_a_number_or_a_time_that_an_expression_gives_as_a_text(string table, string index)
+    public async Task Ranges_and_sorts_should_take_a_number_or_a_time_that_an_expression_gives_as_a_text_for_what_it_spells(string table, string index)
     {
         await DeployAsync(table, $"""
             stamp: String  n: Int  day: Date @computed(from: "stamp.slice(0, 10)") {index}  sum: Float @computed(from: "n % 2 ? n.toFixed(2) : n") {index}
@@ -58,6 +58,15 @@ public sealed class ComputedSpecs(WritingNode node)
         });
         Assert.Equal([0, 1, 397, 398, 399], either.AsArray().Select(record => (int)record!["n"]!));
         Assert.Equal("[1]", await node.ReadAsync($"/{table}/?day=2001-03-10&select(n)"));
+        Assert.Equal("[399,398,397]", await node.ReadAsync($"/{table}/?select(n)&sort(-sum)&limit(3)"));
+        Assert.Equal("[39]", await node.ReadAsync($"/{table}/?sum=sw=39.&select(n)"));
+        Assert.Equal("""[{"sum":"399.00"},{"sum":398}]""", await SqlAsync("SELECT `sum` FROM T ORDER BY `sum` DESC LIMIT 2"));
+        Assert.Equal("""[{"n":9},{"n":10},{"n":11}]""", await SqlAsync("SELECT n FROM T WHERE 8 < `sum` AND `sum` < 12 ORDER BY `sum`"));
+        Assert.Equal("""[{"low":0,"high":399}]""", await SqlAsync("SELECT MIN(`sum`) AS low, MAX(`sum`) AS high FROM T"));
+        Assert.Equal("""[{"n":399},{"n":398}]""", await SqlAsync("SELECT n FROM T WHERE day > '2390-01-01' ORDER BY day DESC LIMIT 2"));
+
+        async Task<string> SqlAsync(string sql) =>
+            (await node.Node.DoAsync(new { operation = "sql", sql = sql.Replace("FROM T", $"FROM data.{table}") })).ToJsonString();
 
         static object Test(string comparator, object value) => new { attribute = "sum", comparator, value };
     }

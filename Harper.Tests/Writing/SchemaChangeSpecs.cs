@@ -54,7 +54,7 @@ public sealed class SchemaChangeSpecs(WritingNode node)
         var answer = await DeployAsync("towns", "type Town @table @export { id: ID  zip: Int @indexed  day: Date  size: Long  mayor: String! }");
         Assert.Collection(
             answer["warnings"]!.AsArray().Select(warning => (string)warning!),
-            warning => Assert.Matches("Town.zip: 1 record.*berlin.*ranges", warning),
+            warning => Assert.Matches("Town.zip: 1 record.*berlin", warning),
             warning => Assert.Matches("Town.day: 1 record", warning),
             warning => Assert.Matches("Town.mayor: 1 record.*required", warning));
 
@@ -132,13 +132,13 @@ public sealed class SchemaChangeSpecs(WritingNode node)
         await own.AskAsync("/Town/a", "PUT", """{"zip":"1","day":"2024-03-10"}""");
         await own.AskAsync("/Town/b", "PUT", """{"zip":"2"}""");
         await DeclareAsync("zip: Int  day: Date  mayor: String!");
-        Assert.Matches("Town.zip has values of a former type.*Town.day has", await AlarmsAsync());
+        Assert.Matches("Town.day has values of a former type.*Town.zip has", await AlarmsAsync());
         Assert.DoesNotContain("mayor", await AlarmsAsync(), StringComparison.Ordinal);
 
         await own.AskAsync("/Town/a", "PUT", """{"zip":1,"mayor":"Ann"}""");
         await own.StartAsync();
         await Wait.UntilAsync(async () => (await AlarmsAsync()).Contains("Town.zip", StringComparison.Ordinal), "the alarm is back");
-        Assert.DoesNotContain("Town.day", await AlarmsAsync(), StringComparison.Ordinal);
+        await Wait.UntilAsync(async () => !(await AlarmsAsync()).Contains("Town.day", StringComparison.Ordinal), "the days are right");
         await own.AskAsync("/Town/b", "PATCH", """{"zip":2}""");
         await Wait.UntilAsync(async () => await AlarmsAsync() == "", "the alarm has gone");
     }

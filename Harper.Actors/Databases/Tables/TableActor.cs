@@ -10,12 +10,14 @@ using static Harper.Actors.Tables.TableProtocol;
 namespace Harper.Actors.Tables;
 
 /// <summary>
-/// A table: its definition as of the last commit, its statistics, and the timer that evicts expired rows. Requests read the definition from the
-/// catalog and do not queue here. Child of TablesActor. It keeps no state of its own, so it is restarted after a failure.
+/// A table: its definition as of the last commit, its statistics, and the timers that evict expired rows and look for values of a former type.
+/// Requests read the definition from the catalog and do not queue here. Child of TablesActor. It keeps no state of its own, so it is restarted after a failure.
 /// </summary>
 internal sealed class TableActor : DescribedActor, IWithTimers
 {
     private const string Placement = "placement";
+
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
 
     private readonly DatabaseHandle _database;
     private readonly NodeServices _services;
@@ -24,7 +26,7 @@ internal sealed class TableActor : DescribedActor, IWithTimers
     private TableDefinition _definition;
     private TimeSpan? _interval;
     private long _evicted;
-    private bool _evicting;
+    private bool _evicting, _looking;
 
     public TableActor(DatabaseHandle database, TableDefinition definition, NodeServices services)
     {
@@ -34,6 +36,7 @@ internal sealed class TableActor : DescribedActor, IWithTimers
         Receive<TableProtocol.DefinitionChanged>(OnDefinitionChanged);
         Receive<EvictionDue>(_ => OnEvictionDue());
         Receive<Evicted>(OnEvicted);
+        Receive<Looked>(OnLooked);
         Receive<Terminated>(_ => StartPlacement());
     }
 
@@ -75,8 +78,25 @@ internal sealed class TableActor : DescribedActor, IWithTimers
             Context.Watch(Context.ActorOf(props, Placement));
     }
 
+    /// <summary>A value of a former type may be updated at any time, so the look goes on until none is left.</summary>
+    private void Look()
+    {
+        if (_looking || !_definition.Former.NeedsLook) return;
+        _looking = true;
+        _database.CommitAsync(new CommitRequest.LookForFormerValues(_definition.Name)).PipeTo(
+            Self, success: result => new Looked(Rests: result is not CommitResult.Maintained { Count: > 0 }), failure: _ => new Looked(Rests: true));
+    }
+
+    private void OnLooked(Looked looked)
+    {
+        _looking = looked.Rests;
+        if (looked.Rests) Timers.StartSingleTimer(nameof(Looked), new Looked(Rests: false), BetweenLooks);
+        else Look();
+    }
+
     private void Schedule()
     {
+        Look();
         var seconds = EvictionPolicy.ScanIntervalSeconds(_definition, _settings.MinScanInterval.TotalSeconds, _settings.MaxScanInterval.TotalSeconds);
         TimeSpan? interval = seconds is { } value ? TimeSpan.FromSeconds(value) : null;
         if (interval == _interval) return;
@@ -113,4 +133,6 @@ internal sealed class TableActor : DescribedActor, IWithTimers
     }
 
     private sealed record Evicted(CommitResult Result);
+
+    private sealed record Looked(bool Rests);
 }

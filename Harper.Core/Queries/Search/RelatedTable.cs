@@ -88,6 +88,7 @@ public sealed record RelatedTable(Relationship Relationship, TableDefinition Own
         if (ofOwner && type is null or "Any" && SearchOperand.Of(value.Span, sought.Class == ValueClass.Text ? "Float" : "ID") is var spelled
             && spelled.Class != sought.Class)
             sought = sought.Or(spelled);
+        if (sought.Class != ValueClass.Text && FormerValues.TypeOf(table, name) is not null) sought = sought.Or(sought.ToText());
         ref var finder = ref ofOwner ? ref _ofOwner : ref _ofOther;
         if (finder?.View != view) finder = new ValueFinder(view, table, name, Scope.Tick, Room);
         return finder!.Find(sought, known);

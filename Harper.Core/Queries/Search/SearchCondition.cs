@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Schema;
 using Harper.Core.Values;
 
 namespace Harper.Core.Search;
@@ -107,10 +108,15 @@ public abstract record SearchCondition
     /// <param name="Value">Computes the encoded value.</param>
     public sealed record Computed(string Name, Func<EncodedRecord, ReadOnlyMemory<byte>> Value, Comparison Test) : SearchCondition
     {
-        /// <summary><see cref="Value"/> gives a text as the number or time that it spells, while an index has it as a text.</summary>
-        internal bool ConvertsTexts { get; init; }
-
         public override IEnumerable<string> Attributes => [Name];
+
+        /// <summary>An expression may give a number or a time as a text, as toFixed does. Only a search within texts sees it so.</summary>
+        internal static Computed Of(IQueryScope scope, TableDefinition table, DerivedAttribute derived, Comparison test)
+        {
+            var type = test.Comparator is Comparator.StartsWith or Comparator.EndsWith or Comparator.Contains or Comparator.ContainsAnyCase
+                ? null : DeclaredForm.OfComputed(derived);
+            return new Computed(derived.Name, record => DeclaredForm.Of(scope.Compute(table, derived, record), type), test);
+        }
 
         public override bool Matches(in EncodedRecord record) => Value(record) is { IsEmpty: false } value
             ? ValueMatch.MatchesFrom(value.Span, Test)

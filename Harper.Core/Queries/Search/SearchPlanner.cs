@@ -29,7 +29,7 @@ public static class SearchPlanner
             && table.Find(wanted) is { Indexed: true, IsPrimaryKey: false } attribute)
             candidate = new Candidate(Rank.Everything, new AccessPath.Ordered(attribute), wanted);
         // The path may give the records in the wanted order already.
-        var byItself = query.Sort.IsEmpty || (query.Sort is [{ Path: [var only] }] && only == candidate.OrderedBy);
+        var byItself = query.Sort.IsEmpty || (query.Sort is [{ Path: [var only], Value: null }] && only == candidate.OrderedBy);
         var descending = query.Reverse ^ (byItself && !query.Sort.IsEmpty && query.Sort[0].Descending);
         var filter = Without(query.Condition, candidate.Proven);
         if (!byItself) return new SearchPlan(table, candidate.Path, filter, false, Turned(table, query));

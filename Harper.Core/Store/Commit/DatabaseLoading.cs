@@ -72,7 +72,7 @@ internal static class DatabaseLoading
             // When a position is lost, data is fetched again. When a definition is lost, no data can be read.
             if (kind is MetaKind.Format or MetaKind.Table or MetaKind.Origin or MetaKind.Shape)
                 throw new StoreException(StoreFault.Corrupt, $"an entry of database '{state.Name}' ({kind} {first}) is not what was written");
-            if (kind != MetaKind.Disguised) unreadable.Add((kind, first));
+            if (kind is not (MetaKind.Disguised or MetaKind.FormerValues)) unreadable.Add((kind, first));
             return;
         }
 
@@ -85,7 +85,7 @@ internal static class DatabaseLoading
                 throw new StoreException(StoreFault.UnknownFormat,
                     $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} to {MetaKeys.RuledFormat}");
             case MetaKind.Table:
-                state.ById[first] = new TableState(TableCodec.Read(first, value), state.Origins);
+                state.ById[first] = new TableState(TableCodec.Read(first, value), state.Origins).WatchedIn(state.Name);
                 state.LastTableId = Math.Max(state.LastTableId, first);
                 break;
             case MetaKind.Origin:
@@ -101,6 +101,9 @@ internal static class DatabaseLoading
                 break;
             case MetaKind.Disguised:
                 state.ById.GetValueOrDefault(first)?.Keeping.Disguised.Load(value);
+                break;
+            case MetaKind.FormerValues:
+                state.ById.GetValueOrDefault(first)?.FormerValues?.Load(value);
                 break;
             case MetaKind.LogBytes:
                 state.LogBytes = parser.Number();
@@ -127,6 +130,7 @@ internal static class DatabaseLoading
         if (!table.IsDropped)
         {
             state.Tables.Add(table.Name, table);
+            table.FormerValues?.Open();
             state.NewestTable = Math.Max(state.NewestTable, table.Definition.Born);
             state.Dropped.Remove(table.Name);
         }

@@ -129,7 +129,7 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>The store was opened anew for the group that is being committed.</summary>
     public bool IsReopened { get; set; }
 
-    public DatabaseCatalog Catalog() => new(Name, Tables.ToFrozenDictionary(pair => pair.Key, pair => DynamicAttributes.ForReaders(pair.Value.Stored)))
+    public DatabaseCatalog Catalog() => new(Name, Tables.ToFrozenDictionary(pair => pair.Key, pair => ForReaders(pair.Value)))
     {
         Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition),
         OnceStrict = StrictGuard.DroppedOf(this),
@@ -137,6 +137,10 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
 
     public LogTable LogTable(int id) =>
         ById.TryGetValue(id, out var table) ? table.InLog : throw new StoreException(StoreFault.Corrupt, $"the log speaks of table {id}, which is not in the store");
+
+    private static TableDefinition ForReaders(TableState table) =>
+        DynamicAttributes.ForReaders(table.Stored) is var definition && table.FormerValues?.Shown is { } former && !former.IsSame(definition.Former)
+            ? definition with { Former = former } : definition;
 }
 
 /// <summary>How much is set aside, and when the next of it may be released.</summary>

@@ -41,6 +41,8 @@ internal sealed class GroupSealing
         _uncopied.Clear();
         DeclaredIndexing.Follow(group);
         if (group.Unindexed is { } unindexed) IndexBuilding.Remove(group.Batch, unindexed);
+        foreach (var table in group.ChangedTables)
+            if (!table.IsDropped) table.FormerValues?.Follow(group.State.Store);
         WriteRows(group);
         foreach (var table in group.ChangedTables)
             if (table.IsDropped) group.State.Blobs.References.DropTable(table.Id);
@@ -114,6 +116,7 @@ internal sealed class GroupSealing
             row.Table.Touches(row.Key);
             row.Table.Columns.Note(row.Key, group.State.Commits + 1);
             row.Table.Surveys.Note(row, group.State.Commits + 1);
+            row.Table.FormerValues?.Note(row.Key, row.Current);
             row.Table.Rules.OnSealed(group, row);
             _index.Add(row);
             foreach (var declared in row.Table.Definition.Indexes)
@@ -192,6 +195,7 @@ internal sealed class GroupSealing
         group.State.Origins.Added.Clear();
         foreach (var (_, table) in group.State.ById)
         {
+            table.FormerValues?.Seal(group);
             group.State.Surveys.Seal(group, table);
             if (table.Shapes.Added.Count == 0) continue;
             foreach (var id in table.Shapes.Added)

@@ -62,6 +62,9 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     public Reading.TableSurveys Surveys { get; } = new();
 
+    /// <summary>Null: the table is one of the system, whose values the node itself writes.</summary>
+    public FormerValueWatch? FormerValues { get; private set; }
+
     public Routing.KeeperNotes Keeping => LazyInitializer.EnsureInitialized(ref field, static () => new Routing.KeeperNotes());
 
     /// <summary>Any thread may use these.</summary>
@@ -94,6 +97,13 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     /// <summary>The table was once found without any row that expires. Any thread may set this.</summary>
     public bool HadNoTimes { get; set; }
+
+    /// <summary>Must come before the first change of the definition.</summary>
+    public TableState WatchedIn(DatabaseName database)
+    {
+        FormerValues = database.IsSystem ? null : new FormerValueWatch(this);
+        return this;
+    }
 
     /// <summary>
     /// True when no row can have the key: it comes after all keys of the table, or shortly before the greatest and is new. This saves most inserts a look-up.

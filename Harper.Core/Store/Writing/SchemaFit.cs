@@ -16,14 +16,10 @@ internal static class SchemaFit
     /// <summary>A deployment waits for the look, so it does not read all of a large table.</summary>
     private const int MaxRecords = 200_000;
 
-    private const int RecordsOfStep = 10_000;
-
     /// <summary>A warning for each attribute with such records.</summary>
-    /// <param name="retyped">Gets the attributes that have a value of a former type (true), or may have one among the records that were not read.</param>
-    public static List<string> Review(IReadView view, TableDefinition before, TableDefinition after, Dictionary<string, bool> retyped)
+    public static List<string> Review(IReadView view, TableDefinition before, TableDefinition after)
     {
         List<string> warnings = [.. KeysOfFormerType(view, before, after)];
-        if (warnings.Count > 0) retyped[after.PrimaryKey] = true;
         var nested = before.NestedTypes == after.NestedTypes ? null : FieldType.Of(after);
         var changed = after.Attributes.Where(attribute => nested?.ContainsKey(attribute.Name) == true || IsStricter(before, after, attribute))
             .Where(attribute => !attribute.IsPrimaryKey && attribute.Assigned is AssignedTime.None or AssignedTime.ExpiresAt).ToList();
@@ -38,18 +34,14 @@ internal static class SchemaFit
             {
                 if (ProblemOf(policy, changed[i], records.Current.Record) is not { } problem) continue;
                 if (found[i].Count++ == 0) found[i].Example = $"{WriteRefusals.TextOf(records.Current.Key)}: {problem}";
-                if (HasTypedValue(changed[i], records.Current.Record)) retyped[changed[i].Name] = true;
             }
         }
         var isCut = seen == MaxRecords && records.MoveNext();
-        foreach (var attribute in isCut ? changed : [])
-            if (before.Find(attribute.Name) is { } old && (nested?.ContainsKey(attribute.Name) == true || HasNewType(old, attribute)))
-                retyped.TryAdd(attribute.Name, false);
         warnings.AddRange(
             changed.Zip(found).Where(pair => pair.Second.Count > 0).Select(pair =>
                 $"{view.Catalog.Database}.{after.Name}.{pair.First.Name}: {pair.Second.Count} {(pair.Second.Count == 1 ? "record does" : "records do")} "
-                + $"not follow the schema ({pair.Second.Example}). Such records stay as they are, "
-                + "and ranges and sorting miss or misplace a value of another type: in each, update the field with a value that follows it"));
+                + $"not follow the schema ({pair.Second.Example}). Such records stay as they are: "
+                + "in each, update the field with a value that follows it"));
         var unsure = changed.Where(attribute => before.Find(attribute.Name) is not null || !attribute.Nullable).Select(attribute => attribute.Name).ToList();
         if (!after.Allows(TableFeature.SchemaCheck) && unsure.Count > 0)
             warnings.Add($"{view.Catalog.Database}.{after.Name}: only the records that this node holds were compared "
@@ -60,28 +52,11 @@ internal static class SchemaFit
         return warnings;
     }
 
-    /// <summary>Looks for a value that lacks the type of its attribute. Null: the records that one call reads do not tell.</summary>
-    /// <param name="passed">The last key up to which all values fit, after which the next call goes on.</param>
-    public static bool? HasMisfit(IReadView view, TableDefinition table, string name, ref RecordKey? passed)
-    {
-        if (name == table.PrimaryKey) return KeyOfFormerType(view, table) is not null;
-        if (table.Find(name) is not { Type: not (null or "Any") } attribute) return false;
-        var policy = new TablePolicy(table);
-        using var records = view.Scan(table, passed);
-        for (var seen = 0; seen < RecordsOfStep; seen++)
-        {
-            if (!records.MoveNext()) return false;
-            if (HasTypedValue(attribute, records.Current.Record) && ProblemOf(policy, attribute, records.Current.Record) is not null) return true;
-            passed = new RecordKey(records.Current.Key.Span.ToArray());
-        }
-        return null;
-    }
-
     private static IEnumerable<string> KeysOfFormerType(IReadView view, TableDefinition before, TableDefinition after)
     {
         if (KindOfKeys(before) != KindOfKeys(after) && KeyOfFormerType(view, after) is { } key)
             yield return $"{view.Catalog.Database}.{after.Name}.{after.PrimaryKey}: records have a {(KindOfKeys(after) == ValueKind.Text ? "number" : "text")} "
-                + $"as their key ({WriteRefusals.TextOf(key)}). Their ids still find them, but SQL and ranges do not: delete each, and insert it again";
+                + $"as their key ({WriteRefusals.TextOf(key)}). Searches by a range of keys must read them all: delete each, and insert it again";
     }
 
     private static ValueKind? KindOfKeys(TableDefinition table) =>
@@ -96,10 +71,6 @@ internal static class SchemaFit
         return records.MoveNext() && (records.Current.Key.Span[0] < TableState.FirstOfText) != (kind == ValueKind.Number)
             ? new RecordKey(records.Current.Key.Span.ToArray()) : (RecordKey?)null;
     }
-
-    /// <summary>A record that only lacks a required value is searched and sorted rightly.</summary>
-    private static bool HasTypedValue(AttributeDefinition attribute, in EncodedRecord record) => attribute.Type is not (null or "Any")
-        && RecordReader.TryFind(record, attribute.Name, out var value) && new ValueReader(value).Kind is not (ValueKind.Undefined or ValueKind.Null);
 
     private static bool HasNewType(AttributeDefinition? old, AttributeDefinition attribute) =>
         attribute.Type is not (null or "Any") && (attribute.Type, attribute.Elements) != (old?.Type, old?.Elements);

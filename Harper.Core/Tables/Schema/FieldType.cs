@@ -22,7 +22,7 @@ internal sealed record FieldType(string Name, bool IsRequired)
     /// <summary>Null: this is no enumeration.</summary>
     public HashSet<string>? Values { get; private init; }
 
-    private FieldType Innermost => Element?.Innermost ?? this;
+    public FieldType Innermost => Element?.Innermost ?? this;
 
     /// <summary>The types of a table's attributes that are not plain, by the attributes' names; null: it has none.</summary>
     public static Dictionary<string, FieldType>? Of(TableDefinition table)

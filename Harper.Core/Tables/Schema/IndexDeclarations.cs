@@ -64,8 +64,8 @@ internal static partial class IndexDeclarations
     public static string? RecipeOf(TableDefinition table, ImmutableArray<string> names)
     {
         if (Problem(names, name => table.Find(name) is not null, table.Derived) is not null) return null;
-        return string.Concat(names.Select(name =>
-            table.Derived.Find(name)?.Expression is { } expression ? $"({expression} of {Read(expression)})" : "(stored)"));
+        return string.Concat(names.Select(name => table.Derived.Find(name) is { Expression: { } expression } derived
+            ? $"({expression} of {Read(expression)}){DeclaredForm.OfComputed(derived)?.Name}" : "(stored)"));
 
         string Read(string expression) => string.Join(',', ExpressionNames.Of(table, expression).Order(StringComparer.Ordinal));
     }

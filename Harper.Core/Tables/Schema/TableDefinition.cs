@@ -145,6 +145,9 @@ public sealed record TableDefinition
     /// <summary>The dropped attributes, whose values stay in the rows. Only the catalog sets them, for a table that has had no room for a name.</summary>
     internal ImmutableHashSet<string>? DroppedNames { get; init; }
 
+    /// <summary>Only the catalog sets them.</summary>
+    internal FormerValues Former { get; init; } = FormerValues.None;
+
     private AttributeLookup Names { get; } = new();
 
     public AttributeDefinition? Find(string attribute) => Names.Find(Attributes, attribute);

@@ -14,7 +14,7 @@ namespace Harper.Host.Components.Parts;
 /// Applies the tables of a version in steps, so that the version before it is not disturbed by one that fails: new tables first, changes of existing ones once
 /// the code has loaded, and paths only when the classes that guard them answer.
 /// </summary>
-internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSchemas schemas, MisfitWatch misfits)
+internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSchemas schemas)
 {
     /// <exception cref="OperationError">400: a file cannot be read.</exception>
     public static List<DeclaredTable> Declared(ComponentManifest manifest)
@@ -79,9 +79,13 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
         }
     }
 
-    /// <summary>Such a member may have come by a route, or have been away at the deployment.</summary>
+    /// <summary>A member that knows no rules may have come by a route, or have been away at the deployment.</summary>
     public IEnumerable<string> Alarms() =>
-        databases.All.SelectMany(database => TableRule.ReplicatedIn(database.Engine.Catalog)).Select(Unkept).OfType<string>();
+        databases.All.SelectMany(database => TableRule.ReplicatedIn(database.Engine.Catalog)).Select(Unkept).OfType<string>().Concat(
+            from database in databases.All
+            from table in database.Engine.Catalog.Tables.Values
+            from attribute in table.Former.Seen
+            select $"{database.Name}.{table.Name}.{attribute} has values of a former type, which slow its searches and sorts: update them");
 
     /// <summary>Gives the tables the rules of a version. Returns warnings about stored records that do not follow them, and about a lost rule by row.</summary>
     public async Task<List<string>> AlterAsync(string component, IReadOnlyList<DeclaredTable> tables)
@@ -95,12 +99,10 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
             var left = (before?.Attributes ?? []).Where(attribute => !declared.Contains(attribute.Name) && MayLeave(attribute)).Select(Left);
             await DeclareAsync([WithPathOf(before, table with { Spec = table.Spec with { Attributes = [.. table.Spec.Attributes, .. left] } })]).ConfigureAwait(false);
             if (before is null || databases.Find(table.Database) is not { } database) continue;
-            var retyped = new Dictionary<string, bool>(StringComparer.Ordinal);
             using (var view = database.OpenView())
             {
-                if (view.Catalog.Find(table.Spec.Name) is { } after) warnings.AddRange(SchemaFit.Review(view, before, after, retyped));
+                if (view.Catalog.Find(table.Spec.Name) is { } after) warnings.AddRange(SchemaFit.Review(view, before, after));
             }
-            await misfits.WatchAsync(table.Database, table.Spec.Name, retyped).ConfigureAwait(false);
             if (DeclaredRule.Of(before.NestedTypes) is { Rule: not null, IsOfPeer: false } && TableRule.DeclaredIn(table.Spec.NestedTypes) is null)
                 warnings.Add($"this version takes @rows away from {table.Database}.{table.Spec.Name}: every role with rights on the table now has all its "
                     + "rows, unless the role or the schema file of another node has a rule");

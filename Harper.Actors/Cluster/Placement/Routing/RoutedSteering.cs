@@ -63,6 +63,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
                 sight.Situation, [.. (Table.Tables?.WritersOf(Table) ?? []).Where(writer => writer.IsPaused).Select(writer => writer.Name)]);
             _seen = sight;
             WatchProgress(sight);
+            await NoteFormerValuesAsync(sight.Situation).ConfigureAwait(false);
             var edit = Table.IsAttached ? await Table.Attachment.NextEditAsync().ConfigureAwait(false) : EditFor(sight.Situation);
             if (edit is not null && Table.Definition is not null)
             {
@@ -93,6 +94,10 @@ internal sealed class RoutedSteering(RoutedTable routed)
         ? Table.Database.CommitOrThrowAsync<CommitResult.SchemaChanged>(new CommitRequest.Schema(
             [new SchemaEdit.Route(Table.Name, routing with { Relied = [LayoutChoice.Of(now, routing.Layout.IsEverywhere)] })]))
         : Task.CompletedTask;
+
+    private Task NoteFormerValuesAsync(RoutingSituation now) =>
+        Table.Definition?.Former.OnPeers is { } before && now.FormerOnPeers(before) is var next && !next.SetEquals(before)
+            ? Table.Database.CommitOrThrowAsync<CommitResult.Maintained>(new CommitRequest.LookForFormerValues(Table.Name, next)) : Task.CompletedTask;
 
     private SchemaEdit? EditFor(RoutingSituation now)
     {
@@ -134,7 +139,8 @@ internal sealed class RoutedSteering(RoutedTable routed)
 
     private RoutingReport Report(RoutingReport seen)
     {
-        var routing = routed.Routing;
+        var definition = Table.Definition;
+        var routing = definition?.Routing;
         return seen with
         {
             Life = Table.Life,
@@ -144,6 +150,8 @@ internal sealed class RoutedSteering(RoutedTable routed)
             PlacedTo = routed.PlacedTo,
             Delivered = routed.Delivered,
             Disguised = Table.Notes?.Disguised.Known ?? seen.Disguised,
+            Types = definition is null ? 0 : StoredTypes.Of(definition).Hash,
+            Former = definition?.Former.Here ?? seen.Former,
             Records = Table.Database.Engine.Counts.Rows.GetValueOrDefault(Table.Name),
         };
     }

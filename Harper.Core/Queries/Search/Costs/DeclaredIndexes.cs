@@ -46,19 +46,15 @@ internal static class DeclaredIndexes
         var start = StoreKeys.Attribute(DeclaredIndex.SpaceOf(table.Id), index.Id);
         List<byte[]> prefixes = [start];
         List<SearchCondition> used = [], proven = [];
-        var (equal, bounds, addsTexts) = (0, (IndexRange[]?)null, false);
+        var (equal, bounds) = (0, (IndexRange[]?)null);
         for (; equal < index.Attributes.Length && Narrowest(table, index.Attributes[equal], parts) is var (part, ranges, isProven); equal++)
         {
             if (prefixes.Count * ranges.Length > MaxPrefixes) break;
             used.Add(part);
             if (isProven) proven.Add(part);
-            if (!Array.TrueForAll(ranges, IsPoint) || ConvertsTexts(part))
+            if (!Array.TrueForAll(ranges, IsPoint))
             {
                 bounds = ranges is [var range] ? [Narrowed(range, parts.Where(other => !ReferenceEquals(other, part)), index.Attributes[equal])] : ranges;
-                var place = equal;
-                addsTexts = used.Exists(ConvertsTexts) && prefixes.Exists(prefix => sizes?.IsEmpty(Of(index, prefix, ValueRanges.Texts, place)) != true);
-                if (addsTexts) bounds = [.. bounds, ValueRanges.Texts];
-                if (addsTexts) proven.Remove(part);
                 break;
             }
 
@@ -75,7 +71,7 @@ internal static class DeclaredIndexes
         var odd = new Stretch(index.Name, [.. start, 0, 0], [.. start, 0, 1], 1) { IsPoint = true };
         var hasOdd = sizes?.IsEmpty(odd) == false;
         var source = new KeySource([.. used], [.. hasOdd ? stretches.Append(odd) : stretches], []);
-        var isOneRun = !hasOdd && source.Stretches.Length == (addsTexts ? 2 : 1);
+        var isOneRun = !hasOdd && source.Stretches.Length == 1;
         return new Matched(index, source, equal, isOneRun ? prefixes[0] : null, bounds is not null, [.. proven]);
 
         // The bounds of a computed attribute come as conditions of their own.
@@ -97,9 +93,6 @@ internal static class DeclaredIndexes
 
     private static Stretch Of(DeclaredIndex index, byte[] prefix, IndexRange range, int place) =>
         Stretch.OfIndex(index.Name, prefix, range, index.Attributes.Length, isLast: place == index.Attributes.Length - 1);
-
-    private static bool ConvertsTexts(SearchCondition part) =>
-        part is SearchCondition.Computed { ConvertsTexts: true } || (part is SearchCondition.Or or && or.Parts.Any(ConvertsTexts));
 
     private static bool IsPoint(IndexRange range) =>
         range is { From: { } from, To: { } to, FromInclusive: true, ToInclusive: true } && from.Span.SequenceEqual(to.Span);
@@ -125,7 +118,8 @@ internal static class DeclaredIndexes
     private static SearchCondition.Comparison? TestOf(TableDefinition table, string name, SearchCondition part) => part switch
     {
         SearchCondition.Comparison comparison when comparison.Path[0] == name && table.Derived.Find(name) is null => comparison,
-        SearchCondition.Computed computed when computed.Name == name && table.Derived.Find(name) is not null => computed.Test,
+        SearchCondition.Computed computed when computed.Name == name && table.Derived.Find(name) is { } derived
+            && (computed.Test.Comparator != Comparator.StartsWith || DeclaredForm.OfComputed(derived) is null) => computed.Test,
         _ => null,
     };
 }

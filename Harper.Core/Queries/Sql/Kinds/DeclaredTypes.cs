@@ -19,8 +19,9 @@ internal static class DeclaredTypes
         var attribute = derived is null ? table.Find(field.Name) : null;
         var name = derived is null ? attribute?.Type : NameOf(derived);
         var type = name is null or "Any" ? null : NotPlain.GetValue(table, Read).GetValueOrDefault(field.Name) ?? new FieldType(name, false);
-        // A computed value is not converted to its type, so a time may be a text.
+        // A computed value is not converted to its type, so a time or a number may be a text.
         var kind = name == "Date" ? attribute is null ? TimeKind.Mixed : TimeKind.Number
+            : attribute is null && TypedValue.IsNumber(name) ? TimeKind.Digits
             : attribute?.Assigned is AssignedTime.Created or AssignedTime.Updated ? TimeKind.Number : name == "Int" ? TimeKind.Plain : TimeKind.None;
         return field with { Time = kind, Declared = type };
     }

@@ -86,7 +86,7 @@ internal sealed class ColumnBinder
         {
             if (item.Value is Literal) CheckSpelling(QuotedWords.Names([item.Value]), item.Value, needsNumbers: false, aliases: null);
             var bound = Bind(item.Value);
-            return [new SelectItem(bound, bound is Field field && item.Name == $"\"{field.Name}\"" ? field.Name : item.Name)];
+            return [new SelectItem(bound, FormerColumns.Stored(bound) is Field field && item.Name == $"\"{field.Name}\"" ? field.Name : item.Name)];
         }
 
         var tables = TablesOf(all, Tables.Length);
@@ -95,7 +95,7 @@ internal sealed class ColumnBinder
             from table in tables
             from attribute in Tables[table].Definition.Attributes
             where Has(table, attribute.Name) && !(all.Table is [] && _using.Covers(table, attribute.Name))
-            select new SelectItem(Bind(FieldOf(all.At, table, attribute.Name)), attribute.Name));
+            select new SelectItem(Again(ValueOf(all.At, table, attribute.Name)), attribute.Name));
     }
 
     /// <param name="aliases">The bound items of the SELECT, for names that no table has.</param>
@@ -251,7 +251,7 @@ internal sealed class ColumnBinder
     private Expression? Resolve(Column column, string name, List<SelectItem>? aliases, List<int> tables)
     {
         var owners = tables.FindAll(table => Has(table, name));
-        if (owners is [var owner]) return FieldOf(column.At, owner, name);
+        if (owners is [var owner]) return ValueOf(column.At, owner, name);
         if (column.Table is [] && _using.Find(name, owners) is { } shared) return Again(shared);
         if (column.Table is [] && aliases?.Find(item => item.Name == name) is { } alias) return Again(alias.Value);
         if (owners.Count > 1) throw _run.Text.Error(column.At, $"ambiguous column reference {column}");
@@ -288,6 +288,9 @@ internal sealed class ColumnBinder
         if (Tables[table].Rows is not null) return definition.Find(name) is not null;
         return (definition.Find(name) is not null || definition.Derived.Find(name) is { Relationship: null }) && _run.Host.Scope.MayRead(source.Database, definition, name);
     }
+
+    private Expression ValueOf(int at, int table, string name) =>
+        _run.IsTyped ? FieldOf(at, table, name) : FormerColumns.Converted(FieldOf(at, table, name), Tables[table].Definition);
 
     public Field FieldOf(int at, int table, string name)
     {

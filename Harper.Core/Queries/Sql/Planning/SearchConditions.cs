@@ -1,6 +1,7 @@
 using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
@@ -59,13 +60,22 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         (_, [Call { Name: DateFunctions.AsTimeName, Arguments: [Field field] }, .. var others]) when call.IsComparison =>
             Loose(Any([Of(call with { Arguments = [field with { Type = null }, .. others] }),
                 Compare(field with { Type = null }, ">=", new Literal(call.At, ""))])),
-        ("=" or "<" or "<=" or ">" or ">=", [var value, Call { Name: DateFunctions.AsTimeName, Arguments: [Field] } time]) =>
+        (_, [Call { Name: FormerColumns.Name, Arguments: [Field field] }, .. var others]) when call.IsComparison =>
+            Loose(Any([Of(call with { Arguments = [field, .. others] }),
+                .. FormerSearch.Foreign(field.Name, field.Name == table.PrimaryKey, StoredTypes.Of(table).ByName[field.Name])])),
+        // The index of a computed attribute has its texts as numbers.
+        (_, [Call { Name: "+x", Arguments: [Field { Time: TimeKind.Digits } field] }, .. var others]) when call.IsComparison && IsComputed(field) =>
+            Of(call with { Arguments = [field, .. others] }),
+        ("=" or "<" or "<=" or ">" or ">=", [var value, Call { Name: DateFunctions.AsTimeName or FormerColumns.Name or "+x", Arguments: [Field] } time])
+            when Formulas.IsConstant(value) =>
             Of(new Call(call.At, call.Name[0] == '<' ? call.Name.Replace('<', '>') : call.Name.Replace('>', '<'), [time, value])),
         ("=" or "<" or "<=" or ">" or ">=", [Field field, var value]) => Compare(field, call.Name, value),
         ("=" or "<" or "<=", [var value, Field field]) => Compare(field, call.Name.Replace('<', '>'), value),
         (">" or ">=", [var value, Field field]) => Compare(field, call.Name.Replace('>', '<'), value),
         _ => null,
     };
+
+    private bool IsComputed(Field field) => table.Derived.Find(field.Name) is not null;
 
     private SearchCondition? Loose(SearchCondition? condition)
     {
@@ -97,6 +107,6 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         _isLoose |= constant is double number && Math.Abs(number) >= Json.JsonNumber.FirstInexact;
         if (table.Derived.Find(field.Name) is not { } derived) return Compare(table, field, comparator, constant);
         return table.Indexes.Any(index => index.Attributes.Contains(field.Name)) && Test(field, comparator, constant, attribute: null) is { } test
-            ? Loose(new SearchCondition.Computed(field.Name, record => formulas.Run.Host.Scope.Compute(table, derived, record), test)) : null;
+            ? Loose(SearchCondition.Computed.Of(formulas.Run.Host.Scope, table, derived, test)) : null;
     }
 }

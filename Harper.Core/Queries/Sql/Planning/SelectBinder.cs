@@ -45,7 +45,9 @@ internal sealed class SelectBinder
         { Select = select.Limit == 0 ? null : bound };
     }).Rows;
 
-    public SelectPlan Plan() => Plan(Bind());
+    /// <summary>A column that is only selected shows its values as they are stored, as on every other road.</summary>
+    public SelectPlan Plan() => Plan(Bind() is var bound && (bound.IsGrouped || bound.Distinct) ? bound
+        : bound with { Items = bound.Items.ConvertAll(item => item with { Value = FormerColumns.Stored(item.Value) }) });
 
     /// <summary>Within a statement LIMIT 0 means no rows, which no step of a plan expects.</summary>
     private SelectPlan Plan(BoundSelect bound) =>
@@ -58,14 +60,14 @@ internal sealed class SelectBinder
         var where = _select.Where is null ? null : _binder.CheckCondition(_binder.Bind(_select.Where, items));
         var keys = _select.GroupBy.ConvertAll(key => ByPlace(key) ?? _binder.Bind(key, items));
         var having = _select.Having is null ? null : _binder.Bind(_select.Having, items);
-        var order = _select.OrderBy.ConvertAll(term => NearOrder.WithNullsLast(term with { Value = Comparable(Term(term.Value)) }));
-        var first = _select.DistinctOn is [_, ..] on ? WindowCall.IsFirst(on.ConvertAll(term => Comparable(Term(term))), order) : null;
+        var order = _select.OrderBy.ConvertAll(term => NearOrder.WithNullsLast(term with { Value = Forms.Comparable(Term(term.Value)) }));
+        var first = _select.DistinctOn is [_, ..] on ? WindowCall.IsFirst(on.ConvertAll(term => Forms.Comparable(Term(term))), order) : null;
         var shown = items.Select(item => item.Value).Concat(order.Select(term => term.Value)).Append(having).Append(first).OfType<Expression>().ToList();
         var calls = shown.SelectMany(value => value.Parts()).OfType<Call>().ToList();
         _windows = calls.Count(call => call.Detail is WindowCall);
         var (isGrouped, hasWindows) = (keys.Count > 0 || having is not null || calls.Exists(Aggregates.Is), _windows > 0);
         if (isGrouped) shown.ForEach(value => CheckGrouped(value, keys));
-        keys = keys.ConvertAll(Comparable);
+        keys = keys.ConvertAll(Forms.Comparable);
         return new BoundSelect(_binder, items, _binder.SubSelects.Count == 0 ? where : JoinSubSelects.Move(_binder, where))
         {
             Names = NamesOf(items),
@@ -107,7 +109,7 @@ internal sealed class SelectBinder
         var named = bound.Where(item => !item.IsAll).SelectMany(item => item.Items).Select(PlaceOf).ToHashSet();
         return [.. bound.SelectMany(item => item.Items.Where(one => !item.IsAll || !named.Contains(PlaceOf(one))))];
 
-        static (string Name, int? Slot) PlaceOf(SelectItem item) => (item.Name, (item.Value as Field)?.Slot);
+        static (string Name, int? Slot) PlaceOf(SelectItem item) => (item.Name, (FormerColumns.Stored(item.Value) as Field)?.Slot);
     }
 
     private Expression? ByPlace(Expression term) => term is not Literal { Value: double place } ? null
@@ -121,9 +123,6 @@ internal sealed class SelectBinder
         if (_items.Find(item => item.Name == name) is { } named) return _binder.Again(named.Value);
         return ByPlace(term) ?? _binder.Bind(term is Literal && name is not null ? new Column(term.At, [], SqlText.Short(name)) : term, _items);
     }
-
-    /// <summary>A computed attribute has one form in all records, and its index may give the order.</summary>
-    private Expression Comparable(Expression term) => term is Field field && _binder.Tables[field.Table].Rows is null ? term : Forms.Comparable(term);
 
     /// <summary>Columns of the same name are numbered, as in the original: id, id1, id2.</summary>
     private static string[] NamesOf(List<SelectItem> items)
@@ -150,7 +149,7 @@ internal sealed class SelectBinder
             if (value is Call { Name: "COALESCE" } && Formulas.IsConstant(argument) && new Formulas(_run).Of(argument)([]) is not null) break;
         }
         // A group by the primary key has one value for every attribute of that table.
-        if (value is Field field && !keys.Exists(_binder.KeyOf(field.Table).IsSameAs))
+        if (value is Field field && !keys.Select(FormerColumns.Stored).Any(_binder.KeyOf(field.Table).IsSameAs))
             throw _run.Text.Invalid(field.At, $"{field.Name} has many values in a group: add it to GROUP BY, or use an aggregate such as FIRST({field.Name})");
     }
 }

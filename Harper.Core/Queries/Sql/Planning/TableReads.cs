@@ -48,7 +48,7 @@ internal static class TableReads
         List<SortTerm> terms = [];
         foreach (var (value, direction) in order)
         {
-            if (value is not Field { Type: not "Blob" } field) return null;
+            if (FieldOf(definition, value) is not { Type: not "Blob" } field) return null;
             if (field.Name == definition.PrimaryKey && !direction.Descending) break;
             terms.Add(field.Name == definition.PrimaryKey ? KeyTerm(definition, descending: true) : TermOf(definition, field, direction, table.Run));
             if (terms[^1].IsKey) break;
@@ -78,7 +78,7 @@ internal static class TableReads
         foreach (var call in aggregates)
         {
             // A declared number is no promise for records that came from elsewhere, so the short cut of InOrder is not taken.
-            if (call is not { Name: "MIN" or "MAX", Arguments: [Field field] }
+            if (call is not { Name: "MIN" or "MAX", Arguments: [var value] } || FieldOf(table.Table.Definition, value) is not { } field
                 || InOrder(unsorted, [new OrderTerm(field, new Direction(call.Name == "MAX", NullsLast: true))], 1, run) is not { } query) return table;
             if (query.MissingLast) query = query with { Sort = [TermOf(table.Table.Definition, field, new Direction(true, true), run)], MissingLast = false };
             var first = unsorted with { Query = query };
@@ -106,8 +106,14 @@ internal static class TableReads
     private static SortTerm TermOf(TableDefinition table, Field field, Direction direction, SqlRun run) => new([field.Name], direction.Descending)
     {
         Order = new OfSql(direction),
-        Value = table.Derived.Find(field.Name) is { } derived ? record => run.Host.Scope.Compute(table, derived, record) : null,
+        Value = table.Derived.Find(field.Name) is { } derived && DeclaredForm.OfComputed(derived) is var type
+            ? record => DeclaredForm.Of(run.Host.Scope.Compute(table, derived, record), type) : null,
     };
+
+    /// <summary>The attribute by which a search sorts as SQL does by the value. It reads a computed number or time from a text by itself.</summary>
+    private static Field? FieldOf(TableDefinition table, Expression value) =>
+        value is Call { Name: "+x" or Functions.DateFunctions.AsTimeName, Arguments: [Field inner] } call && table.Derived.Find(inner.Name) is not null
+            && inner.Time == (call.Name == "+x" ? TimeKind.Digits : TimeKind.Mixed) ? inner : value as Field;
 
     /// <summary>In SQL lists and objects are the greatest values, and NaN is null.</summary>
     private sealed class OfSql(Direction direction) : ValueOrder(direction.Descending, !direction.NullsLast, othersFirst: direction.Descending)

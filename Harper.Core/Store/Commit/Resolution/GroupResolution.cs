@@ -87,6 +87,7 @@ internal static class GroupResolution
         Routing.WithheldRecords.Revived revived => Routing.WithheldRecords.Resolve(group, revived),
         CommitRequest.StoreCursor cursor => HandOverResolution.Store(group, cursor),
         CommitRequest.StoreDisguised disguised => ResidencyResolution.Store(group, disguised),
+        CommitRequest.LookForFormerValues look => FormerValueWatch.Resolve(group, look),
         CommitRequest.Scrub scrub => Scrubbing.Resolve(group, scrub),
         CommitRequest.Sync => ResidencyResolution.Sync(group),
         CommitRequest.FillValues fill => ResidencyResolution.Fill(group, fill),

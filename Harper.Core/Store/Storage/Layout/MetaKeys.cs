@@ -43,6 +43,7 @@ internal enum MetaKind : byte
     Survey = 60,
     Seeded = 50,
     Disguised = 70,
+    FormerValues,
 }
 
 /// <summary>Keys of the meta family, and the checksum around its values.</summary>

@@ -97,9 +97,12 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
         var type = table.Find(name) is { } attribute ? attribute.Elements ?? attribute.Type : null;
         return RowTest.Join(needsAll: false, values.Select(value => Typed(value, type)).OfType<byte[]>().Select(Test));
 
-        // A value from before the attribute got its type must not pass for another one.
-        RowTest Test(byte[] value) => RowTest.Join(needsAll: true,
-            (how == RuleOperator.NotEqual && type is not (null or "Any") ? FormsOf(value) : [value]).Select(form => new RowTest.Comparison(name, how, form)));
+        // A value from before the attribute got its type is the same value, and must not pass for another one.
+        RowTest Test(byte[] value) => RowTest.Join(needsAll: how == RuleOperator.NotEqual,
+            (HasForms() ? FormsOf(value) : [value]).Select(form => new RowTest.Comparison(name, how, form)));
+
+        bool HasForms() => how == RuleOperator.NotEqual ? type is not (null or "Any")
+            : how is RuleOperator.Equal or RuleOperator.Has && FormerValues.TypeOf(table, name) is not null;
     }
 
     /// <summary>A claim that is missing, null or an object has no value, so nothing matches it.</summary>

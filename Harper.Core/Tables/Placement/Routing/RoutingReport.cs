@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Records;
 using Harper.Core.Residency;
+using Harper.Core.Schema;
 
 namespace Harper.Core.Routing;
 
@@ -47,6 +48,12 @@ internal sealed record RoutingReport(TableName Table, string Life)
     /// <summary>The attributes that have had values which JSON shows as something else.</summary>
     public ImmutableSortedDictionary<string, Disguise> Disguised { get; init; } = Disguises.None;
 
+    /// <summary>The <see cref="StoredTypes.Hash"/> under which the node has found <see cref="Former"/>.</summary>
+    public ulong Types { get; init; }
+
+    /// <summary>The attributes of which the node may store values of a former type.</summary>
+    public ImmutableSortedSet<string> Former { get; init; } = FormerValues.NoNames;
+
     /// <summary>Changes with all that peers must hear at once, and not with the figures that every write moves.</summary>
     public ulong News => StableHash.Of((this with { PlacedTo = 0, Delivered = Delivered.Clear(), Records = 0 }).Write().Span);
 
@@ -68,6 +75,8 @@ internal sealed record RoutingReport(TableName Table, string Life)
             Records = (long)from.Double(),
             Delivered = RoutingBytes.ReadVector(ref from),
             Disguised = Disguises.ReadRest(ref from),
+            Types = from.AtEnd ? 0 : RoutingBytes.ReadId(ref from),
+            Former = from.AtEnd ? FormerValues.NoNames : FormerValues.ReadNames(ref from),
         };
     }
 
@@ -86,6 +95,9 @@ internal sealed record RoutingReport(TableName Table, string Life)
         to.Double(Records);
         RoutingBytes.Write(to, Delivered);
         Disguises.Write(to, Disguised);
+        if (Types == 0) return bytes.WrittenMemory;
+        RoutingBytes.WriteId(to, Types);
+        FormerValues.Write(to, Former);
         return bytes.WrittenMemory;
     }
 }

@@ -27,6 +27,13 @@ internal sealed record RoutingSituation(
     public string? Refusal =>
         Rule.IsStrict ? null : Own.Refusal ?? Heard.Select(report => report.Refusal).FirstOrDefault(why => why is not null);
 
+    /// <summary>The attributes of which a peer may store values of a former type. Only a peer that has the same types can end a doubt.</summary>
+    public ImmutableSortedSet<string> FormerOnPeers(ImmutableSortedSet<string> before)
+    {
+        var reports = Peers.Select(peer => Reports.GetValueOrDefault(peer.Name)).ToList();
+        return (reports.TrueForAll(report => report?.Types == Own.Types) ? before.Clear() : before).Union(reports.SelectMany(report => report?.Former ?? []));
+    }
+
     /// <summary>Null: the node does not answer now.</summary>
     public RoutingReport? ReportOfPresent(HolderNode node) =>
         node.Name == Self ? Own : node.State == HolderState.Present ? Reports.GetValueOrDefault(node.Name) : null;

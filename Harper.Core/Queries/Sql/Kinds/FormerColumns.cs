@@ -1,0 +1,25 @@
+using Harper.Core.Schema;
+using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Kinds;
+
+/// <summary>Lets a statement see <see cref="FormerValues"/> in their declared type.</summary>
+internal static class FormerColumns
+{
+    public const string Name = "(declared)";
+
+    public static Expression Converted(Field field, TableDefinition table) => FormerValues.TypeOf(table, field.Name) is not { } type ? field
+        : new Call(field.At, Name, [field])
+        {
+            Function = new SqlFunction(Name, 1, 1, (values, _) => Converted(values[0], type)),
+            Time = field.Time,
+            Declared = field.Declared,
+        };
+
+    /// <summary>The column as it is stored, if the value is just that column.</summary>
+    public static Expression Stored(Expression value) => value is Call { Name: Name, Arguments: [var field] } ? field : value;
+
+    private static object? Converted(object? value, FieldType type) =>
+        SqlCodec.Encode(value) is var stored && DeclaredForm.Differs(stored, type) ? SqlCodec.Decode(DeclaredForm.Of(stored.ToArray(), type).Span) : value;
+}

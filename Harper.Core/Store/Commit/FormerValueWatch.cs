@@ -1,0 +1,166 @@
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// Keeps the <see cref="FormerValues"/> of one table true. After a change of type it looks through the rows, and it sees each row that is written, because a
+/// peer may still send old values. Only the committer uses it.
+/// </summary>
+internal sealed class FormerValueWatch(TableState table)
+{
+    /// <summary>Writes wait while a look goes on.</summary>
+    private const int RowsOfLook = 4000, BytesOfLook = 4 << 20;
+
+    /// <summary>For each attribute in doubt, the key before which all its values fit. It stays at the first that does not, until that is updated.</summary>
+    private readonly Dictionary<string, byte[]> _from = new(StringComparer.Ordinal);
+
+    private TableDefinition _definition = table.Definition;
+    private FormerValues _now = FormerValues.None;
+    private bool _isStored;
+    private (Shape? Shape, FieldType?[] Types) _last;
+
+    /// <summary>As of the last commit.</summary>
+    public FormerValues Shown { get; private set; } = FormerValues.None;
+
+    private StoredTypes Types { get => field ??= StoredTypes.Of(_definition); set; }
+
+    /// <summary>Answers 1 while more rows are to be looked at.</summary>
+    public static CommitResult Resolve(CommitGroup group, CommitRequest.LookForFormerValues request)
+    {
+        if (group.State.Tables.GetValueOrDefault(request.Table)?.FormerValues is not { } watch) return new CommitResult.Maintained(0);
+        if (request.OnPeers is { } onPeers) watch._now = watch._now with { OnPeers = onPeers };
+        return new CommitResult.Maintained(request.OnPeers is null && watch.Look(group.State.Store) ? 1 : 0);
+    }
+
+    public void Load(ReadOnlySpan<byte> stored) => (_now, _isStored) = (FormerValues.Read(stored.ToArray()), true);
+
+    /// <summary>A table of which nothing is stored here was written by an earlier version, which did not watch.</summary>
+    public void Open()
+    {
+        if (!_isStored && Types.ByName.Count > 0) _now = _now with { IsUnsearched = true };
+        foreach (var name in Types.ByName.Keys.Where(name => _now.IsUnsearched || _now.Here.Contains(name))) _from[name] = [];
+        Shown = _now;
+    }
+
+    /// <summary>Follows a new definition, before the rows of its group are noted. A small table is looked through at once.</summary>
+    public void Follow(IOrderedStore store)
+    {
+        var before = Types;
+        (_definition, Types, _last) = (table.Definition, StoredTypes.Of(table.Definition), default);
+        var changed = Types.ChangedSince(before).ToList();
+        var gone = _from.Keys.Where(name => !Types.ByName.ContainsKey(name)).ToList();
+        if (changed.Count + gone.Count == 0) return;
+        gone.ForEach(name => _from.Remove(name));
+        changed.ForEach(name => _from[name] = []);
+        var onPeers = _definition.Residency is null ? _now.OnPeers : _now.OnPeers.Union(changed);
+        _now = _now with { Here = _now.Here.Union(changed).Except(gone), Seen = _now.Seen.Except(changed).Except(gone), OnPeers = onPeers };
+        Look(store);
+    }
+
+    public void Note(RecordKey key, Row? row)
+    {
+        if (Types.ByName.Count == 0 || row is not { Exists: true } || NamesIn(key, row) is not { } names) return;
+        foreach (var name in names)
+        {
+            if (!_from.TryGetValue(name, out var from) || key.Span.SequenceCompareTo(from) < 0) _from[name] = key.Span.ToArray();
+            See(name);
+        }
+    }
+
+    /// <summary>Stores what has changed, and lets readers see it with the rows of the group.</summary>
+    public void Seal(CommitGroup group)
+    {
+        var isChanged = !ReferenceEquals(_now, Shown) && !_now.IsSame(Shown);
+        (Shown, group.SchemaChanged) = (isChanged ? _now : _now = Shown, group.SchemaChanged || isChanged);
+        if (!isChanged && (_isStored || Types.ByName.Count == 0 || !group.ChangedTables.Contains(table))) return;
+        var (key, value) = (new ByteBuilder(8), new ByteBuilder(64));
+        Shown.Write(new StoredWriter(value));
+        MetaKeys.Write(key, MetaKind.FormerValues, table.Id);
+        MetaKeys.Put(group.Batch, key.Written, value);
+        _isStored = true;
+    }
+
+    /// <summary>Goes on from each place at which attributes stand. True: there are more rows to look at.</summary>
+    private bool Look(IOrderedStore store)
+    {
+        var hasMore = false;
+        try
+        {
+            foreach (var same in _from.GroupBy(each => new RecordKey(each.Value), each => each.Key).ToList()) hasMore |= Look(store, same.Key, [.. same]);
+        }
+        catch (StoreException)
+        {
+            // A damaged row must not stop all writes. The attributes stay in doubt, and whoever reads the row hears of the damage.
+            return false;
+        }
+
+        if (!hasMore && _now.IsUnsearched) _now = _now with { IsUnsearched = false };
+        return hasMore;
+    }
+
+    private bool Look(IOrderedStore store, RecordKey from, HashSet<string> open)
+    {
+        var (prefix, rows, bytes) = (StoreKeys.Table(table.Id), 0, 0);
+        using var cursor = store.Cursor(Family.Rows);
+        for (cursor.Seek([.. prefix, .. from.Span]); open.Count > 0 && cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        {
+            var key = cursor.Key[StoreKeys.TablePrefix..].ToArray();
+            if (rows++ == RowsOfLook || bytes > BytesOfLook)
+            {
+                foreach (var name in open) _from[name] = key;
+                return true;
+            }
+
+            bytes += cursor.Value.Length;
+            if (RowCodec.Read(cursor.Value.ToArray(), table.Shapes) is not { Exists: true } row) continue;
+            foreach (var name in NamesIn(new RecordKey(key), row)?.Where(open.Remove) ?? [])
+            {
+                _from[name] = key;
+                See(name);
+            }
+        }
+
+        foreach (var name in open) _from.Remove(name);
+        if (open.Count > 0) _now = _now with { Here = _now.Here.Except(open), Seen = _now.Seen.Except(open) };
+        return false;
+    }
+
+    private void See(string name)
+    {
+        if (!_now.Seen.Contains(name)) _now = _now with { Here = _now.Here.Add(name), Seen = _now.Seen.Add(name) };
+    }
+
+    /// <summary>The attributes of a row that have a value of a former type; null: none has.</summary>
+    private List<string>? NamesIn(RecordKey key, Row row)
+    {
+        if (!ReferenceEquals(_last.Shape, row.Value.Shape))
+            _last = (row.Value.Shape, [.. row.Value.Shape.Names.Select(name => name == _definition.PrimaryKey ? null : Types.ByName.GetValueOrDefault(name))]);
+        List<string>? names = null;
+        try
+        {
+            if (IsFormer(key)) names = [_definition.PrimaryKey];
+            for (var reader = new RecordReader(row.Value); reader.MoveNext();)
+                if (_last.Types[reader.Index] is { } type && DeclaredForm.Differs(reader.Value, type)) (names ??= []).Add(reader.Name);
+        }
+        catch (Exception failure) when (failure is ValueFormatException or KeyFormatException)
+        {
+            // No query compares a value that cannot be read.
+        }
+
+        return names;
+    }
+
+    private bool IsFormer(RecordKey key)
+    {
+        if (Types.ByName.GetValueOrDefault(_definition.PrimaryKey) is not { } type) return false;
+        if (key.Span[0] >= TableState.FirstOfText == DeclaredForm.IsText(type.Name)) return false;
+        var value = new RecordBuffer(64);
+        KeyName.WriteValue(key, null, value);
+        return new ValueReader(value.Written).Kind != ValueKind.Array && DeclaredForm.Differs(value.Written, type);
+    }
+}

@@ -1,0 +1,101 @@
+using System.Buffers;
+using System.Text;
+using Harper.Core.Json;
+using Harper.Core.Values;
+
+namespace Harper.Core.Schema;
+
+/// <summary>
+/// Gives a value the type that is declared for it, so that it can be compared: "10115" from before its attribute became an Int, or the text that an expression
+/// computes for a Float. A value that stands for none of that type stays as it is.
+/// </summary>
+internal static class DeclaredForm
+{
+    public static bool IsText(string type) => type is "ID" or "String";
+
+    /// <summary>The type in which a computed attribute is compared; null: as it is computed.</summary>
+    public static FieldType? OfComputed(DerivedAttribute derived) =>
+        derived.Relationship is null && (TypedValue.IsNumber(derived.Type) || derived.Type == "Date") ? new FieldType(derived.Type, false) : null;
+
+    /// <summary>Whether the value, or one within it, has another form in its declared type.</summary>
+    public static bool Differs(ReadOnlySpan<byte> value, FieldType type)
+    {
+        var reader = new ValueReader(value);
+        return !value.IsEmpty && Differs(ref reader, type.Innermost, 0);
+    }
+
+    public static ReadOnlyMemory<byte> Of(ReadOnlyMemory<byte> value, FieldType? type)
+    {
+        if (type is null || !Differs(value.Span, type)) return value;
+        var converted = new ArrayBufferWriter<byte>(value.Length + 16);
+        Converted(ValueTree.Of(value.Span), type.Innermost).Write(converted);
+        return converted.WrittenMemory;
+    }
+
+    private static bool Differs(ref ValueReader reader, FieldType? type, int depth)
+    {
+        if (depth > ValueReader.MaxDepth) throw ValueFormatException.TooDeep();
+        var kind = reader.Kind;
+        if (type is not null && kind == ValueKind.Array)
+        {
+            for (var left = reader.ReadArray(); left > 0; left--)
+                if (Differs(ref reader, type, depth + 1)) return true;
+            return false;
+        }
+
+        if (type?.Fields is { } fields && kind == ValueKind.Record)
+        {
+            var names = reader.ReadRecord();
+            for (var left = names.Count; left > 0; left--)
+                if (Differs(ref reader, fields.GetValueOrDefault(Encoding.UTF8.GetString(names.Next()))?.Innermost, depth + 1)) return true;
+            return false;
+        }
+
+        var value = reader.ReadRaw();
+        return type is not null && IsForeign(kind, type.Name) && TryConvert(value, type.Name, new ArrayBufferWriter<byte>(16));
+    }
+
+    private static ValueTree Converted(ValueTree value, FieldType? type)
+    {
+        if (type is null) return value;
+        if (value.Kind is ValueKind.Array or ValueKind.Record)
+            return value with { Parts = [.. value.Parts.Select((part, at) => Converted(part, value.Kind == ValueKind.Array ? type : FieldAt(at)))] };
+        var leaf = new ArrayBufferWriter<byte>(16);
+        return IsForeign(value.Kind, type.Name) && TryConvert(value.Leaf, type.Name, leaf) ? ValueTree.Of(leaf.WrittenSpan) : value;
+
+        FieldType? FieldAt(int at) => type.Fields?.GetValueOrDefault(value.Names[at])?.Innermost;
+    }
+
+    private static bool IsForeign(ValueKind kind, string type) => kind switch
+    {
+        ValueKind.Text => TypedValue.IsNumber(type) || type is "Date" or "Boolean",
+        ValueKind.Number => IsText(type) || type == "Boolean",
+        ValueKind.BigInteger or ValueKind.Date or ValueKind.Boolean => IsText(type),
+        _ => false,
+    };
+
+    private static bool TryConvert(ReadOnlySpan<byte> value, string type, ArrayBufferWriter<byte> into)
+    {
+        var reader = new ValueReader(value);
+        var writer = new ValueWriter(into);
+        switch (reader.Kind)
+        {
+            case ValueKind.Boolean:
+                writer.Text(reader.ReadBoolean() ? "true"u8 : "false"u8);
+                return true;
+            case ValueKind.Date:
+                var time = reader.ReadDate();
+                if (!(Math.Abs(time) <= DateForm.MaxMilliseconds)) return false;
+                var shown = new byte[JsonDate.MaxChars];
+                writer.Text(shown.AsSpan(0, JsonDate.Write(shown, time)));
+                return true;
+            case var kind when type == "Boolean":
+                var truth = kind == ValueKind.Text ? Spelled.Truth(Encoding.UTF8.GetString(reader.ReadText()))
+                    : reader.ReadNumber() switch { 0 => false, 1 => true, _ => null };
+                if (truth is { } known) writer.Boolean(known);
+                return truth is not null;
+            default:
+                return TypedValue.TryConvert(value, type, into);
+        }
+    }
+}
