@@ -20,7 +20,7 @@ internal sealed class Workbooks : IWorkbooks
             var (chosen, passed) = sheet.Name is null ? First(book, cancellation) : (Named(book, sheet.Name), null);
             using var texts = SharedTexts.Read(book, createScratch, written, cancellation);
             using var csv = new StreamWriter(createCsv(), new UTF8Encoding(false));
-            var notes = new SheetAsCsv(book, chosen, texts, cancellation) { KeepsZeros = sheet.KeepsZeros }.Write(csv, size => written(texts.Spooled + size));
+            var notes = new SheetAsCsv(book, chosen, texts, cancellation) { Choice = sheet }.Write(csv, size => written(texts.Spooled + size));
             return new SavedSheet(chosen.Name, [.. book.Sheets.Select(one => one.Name)], [.. notes.Prepend(passed).OfType<string>()]);
         }
         catch (Exception failure) when (failure is XmlException or InvalidDataException or FormatException or OverflowException or NotSupportedException)

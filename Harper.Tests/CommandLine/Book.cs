@@ -20,6 +20,8 @@ internal sealed record Book(params (string Name, string? Xml, bool IsHidden)[] S
 
     public bool CountsFrom1904 { get; init; }
 
+    public bool IsUncalculated { get; init; }
+
     public bool IsStrict { get; init; }
 
     /// <summary>Rows with cells that name their places. A word is a text, and a cell that begins with <c>&lt;</c> stays as it is.</summary>
@@ -59,7 +61,8 @@ internal sealed record Book(params (string Name, string? Xml, bool IsHidden)[] S
             Relate("xl/_rels/workbook.xml.rels", [.. sheets, ("styles", "styles.xml"), ("sharedStrings", "/xl/sharedStrings.xml")]);
             var listed = Sheets.Select((sheet, i) =>
                 $"<sheet name=\"{sheet.Name}\" sheetId=\"{i + 1}\" state=\"{(sheet.IsHidden ? "hidden" : "visible")}\" r:id=\"r{i}\"/>");
-            AddMain("xl/workbook.xml", "workbook", $"<workbookPr date1904=\"{(CountsFrom1904 ? 1 : 0)}\"/><sheets>{string.Concat(listed)}</sheets>");
+            AddMain("xl/workbook.xml", "workbook", $"<workbookPr date1904=\"{(CountsFrom1904 ? 1 : 0)}\"/><sheets>{string.Concat(listed)}</sheets>"
+                + (IsUncalculated ? "<calcPr fullCalcOnLoad=\"1\"/>" : ""));
             foreach (var (sheet, (kind, target)) in Sheets.Zip(sheets)) AddMain("xl/" + target, kind, sheet.Xml ?? "");
             var codes = Formats.Select((code, i) => $"<numFmt numFmtId=\"{164 + i}\" formatCode='{code}'/>");
             var styles = Formats.Select((code, i) => $"<xf numFmtId=\"{(code is [>= '1' and <= '9', ..] ? code : $"{164 + i}")}\"/>");

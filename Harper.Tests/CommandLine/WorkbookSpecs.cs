@@ -61,6 +61,7 @@ public sealed class WorkbookSpecs(CommandNode fixture) : IClassFixture<CommandNo
     [Theory]
     [InlineData("mm:ss.000", "0.000965925925925926", "\"00:01:23.456\"")]
     [InlineData("20", "0.5", "\"12:00:00\"")]
+    [InlineData("20", "1.25", "\"30:00:00\"")]
     [InlineData("46", "1.34375", "\"32:15:00\"")]
     [InlineData("[h]:mm", "1.34375", "\"32:15:00\"")]
     [InlineData("[Red][mm]:ss", "-0.25", "\"-06:00:00\"")]
@@ -92,11 +93,46 @@ public sealed class WorkbookSpecs(CommandNode fixture) : IClassFixture<CommandNo
         Assert.Contains(note, notes, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Leading_zeros_should_be_kept_when_that_is_asked_for()
+    [Theory]
+    [InlineData("00000", "1067", "01067")]
+    [InlineData("00000", "10115", "10115")]
+    [InlineData("0#\" \"##\" \"##\" \"##\" \"##", "612345678", "06 12 34 56 78")]
+    [InlineData(@"000\.000\.000\-00", "1234567890", "012.345.678-90")]
+    public async Task Leading_zeros_should_be_kept_when_that_is_asked_for(string format, string number, string shown)
     {
-        var book = new Book(Book.Rows("zip", "<c s=\"1\"><v>1067</v></c>", "<c s=\"1\"><v>10115</v></c>")) { Formats = ["00000"] };
-        Assert.Equal(("""[{"zip":"01067"},{"zip":"10115"}]""", ""), await ReadAsync(book, "\"leading_zeros\": true"));
+        var book = new Book(Book.Rows("code", $"<c s=\"1\"><v>{number}</v></c>")) { Formats = [format] };
+        Assert.Equal(($$"""[{"code":"{{shown}}"}]""", ""), await ReadAsync(book, "\"leading_zeros\": true"));
+    }
+
+    [Theory]
+    [InlineData("0", """[{"v":null},{"v":null}]""")]
+    [InlineData("4", """[{"v":0},{"v":4}]""")]
+    public async Task Formulas_that_were_all_saved_as_0_should_have_no_value(string second, string expected)
+    {
+        var book = new Book(Book.Rows("id|v", "1|<c><f>A2*2</f><v>0</v></c>", $"2|<c><f>A3*2</f><v>{second}</v></c>")) { IsUncalculated = true };
+        var (records, notes) = await ReadAsync(book);
+        Assert.Equal(expected, records.Replace("\"id\":1,", "").Replace("\"id\":2,", ""));
+        Assert.Equal(second == "0", notes.Contains("Formulas without a saved value", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_word_for_a_missing_value_should_stay_a_text_among_texts() => Assert.Equal(
+        """[{"state":"open","model":"Golf"},{"state":"NaN","model":911},{"state":"undefined","model":"None"},{"state":"shut","model":"Polo"}]""",
+        (await ReadAsync(new Book(Book.Rows("state|model", "open|Golf", $"{Book.Text("NaN")}|911", "undefined|None", "shut|Polo")))).Records);
+
+    [Fact]
+    public async Task A_decimal_comma_should_count_for_the_texts_of_a_sheet_alone() => Assert.Equal(
+        """[{"a":1.234,"b":1.234},{"a":12.5,"b":12.5}]""",
+        (await ReadAsync(
+            new Book(Book.Rows("a|b", "<c><v>1.234</v></c>|<c><v>1.234</v></c>", $"<c><v>12.5</v></c>|{Book.Text("12,5")}")),
+            """ "decimal": ",", "types": {"b": "Float"} """)).Records);
+
+    [Fact]
+    public async Task A_time_without_a_day_should_be_no_date()
+    {
+        var book = new Book(Book.Rows("id|born", "1|<c s=\"1\"><v>0</v></c>")) { Formats = ["14"] };
+        var found = await DescribeAsync(book.ToBytes(), """ "types": {"born": "Date"} """);
+        Assert.Contains("is a time without a day", found.ToJsonString(), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -80,6 +80,7 @@ public static partial class CellCoercion
         if (rules.Type is null or "Any" or "String" or "ID" || IsNull(cell, rules, isQuoted && rules.QuotedIsText)) return null;
         if (rules.IsGuarded) cell = FormulaGuard.Remove(cell);
         if (rules.IsTold && !rules.IsOfSheet && cell is ['=', '"', .. var formula, '"']) cell = formula;
+        if (rules.Type == "Date" && TimeAlone().IsMatch(cell)) return $"'{cell}' is a time without a day";
         if (rules.Type == "Date" && rules.Dates == DateOrder.Unknown && SpelledDate.IsUnclear(cell))
             return $"'{cell}' may have the day or the month first: say which with 'dates': 'dmy' or 'mdy'";
         if (TypedValue.IsNumber(rules.Type) && SpelledNumber.Read(cell) is not NumberMarks.None and var marks && !rules.IsClear(marks)) return Unclear(cell);
@@ -196,6 +197,9 @@ public static partial class CellCoercion
             return false;
         }
     }
+
+    [GeneratedRegex(@"^\s*[0-9]{1,2}:[0-9:.]{2,16}\s*([AaPp][Mm]|Z)?\s*$")]
+    private static partial Regex TimeAlone();
 
     // No leading zeros (they are part of codes), no exponents (they are part of names), no plus (it is part of telephone numbers).
     [GeneratedRegex(@"^-?(0|[1-9][0-9]*)?(\.[0-9]*)?$")]

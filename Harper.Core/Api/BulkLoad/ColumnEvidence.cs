@@ -38,6 +38,9 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
 
     private long Values => _numbers.Count + _flags.Count + _containers.Count + _broken.Count + _texts.Count;
 
+    /// <summary>The cells that a sheet marks as texts. They need no type, but tell whether a word such as <c>None</c> stands among texts.</summary>
+    public long SheetTexts { get; set; }
+
     public long Nulls => _nulls.Count;
 
     public void Add(string cell, in CsvRow row)
@@ -80,7 +83,9 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
     /// <param name="cells">Reads the column again.</param>
     public CellRules Typed(CellRules rules, FrozenSet<string> textNulls, IEnumerable<(string, CsvRow)> cells)
     {
-        if (Column.Type is not (null or "Any") || Column.IsTold || (Values == 0 && !HasMissing)) return rules;
+        if (Column.Type is not (null or "Any") || Column.IsTold) return rules;
+        if (SheetTexts > Values) return rules with { Nulls = textNulls };
+        if (Values == 0 && !HasMissing) return rules;
         if (IsNumeric && Unclear(rules).Count == 0 && _colliding.Count == 0)
         {
             if (Keys?.Search(cells, rules.HasDecimalCommas ? ',' : '.') is not var (cell, row)) return rules with { Kind = ColumnKind.Float };

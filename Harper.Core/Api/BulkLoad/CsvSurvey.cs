@@ -78,7 +78,10 @@ public sealed class CsvSurvey
     private void Weigh(in CsvRow row)
     {
         for (var i = 0; i < _evidence.Length; i++)
+        {
             if (Counts(row, i)) _evidence[i].Add(row.Cells[i], row);
+            else if (_options.IsOfSheet && i < row.Cells.Length) _evidence[i].SheetTexts++;
+        }
     }
 
     private bool Counts(in CsvRow row, int column) =>

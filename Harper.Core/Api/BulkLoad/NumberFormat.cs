@@ -57,7 +57,7 @@ internal sealed partial record NumberFormat(NumberKind Kind, string? Digits = nu
     [GeneratedRegex(@"\[\$-[^\]]*\]|\[[A-Za-z][^\]]*\]")]
     private static partial Regex Conditions();
 
-    /// <summary>Two or more zeros, also in groups or behind fixed letters: <c>00000</c>, <c>00000\-0000</c>, <c>"A-"000</c>.</summary>
-    [GeneratedRegex("""^("[^"]*"|\\.)*0(0|(\\?[- ]|"[- ]")0)+$""")]
+    /// <summary>A zero and further digits, also in groups or behind fixed letters: <c>00000</c>, <c>00000\-0000</c>, <c>"A-"000</c>.</summary>
+    [GeneratedRegex("""^("[^"]*"|\\.)*0([0#]|([- ]|\\[-. /]|"[-. /]")[0#])+$""")]
     private static partial Regex Code();
 }

@@ -23,7 +23,9 @@ internal static class SheetTimes
     {
         if (Math.Abs(days) >= End) return null;
         var milliseconds = (long)Math.Round(days * Day);
-        if (kind == NumberKind.Duration || (kind == NumberKind.Time && milliseconds < Day)) return Elapsed(milliseconds);
+
+        // A sum of times may pass midnight, and is no day of 1900 for that.
+        if (kind == NumberKind.Duration || (kind == NumberKind.Time && milliseconds < FalseLeapDay * Day)) return Elapsed(milliseconds);
         // Day 0 of the system of 1900 is no day, so a number below 1 is only a time.
         if (milliseconds is >= 0 and < Day && !countsFrom1904) return Elapsed(milliseconds);
         if (countsFrom1904) milliseconds += From1900To1904 * Day;

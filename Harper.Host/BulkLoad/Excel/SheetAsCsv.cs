@@ -1,4 +1,5 @@
 using System.Globalization;
+using Harper.Actors.Operations.BulkLoad;
 using Harper.Core.BulkLoad;
 using Harper.Core.Operations;
 
@@ -13,8 +14,10 @@ internal sealed class SheetAsCsv(WorkbookParts book, Sheet sheet, SharedTexts te
     private readonly Dictionary<int, (int LastRow, string Cell)> _reachingDown = [];
     private Tally _formulas, _errors, _codes, _noDates, _wide, _filled, _hiddenRows, _hiddenColumns;
 
-    /// <inheritdoc cref="Actors.Operations.BulkLoad.SheetChoice.KeepsZeros"/>
-    public bool KeepsZeros { get; init; }
+    /// <summary>XlsxWriter saves 0 as the value of every formula.</summary>
+    private bool _hasPlaceholders = book.IsUncalculated;
+
+    public SheetChoice Choice { get; init; }
 
     /// <param name="written">Is told the size of the CSV as it grows.</param>
     /// <returns>Notes on what the sheet shows in another way.</returns>
@@ -26,8 +29,9 @@ internal sealed class SheetAsCsv(WorkbookParts book, Sheet sheet, SharedTexts te
         foreach (var cell in reader.Cells())
         {
             var place = cell.Place;
-            if (cell.LacksValue) _formulas.Add(place);
-            if (place.Column > cells.Length || CsvOf(cell) is not { } value) continue;
+            var isPlaceholder = _hasPlaceholders && cell.HasFormula;
+            if (cell.LacksValue || isPlaceholder) _formulas.Add(place);
+            if (place.Column > cells.Length || isPlaceholder || CsvOf(cell) is not { } value) continue;
             if (place.Row != row) WriteRow();
             (row, cells[place.Column - 1]) = (place.Row, value);
             if (reader.IsRowHidden && hiddenRow != row) _hiddenRows.Add(new CellPlace(hiddenRow = row, 1));
@@ -46,7 +50,7 @@ internal sealed class SheetAsCsv(WorkbookParts book, Sheet sheet, SharedTexts te
             // Empty lines keep the number of each line that of its row.
             for (lines++; lines < row; lines++) csv.Write('\n');
             FillMerged(cells, row);
-            var line = string.Join(',', cells);
+            var line = string.Join(Choice.Separator, cells);
             csv.Write(line);
             csv.Write('\n');
             written(size += line.Length + 1);
@@ -59,8 +63,11 @@ internal sealed class SheetAsCsv(WorkbookParts book, Sheet sheet, SharedTexts te
     private int WidthOf(SheetReader reader)
     {
         var (width, row) = (0, 0);
-        foreach (var (place, _, _, _, _) in reader.Cells().Where(cell => cell.Value.Length > 0 || cell.LacksValue))
+        foreach (var cell in reader.Cells().Where(cell => cell.Value.Length > 0 || cell.HasFormula))
         {
+            var place = cell.Place;
+            _hasPlaceholders &= !cell.HasFormula || cell.LacksValue || cell is { Value: "0", Type: null or "n" };
+            if (cell is { Value: "", LacksValue: false }) continue;
             if (place.Column > BoundedRows.MaxColumns)
                 throw OperationError.Bad($"Cell {place} of the sheet has a value, and only {BoundedRows.MaxColumns} columns can be loaded: leave columns out");
             if (place.Row < row) throw new InvalidDataException($"cell {place} stands in the file behind those of row {row}");
@@ -102,12 +109,12 @@ internal sealed class SheetAsCsv(WorkbookParts book, Sheet sheet, SharedTexts te
             return CsvOfText(value, cell.Style);
         var format = book.Styles.FormatOf(cell.Style);
         var shown = format.TextOf(number, book.CountsFrom1904);
-        if (shown is not null && (format.Kind != NumberKind.Code || KeepsZeros)) return Quoted(shown);
+        if (shown is not null && (format.Kind != NumberKind.Code || Choice.KeepsZeros)) return Quoted(shown);
         if (shown is not null && shown != value) _codes.Add(cell.Place);
         if (format.Kind is not (NumberKind.Number or NumberKind.Code)) _noDates.Add(cell.Place);
         // Programs other than Excel write all digits of a large whole number.
         var keepsDigits = Math.Abs(number) > CellCoercion.MaxExact && !value.AsSpan().ContainsAny(".eE") && CellCoercion.IsJsonNumber(value);
-        return keepsDigits ? value : number.ToString(CultureInfo.InvariantCulture);
+        return keepsDigits ? value : number.ToString(CultureInfo.InvariantCulture).Replace('.', Choice.HasDecimalCommas ? ',' : '.');
     }
 
     /// <summary>A word such as <c>n/a</c> gets no quotes, so that its column decides whether it is a text or a missing number.</summary>

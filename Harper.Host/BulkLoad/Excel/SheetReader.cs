@@ -33,7 +33,10 @@ internal readonly record struct CellPlace(int Row, int Column)
 
 /// <param name="Type">The attribute <c>t</c>; null: a number.</param>
 /// <param name="LacksValue">The cell has a formula that no program has worked out.</param>
-internal readonly record struct SheetCell(CellPlace Place, string? Type, int Style, string Value, bool LacksValue);
+internal readonly record struct SheetCell(CellPlace Place, string? Type, int Style, string Value, bool LacksValue)
+{
+    public bool HasFormula { get; init; }
+}
 
 /// <summary>
 /// Reads the cells of a sheet in the order of the file. A cell or row that does not name its place follows the one before it. The sheet's
@@ -96,7 +99,10 @@ internal sealed class SheetReader(Sheet sheet, CancellationToken cancellation)
             else if (xml.LocalName == "v") value ??= part.ReadText(isRich: false);
         }
         // A formula whose result is the empty text has an empty value too, but says that it is a text.
-        return new SheetCell(place, type, style, value ?? "", hasFormula && (value is null || (value.Length == 0 && type is null or "n")));
+        return new SheetCell(place, type, style, value ?? "", hasFormula && (value is null || (value.Length == 0 && type is null or "n")))
+        {
+            HasFormula = hasFormula,
+        };
     }
 
     private static int NumberIn(XmlReader element, string name) =>

@@ -22,6 +22,9 @@ internal sealed class WorkbookParts
 
     public List<Sheet> Sheets { get; } = [];
 
+    /// <summary>The program that wrote the file leaves its formulas to the one that opens it.</summary>
+    public bool IsUncalculated { get; private set; }
+
     public bool CountsFrom1904 { get; private set; }
 
     public ZipArchiveEntry? Texts { get; private set; }
@@ -60,6 +63,7 @@ internal sealed class WorkbookParts
         {
             if (xml.NodeType != XmlNodeType.Element || xml.NamespaceURI != space) continue;
             if (xml.LocalName == "workbookPr") CountsFrom1904 = PartReader.IsSet(xml, "date1904");
+            if (xml.LocalName == "calcPr") IsUncalculated = PartReader.IsSet(xml, "fullCalcOnLoad");
             if (xml.LocalName != "sheet") continue;
             var (name, isHidden) = (EscapedText.Read(xml.GetAttribute("name") ?? ""), xml.GetAttribute("state") is "hidden" or "veryHidden");
             var (kind, part) = related.GetValueOrDefault(RelationOf(xml));

@@ -18,6 +18,11 @@ internal interface IWorkbooks
 /// <param name="KeepsZeros">A number in a format such as <c>00000</c> becomes the text that the sheet shows.</param>
 internal readonly record struct SheetChoice(string? Name, bool KeepsZeros)
 {
+    /// <summary>The caller has said so of the numbers in texts, so the others must be written in the same way.</summary>
+    public bool HasDecimalCommas { get; init; }
+
+    public char Separator => HasDecimalCommas ? ';' : ',';
+
     public static SheetChoice Parse(FieldCheck check) => new(check.Fields.Text("sheet"), check.Flag("leading_zeros") ?? false);
 }
 

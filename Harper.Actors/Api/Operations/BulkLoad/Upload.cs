@@ -79,6 +79,7 @@ internal sealed class Upload
     public (LoadInput Input, LoadOptions Options) Open(SheetChoice sheet, LoadOptions options, IWorkbooks workbooks, ICsvReader csv, CancellationToken stopping)
     {
         var saved = Path.Combine(_folder, "sheet");
+        sheet = sheet with { HasDecimalCommas = options.Decimal == ',' };
         if (_sheet is not { } known || known.Asked != sheet)
         {
             (_sheet, _sheetKey) = (null, new Keystream());
@@ -89,7 +90,7 @@ internal sealed class Upload
         if (Sheet is null && sheet.Name is not null) throw OperationError.Bad("'sheet' is for Excel workbooks, and the file is none: leave it out");
         if (Sheet is not null)
         {
-            options = options with { Encoding = "utf-8", Separator = ',', Decimal = options.Decimal ?? '.', IsOfSheet = true };
+            options = options with { Encoding = "utf-8", Separator = sheet.Separator, Decimal = options.Decimal ?? '.', IsOfSheet = true };
             options = options with { QuotedIsText = options.QuotedIsText ?? true, IsGuarded = options.IsGuarded ?? false };
         }
         var (path, key) = Sheet is null ? (FilePath, _key) : (saved, _sheetKey);
