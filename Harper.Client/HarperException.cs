@@ -14,6 +14,9 @@ public sealed class HarperException(int status, string message, Exception? cause
     /// <summary>The same request may succeed later, or at another node. A write that failed so may have taken effect.</summary>
     public bool IsTransient => Status is NoAnswer or 429 or 502 or 503 or 504;
 
+    /// <summary>A node has sent it as the last event of a stream.</summary>
+    internal bool IsEvent { get; init; }
+
     /// <summary>Reads the answer with which a node, or a proxy before it, refused a request.</summary>
     public static HarperException Of(int status, string answer)
     {

@@ -82,6 +82,8 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     bool IDatabaseEngine.IsOutside(TableDefinition table) => engine.IsOutside(table);
 
+    double IDatabaseEngine.UnloggedAt(TableDefinition table) => Reading(() => engine.UnloggedAt(table));
+
     double? IDatabaseEngine.CleanSince(TableDefinition table) => Reading(() => engine.CleanSince(table));
 
     /// <summary>Does not count as a reader, because closing the store is what ends it.</summary>

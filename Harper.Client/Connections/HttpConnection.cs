@@ -51,7 +51,11 @@ internal sealed class HttpConnection : IHarperConnection, IDisposable
         {
             // The event has no status, so the next request finds out whether the subscription can go on.
             if (line == "event: error")
-                throw new HarperException(HarperException.NoAnswer, $"The node ended it with {await lines.ReadLineAsync(cancellation).ConfigureAwait(false)}");
+            {
+                var error = await lines.ReadLineAsync(cancellation).ConfigureAwait(false);
+                throw new HarperException(HarperException.NoAnswer, $"The node ended it with {error}") { IsEvent = true };
+            }
+
             if (line.StartsWith("id: ", StringComparison.Ordinal)) next = next with { Place = line["id: ".Length..] };
             if (line.StartsWith("data: ", StringComparison.Ordinal)) next = next with { Json = Encoding.UTF8.GetBytes(line).AsMemory("data: ".Length) };
             if (line.Length > 0) continue;

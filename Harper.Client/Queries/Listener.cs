@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 
@@ -7,8 +6,6 @@ namespace Harper.Client;
 /// <summary>Reads the messages of a table from a place on, and carries that place from one connection to the next.</summary>
 internal sealed class Listener(TableBinding table, object? key)
 {
-    private const int FirstPauseMs = 50, LongestPauseMs = 2000;
-
     /// <summary>Fixes the place first, so that nothing is missed that is published once the caller has the result.</summary>
     public async Task<IAsyncEnumerable<Message<TValue>>> OpenAsync<TValue>(string? after, int previousCount, CancellationToken cancellation)
     {
@@ -25,43 +22,20 @@ internal sealed class Listener(TableBinding table, object? key)
 
     private async IAsyncEnumerable<Message<TValue>> ReadAsync<TValue>(string place, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var (operation, cut) = (Operation(_ => { }), new Stopwatch());
-        HarperException? failure;
+        var (operation, connections) = (Operation(_ => { }), new Reconnecting($"Listening to {table}", table.Client.Options.ResumeTimeout));
         while (true)
         {
-            failure = null;
             var events = table.Client.Connection.SubscribeAsync(operation, place, cancellation).GetAsyncEnumerator(cancellation);
             await using (events.ConfigureAwait(false))
             {
-                while (await TryMoveAsync(events).ConfigureAwait(false))
+                while (await connections.TryMoveAsync(events, mayFail: true).ConfigureAwait(false))
                 {
-                    cut.Reset();
                     place = events.Current.Place ?? place;
                     if (!events.Current.Json.IsEmpty) yield return MessageOf<TValue>(events.Current.Json, place);
                 }
             }
 
-            cut.Start();
-            if (cut.Elapsed > table.Client.Options.ResumeTimeout)
-            {
-                var reason = $"Listening to {table} could not go on for {cut.Elapsed.TotalSeconds:0} s. {failure?.Message}";
-                throw new HarperException(HarperException.NoAnswer, reason, failure);
-            }
-
-            await Task.Delay((int)Math.Clamp(cut.ElapsedMilliseconds, FirstPauseMs, LongestPauseMs), cancellation).ConfigureAwait(false);
-        }
-
-        async ValueTask<bool> TryMoveAsync(IAsyncEnumerator<RawEvent> events)
-        {
-            try
-            {
-                return await events.MoveNextAsync().ConfigureAwait(false);
-            }
-            catch (HarperException lost) when (lost.IsTransient)
-            {
-                failure = lost;
-                return false;
-            }
+            await connections.PauseAsync(cancellation).ConfigureAwait(false);
         }
     }
 

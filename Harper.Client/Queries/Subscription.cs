@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 
@@ -7,42 +6,24 @@ namespace Harper.Client;
 /// <summary>Remembers how far a subscriber has come, and carries it from one connection to the next.</summary>
 internal sealed class Subscription<T>(TableBinding table, string? place) where T : class
 {
-    private const int FirstPauseMs = 50, LongestPauseMs = 2000;
-
-    /// <summary>Runs from the loss of a connection until a node names a place again.</summary>
-    private readonly Stopwatch _cut = new();
-
     private string? _place = place;
     private bool _hasBegun;
     private bool _isHalfLoaded;
-    private HarperException? _failure;
 
+    /// <summary>A subscription that never began fails at once, as a search would.</summary>
     public static async IAsyncEnumerable<Change<T>> ReadAsync(
         TableBinding table, ReadOnlyMemory<byte> search, string? after, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var subscription = new Subscription<T>(table, after);
+        var connections = new Reconnecting($"The subscription to {table}", table.Client.Options.ResumeTimeout);
         while (true)
         {
             var events = table.Client.Connection.SubscribeAsync(search, subscription._place, cancellation).GetAsyncEnumerator(cancellation);
             await using (events.ConfigureAwait(false))
-                while (await subscription.TryMoveAsync(events).ConfigureAwait(false))
+                while (await connections.TryMoveAsync(events, mayFail: subscription._hasBegun).ConfigureAwait(false))
                     foreach (var change in subscription.Take(events.Current)) yield return change;
-            await subscription.PauseAsync(cancellation).ConfigureAwait(false);
+            await connections.PauseAsync(cancellation).ConfigureAwait(false);
             if (subscription._isHalfLoaded) yield return subscription.Reset();
-        }
-    }
-
-    /// <summary>A subscription that never began fails at once, as a search would.</summary>
-    private async ValueTask<bool> TryMoveAsync(IAsyncEnumerator<RawEvent> events)
-    {
-        try
-        {
-            return await events.MoveNextAsync().ConfigureAwait(false);
-        }
-        catch (HarperException failure) when (failure.IsTransient && _hasBegun)
-        {
-            _failure = failure;
-            return false;
         }
     }
 
@@ -52,8 +33,7 @@ internal sealed class Subscription<T>(TableBinding table, string? place) where T
         if (!happened.Json.IsEmpty) yield return ChangeOf(happened);
         if (happened.Place is null) yield break;
         if (_place is null) yield return new Change<T>(ChangeKind.Loaded, Place: happened.Place);
-        (_place, _isHalfLoaded, _failure) = (happened.Place, false, null);
-        _cut.Reset();
+        (_place, _isHalfLoaded) = (happened.Place, false);
     }
 
     private Change<T> ChangeOf(RawEvent happened)
@@ -70,13 +50,5 @@ internal sealed class Subscription<T>(TableBinding table, string? place) where T
     {
         (_place, _isHalfLoaded) = (null, false);
         return new Change<T>(ChangeKind.Reset);
-    }
-
-    private Task PauseAsync(CancellationToken cancellation)
-    {
-        _cut.Start();
-        if (_cut.Elapsed <= table.Client.Options.ResumeTimeout) return Task.Delay((int)Math.Clamp(_cut.ElapsedMilliseconds, FirstPauseMs, LongestPauseMs), cancellation);
-        var reason = _failure?.Message ?? "The node ended it";
-        throw new HarperException(HarperException.NoAnswer, $"The subscription to {table} could not go on for {_cut.Elapsed.TotalSeconds:0} s. {reason}", _failure);
     }
 }

@@ -23,6 +23,15 @@ public sealed class ScriptWriteSpecs(WritingNode node)
     }
 
     [Fact]
+    public async Task A_subscription_should_follow_a_key_that_is_a_date_and_refuse_one_that_is_a_list()
+    {
+        Assert.Equal("200 7", await node.RunAsync("await tables.Loose.put(new Date(1700000000123), { v: 7 }); return 7"));
+        const string first = "for await (const { value } of await tables.Loose.subscribe({ id })) return value.v;";
+        Assert.Equal("200 7", await node.RunAsync($"const id = new Date(1700000000123); {first}"));
+        Assert.Matches("^400 .*a key that is a list", await node.RunAsync($"const id = ['a', 1]; {first}"));
+    }
+
+    [Fact]
     public async Task A_value_that_is_assigned_to_the_name_of_a_method_should_be_written()
     {
         await node.AskAsync("PUT", "/Note/comment", """{"post":"p1"}""");

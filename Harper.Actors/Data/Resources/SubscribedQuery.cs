@@ -19,18 +19,21 @@ namespace Harper.Actors.Resources;
 /// <summary>What a subscription asks for: a table, one record, the records whose keys begin alike, or the result of a query.</summary>
 internal sealed class SubscribedQuery(DataSession reader, TableAccess table, RecordQuery query)
 {
-    private readonly RecordKey? _key;
+    private readonly KeyName? _key;
+    private readonly RecordKey[] _otherKeys = [];
     private readonly (string Text, RecordKey Stored)? _prefix;
 
     /// <summary>Asks for the record or the records that a URL names.</summary>
     public SubscribedQuery(DataSession reader, TableAccess table, RecordQuery query, ResourceTarget target)
-        : this(reader, table, query, target.IsCollection ? null : PathKey.Parse(target.Id!, table.Definition).Key, target.IsCollection ? target.Id : null)
+        : this(reader, table, query, target.IsCollection ? default(KeyName?) : PathKey.Parse(target.Id!, table.Definition),
+            target.IsCollection ? target.Id : null)
     {
     }
 
-    public SubscribedQuery(DataSession reader, TableAccess table, RecordQuery query, RecordKey? key, string? prefix) : this(reader, table, query)
+    public SubscribedQuery(DataSession reader, TableAccess table, RecordQuery query, KeyName? key, string? prefix) : this(reader, table, query)
     {
         _key = key;
+        if (key is { } name) _otherKeys = [.. table.Definition.OtherKeysOf(name).Where(other => !other.IsRounded).Select(other => other.Key)];
         if (prefix is not null) _prefix = (prefix, KeyCodec.FromText(prefix));
     }
 
@@ -63,19 +66,23 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
     public RowTest? RuleUnder(TableDefinition definition) => reader.Caller.Rules?.On(table.DatabaseName, definition)?.Shown;
 
     /// <summary>The only key that concerns the reader, or the beginning of those that do.</summary>
-    public (ReadOnlyMemory<byte> Bytes, bool IsExact) Keys => (_key?.Bytes ?? _prefix?.Stored.Bytes ?? default, _key is not null);
+    public (ReadOnlyMemory<byte> Bytes, bool IsExact) Keys => (_key?.Key.Bytes ?? _prefix?.Stored.Bytes ?? default, _key is not null);
 
     public bool Concerns(in Change change) =>
-        change.Table == table.Definition.Name && (_key is not { } only || change.Key == only)
+        change.Table == table.Definition.Name && (_key is not { } only || change.Key == only.Key || _otherKeys.Contains(change.Key))
         && (_prefix is not { } prefix || change.Key.Span.StartsWith(prefix.Stored.Span));
 
-    /// <summary>See <see cref="EventMarks.Basis"/>. A table that is this node's alone has other records at every other node.</summary>
+    /// <summary>
+    /// See <see cref="EventMarks.Basis"/>. A table that is this node's alone has other records at every other node, and one that was dropped and made again
+    /// has none of its former ones.
+    /// </summary>
     public double BasisOf(TableDefinition definition)
     {
         var readable = table.Permission.Attributes?.Select(attribute => attribute.Key).Where(table.MayRead).Order(StringComparer.Ordinal).Prepend("only");
         var computed = definition.Derived.Items.Where(each => each.Relationship is null).Select(each => $"{each.Name}={each.Expression}");
         var here = definition.IsThinned || definition.Replicate == false ? $"{table.Database.Engine.Positions.Incarnation:N}" : "";
         var text = string.Join('\n', (readable ?? []).Concat(computed)) + here + (RuleUnder(definition) is { } rule ? $"{RowRights.HashOf(rule)}" : "");
+        if (definition.Began > 0) text += $"\n{BitConverter.DoubleToInt64Bits(definition.Began)}";
         return text.Length == 0 ? 0 : EventMarks.Of(StableHash.Of(text));
     }
 
@@ -101,7 +108,7 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
     public override string ToString() => $"{table.DatabaseName}.{table.Definition.Name}";
 
     /// <summary>The query over one snapshot.</summary>
-    internal sealed class Reading(DataSession session, TableAccess access, SearchQuery search, Selection? select, RecordKey? onlyKey) : IDisposable
+    internal sealed class Reading(DataSession session, TableAccess access, SearchQuery search, Selection? select, KeyName? onlyKey) : IDisposable
     {
         private SpreadRelations? _related;
         private bool _knowsRelated;
@@ -144,7 +151,7 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         {
             if (onlyKey is { } key)
             {
-                var stored = await ReadAsync(key, cancellation).ConfigureAwait(false);
+                var stored = await session.FindAsync(access, key, cancellation).ConfigureAwait(false);
                 if (await IfFoundAsync(stored, cancellation).ConfigureAwait(false) is { } one) yield return (one, true);
                 yield break;
             }

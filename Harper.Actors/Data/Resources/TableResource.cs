@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Harper.Actors.Data;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
@@ -49,8 +50,18 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         if (request.Target.IsDescription) throw OperationError.Bad($"Subscribe to /{Path}/ for the records of the table, or to /{Path}/KEY for one");
         var publishes = request.Target.Query == TableMessages.Query;
         var table = request.Data.Table(Database, Table.Name, publishes ? Grants.Read | Grants.Update : Grants.Read);
-        var events = new TableEvents(publishes ? request with { Target = request.Target with { Query = "" } } : request, table, after).ReadAsync(cancellation);
+        var asked = publishes ? request with { Target = request.Target with { Query = "" } } : request;
+        var events = NamedRecord.HasFormEnding(asked.Target, table) ? EventsBeforeEndingAsync(asked, table, after, cancellation)
+            : new TableEvents(asked, table, after).ReadAsync(cancellation);
         return publishes ? TableMessages.WhilePublishingAsync(request, table, events, cancellation) : events;
+    }
+
+    private static async IAsyncEnumerable<ResourceEvent> EventsBeforeEndingAsync(
+        ResourceRequest request, TableAccess table, string? after, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var target = await NamedRecord.ToFollowAsync(request, table, cancellation).ConfigureAwait(false);
+        await foreach (var happened in new TableEvents(request with { Target = target }, table, after).ReadAsync(cancellation).ConfigureAwait(false))
+            yield return happened;
     }
 
     private ValueTask<ResourceAnswer> GetAsync(ResourceRequest request, CancellationToken cancellation)

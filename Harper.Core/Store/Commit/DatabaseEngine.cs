@@ -161,6 +161,9 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     internal List<UnloggedChange> ReadUnlogged() => UnloggedChange.Read(_state.Store);
 
+    double IDatabaseEngine.UnloggedAt(TableDefinition table) => ReadUnlogged().Where(change => change.Table == table.Name).Select(change => change.At)
+        .Concat(_state.ById[table.Id].Stored.DroppedAttributes.Select(dropped => dropped.Life.At)).DefaultIfEmpty().Max();
+
     double? IDatabaseEngine.CleanSince(TableDefinition table) => Scrubbing.CleanSince(_state, table);
 
     int? IDatabaseEngine.Shard => _state.Settings.Shard;

@@ -42,7 +42,7 @@ internal sealed class MessageOperations(DataAccess data) : IOperationFamily
     {
         using var session = data.Open(call.Caller);
         var table = session.Table(asked.Database, asked.Table, Grants.Read);
-        var query = new SubscribedQuery(session, table, RecordQuery.Everything, PublishedList.KeyOf(call.Fields, table.Definition)?.Key, asked.Prefix);
+        var query = new SubscribedQuery(session, table, RecordQuery.Everything, PublishedList.KeyOf(call.Fields, table.Definition), asked.Prefix);
         string? warning = null;
         query.Warn = text => warning = text;
         var start = asked.After is { } after

@@ -62,7 +62,14 @@ internal sealed class LogSource(SubscribedQuery query, Subscriber subscriber) : 
     public override async Task<string?> WhyNotFromAsync(EventId place)
     {
         if (!place.IsWithin(Positions)) return LogIsShort;
-        if (ChangeFeed.IsOwn(place, Positions)) return Gaps != 0 && Gaps != place.Marks!.Unlogged ? NotLogged : null;
+        var isOwn = ChangeFeed.IsOwn(place, Positions);
+        if (isOwn && Gaps != 0) return Gaps != place.Marks!.Unlogged ? NotLogged : null;
+
+        // The marks of another node, or of this one before its start, do not tell. A database that was made anew has a log of its own.
+        var (table, seenTo) = (query.Definition, place.Seen.Values.DefaultIfEmpty(double.PositiveInfinity).Max());
+        if (place.Marks is not null && query.Table.Database.Engine.UnloggedAt(table) > seenTo) return NotLogged;
+        if (isOwn) return null;
+        if (place.Marks is not null && table.Born > seenTo) return "The table is newer than the last event";
         var isReached = await query.Table.Database.WaitUntilAsync(() => place.IsReachedBy(Positions), CatchUp, subscriber.Ended).ConfigureAwait(false);
         return isReached ? null : "This node lacks changes that were seen at another";
     }

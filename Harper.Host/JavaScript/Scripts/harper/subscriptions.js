@@ -15,7 +15,8 @@ function subscribe(store, target, context, { reader, attributes } = {}) {
 	if (filterOf(target, context) && (target.select != null || target.limit != null || target.offset || attributes))
 		refuseFilters(target, 'A subscription with select, limit, offset or a role that lists attributes', 'use conditions');
 	const sift = eventSieve(target, context, store.dress);
-	const path = String(target.id ?? '').split('/').map(escape).join('/');
+	if (Array.isArray(target.id) && target.id.length > 1) throw new HarperError(400, 'A subscription cannot name a key that is a list: subscribe to the table');
+	const path = String(target.id instanceof Date ? target.id.getTime() : (target.id ?? '')).split('/').map(escape).join('/');
 	const previous = Number(target.previousCount ?? 0);
 	if (!Number.isInteger(previous) || previous < 0) throw new HarperError(400, 'previousCount must be a whole number');
 	const number = host.subscribe(store.database, store.name, reader, path, encode(queryOf(target)), target.omitCurrent === true, previous);
