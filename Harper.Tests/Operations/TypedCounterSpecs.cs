@@ -68,6 +68,18 @@ public sealed class TypedCounterSpecs : IAsyncLifetime
         Assert.Equal(value, await ReadAsync("a", "Any"));
     }
 
+    [Theory]
+    [InlineData("9007199254740992", "1", 400, "0")]
+    [InlineData("1000000000000000000", "-1", 400, "0")]
+    [InlineData("1000000000000000000", "1000000000000000000", 200, "2000000000000000000")]
+    public async Task Two_increments_of_one_transaction_should_not_be_rounded_together(string first, string second, int status, string sum)
+    {
+        await _node.DoAsync("""{"operation":"insert","table":"t","records":[{"id":"a","Any":0}]}""");
+        var records = string.Join(',', ((string[])[first, second]).Select(amount => $$$"""{"id":"a","Any":{"__op__":"add","value":{{{amount}}}}}"""));
+        var answer = await _node.CallAsync($$"""{"operation":"update","table":"t","records":[{{records}}]}""");
+        Assert.Equal((status, sum), (answer.Status, await ReadAsync("a", "Any")));
+    }
+
     public ValueTask DisposeAsync()
     {
         _node.Dispose();

@@ -37,7 +37,8 @@ internal static class DatedRecord
         // Where other nodes hold records too, this log may lack a change.
         if (!table.Definition.Allows(TableFeature.Snapshot)) return null;
         using var view = table.Database.OpenView();
-        if (view.ReadRow(table.Definition, key)?.Latest.Version is not { } version || version < date || version >= date + RecordDates.Second) return null;
+        var version = view.TryRead(table.Definition, key, out var record) ? record.Version : 0;
+        if (version < date || version >= date + RecordDates.Second) return null;
         var after = Math.BitDecrement(date);
         for (var read = 0; read < MostStretches && table.Database.Engine.ReadLog(after, StretchBytes) is { Transactions.IsEmpty: false } stretch; read++)
         {

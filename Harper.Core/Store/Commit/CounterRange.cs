@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
@@ -15,16 +17,30 @@ internal static class CounterRange
         var any = false;
         foreach (ref readonly var write in writes.AsSpan()) any |= write.HasAdds;
         if (!any) return null;
-        foreach (ref readonly var write in writes.AsSpan())
-        {
-            for (var reader = new RecordReader(write.Value); write.HasAdds && reader.MoveNext();)
-                if (Counter.IsTooExact(reader.Value) && group.State.Tables.GetValueOrDefault(write.Table)?.Definition.Find(reader.Name)?.Type != "Float")
-                    return new(CommitRejection.InvalidValue, $"The amount for property {reader.Name} would be rounded: add at most 2^53 at a time");
-        }
-
+        if (Rounded(group, writes) is { } name)
+            return new(CommitRejection.InvalidValue, $"The amount for property {name} would be rounded: add at most 2^53 at a time");
         for (var i = 0; i < changes.Count; i++)
             if (changes[i].Kind == ChangeKind.Patch && changes.Row(i) is { Current: { } current } row && Refuse(row.Table.Definition, changes[i].Value, current) is { } refusal)
                 return refusal;
+        return null;
+    }
+
+    /// <summary>An attribute whose amount would lose digits, by itself or once the additions of the transaction are joined.</summary>
+    private static string? Rounded(CommitGroup group, ImmutableArray<LocalWrite> writes)
+    {
+        var adds = writes.Length == 1 ? null : new Dictionary<(TableName, RecordKey, string), double>();
+        foreach (ref readonly var write in writes.AsSpan())
+        {
+            for (var reader = new RecordReader(write.Value); write.HasAdds && reader.MoveNext();)
+            {
+                if (!Counter.TryReadAdd(reader.Value, out var amount)) continue;
+                var earlier = adds?.GetValueOrDefault((write.Table, write.Key, reader.Name)) ?? 0;
+                adds?[(write.Table, write.Key, reader.Name)] = earlier + amount;
+                if (Counter.IsTooExact(reader.Value, earlier, amount)
+                    && group.State.Tables.GetValueOrDefault(write.Table)?.Definition.Find(reader.Name)?.Type != "Float") return reader.Name;
+            }
+        }
+
         return null;
     }
 

@@ -24,6 +24,7 @@ internal static class DatabaseLoading
         for (; cursor.Valid; cursor.Next()) Take(state, cursor.Key, cursor.Value, unreadable);
         foreach (var table in state.ById.Values) Place(state, table);
         LoadQuarantine(state);
+        SumDates.Load(state);
         state.Surveys.Load(state);
         state.Blobs.Load();
         state.Journal = Journal.RowJournal.ReadMark(state.Store, state.Positions.Head);

@@ -57,7 +57,7 @@ internal sealed class FormerValueWatch(TableState table)
         if (changed.Count + gone.Count == 0) return;
         gone.ForEach(name => _from.Remove(name));
         changed.ForEach(name => _from[name] = []);
-        var onPeers = _definition.Residency is null ? _now.OnPeers : _now.OnPeers.Union(changed);
+        var onPeers = _definition.Allows(TableFeature.IndexAlone) ? _now.OnPeers : _now.OnPeers.Union(changed);
         _now = _now with { Here = _now.Here.Union(changed).Except(gone), Seen = _now.Seen.Except(changed).Except(gone), OnPeers = onPeers };
         Look(store);
     }

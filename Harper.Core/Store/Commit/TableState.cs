@@ -89,6 +89,9 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     /// <summary>Whether any row has <see cref="KeptProperties"/>, or had them since the start; null: not looked up yet.</summary>
     public bool? HasProperties { get; set; }
 
+    /// <summary>Whether any row has an entry in <see cref="SumDates"/>, or had one since the start. Any thread may read this.</summary>
+    public bool HasSumDates { get; set; }
+
     /// <summary>Since when <see cref="ScrubStep.Traces"/> waits. Contents that come later are of other tables. Null: it does not wait.</summary>
     public double? TracesAskedAt { get; set; }
 

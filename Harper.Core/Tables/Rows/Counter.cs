@@ -45,10 +45,11 @@ public static class Counter
         return isAdd && hasAmount;
     }
 
-    /// <summary>Whether a value is an add whose amount has digits that a counter cannot keep.</summary>
-    internal static bool IsTooExact(ReadOnlySpan<byte> value)
+    /// <summary>Whether the amount of an add has digits that a counter cannot keep, by itself or joined with an earlier one.</summary>
+    internal static bool IsTooExact(ReadOnlySpan<byte> value, double earlier, double amount)
     {
-        if (!TryReadAdd(value, out var amount) || Math.Abs(amount) < FirstInexact) return false;
+        if (Math.Abs(earlier) + Math.Abs(amount) < FirstInexact) return false;
+        if (Exact(earlier) + Exact(amount) is { } both && both != Exact(earlier + amount)) return true;
         var reader = new ValueReader(value);
         reader.ReadRecord();
         if (reader.Kind == ValueKind.Text) reader.Skip();

@@ -117,6 +117,13 @@ internal abstract class RowRules
     /// <summary>What settling leaves of a row without a record.</summary>
     protected static Row? Remains(CommitGroup group, Row gone) => gone.IsEvicted ? Eviction.NextStep(gone, group.Now) : null;
 
+    /// <summary>Stores what settling has made of a row.</summary>
+    protected static void Settled(CommitGroup group, PendingRow row, Row? settled)
+    {
+        SumDates.OnSettled(group, row, row.Current!, settled);
+        group.Replace(row, settled);
+    }
+
     /// <summary>Stores a merged row whose counters this node folds by itself.</summary>
     protected static bool Keep(CommitGroup group, PendingRow row, MergeResult merged, in Change change, Stamp stamp)
     {

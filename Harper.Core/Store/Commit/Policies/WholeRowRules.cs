@@ -40,7 +40,7 @@ internal sealed class WholeRowRules : RowRules
         var (settled, isTraced) = (0L, !group.Positions.CopiedTo.IsEmpty);
         foreach (var (row, current) in DueToSettle(group, table, upTo, quietTo, most))
         {
-            group.Replace(row, !current.Exists ? Remains(group, current) : isTraced ? Counter.SettleWithTraces(current, upTo) : Counter.Settle(current, upTo));
+            Settled(group, row, !current.Exists ? Remains(group, current) : isTraced ? Counter.SettleWithTraces(current, upTo) : Counter.Settle(current, upTo));
             settled++;
         }
 

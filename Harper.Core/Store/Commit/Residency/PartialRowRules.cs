@@ -50,7 +50,7 @@ internal sealed class PartialRowRules : RowRules
         foreach (var (row, current) in DueToSettle(group, table, upTo, quietTo, most))
         {
             if (!PartialRow.IsWhole(current.Value)) group.State.PartialSums++;
-            group.Replace(row, current.Exists ? Counter.Settle(current, upTo) : Remains(group, current));
+            Settled(group, row, current.Exists ? Counter.Settle(current, upTo) : Remains(group, current));
             settled++;
         }
 

@@ -167,7 +167,8 @@ internal static class LocalResolution
         if (exists && condition.ComparesTags && Referral.Is(seen.Record))
             return new(CommitRejection.InvalidValue, $"An original has placed the record on {string.Join(", ", Referral.HoldersOf(seen.Record))}: send a write with conditions there");
         if (exists && condition.ComparesTags && row.Table.Rules.AdmitComparison(seen.Record) is { } lacking) return lacking;
-        if (condition.Holds(exists ? seen.Record : null, seen.Version)) return null;
+        var changedAt = condition.UnmodifiedSince is null ? seen.Version : SumDates.Of(group, row, seen.Version);
+        if (condition.Holds(exists ? seen.Record : null, changedAt)) return null;
         return condition.Refusal switch
         {
             UnmetCondition.Exists => new(CommitRejection.RecordExists, "Record already exists"),
