@@ -62,6 +62,13 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
         finally { Leave(); }
     }
 
+    double IDatabaseEngine.DateOf(TableDefinition table, in VisibleRecord record)
+    {
+        Enter();
+        try { return engine.DateOf(table, record); }
+        finally { Leave(); }
+    }
+
     public LogStretch ReadLog(double after, int maxBytes) => Reading(() => engine.ReadLog(after, maxBytes));
 
     public LogStretch ReadLogBackwards(double before, int maxBytes) => Reading(() => engine.ReadLogBackwards(before, maxBytes));

@@ -11,6 +11,9 @@ internal enum Threshold
 
     /// <summary>Stands for all the sizes of a table at which another plan is the cheapest. It has no usual value.</summary>
     PlansPassedOver,
+
+    /// <summary>Lets queries convert an attribute as if it had values of a former type. It has no usual value.</summary>
+    AttributesInDoubt,
     CountedEntries,
     SavingForSurvey,
     SurveyedRows,

@@ -126,6 +126,27 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task The_first_values_of_a_column_should_be_stored_like_later_ones()
+    {
+        await _node.CallAsync(new { operation = "create_table", table = "first", primary_key = "id" });
+        await _node.CallAsync(new { operation = "create_attribute", table = "first", attribute = "n" });
+        await _node.CallAsync(new { operation = "create_attribute", table = "first", attribute = "at" });
+        await _node.CallAsync(new { operation = "create_attribute", table = "first", attribute = "big", type = "BigInt" });
+        using var probe = await LogInAsync(_node.Address);
+        var nothing = Message('B', "", "", (short)0, (short)1, -1, (short)0);
+        await probe.SendAsync(Message('P', "", "INSERT INTO first (id, n) VALUES (1, $1), (2, 9), (3, 10)", (short)0), nothing, Message('E', "", 0), Message('S'));
+        Assert.Equal("""[{"n":null},{"n":9},{"n":10}]""", await OverHttpAsync("SELECT n FROM data.first"));
+
+        await probe.AskAsync("SET TIME ZONE 'America/New_York'; UPDATE first SET at = date '2024-01-05', big = 12345678901234567891.00");
+        Assert.Equal("2024-01-05 00:00:00-05|12345678901234567891", await RowsAsync(probe, "SELECT at, big FROM first WHERE id = 1"));
+
+        const string Made = "SELECT __createdtime__ FROM first WHERE id = 2";
+        var made = await RowsAsync(probe, Made);
+        await probe.AskAsync("BEGIN; DELETE FROM first WHERE id = 2; INSERT INTO first (id) VALUES (2); COMMIT");
+        Assert.NotEqual(made, await RowsAsync(probe, Made));
+    }
+
+    [Fact]
     public async Task An_attribute_without_a_type_should_take_that_of_its_values()
     {
         await _node.CallAsync(new { operation = "create_table", table = "loose", primary_key = "id" });

@@ -42,10 +42,18 @@ public sealed class FollowedRecordSpecs
         var place = (await cats.SubscribeAsync().FirstAsync(change => change.Kind == ChangeKind.Loaded)).Place;
 
         await node.Server.CallAsync(new { operation, database = "farm", table = "cat", attribute = "name" });
-        if (operation != "drop_attribute") await node.Server.CallAsync(create);
+        if (operation != "drop_attribute")
+        {
+            await node.Server.CallAsync(create);
+            await InsertAsync("new");
+        }
+
         await RestartAsync(node);
-        await InsertAsync("new");
         Assert.Equal(ChangeKind.Reset, (await cats.SubscribeAsync(place).FirstAsync()).Kind);
+
+        place = (await cats.SubscribeAsync().FirstAsync(change => change.Kind == ChangeKind.Loaded)).Place;
+        await InsertAsync("next");
+        Assert.Equal("next", (await cats.SubscribeAsync(place).FirstAsync()).Key);
 
         Task InsertAsync(string id) => node.Server.CallAsync(
             new { operation = "insert", database = "farm", table = "cat", records = new[] { id == "old" ? new { id, name = "Tom" } : (object)new { id } } });

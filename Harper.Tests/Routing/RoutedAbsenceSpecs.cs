@@ -93,6 +93,19 @@ public sealed class RoutedAbsenceSpecs
     }
 
     [Fact]
+    public async Task A_search_for_a_beginning_should_find_a_text_that_is_too_long_for_its_place()
+    {
+        var residency = new { by = "path", places = new[] { new { prefix = "north", nodes = new[] { "127.0.0.1" } } }, nodes = new[] { "127.0.0.2" } };
+        await using var cluster = await RoutedCluster.StartAsync(2, null);
+        var attributes = new object[] { new { name = "id", is_primary_key = true }, new { name = "path", type = "String", indexed = true } };
+        await cluster[0].CallAsync(new { operation = "create_table", table = "dog", attributes, residency });
+        await cluster.UntilProvenAsync();
+        await cluster[1].CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 1, path = "north" + new string('x', 2000) } } });
+        var search = new { operation = "search_by_value", table = "dog", attribute = "path", value = "north*", get_attributes = new[] { "id" } };
+        await Wait.UntilAsync(async () => (await cluster[0].CallAsync(search)).GetArrayLength() == 1, "it is found");
+    }
+
+    [Fact]
     public async Task A_node_should_find_its_own_writes_at_once_though_no_holder_has_them_yet()
     {
         await using var cluster = await RoutedCluster.StartAsync(2, new { nodes = new[] { "127.0.0.2" } });

@@ -46,6 +46,8 @@ public sealed class RuleMeaningSpecs
     [InlineData("String", "3", "3", "4")]
     [InlineData("Int", "3", "\"3\"", "\"4\"")]
     [InlineData("Boolean", "true", "\"true\"", "\"false\"")]
+    [InlineData("Boolean", "true", "1", "0")]
+    [InlineData("Date", "'2024-03-10'", "\"2024-03-10\"", "\"2024-03-11\"")]
     [InlineData("String", "'true'", "true", "false")]
     public void A_value_from_before_a_change_of_type_should_be_the_one_that_it_spells(string type, string literal, string same, string other)
     {

@@ -21,7 +21,7 @@ public sealed class FormerValueSpecs
     [
         .. from test in (string[])
            [
-               "id = 5", "id <> 5", "id > 17", "9 >= id", "id IN (3, 4, 30)", "n = 7.5", "n <> 7.5", "n BETWEEN 8 AND 12", "n NOT IN (1.5, 3)", "n > id",
+               "id = 5", "id <> 5", "id > 17", "9 >= id", "id IN (3, 4, 30)", "n = 7.5", "n <> 7.5", "n BETWEEN 8 AND 12", "n NOT IN (1.5, 3)", "n > id", "n BETWEEN '3' AND tag * 2",
                "day > '2024-01-20'", "day = '2024-01-04'", "`on`", "`on` = false", "word = '5'", "word > '2'", "word LIKE '1%'", "home->zip < 11",
                "home->open = true", "n IN (SELECT id FROM T)", "EXISTS (SELECT 1 FROM T o WHERE o.id = a.n)",
            ]
@@ -122,6 +122,23 @@ public sealed class FormerValueSpecs
         });
         await Wait.UntilAsync(() => Definition(node, "dog")!.Former is { IsUnsearched: false, Seen: ["n"] }, "the rows were looked through");
         Assert.Equal(1, await CountAsync(node, "dog WHERE n > 8999"));
+    }
+
+    [Fact]
+    public async Task An_id_should_be_found_as_the_number_or_the_text_that_it_was_written_as()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(1, null);
+        await DeclareAsync(cluster[0], "dog", "", "id: Int @primaryKey  owner: ID @indexed");
+        await InsertAsync(cluster[0], "dog", [new { id = 5, owner = 5 }, new { id = 6, owner = "6" }]);
+        Assert.Equal(1, await CountAsync(cluster[0], "dog a JOIN data.dog b ON b.id = a.owner"));
+        await DeclareAsync(cluster[0], "dog", "", "id: ID @primaryKey  owner: ID @indexed");
+        await InsertAsync(cluster[0], "dog", [new { id = "7", owner = "x" }]);
+        Assert.Empty(Doubted(cluster[0], "dog"));
+        foreach (var (test, count) in ((string, int)[])
+            [("owner = 5", 1), ("owner IN ('5', 6)", 2), ("owner <> 5", 2), ("NOT owner < 6", 2), ("id = '5'", 1), ("id <> 5", 2), ("id BETWEEN 6 AND 7", 2)])
+            Assert.Equal((test, count), (test, await CountAsync(cluster[0], $"dog WHERE {test}")));
+        var below = new { attribute = "owner", comparator = "less_than", value = 7 };
+        Assert.Equal(2, (await cluster[0].CallAsync(new { operation = "search_by_conditions", table = "dog", conditions = new[] { below } })).GetArrayLength());
     }
 
     private static object Old(int id) => new

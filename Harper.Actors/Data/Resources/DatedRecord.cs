@@ -37,7 +37,7 @@ internal static class DatedRecord
         // Where other nodes hold records too, this log may lack a change.
         if (!table.Definition.Allows(TableFeature.Snapshot)) return null;
         using var view = table.Database.OpenView();
-        var version = view.TryRead(table.Definition, key, out var record) ? record.Version : 0;
+        var version = view.TryRead(table.Definition, key, out var record) ? table.Database.Engine.DateOf(table.Definition, record) : 0;
         if (version < date || version >= date + RecordDates.Second) return null;
         var after = Math.BitDecrement(date);
         for (var read = 0; read < MostStretches && table.Database.Engine.ReadLog(after, StretchBytes) is { Transactions.IsEmpty: false } stretch; read++)

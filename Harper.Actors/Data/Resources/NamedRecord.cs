@@ -23,12 +23,6 @@ internal static class NamedRecord
     public static bool HasFormEnding(ResourceTarget target, TableAccess table) =>
         !target.IsCollection && RecordName.Parse(target.Rest!, table.Definition).ContentType is not null;
 
-    /// <summary>A subscription follows the record that a read shows. If there is none, it waits for one under the whole key.</summary>
-    public static async ValueTask<ResourceTarget> ToFollowAsync(ResourceRequest request, TableAccess table, CancellationToken cancellation) =>
-        (await ToReadAsync(request, table, cancellation).ConfigureAwait(false)).Id is var shown
-        && await HasAsync(request, table, shown, cancellation).ConfigureAwait(false)
-            ? request.Target with { Rest = Uri.EscapeDataString(shown) } : request.Target;
-
     /// <summary>A write makes a record under the whole key, unless its body says that it is the record that was read under this URL.</summary>
     public static async ValueTask<KeyName> ToWriteAsync(ResourceRequest request, TableAccess table, ReadOnlyMemory<byte> body, CancellationToken cancellation)
     {

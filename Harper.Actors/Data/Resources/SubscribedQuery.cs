@@ -20,8 +20,8 @@ namespace Harper.Actors.Resources;
 internal sealed class SubscribedQuery(DataSession reader, TableAccess table, RecordQuery query)
 {
     private readonly KeyName? _key;
-    private readonly RecordKey[] _otherKeys = [];
     private readonly (string Text, RecordKey Stored)? _prefix;
+    private RecordKey[] _otherKeys = [];
 
     /// <summary>Asks for the record or the records that a URL names.</summary>
     public SubscribedQuery(DataSession reader, TableAccess table, RecordQuery query, ResourceTarget target)
@@ -66,7 +66,16 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
     public RowTest? RuleUnder(TableDefinition definition) => reader.Caller.Rules?.On(table.DatabaseName, definition)?.Shown;
 
     /// <summary>The only key that concerns the reader, or the beginning of those that do.</summary>
-    public (ReadOnlyMemory<byte> Bytes, bool IsExact) Keys => (_key?.Key.Bytes ?? _prefix?.Stored.Bytes ?? default, _key is not null);
+    public async ValueTask<(ReadOnlyMemory<byte> Bytes, bool IsExact)> KeysAsync(CancellationToken cancellation)
+    {
+        if (_key is not { } name) return (_prefix?.Stored.Bytes ?? default, false);
+        if (_otherKeys.Length == 0) return (name.Key.Bytes, true);
+        using var session = reader.Beside();
+        var found = await session.FindAsync(session.Table(table.DatabaseName, table.Definition.Name, Grants.Read), name, cancellation).ConfigureAwait(false);
+        return (found?.Key.Span.ToArray() ?? name.Key.Bytes, true);
+    }
+
+    public void FollowToo(RecordKey key) => _otherKeys = [.. _otherKeys, key];
 
     public bool Concerns(in Change change) =>
         change.Table == table.Definition.Name && (_key is not { } only || change.Key == only.Key || _otherKeys.Contains(change.Key))

@@ -32,7 +32,7 @@ internal static class TableReading
         var answer = new ResourceAnswer(200)
         {
             Tag = RecordTag.Of(found.Record, access.Readable),
-            Modified = record.Version,
+            Modified = access.Database.Engine.DateOf(access.Definition, found),
             DateMayHideChange = DatedRecord.MayHideChange(request.Conditions, access, found.Key, record.Version),
             ContentType = name.ContentType,
         };

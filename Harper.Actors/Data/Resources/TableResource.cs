@@ -59,9 +59,12 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
     private static async IAsyncEnumerable<ResourceEvent> EventsBeforeEndingAsync(
         ResourceRequest request, TableAccess table, string? after, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var target = await NamedRecord.ToFollowAsync(request, table, cancellation).ConfigureAwait(false);
-        await foreach (var happened in new TableEvents(request with { Target = target }, table, after).ReadAsync(cancellation).ConfigureAwait(false))
-            yield return happened;
+        var shown = PathKey.Parse((await NamedRecord.ToReadAsync(request, table, cancellation).ConfigureAwait(false)).Id, table.Definition);
+        var query = new SubscribedQuery(request.Data, table, UrlQueryParser.Parse(request.Target.Query), shown, prefix: null);
+
+        // A record may yet be made under the whole key, and a read would show that one.
+        if (PathKey.TryParse(request.Target.Id!, table.Definition) is { } whole) query.FollowToo(whole.Key);
+        await foreach (var happened in new TableEvents(query, after).ReadAsync(cancellation).ConfigureAwait(false)) yield return happened;
     }
 
     private ValueTask<ResourceAnswer> GetAsync(ResourceRequest request, CancellationToken cancellation)

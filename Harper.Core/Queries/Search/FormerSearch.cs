@@ -20,7 +20,7 @@ internal static class FormerSearch
 
     /// <summary>Conditions that together find all values which a type may convert.</summary>
     public static IEnumerable<SearchCondition> Foreign(string attribute, bool isKey, FieldType type) =>
-        from first in (SearchOperand[])(DeclaredForm.IsText(type.Name) ? [FirstTruth, FirstNumber] : type.Name == "Boolean" ? [FirstNumber, FirstText] : [FirstText])
+        from first in (SearchOperand[])(type.Name == "String" ? [FirstTruth, FirstNumber] : type.Name == "Boolean" ? [FirstNumber, FirstText] : [FirstText])
         select new SearchCondition.Comparison([attribute], Comparator.GreaterThanEqual, first) { IsKey = isKey };
 
     /// <summary>Reads an attribute in its declared type; empty: the record lacks it.</summary>

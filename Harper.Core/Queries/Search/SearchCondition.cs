@@ -110,13 +110,11 @@ public abstract record SearchCondition
     {
         public override IEnumerable<string> Attributes => [Name];
 
-        /// <summary>An expression may give a number or a time as a text, as toFixed does. Only a search within texts sees it so.</summary>
-        internal static Computed Of(IQueryScope scope, TableDefinition table, DerivedAttribute derived, Comparison test)
-        {
-            var type = test.Comparator is Comparator.StartsWith or Comparator.EndsWith or Comparator.Contains or Comparator.ContainsAnyCase
-                ? null : DeclaredForm.OfComputed(derived);
-            return new Computed(derived.Name, record => DeclaredForm.Of(scope.Compute(table, derived, record), type), test);
-        }
+        /// <summary>Only a search within texts sees a computed number as the text that its expression may give.</summary>
+        internal static Computed Of(IQueryScope scope, TableDefinition table, DerivedAttribute derived, Comparison test) =>
+            test.Comparator is Comparator.StartsWith or Comparator.EndsWith or Comparator.Contains or Comparator.ContainsAnyCase
+                ? new(derived.Name, record => scope.Compute(table, derived, record), test)
+                : new(derived.Name, record => DeclaredForm.Of(scope.Compute(table, derived, record), derived), test);
 
         public override bool Matches(in EncodedRecord record) => Value(record) is { IsEmpty: false } value
             ? ValueMatch.MatchesFrom(value.Span, Test)

@@ -14,8 +14,6 @@ internal static class ValueRanges
     private static readonly ReadOnlyMemory<byte>? TextsFrom = new byte[] { 0x1B };
     private static readonly ReadOnlyMemory<byte>? BooleansFrom = new byte[] { 0x06 };
 
-    public static readonly IndexRange Texts = new(TextsFrom, true);
-
     public static readonly IndexRange All = default(IndexRange) with { FromInclusive = true, ToInclusive = true };
 
     /// <summary>The range that contains all values that match a comparison; null: there is no such range.</summary>

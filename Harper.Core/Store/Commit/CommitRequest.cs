@@ -280,8 +280,11 @@ public abstract record CommitRequest
     /// <summary>Stores the <see cref="DisguisedAttributes"/> that this node has learned of without a write.</summary>
     internal sealed record StoreDisguised(TableName Table) : CommitRequest;
 
-    /// <summary>Goes on with the look of a <see cref="FormerValueWatch"/>, or tells it what the other holders of the table have.</summary>
-    internal sealed record LookForFormerValues(TableName Table, ImmutableSortedSet<string>? OnPeers = null) : CommitRequest;
+    /// <summary>Goes on with the look of a <see cref="FormerValueWatch"/>.</summary>
+    internal sealed record LookForFormerValues(TableName Table) : CommitRequest;
+
+    /// <summary>Sets <see cref="FormerValues.OnPeers"/>, unless the table's <see cref="StoredTypes.Hash"/> has changed meanwhile.</summary>
+    internal sealed record HearOfFormerValues(TableName Table, ulong Types, ImmutableSortedSet<string> OnPeers) : CommitRequest;
 
     /// <summary>A step of <see cref="Scrubbing"/> under a rule. The answer is <see cref="CommitResult.Scrubbed"/>.</summary>
     /// <param name="After">With <paramref name="UpTo"/>: the part of the log that is left to do.</param>

@@ -161,6 +161,9 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     internal List<UnloggedChange> ReadUnlogged() => UnloggedChange.Read(_state.Store);
 
+    double IDatabaseEngine.DateOf(TableDefinition table, in VisibleRecord record) =>
+        SumDates.Of(_state.Store, _state.ById[table.Id], record.Key, record.Version);
+
     double IDatabaseEngine.UnloggedAt(TableDefinition table) => ReadUnlogged().Where(change => change.Table == table.Name).Select(change => change.At)
         .Concat(_state.ById[table.Id].Stored.DroppedAttributes.Select(dropped => dropped.Life.At)).DefaultIfEmpty().Max();
 

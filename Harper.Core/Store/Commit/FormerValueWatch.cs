@@ -21,7 +21,10 @@ internal sealed class FormerValueWatch(TableState table)
 
     private TableDefinition _definition = table.Definition;
     private FormerValues _now = FormerValues.None;
-    private bool _isStored;
+
+    /// <summary>The <see cref="StoredTypes.Hash"/> under which the stored findings were made. An earlier version may have changed a type since.</summary>
+    private ulong _storedUnder;
+
     private (Shape? Shape, FieldType?[] Types) _last;
 
     /// <summary>As of the last commit.</summary>
@@ -30,19 +33,22 @@ internal sealed class FormerValueWatch(TableState table)
     private StoredTypes Types { get => field ??= StoredTypes.Of(_definition); set; }
 
     /// <summary>Answers 1 while more rows are to be looked at.</summary>
-    public static CommitResult Resolve(CommitGroup group, CommitRequest.LookForFormerValues request)
+    public static CommitResult Resolve(CommitGroup group, CommitRequest.LookForFormerValues request) =>
+        new CommitResult.Maintained(group.State.Tables.GetValueOrDefault(request.Table)?.FormerValues?.Look(group.State.Store) == true ? 1 : 0);
+
+    public static CommitResult Resolve(CommitGroup group, CommitRequest.HearOfFormerValues request)
     {
-        if (group.State.Tables.GetValueOrDefault(request.Table)?.FormerValues is not { } watch) return new CommitResult.Maintained(0);
-        if (request.OnPeers is { } onPeers) watch._now = watch._now with { OnPeers = onPeers };
-        return new CommitResult.Maintained(request.OnPeers is null && watch.Look(group.State.Store) ? 1 : 0);
+        if (group.State.Tables.GetValueOrDefault(request.Table)?.FormerValues is { } watch && watch.Types.Hash == request.Types)
+            watch._now = watch._now with { OnPeers = request.OnPeers };
+        return new CommitResult.Maintained(0);
     }
 
-    public void Load(ReadOnlySpan<byte> stored) => (_now, _isStored) = (FormerValues.Read(stored.ToArray()), true);
+    public void Load(ReadOnlySpan<byte> stored) => (_storedUnder, _now) = (BitConverter.ToUInt64(stored), FormerValues.Read(stored[sizeof(ulong)..].ToArray()));
 
-    /// <summary>A table of which nothing is stored here was written by an earlier version, which did not watch.</summary>
+    /// <summary>Rows that an earlier version has written are looked through once, because it did not watch.</summary>
     public void Open()
     {
-        if (!_isStored && Types.ByName.Count > 0) _now = _now with { IsUnsearched = true };
+        if (_storedUnder != Types.Hash) _now = _now with { IsUnsearched = true };
         foreach (var name in Types.ByName.Keys.Where(name => _now.IsUnsearched || _now.Here.Contains(name))) _from[name] = [];
         Shown = _now;
     }
@@ -75,14 +81,14 @@ internal sealed class FormerValueWatch(TableState table)
     /// <summary>Stores what has changed, and lets readers see it with the rows of the group.</summary>
     public void Seal(CommitGroup group)
     {
-        var isChanged = !ReferenceEquals(_now, Shown) && !_now.IsSame(Shown);
-        (Shown, group.SchemaChanged) = (isChanged ? _now : _now = Shown, group.SchemaChanged || isChanged);
-        if (!isChanged && (_isStored || Types.ByName.Count == 0 || !group.ChangedTables.Contains(table))) return;
+        if (!ReferenceEquals(_now, Shown) && _now.IsSame(Shown)) _now = Shown;
+        if (ReferenceEquals(_now, Shown) && (table.IsDropped || _storedUnder == Types.Hash)) return;
+        group.SchemaChanged |= !ReferenceEquals(_now, Shown);
+        (Shown, _storedUnder) = (_now, Types.Hash);
         var (key, value) = (new ByteBuilder(8), new ByteBuilder(64));
-        Shown.Write(new StoredWriter(value));
+        Shown.Write(new StoredWriter(value.Bytes(BitConverter.GetBytes(_storedUnder))));
         MetaKeys.Write(key, MetaKind.FormerValues, table.Id);
         MetaKeys.Put(group.Batch, key.Written, value);
-        _isStored = true;
     }
 
     /// <summary>Goes on from each place at which attributes stand. True: there are more rows to look at.</summary>
@@ -158,7 +164,7 @@ internal sealed class FormerValueWatch(TableState table)
     private bool IsFormer(RecordKey key)
     {
         if (Types.ByName.GetValueOrDefault(_definition.PrimaryKey) is not { } type) return false;
-        if (key.Span[0] >= TableState.FirstOfText == DeclaredForm.IsText(type.Name)) return false;
+        if (key.Span[0] >= TableState.FirstOfText == (type.Name == "String")) return false;
         var value = new RecordBuffer(64);
         KeyName.WriteValue(key, null, value);
         return new ValueReader(value.Written).Kind != ValueKind.Array && DeclaredForm.Differs(value.Written, type);

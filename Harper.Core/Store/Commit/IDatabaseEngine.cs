@@ -111,6 +111,9 @@ public interface IDatabaseEngine : IDisposable
     /// <summary>Whether this node is outside of some place of a strict table.</summary>
     internal bool IsOutside(TableDefinition table) => false;
 
+    /// <summary>When a record has last changed, also by additions that are settled.</summary>
+    internal double DateOf(TableDefinition table, in VisibleRecord record) => record.Version;
+
     /// <summary>When a table has last lost an attribute or had an <see cref="UnloggedChange"/>; 0: never.</summary>
     internal double UnloggedAt(TableDefinition table) => 0;
 

@@ -40,13 +40,9 @@ internal static class SumDates
     }
 
     /// <summary>When a row has last changed whose stamps give this version.</summary>
-    public static double Of(IStoreSnapshot snapshot, int table, RecordKey key, double version) =>
-        new ByteBuilder(8) is var value && snapshot.TryGet(Family.Index, KeyOf(table, key), value)
+    public static double Of(IOrderedStore store, TableState table, RecordKey key, double version) =>
+        table.HasSumDates && new ByteBuilder(8) is var value && store.TryGet(Family.Index, KeyOf(table.Id, key), value)
             ? Math.Max(version, new ByteParser(value.Written).Double()) : version;
-
-    /// <summary>The same for the committer, whose own group may just have settled the row.</summary>
-    public static double Of(CommitGroup group, PendingRow row, double version) => !row.Table.HasSumDates ? version
-        : Of(new Reading.LatestOfStore(group.State.Store), row.Table.Id, row.Key, Math.Max(version, row.Stored?.Latest.Version ?? 0));
 
     private static byte[] KeyOf(int table, RecordKey key) => [.. PrefixOf(table), .. BitConverter.GetBytes(StableHash.Of(key.Span))];
 }

@@ -27,9 +27,7 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
     public bool TryRead(TableDefinition table, RecordKey key, out VisibleRecord record)
     {
         record = default;
-        if (ReadRow(table, key) is not { } row || !_visible.TrySee(table, key, row, out record)) return false;
-        if (state.ById[table.Id].HasSumDates) record = record with { Version = SumDates.Of(snapshot, table.Id, key, record.Version) };
-        return true;
+        return ReadRow(table, key) is { } row && _visible.TrySee(table, key, row, out record);
     }
 
     public Row? ReadRow(TableDefinition table, RecordKey key)

@@ -56,7 +56,7 @@ internal static class SchemaFit
     {
         if (KindOfKeys(before) != KindOfKeys(after) && KeyOfFormerType(view, after) is { } key)
             yield return $"{view.Catalog.Database}.{after.Name}.{after.PrimaryKey}: records have a {(KindOfKeys(after) == ValueKind.Text ? "number" : "text")} "
-                + $"as their key ({WriteRefusals.TextOf(key)}). Searches by a range of keys must read them all: delete each, and insert it again";
+                + $"as their key ({WriteRefusals.TextOf(key)}). Their ids still find them, but they stand apart in the order of keys: delete each, and insert it again";
     }
 
     private static ValueKind? KindOfKeys(TableDefinition table) =>

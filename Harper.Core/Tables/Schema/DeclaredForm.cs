@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using System.Text.RegularExpressions;
 using Harper.Core.Json;
 using Harper.Core.Values;
 
@@ -9,13 +10,16 @@ namespace Harper.Core.Schema;
 /// Gives a value the type that is declared for it, so that it can be compared: "10115" from before its attribute became an Int, or the text that an expression
 /// computes for a Float. A value that stands for none of that type stays as it is.
 /// </summary>
-internal static class DeclaredForm
+internal static partial class DeclaredForm
 {
-    public static bool IsText(string type) => type is "ID" or "String";
+    /// <summary>An ID is none of these types, because it may be a text or a number.</summary>
+    public static bool Converts(string type) => TypedValue.IsNumber(type) || type is "String" or "Date" or "Boolean";
 
-    /// <summary>The type in which a computed attribute is compared; null: as it is computed.</summary>
-    public static FieldType? OfComputed(DerivedAttribute derived) =>
-        derived.Relationship is null && (TypedValue.IsNumber(derived.Type) || derived.Type == "Date") ? new FieldType(derived.Type, false) : null;
+    /// <summary>An expression may give a number or a time as a text, as toFixed does.</summary>
+    public static bool ConvertsComputed(DerivedAttribute derived) => TypedValue.IsNumber(derived.Type) || derived.Type == "Date";
+
+    public static ReadOnlyMemory<byte> Of(ReadOnlyMemory<byte> computed, DerivedAttribute derived) =>
+        ConvertsComputed(derived) ? Of(computed, new FieldType(derived.Type, false)) : computed;
 
     /// <summary>Whether the value, or one within it, has another form in its declared type.</summary>
     public static bool Differs(ReadOnlySpan<byte> value, FieldType type)
@@ -24,9 +28,9 @@ internal static class DeclaredForm
         return !value.IsEmpty && Differs(ref reader, type.Innermost, 0);
     }
 
-    public static ReadOnlyMemory<byte> Of(ReadOnlyMemory<byte> value, FieldType? type)
+    public static ReadOnlyMemory<byte> Of(ReadOnlyMemory<byte> value, FieldType type)
     {
-        if (type is null || !Differs(value.Span, type)) return value;
+        if (!Differs(value.Span, type)) return value;
         var converted = new ArrayBufferWriter<byte>(value.Length + 16);
         Converted(ValueTree.Of(value.Span), type.Innermost).Write(converted);
         return converted.WrittenMemory;
@@ -69,8 +73,8 @@ internal static class DeclaredForm
     private static bool IsForeign(ValueKind kind, string type) => kind switch
     {
         ValueKind.Text => TypedValue.IsNumber(type) || type is "Date" or "Boolean",
-        ValueKind.Number => IsText(type) || type == "Boolean",
-        ValueKind.BigInteger or ValueKind.Date or ValueKind.Boolean => IsText(type),
+        ValueKind.Number => type is "String" or "Boolean",
+        ValueKind.BigInteger or ValueKind.Date or ValueKind.Boolean => type == "String",
         _ => false,
     };
 
@@ -94,8 +98,14 @@ internal static class DeclaredForm
                     : reader.ReadNumber() switch { 0 => false, 1 => true, _ => null };
                 if (truth is { } known) writer.Boolean(known);
                 return truth is not null;
+            // A text without a year would mean another time on each day.
+            case ValueKind.Text when type == "Date" && !FourDigits().IsMatch(Encoding.UTF8.GetString(reader.ReadText())):
+                return false;
             default:
                 return TypedValue.TryConvert(value, type, into);
         }
     }
+
+    [GeneratedRegex("[0-9]{4}")]
+    private static partial Regex FourDigits();
 }

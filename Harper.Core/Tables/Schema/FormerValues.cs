@@ -14,13 +14,16 @@ internal sealed record FormerValues(ImmutableSortedSet<string> Here, ImmutableSo
 
     public static readonly FormerValues None = new(NoNames, NoNames, NoNames, false);
 
-    public bool IsEmpty => Here.IsEmpty && OnPeers.IsEmpty;
+    public bool IsEmpty => Here.IsEmpty && OnPeers.IsEmpty && !AreAllInDoubt;
 
     public bool NeedsLook => IsUnsearched || !Here.IsEmpty;
 
+    private static bool AreAllInDoubt => Threshold.AttributesInDoubt.Detours(1) > 0;
+
     /// <summary>The declared type of an attribute that may have such values; null: it has none.</summary>
     public static FieldType? TypeOf(TableDefinition table, string attribute) =>
-        table.Former.Here.Contains(attribute) || table.Former.OnPeers.Contains(attribute) ? StoredTypes.Of(table).ByName.GetValueOrDefault(attribute) : null;
+        table.Former.Here.Contains(attribute) || table.Former.OnPeers.Contains(attribute) || AreAllInDoubt
+            ? StoredTypes.Of(table).ByName.GetValueOrDefault(attribute) : null;
 
     public static ImmutableSortedSet<string> ReadNames(ref StoredReader from)
     {

@@ -65,7 +65,7 @@ internal static partial class IndexDeclarations
     {
         if (Problem(names, name => table.Find(name) is not null, table.Derived) is not null) return null;
         return string.Concat(names.Select(name => table.Derived.Find(name) is { Expression: { } expression } derived
-            ? $"({expression} of {Read(expression)}){DeclaredForm.OfComputed(derived)?.Name}" : "(stored)"));
+            ? $"({expression} of {Read(expression)}){(DeclaredForm.ConvertsComputed(derived) ? derived.Type : "")}" : "(stored)"));
 
         string Read(string expression) => string.Join(',', ExpressionNames.Of(table, expression).Order(StringComparer.Ordinal));
     }

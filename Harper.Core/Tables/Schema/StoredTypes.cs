@@ -18,7 +18,7 @@ internal sealed class StoredTypes
         {
             if (attribute is not { Type: { } name, Assigned: AssignedTime.None or AssignedTime.ExpiresAt }) continue;
             var type = (nested?.GetValueOrDefault(attribute.Name) ?? new FieldType(name, false)).Innermost;
-            if (table.Derived.Find(attribute.Name) is not null || (type.Fields is null && !IsComparable(type.Name))) continue;
+            if (table.Derived.Find(attribute.Name) is not null || (type.Fields is null && !DeclaredForm.Converts(type.Name))) continue;
             (types[attribute.Name], _spelled[attribute.Name]) = (type, string.Join(',', Spell(type, [])));
             Hash += StableHash.Of($"{attribute.Name}:{_spelled[attribute.Name]}");
         }
@@ -38,11 +38,9 @@ internal sealed class StoredTypes
     public IEnumerable<string> ChangedSince(StoredTypes before) =>
         _spelled.Where(now => before._spelled.GetValueOrDefault(now.Key) != now.Value).Select(now => now.Key);
 
-    private static bool IsComparable(string type) => DeclaredForm.IsText(type) || TypedValue.IsNumber(type) || type is "Date" or "Boolean";
-
     /// <summary>Types whose values have the same forms are spelled alike, so that an Int that becomes a Float costs no look at the records.</summary>
     private static List<string> Spell(FieldType type, HashSet<string> met) =>
-        type.Fields is not { } fields ? [TypedValue.IsNumber(type.Name) ? "number" : DeclaredForm.IsText(type.Name) ? "text" : type.Name]
+        type.Fields is not { } fields ? [TypedValue.IsNumber(type.Name) ? "number" : type.Name]
         : !met.Add(type.Name) ? [type.Name]
         : [.. fields.OrderBy(field => field.Key, StringComparer.Ordinal).SelectMany(field => Spell(field.Value.Innermost, met).Prepend(field.Key))];
 }

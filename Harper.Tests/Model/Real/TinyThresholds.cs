@@ -24,7 +24,7 @@ internal sealed class TinyThresholds(IReadOnlyDictionary<Threshold, int> values)
         MatchesOfBlock => [0, 12],
         SpilledSort or SpilledGroups or SpilledJoin or SpilledSubSelect or SpilledBlock or SortedBytes or GatheredKeys or LongList or FlushedBytes
             or ShortAnswer or WaitingWrites or SmallWrite or LongValue or IndexBytesOfGroup or IndexBytesOfBuild or LogStretch or Batch => [1, 1, 40, 300],
-        FedPublications => [0, 0, 0, 1],
+        FedPublications or AttributesInDoubt => [0, 0, 0, 1],
         LogTail => [0, 0, 1000, 5000],
         LoadedBytes or DeliveredBytes or SharedPayload => [1, 40],
         MessagePart or SocketFrame or EventPiece => [30, 100],

@@ -70,7 +70,7 @@ internal sealed class PreparedRecord(BoundTable table, TableAccess access, Write
         JsonRecordWriter.Write(record.Record, answer);
         if (answer.BytesCommitted + answer.BytesPending >= PackedFrom) return false;
         access.Counts?.Read(record.Record);
-        Answered = (200, RecordTag.Of(record.Record), record.Version);
+        Answered = (200, RecordTag.Of(record.Record), table.Database.Engine.DateOf(table.Definition, record));
         return true;
     }
 

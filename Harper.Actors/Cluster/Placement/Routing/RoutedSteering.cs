@@ -97,7 +97,8 @@ internal sealed class RoutedSteering(RoutedTable routed)
 
     private Task NoteFormerValuesAsync(RoutingSituation now) =>
         Table.Definition?.Former.OnPeers is { } before && now.FormerOnPeers(before) is var next && !next.SetEquals(before)
-            ? Table.Database.CommitOrThrowAsync<CommitResult.Maintained>(new CommitRequest.LookForFormerValues(Table.Name, next)) : Task.CompletedTask;
+            ? Table.Database.CommitOrThrowAsync<CommitResult.Maintained>(new CommitRequest.HearOfFormerValues(Table.Name, now.Own.Types, next))
+            : Task.CompletedTask;
 
     private SchemaEdit? EditFor(RoutingSituation now)
     {

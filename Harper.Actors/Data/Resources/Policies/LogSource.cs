@@ -24,18 +24,22 @@ internal sealed class LogSource(SubscribedQuery query, Subscriber subscriber) : 
     /// <summary>How long a reader waits for this node to get what the reader has seen at another.</summary>
     private static readonly TimeSpan CatchUp = TimeSpan.FromSeconds(5);
 
+    private readonly long _storedGap = (long)query.Table.Database.Engine.UnloggedAt(query.Table.Definition);
     private ChangeFeed? _feed;
     private long _unloggedAt;
 
     public override IChangeFeed? Feed => _feed;
 
-    public override long Gaps => query.Table.Database.Engine.Counts.Unlogged.GetValueOrDefault(query.Table.Definition.Name);
+    /// <summary>The node counts such changes since its start. Until the first of these, the time of the last earlier one stands in.</summary>
+    public override long Gaps => Counted is > 0 and var counted ? counted : _storedGap;
 
     public override bool MustLook => _feed!.HoldsView || _unloggedAt != 0;
 
     public override object Identity { get; } = (query.Table.Database, query.Table.Definition.Incarnation);
 
     public override double ReadThrough => _feed!.Log.After;
+
+    private long Counted => query.Table.Database.Engine.Counts.Unlogged.GetValueOrDefault(query.Table.Definition.Name);
 
     private ReplicationPositions Positions => query.Table.Database.Engine.Positions;
 
@@ -63,11 +67,12 @@ internal sealed class LogSource(SubscribedQuery query, Subscriber subscriber) : 
     {
         if (!place.IsWithin(Positions)) return LogIsShort;
         var isOwn = ChangeFeed.IsOwn(place, Positions);
-        if (isOwn && Gaps != 0) return Gaps != place.Marks!.Unlogged ? NotLogged : null;
+        if (isOwn && Gaps == place.Marks!.Unlogged) return null;
+        if (isOwn && Counted > 0) return NotLogged;
 
         // The marks of another node, or of this one before its start, do not tell. A database that was made anew has a log of its own.
         var (table, seenTo) = (query.Definition, place.Seen.Values.DefaultIfEmpty(double.PositiveInfinity).Max());
-        if (place.Marks is not null && query.Table.Database.Engine.UnloggedAt(table) > seenTo) return NotLogged;
+        if (place.Marks is not null && _storedGap > seenTo) return NotLogged;
         if (isOwn) return null;
         if (place.Marks is not null && table.Born > seenTo) return "The table is newer than the last event";
         var isReached = await query.Table.Database.WaitUntilAsync(() => place.IsReachedBy(Positions), CatchUp, subscriber.Ended).ConfigureAwait(false);

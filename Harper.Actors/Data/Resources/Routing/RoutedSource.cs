@@ -54,8 +54,12 @@ internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber,
         return false;
     }
 
-    public override Task<LogPlace> EarlierAsync(int count) =>
-        LatestEvents.PlaceAsync(Shared, query.Keys.Bytes, query.Keys.IsExact, count, found => EarlierEvents.Warn(query, found, count), subscriber.Ended);
+    public override async Task<LogPlace> EarlierAsync(int count)
+    {
+        var (keys, isExact) = await query.KeysAsync(subscriber.Ended).ConfigureAwait(false);
+        return await LatestEvents.PlaceAsync(Shared, keys, isExact, count, found => EarlierEvents.Warn(query, found, count), subscriber.Ended)
+            .ConfigureAwait(false);
+    }
 
     public override async IAsyncEnumerable<Action<Utf8JsonWriter>> MessagesSinceAsync(LogPlace heard)
     {

@@ -119,7 +119,7 @@ internal static class DeclaredIndexes
     {
         SearchCondition.Comparison comparison when comparison.Path[0] == name && table.Derived.Find(name) is null => comparison,
         SearchCondition.Computed computed when computed.Name == name && table.Derived.Find(name) is { } derived
-            && (computed.Test.Comparator != Comparator.StartsWith || DeclaredForm.OfComputed(derived) is null) => computed.Test,
+            && (computed.Test.Comparator != Comparator.StartsWith || !DeclaredForm.ConvertsComputed(derived)) => computed.Test,
         _ => null,
     };
 }

@@ -1,3 +1,5 @@
+using System.Numerics;
+using Harper.Core.Json;
 using Harper.Core.Sql.Cells;
 
 namespace Harper.Core.Sql.Functions;
@@ -13,25 +15,32 @@ internal sealed class Total(bool isMean) : MergingAggregate
     public override long Merge(object? value, long count)
     {
         // A total that has overflowed is null, and stays so.
-        (_total, _count) = (value is null ? default : Cell.Unbox(NumberFunctions.Add(_total.Box(), value)), _count + count);
+        (_total, _count) = (value is null ? default : Plus(value), _count + count);
         return 0;
     }
 
     public override long Add(object? value)
     {
-        if (SqlValue.Numeric(value) is { } number) (_total, _count) = (Cell.Unbox(NumberFunctions.Add(_total.Box(), number)), _count + 1);
+        if (SqlValue.Numeric(value) is { } number) (_total, _count) = (Plus(number), _count + 1);
         return 0;
     }
 
     public override long Add(in Cell value)
     {
-        if (!value.IsNumeric || !_total.IsNumber) return Add(value.Box());
+        if (!value.IsNumeric || !_total.IsNumber || WouldRound(_total.Number, value.Number)) return Add(value.Box());
         _total = Cell.OfResult(_total.Number + value.Number);
         _count++;
         return 0;
     }
 
     public override object? Result() => isMean ? SqlValue.Of(SqlValue.Number(_total.Box()) / _count) : _total.Box();
+
+    /// <summary>Whether two whole numbers that a float64 holds have a sum that it may not hold.</summary>
+    public static bool WouldRound(double total, double number) => Math.Abs(total + number) >= JsonNumber.FirstInexact
+        && double.IsInteger(total) && double.IsInteger(number) && Math.Max(Math.Abs(total), Math.Abs(number)) <= JsonNumber.FirstInexact;
+
+    private Cell Plus(object number) => Cell.Unbox(NumberFunctions.Add(
+        _total.IsNumber && number is double plain && WouldRound(_total.Number, plain) ? new BigInteger(_total.Number) : _total.Box(), number));
 }
 
 /// <summary>MIN with the sign -1, and MAX with 1. Of equal values the first is kept.</summary>

@@ -21,6 +21,14 @@ internal static class Forms
     /// <summary>What rows are ordered, grouped and told apart by.</summary>
     public static Expression Comparable(Expression value) => value.Time is TimeKind.Mixed or TimeKind.MixedDay ? AsTime(value) : AsNumber(value);
 
+    /// <summary>The column that a value is, by itself or in its <see cref="Comparable"/> form; null: it is none.</summary>
+    public static Field? FieldIn(Expression value) => value switch
+    {
+        Call { Name: "+x", Arguments: [Field { Time: TimeKind.Digits } number] } => number,
+        Call { Name: DateFunctions.AsTimeName, Arguments: [Field { Time: TimeKind.Mixed } time] } => time,
+        _ => value as Field,
+    };
+
     public static Expression AsNumber(Expression value) => value.Time != TimeKind.Digits ? value
         : new Call(value.At, "+x", [value]) { Time = value.Declared?.Name == "Int" ? TimeKind.Plain : TimeKind.None, Declared = value.Declared };
 

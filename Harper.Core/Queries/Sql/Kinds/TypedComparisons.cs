@@ -18,6 +18,7 @@ internal static class TypedComparisons
         var run = binder.Scope.Run;
         var hasDigits = Array.Exists(call.Arguments, side => side.Time == TimeKind.Digits);
         var value = Array.Find(call.Arguments, side => side.Declared is { Fields: null, Values: null, Element: null });
+        if (value is Field { Type: "ID" } id && HasOtherForm(call, id, run.Text)) call = WithoutType(call, id, out value);
         if (value is null or Field { Type: not null } || !Array.TrueForAll(call.Arguments, side => ReferenceEquals(side, value) || Formulas.IsConstant(side)))
             return hasDigits ? OfNumbers(call) : call;
         var written = Array.ConvertAll(
@@ -30,7 +31,11 @@ internal static class TypedComparisons
         if (call.Name is not ("=" or "<>" or "IN"))
         {
             binder.Again(value);
-            return new Call(call.At, "COALESCE", [StoredDates.Compared(call with { Arguments = typed }, binder), call]);
+            var converted = StoredDates.Compared(call with { Arguments = typed }, binder);
+            var exact = new Call(call.At, "COALESCE", [converted, call]);
+
+            // The first part changes no answer, but an index can serve it.
+            return value is Field ? new Call(call.At, "AND", [new Call(call.At, "OR", [converted, call]), exact]) : exact;
         }
         var among = new Call(call.At, "IN", [value, .. typed.Union(written).OfType<Literal>()]);
         return call.Name == "<>" ? new Call(call.At, "NOT", [among]) : among;
@@ -45,6 +50,17 @@ internal static class TypedComparisons
         return typed == written ? any : sign == "=" && list is Field ? new Call(any.At, "OR", [converted, any]) : converted;
     }
 
+    /// <summary>An ID is stored as it was written, so a constant that may be a text or a number is sought as both.</summary>
+    private static bool HasOtherForm(Call call, Field id, SqlText text) =>
+        Array.TrueForAll(call.Arguments, side => ReferenceEquals(side, id) || side is Literal) && !(call.Name == "IN" && call.Arguments[0] is Literal)
+        && call.Arguments.OfType<Literal>().Any(literal => !Equals(Converted(literal, id, call.Name, text), literal.Value));
+
+    private static Call WithoutType(Call call, Field id, out Expression untyped)
+    {
+        var plain = untyped = id with { Type = null };
+        return call with { Arguments = Array.ConvertAll(call.Arguments, side => ReferenceEquals(side, id) ? plain : side) };
+    }
+
     private static Call OfNumbers(Call call) => call with
     {
         Arguments = Array.ConvertAll(
@@ -57,8 +73,7 @@ internal static class TypedComparisons
         var (type, isEquality) = (compared.Declared!.Name, sign is "=" or "<>" or "IN");
         return (literal.Value, type) switch
         {
-            (double number, "String") => SqlValue.Text(number),
-            (double number, "ID") when isEquality => SqlValue.Text(number),
+            (double number, "String" or "ID") => SqlValue.Text(number),
             (string digits, "ID") when isEquality && SqlValue.Numeric(digits) is double number && SqlValue.Text(number) == digits => number,
             (double or string, "Boolean") when Spelled.Truth(SqlValue.Text(literal.Value)!) is { } truth => SqlValue.Of(truth),
             // StoredDates compares with such a text.

@@ -290,7 +290,8 @@ internal sealed class ColumnBinder
     }
 
     private Expression ValueOf(int at, int table, string name) =>
-        _run.IsTyped ? FieldOf(at, table, name) : FormerColumns.Converted(FieldOf(at, table, name), Tables[table].Definition);
+        _run.IsTyped || Tables[table].Rows is not null ? FieldOf(at, table, name)
+            : FormerColumns.Converted(FieldOf(at, table, name), Tables[table].Definition);
 
     public Field FieldOf(int at, int table, string name)
     {

@@ -49,7 +49,8 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     {
         var value = constant is Literal literal ? literal.Value : Of(constant)([]);
         // Values of rows are not converted, whether they are known while planning or not.
-        if (compared is not Field { Type: { } type } || (constant is Call && constant.Parts().Any(part => part is Call { Detail: ILateValue }))) return value;
+        if (FormerColumns.Stored(compared) is not Field { Type: { } type }
+            || (constant is Call && constant.Parts().Any(part => part is Call { Detail: ILateValue }))) return value;
         run.Make(SqlValue.Size(value));
         if (type == "Boolean" && value is double or string && Spelled.Truth(SqlValue.Text(value)!) is { } truth) return SqlValue.Of(truth);
         var converted = new ArrayBufferWriter<byte>();
@@ -112,7 +113,8 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
 
     private Formula Subtracted(Formula value) => row => KindFunctions.NoteSubtracted(value(row), run);
 
-    private Formula Operand(Expression operand, Expression other) => other is Field && IsConstant(operand) ? Always(Constant(operand, other)) : Of(operand);
+    private Formula Operand(Expression operand, Expression other) =>
+        FormerColumns.Stored(other) is Field && IsConstant(operand) ? Always(Constant(operand, other)) : Of(operand);
 
     private Formula Comparison(Func<object?, object?, bool?> compare, Formula left, Formula right) => row =>
     {

@@ -48,7 +48,7 @@ internal sealed class JoinedSelect
     /// <summary>The table whose search can give the rows in the order of the first term, so that a page needs only the first of them.</summary>
     private (int Table, SearchQuery? InOrder) Leader(TablePlan[] tables)
     {
-        if ((Order is [var first, ..] ? (first.Value as Field)?.Table : 0) is not { } number || tables[number] is not { Kind: JoinKind.Inner } table)
+        if ((Order is [var first, ..] ? Kinds.Forms.FieldIn(first.Value)?.Table : 0) is not { } number || tables[number] is not { Kind: JoinKind.Inner } table)
             return default;
         if (TableReads.IsLocal(table)) return (number, TableReads.InOrder(table, [.. Order.Take(1)], _select.Offset + _select.Limit, table.Run));
         return (number, Order.Count > 0 ? TableOrder.QueryFor(table, Order[0], isPage: true) : TableOrder.IsInKeyOrder(table) ? table.Query : null);

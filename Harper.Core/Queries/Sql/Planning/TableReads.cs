@@ -106,14 +106,12 @@ internal static class TableReads
     private static SortTerm TermOf(TableDefinition table, Field field, Direction direction, SqlRun run) => new([field.Name], direction.Descending)
     {
         Order = new OfSql(direction),
-        Value = table.Derived.Find(field.Name) is { } derived && DeclaredForm.OfComputed(derived) is var type
-            ? record => DeclaredForm.Of(run.Host.Scope.Compute(table, derived, record), type) : null,
+        Value = table.Derived.Find(field.Name) is { } derived ? record => DeclaredForm.Of(run.Host.Scope.Compute(table, derived, record), derived) : null,
     };
 
     /// <summary>The attribute by which a search sorts as SQL does by the value. It reads a computed number or time from a text by itself.</summary>
     private static Field? FieldOf(TableDefinition table, Expression value) =>
-        value is Call { Name: "+x" or Functions.DateFunctions.AsTimeName, Arguments: [Field inner] } call && table.Derived.Find(inner.Name) is not null
-            && inner.Time == (call.Name == "+x" ? TimeKind.Digits : TimeKind.Mixed) ? inner : value as Field;
+        Kinds.Forms.FieldIn(value) is { } field && (value is Field || table.Derived.Find(field.Name) is not null) ? field : null;
 
     /// <summary>In SQL lists and objects are the greatest values, and NaN is null.</summary>
     private sealed class OfSql(Direction direction) : ValueOrder(direction.Descending, !direction.NullsLast, othersFirst: direction.Descending)

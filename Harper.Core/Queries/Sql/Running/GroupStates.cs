@@ -84,6 +84,13 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
             {
                 if (double.IsNaN(numbers[row])) continue;
                 ref var total = ref totals[groups[row]];
+                if (!_counts && groups[row] != 0 && Total.WouldRound(total.Sum, numbers[row]))
+                {
+                    for (; row < groups.Length; row++)
+                        if (groups[row] != 0) Add(groups[row], values[row]);
+                    return;
+                }
+
                 total.Sum += numbers[row];
                 total.Count++;
             }
@@ -97,7 +104,7 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
             if (value.IsNull) return;
             ref var total = ref _totals[group];
             if (_counts) total.Count++;
-            else if (value.IsNumeric && !IsGeneral(group)) total = (total.Sum + value.Number, total.Count + 1);
+            else if (value.IsNumeric && !IsGeneral(group) && !Total.WouldRound(total.Sum, value.Number)) total = (total.Sum + value.Number, total.Count + 1);
             else
             {
                 if (!IsGeneral(group)) ((MergingAggregate)Make(group)).Merge(SqlValue.Of(total.Sum), total.Count);

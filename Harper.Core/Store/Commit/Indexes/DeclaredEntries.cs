@@ -59,7 +59,7 @@ internal sealed class DeclaredEntries(IComputedValues? computed)
             foreach (var name in index.Attributes)
             {
                 var value = table.Derived.Find(name) is { } derived
-                    ? DeclaredForm.Of(computed!.Compute(table, derived, record), DeclaredForm.OfComputed(derived)).Span
+                    ? DeclaredForm.Of(computed!.Compute(table, derived, record), derived).Span
                     : RecordReader.TryFind(record, name, out var found) ? found : default;
                 var kinds = AttributeSurvey.KindOf(value);
                 if (kinds == ValueKinds.Missing) entry.Byte(DeclaredIndex.Missing);

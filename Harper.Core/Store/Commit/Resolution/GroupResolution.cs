@@ -88,6 +88,7 @@ internal static class GroupResolution
         CommitRequest.StoreCursor cursor => HandOverResolution.Store(group, cursor),
         CommitRequest.StoreDisguised disguised => ResidencyResolution.Store(group, disguised),
         CommitRequest.LookForFormerValues look => FormerValueWatch.Resolve(group, look),
+        CommitRequest.HearOfFormerValues heard => FormerValueWatch.Resolve(group, heard),
         CommitRequest.Scrub scrub => Scrubbing.Resolve(group, scrub),
         CommitRequest.Sync => ResidencyResolution.Sync(group),
         CommitRequest.FillValues fill => ResidencyResolution.Fill(group, fill),

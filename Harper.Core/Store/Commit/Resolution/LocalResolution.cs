@@ -77,7 +77,8 @@ internal static class LocalResolution
             // A patch would bring the expired values back on the nodes that still have them (rule 10).
             if (chosen == ChangeKind.Patch && !exists && row.HasExpired(group.Now)) chosen = ChangeKind.Put;
             var before = row.IsVisible(group.Now) ? row.Current : null;
-            var value = chosen == ChangeKind.Delete ? EncodedRecord.Empty : FillSlots(write, chosen, stamp.Version, before);
+            var value = chosen == ChangeKind.Delete ? EncodedRecord.Empty
+                : FillSlots(write, chosen, stamp.Version, changes.Exists(row) == false ? null : before);
             if ((exists || write.MayDescribeBlobs) && chosen != ChangeKind.Delete
                 && KeptValues.Restore(group, table.Definition, exists ? before : null, write.MayDescribeBlobs, ref value) is { } described)
                 return WriteRefusals.Described(described);
@@ -167,7 +168,10 @@ internal static class LocalResolution
         if (exists && condition.ComparesTags && Referral.Is(seen.Record))
             return new(CommitRejection.InvalidValue, $"An original has placed the record on {string.Join(", ", Referral.HoldersOf(seen.Record))}: send a write with conditions there");
         if (exists && condition.ComparesTags && row.Table.Rules.AdmitComparison(seen.Record) is { } lacking) return lacking;
-        var changedAt = condition.UnmodifiedSince is null ? seen.Version : SumDates.Of(group, row, seen.Version);
+
+        // This very group may have settled the row's additions.
+        var changedAt = condition.UnmodifiedSince is null ? seen.Version
+            : SumDates.Of(group.State.Store, row.Table, row.Key, Math.Max(seen.Version, row.Stored?.Latest.Version ?? 0));
         if (condition.Holds(exists ? seen.Record : null, changedAt)) return null;
         return condition.Refusal switch
         {

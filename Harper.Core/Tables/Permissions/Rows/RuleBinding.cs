@@ -71,7 +71,7 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
 
     /// <summary>A value, and the text, number or truth that spells the same.</summary>
     private static IEnumerable<byte[]> FormsOf(byte[] value) => new ValueReader(value).Kind == ValueKind.Boolean
-        ? [value, Encoded(RuleParser.JsonOf(new ValueReader(value).ReadBoolean() ? "true" : "false"))]
+        ? [value, .. (new ValueReader(value).ReadBoolean() ? ["\"true\"", "1"] : (string[])["\"false\"", "0"]).Select(json => Encoded(JsonElement.Parse(json)))]
         : ((string?[])[null, "String", "Float", "Boolean"]).Select(type => Typed(value, type)).OfType<byte[]>().Distinct();
 
     private RowRights? Bind(DatabaseName database, TableDefinition table)
@@ -95,11 +95,11 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
         if (how >= RuleOperator.IsNull) return new RowTest.Comparison(name, how, Encoded(ValueOf(right)));
         if (how == RuleOperator.Has && name == table.PrimaryKey) how = RuleOperator.Equal;
         var type = table.Find(name) is { } attribute ? attribute.Elements ?? attribute.Type : null;
-        return RowTest.Join(needsAll: false, values.Select(value => Typed(value, type)).OfType<byte[]>().Select(Test));
+        return RowTest.Join(needsAll: false, values.Select(written => Typed(written, type) is { } value ? Test(value, written) : RowTest.Never));
 
         // A value from before the attribute got its type is the same value, and must not pass for another one.
-        RowTest Test(byte[] value) => RowTest.Join(needsAll: how == RuleOperator.NotEqual,
-            (HasForms() ? FormsOf(value) : [value]).Select(form => new RowTest.Comparison(name, how, form)));
+        RowTest Test(byte[] value, byte[] written) => RowTest.Join(needsAll: how == RuleOperator.NotEqual,
+            (!HasForms() ? [value] : type == "Date" ? [value, written] : FormsOf(value)).Select(form => new RowTest.Comparison(name, how, form)));
 
         bool HasForms() => how == RuleOperator.NotEqual ? type is not (null or "Any")
             : how is RuleOperator.Equal or RuleOperator.Has && FormerValues.TypeOf(table, name) is not null;

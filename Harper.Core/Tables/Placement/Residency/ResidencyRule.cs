@@ -126,6 +126,8 @@ public sealed class ResidencyRule
         return true;
     }
 
+    internal bool HasPrefixes => _places.Any(static place => place.IsPrefix);
+
     /// <summary>
     /// The place of all records with a deciding value, or with any that begins so; null: none takes them. False: they lie in different places.
     /// </summary>

@@ -9,7 +9,7 @@ namespace Harper.Core.Routing;
 
 /// <summary>
 /// Knows on which nodes this one has seen records with a list in the deciding attribute. A list matches the search for each of its values, but lies in the
-/// place of none, so such a search needs those nodes too. Safe for any thread.
+/// place of none, so such a search needs those nodes too. So does a text that begins like a place, but is too long to lie there. Safe for any thread.
 /// </summary>
 internal sealed class DecidingLists
 {
@@ -24,7 +24,8 @@ internal sealed class DecidingLists
     /// <summary>Returns whether the row has such a list.</summary>
     public bool Note(Layout layout, NodeName self, RecordKey key, Row row)
     {
-        if (layout.Rule.By is not { } by || !RecordReader.TryFind(row.Value, by, out var value) || new ValueReader(value).Kind != ValueKind.Array) return false;
+        if (layout.Rule.By is not { } by || !RecordReader.TryFind(row.Value, by, out var value)) return false;
+        if (new ValueReader(value).Kind != ValueKind.Array && !(layout.Rule.HasPrefixes && value.Length > RecordKey.MaxBytes)) return false;
         ImmutableInterlocked.Update(ref _seen, static (seen, holders) => seen.Union(holders), layout.HoldersOf(key, row).Add(self));
         return true;
     }

@@ -21,7 +21,7 @@ internal sealed class ListSearch(RoutedTable routed)
     public async ValueTask<bool> StepAsync(TableDefinition table, TableRouting routing, DecidingLists lists)
     {
         var hasSome = routing.ListHolders.Contains(routed.Self);
-        if (!hasSome && (routing.Layout.Rule.By is not { } by || !DecidingLists.MayBeWritten(table, by))) return false;
+        if (!hasSome && (routing.Layout.Rule.By is not { } by || !(routing.Layout.Rule.HasPrefixes || DecidingLists.MayBeWritten(table, by)))) return false;
         if (_since != routing.Since || (hasSome && routed.Table.Now - _endedAt > AgainMs))
         {
             (_since, _endedAt, _after) = (routing.Since, null, null);

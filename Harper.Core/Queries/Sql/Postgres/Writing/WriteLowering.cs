@@ -130,17 +130,25 @@ internal sealed class WriteLowering
     /// <summary>The value as the column stores it.</summary>
     private Typed Assigned(PgColumn column, Typed value)
     {
-        if (column.IsBlank && value is { Parameter: > 0, Type.Category: 'X' })
+        var isOpen = column.IsBlank && value is { Parameter: > 0, Type.Category: 'X' };
+        var isOpenNull = isOpen && !column.Attribute.IsPrimaryKey && (_statement.IsDescribed || value.Value is Literal { Value: null });
+        if (isOpen)
             value = _statement.Map("first", value, PgType.Text, text => column.Undoubted((string)text)) with { Parameter = value.Parameter };
 
         // A list has no array type here, so it takes an array as it takes JSON.
         var type = value.Type != PgType.Unknown && (column.TakesAny || (column.Type == PgType.Jsonb && value.Type.Element is not null)) ? value.Type
             : column.Type;
+
+        // A stored time is a moment, so a local one needs the session's zone.
+        if (IsLocalTime(type)) type = PgType.Timestamptz;
+        else if (column.Attribute.Elements == "Date" && IsLocalTime(type.Element)) type = PgType.Timestamptz.Array;
         var converted = _statement.TryConvert(value, type, CastPlace.Assignment)
             ?? throw PgError.Mismatch($"column \"{column.Name}\" is of type {type} but expression is of type {value.Type}", value.At);
-        if (column.IsBlank && (value.Parameter > 0 || value.Value is not Literal { Value: null })) column.Expect(SortOf(type));
+        if (column.IsBlank && !isOpenNull && (value.Parameter > 0 || value.Value is not Literal { Value: null })) column.Expect(SortOf(type));
         return _statement.Compute(value.At, $"store {column.Name}", type, given => column.Stored(given[0], type, _statement.Context), converted);
     }
+
+    private static bool IsLocalTime(PgType? type) => type == PgType.Date || type == PgType.Timestamp;
 
     private static Sorts SortOf(PgType type) => type.Form switch
     {
