@@ -16,16 +16,8 @@ internal static class TestBinding
 {
     private static readonly SearchOperand True = SearchOperand.Of([0xC3], null), False = SearchOperand.Of([0xC2], null);
 
-    public static SearchCondition OfStored(ImmutableArray<string> path, QueryCondition.Test test, TableDefinition table, QueryRules rules)
-    {
-        if (path.Length > 1) return OfField(path, test, table, rules, one => one);
-        var type = ConditionParser.ValueType(path, table);
-        var typed = Of(path, test, type, table, rules);
-
-        // An ID is stored as it was written, so a range of numbers also finds those that are numbers.
-        return type == "ID" && test is { Value: QueryValue.Json, Comparator: >= Comparator.LessThan and <= Comparator.GreaterThanEqual or Comparator.Between }
-            && Of(path, test, null, table, rules) is { Operand.Class: ValueClass.Number } written ? new SearchCondition.Or([typed, written]) : typed;
-    }
+    public static SearchCondition OfStored(ImmutableArray<string> path, QueryCondition.Test test, TableDefinition table, QueryRules rules) =>
+        path.Length == 1 ? Of(path, test, ConditionParser.ValueType(path, table), table, rules) : OfField(path, test, table, rules, one => one);
 
     /// <summary>A field of a nested type may be computed, or older than that type, so the value is also sought as it was written.</summary>
     /// <param name="conditionOf">Applies a comparison to the attribute.</param>

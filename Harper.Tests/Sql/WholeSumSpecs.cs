@@ -11,6 +11,7 @@ public sealed class WholeSumSpecs
     {
         using var node = new SqlNode();
         await node.FillAsync("t", $"[{string.Join(',', Enumerable.Range(0, count).Select(id => $$"""{"id":{{id}},"kind":1,"n":5000000000000001}"""))}]");
-        foreach (var rest in (string[])["", " GROUP BY kind"]) Assert.Contains(sum, await node.RunAsync("SELECT SUM(n) AS s FROM data.t" + rest));
+        foreach (var rest in (string[])["FROM data.t", "FROM data.t GROUP BY kind", "OVER () FROM data.t LIMIT 1"])
+            Assert.Contains(sum, await node.RunAsync("SELECT SUM(n) " + rest));
     }
 }

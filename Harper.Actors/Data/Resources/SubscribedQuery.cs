@@ -21,7 +21,7 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
 {
     private readonly KeyName? _key;
     private readonly (string Text, RecordKey Stored)? _prefix;
-    private RecordKey[] _otherKeys = [];
+    private readonly RecordKey[] _otherKeys = [];
 
     /// <summary>Asks for the record or the records that a URL names.</summary>
     public SubscribedQuery(DataSession reader, TableAccess table, RecordQuery query, ResourceTarget target)
@@ -49,6 +49,9 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
     /// <summary>The reader gets messages too. One that keeps a result by the events of a search would take them for records.</summary>
     public bool TakesMessages { get; init; } = true;
 
+    /// <summary>A key whose record stands in place of the one that is asked for, as soon as there is one.</summary>
+    public KeyName? Rather { get; init; }
+
     public bool HasCondition => query.Condition is not null;
 
     /// <summary>Whether a record is in the result depends on the records before it.</summary>
@@ -75,10 +78,10 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         return (found?.Key.Span.ToArray() ?? name.Key.Bytes, true);
     }
 
-    public void FollowToo(RecordKey key) => _otherKeys = [.. _otherKeys, key];
 
     public bool Concerns(in Change change) =>
-        change.Table == table.Definition.Name && (_key is not { } only || change.Key == only.Key || _otherKeys.Contains(change.Key))
+        change.Table == table.Definition.Name && (_key is not { } only || change.Key == only.Key || change.Key == Rather?.Key
+            || _otherKeys.Contains(change.Key))
         && (_prefix is not { } prefix || change.Key.Span.StartsWith(prefix.Stored.Span));
 
     /// <summary>
@@ -105,7 +108,7 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
             session.Seen = SessionReads.OfSubscriber(table.Database.Engine.Catalog) ?? session.Seen;
             var access = session.Table(table.DatabaseName, table.Definition.Name, Grants.Read);
             var search = new QueryBinding(access.DatabaseName, access.Definition, session).Bind(query);
-            return new Reading(session, access, TableReading.Below(_prefix?.Text, access, search), query.Select, _key);
+            return new Reading(session, access, TableReading.Below(_prefix?.Text, access, search), query.Select, _key) { Rather = Rather };
         }
         catch
         {
@@ -123,6 +126,9 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         private bool _knowsRelated;
 
         public DataSession Session => session;
+
+        /// <inheritdoc cref="SubscribedQuery.Rather"/>
+        public KeyName? Rather { get; init; }
 
         public IReadView View { get; } = ((IQueryScope)session).ViewWithHiddenRows(access.DatabaseName);
 
@@ -160,7 +166,8 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         {
             if (onlyKey is { } key)
             {
-                var stored = await session.FindAsync(access, key, cancellation).ConfigureAwait(false);
+                var stored = Rather is { } first ? await session.FindAsync(access, first, cancellation).ConfigureAwait(false) : null;
+                stored ??= await session.FindAsync(access, key, cancellation).ConfigureAwait(false);
                 if (await IfFoundAsync(stored, cancellation).ConfigureAwait(false) is { } one) yield return (one, true);
                 yield break;
             }

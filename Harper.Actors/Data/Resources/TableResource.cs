@@ -60,10 +60,10 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         ResourceRequest request, TableAccess table, string? after, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var shown = PathKey.Parse((await NamedRecord.ToReadAsync(request, table, cancellation).ConfigureAwait(false)).Id, table.Definition);
-        var query = new SubscribedQuery(request.Data, table, UrlQueryParser.Parse(request.Target.Query), shown, prefix: null);
 
         // A record may yet be made under the whole key, and a read would show that one.
-        if (PathKey.TryParse(request.Target.Id!, table.Definition) is { } whole) query.FollowToo(whole.Key);
+        var whole = PathKey.TryParse(request.Target.Id!, table.Definition);
+        var query = new SubscribedQuery(request.Data, table, UrlQueryParser.Parse(request.Target.Query), shown, prefix: null) { Rather = whole };
         await foreach (var happened in new TableEvents(query, after).ReadAsync(cancellation).ConfigureAwait(false)) yield return happened;
     }
 

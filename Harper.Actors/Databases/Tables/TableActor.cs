@@ -81,7 +81,7 @@ internal sealed class TableActor : DescribedActor, IWithTimers
     /// <summary>A value of a former type may be updated at any time, so the look goes on until none is left.</summary>
     private void Look()
     {
-        if (_looking || !_definition.Former.NeedsLook) return;
+        if (_looking || !FormerValues.NeedLook(_definition)) return;
         _looking = true;
         _database.CommitAsync(new CommitRequest.LookForFormerValues(_definition.Name)).PipeTo(
             Self, success: result => new Looked(Rests: result is not CommitResult.Maintained { Count: > 0 }), failure: _ => new Looked(Rests: true));

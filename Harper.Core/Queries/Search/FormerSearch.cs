@@ -15,6 +15,8 @@ internal static class FormerSearch
         SearchCondition.And all => all with { Parts = [.. all.Parts.Select(part => Widened(part, table))] },
         SearchCondition.Or any => any with { Parts = [.. any.Parts.Select(part => Widened(part, table))] },
         SearchCondition.Comparison { Operand.Class: not ValueClass.Null } test when FormerValues.TypeOf(table, test.Path[0]) is { } type => Widened(test, type),
+        SearchCondition.Comparison { Path: [var id] } test when OfNumbers(test) is { } numbers && FormerValues.MayHaveNumberIds(table, id) =>
+            new SearchCondition.Or([numbers, test]),
         _ => condition,
     };
 
@@ -26,6 +28,16 @@ internal static class FormerSearch
     /// <summary>Reads an attribute in its declared type; empty: the record lacks it.</summary>
     public static ReadOnlyMemory<byte> ValueOf(in EncodedRecord record, string attribute, FieldType type) =>
         RecordReader.TryFindMemory(record, attribute, out var value) ? DeclaredForm.Of(value, type) : default;
+
+    /// <summary>The same range among numbers; null: the test is no range, or its bounds spell no numbers.</summary>
+    private static SearchCondition.Comparison? OfNumbers(SearchCondition.Comparison test)
+    {
+        var isRange = test.Comparator is (>= Comparator.LessThan and <= Comparator.GreaterThanEqual) or Comparator.Between;
+        return isRange && NumberOf(test.Operand) is { } low && NumberOf(test.High ?? test.Operand) is { } high
+            ? test with { Operand = low, High = test.High is null ? null : high } : null;
+
+        static SearchOperand? NumberOf(SearchOperand bound) => bound.Others.FirstOrDefault(form => form.Class == ValueClass.Number);
+    }
 
     private static SearchCondition Widened(SearchCondition.Comparison test, FieldType type)
     {

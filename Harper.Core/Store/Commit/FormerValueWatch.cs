@@ -16,6 +16,8 @@ internal sealed class FormerValueWatch(TableState table)
     /// <summary>Writes wait while a look goes on.</summary>
     private const int RowsOfLook = 4000, BytesOfLook = 4 << 20;
 
+    private static readonly FieldType Text = new("String", false);
+
     /// <summary>For each attribute in doubt, the key before which all its values fit. It stays at the first that does not, until that is updated.</summary>
     private readonly Dictionary<string, byte[]> _from = new(StringComparer.Ordinal);
 
@@ -25,7 +27,7 @@ internal sealed class FormerValueWatch(TableState table)
     /// <summary>The <see cref="StoredTypes.Hash"/> under which the stored findings were made. An earlier version may have changed a type since.</summary>
     private ulong _storedUnder;
 
-    private (Shape? Shape, FieldType?[] Types) _last;
+    private (Shape? Shape, FieldType? Key, FieldType?[] Types) _last;
 
     /// <summary>As of the last commit.</summary>
     public FormerValues Shown { get; private set; } = FormerValues.None;
@@ -48,8 +50,9 @@ internal sealed class FormerValueWatch(TableState table)
     /// <summary>Rows that an earlier version has written are looked through once, because it did not watch.</summary>
     public void Open()
     {
-        if (_storedUnder != Types.Hash) _now = _now with { IsUnsearched = true };
-        foreach (var name in Types.ByName.Keys.Where(name => _now.IsUnsearched || _now.Here.Contains(name))) _from[name] = [];
+        if (_storedUnder != Types.Hash) _now = FormerValues.None with { OnPeers = _now.OnPeers, IsUnsearched = true };
+        foreach (var name in Types.ByName.Keys.Where(name => Watched(name) is not null && (_now.IsUnsearched || _now.Here.Contains(name))))
+            _from[name] = [];
         Shown = _now;
     }
 
@@ -59,7 +62,7 @@ internal sealed class FormerValueWatch(TableState table)
         var before = Types;
         (_definition, Types, _last) = (table.Definition, StoredTypes.Of(table.Definition), default);
         var changed = Types.ChangedSince(before).ToList();
-        var gone = _from.Keys.Where(name => !Types.ByName.ContainsKey(name)).ToList();
+        var gone = _from.Keys.Union(_now.Here).Where(name => !Types.ByName.ContainsKey(name)).ToList();
         if (changed.Count + gone.Count == 0) return;
         gone.ForEach(name => _from.Remove(name));
         changed.ForEach(name => _from[name] = []);
@@ -72,10 +75,7 @@ internal sealed class FormerValueWatch(TableState table)
     {
         if (Types.ByName.Count == 0 || row is not { Exists: true } || NamesIn(key, row) is not { } names) return;
         foreach (var name in names)
-        {
-            if (!_from.TryGetValue(name, out var from) || key.Span.SequenceCompareTo(from) < 0) _from[name] = key.Span.ToArray();
-            See(name);
-        }
+            See(name, _from.TryGetValue(name, out var from) && key.Span.SequenceCompareTo(from) >= 0 ? from : key.Span.ToArray());
     }
 
     /// <summary>Stores what has changed, and lets readers see it with the rows of the group.</summary>
@@ -124,11 +124,7 @@ internal sealed class FormerValueWatch(TableState table)
 
             bytes += cursor.Value.Length;
             if (RowCodec.Read(cursor.Value.ToArray(), table.Shapes) is not { Exists: true } row) continue;
-            foreach (var name in NamesIn(new RecordKey(key), row)?.Where(open.Remove) ?? [])
-            {
-                _from[name] = key;
-                See(name);
-            }
+            foreach (var name in NamesIn(new RecordKey(key), row)?.Where(open.Remove) ?? []) See(name, key);
         }
 
         foreach (var name in open) _from.Remove(name);
@@ -136,22 +132,29 @@ internal sealed class FormerValueWatch(TableState table)
         return false;
     }
 
-    private void See(string name)
+    /// <summary>Numbers in an ID are no fault that anybody will mend, so no look waits for them to go.</summary>
+    private void See(string name, byte[] from)
     {
-        if (!_now.Seen.Contains(name)) _now = _now with { Here = _now.Here.Add(name), Seen = _now.Seen.Add(name) };
+        if (Types.ByName[name].Name == "ID") _from.Remove(name);
+        else _from[name] = from;
+        if (!_now.Seen.Contains(name)) (_now, _last) = (_now with { Here = _now.Here.Add(name), Seen = _now.Seen.Add(name) }, default);
     }
 
     /// <summary>The attributes of a row that have a value of a former type; null: none has.</summary>
     private List<string>? NamesIn(RecordKey key, Row row)
     {
         if (!ReferenceEquals(_last.Shape, row.Value.Shape))
-            _last = (row.Value.Shape, [.. row.Value.Shape.Names.Select(name => name == _definition.PrimaryKey ? null : Types.ByName.GetValueOrDefault(name))]);
+        {
+            var primary = _definition.PrimaryKey;
+            _last = (row.Value.Shape, Watched(primary), [.. row.Value.Shape.Names.Select(name => name == primary ? null : Watched(name))]);
+        }
+
         List<string>? names = null;
         try
         {
             if (IsFormer(key)) names = [_definition.PrimaryKey];
             for (var reader = new RecordReader(row.Value); reader.MoveNext();)
-                if (_last.Types[reader.Index] is { } type && DeclaredForm.Differs(reader.Value, type)) (names ??= []).Add(reader.Name);
+                if (_last.Types[reader.Index] is { } type && IsFormer(reader.Value, type)) (names ??= []).Add(reader.Name);
         }
         catch (Exception failure) when (failure is ValueFormatException or KeyFormatException)
         {
@@ -161,12 +164,15 @@ internal sealed class FormerValueWatch(TableState table)
         return names;
     }
 
+    private FieldType? Watched(string name) => Types.ByName.GetValueOrDefault(name) is { } type && !(type.Name == "ID" && _now.Seen.Contains(name)) ? type : null;
+
+    private static bool IsFormer(ReadOnlySpan<byte> value, FieldType type) => DeclaredForm.Differs(value, type.Name == "ID" ? Text : type);
+
     private bool IsFormer(RecordKey key)
     {
-        if (Types.ByName.GetValueOrDefault(_definition.PrimaryKey) is not { } type) return false;
-        if (key.Span[0] >= TableState.FirstOfText == (type.Name == "String")) return false;
+        if (_last.Key is not { } type || key.Span[0] >= TableState.FirstOfText == (type.Name is "String" or "ID")) return false;
         var value = new RecordBuffer(64);
         KeyName.WriteValue(key, null, value);
-        return new ValueReader(value.Written).Kind != ValueKind.Array && DeclaredForm.Differs(value.Written, type);
+        return new ValueReader(value.Written).Kind != ValueKind.Array && IsFormer(value.Written, type);
     }
 }

@@ -3,7 +3,10 @@ using Harper.Core.Records;
 
 namespace Harper.Core.Schema;
 
-/// <summary>The attributes of a table that may have values of a former type. Queries compare those in their <see cref="DeclaredForm"/>.</summary>
+/// <summary>
+/// The attributes of a table that may have values of a former type, which queries compare in their <see cref="DeclaredForm"/>. For an ID these are numbers.
+/// An ID may always be one, so queries seek it as a text and as a number.
+/// </summary>
 /// <param name="Here">Some row of this node may have one.</param>
 /// <param name="Seen">Those of them in which one was seen.</param>
 /// <param name="OnPeers">The table is spread, and the share of another node may have one.</param>
@@ -16,14 +19,18 @@ internal sealed record FormerValues(ImmutableSortedSet<string> Here, ImmutableSo
 
     public bool IsEmpty => Here.IsEmpty && OnPeers.IsEmpty && !AreAllInDoubt;
 
-    public bool NeedsLook => IsUnsearched || !Here.IsEmpty;
-
     private static bool AreAllInDoubt => Threshold.AttributesInDoubt.Detours(1) > 0;
 
-    /// <summary>The declared type of an attribute that may have such values; null: it has none.</summary>
-    public static FieldType? TypeOf(TableDefinition table, string attribute) =>
-        table.Former.Here.Contains(attribute) || table.Former.OnPeers.Contains(attribute) || AreAllInDoubt
-            ? StoredTypes.Of(table).ByName.GetValueOrDefault(attribute) : null;
+    /// <summary>The attributes in which old values were seen that should be updated.</summary>
+    public static IEnumerable<string> ToUpdate(TableDefinition table) => table.Former.Seen.Where(name => TypeOf(table, name) is not null);
+
+    public static bool NeedLook(TableDefinition table) =>
+        table.Former is { IsUnsearched: true } || table.Former.Here.Count > table.Former.Seen.Count || ToUpdate(table).Any();
+
+    /// <summary>The declared type to which an attribute's values may have to be converted; null: none has to.</summary>
+    public static FieldType? TypeOf(TableDefinition table, string attribute) => InDoubt(table, attribute) is { Name: not "ID" } type ? type : null;
+
+    public static bool MayHaveNumberIds(TableDefinition table, string attribute) => InDoubt(table, attribute) is { Name: "ID" };
 
     public static ImmutableSortedSet<string> ReadNames(ref StoredReader from)
     {
@@ -52,4 +59,8 @@ internal sealed record FormerValues(ImmutableSortedSet<string> Here, ImmutableSo
 
     public bool IsSame(FormerValues other) =>
         IsUnsearched == other.IsUnsearched && Here.SetEquals(other.Here) && Seen.SetEquals(other.Seen) && OnPeers.SetEquals(other.OnPeers);
+
+    private static FieldType? InDoubt(TableDefinition table, string attribute) =>
+        table.Former.Here.Contains(attribute) || table.Former.OnPeers.Contains(attribute) || AreAllInDoubt
+            ? StoredTypes.Of(table).ByName.GetValueOrDefault(attribute) : null;
 }

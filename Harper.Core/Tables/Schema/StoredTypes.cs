@@ -4,7 +4,7 @@ using Harper.Core.Residency;
 
 namespace Harper.Core.Schema;
 
-/// <summary>The declared types of those attributes whose stored values can have a <see cref="DeclaredForm"/> that differs from them.</summary>
+/// <summary>The declared types of those attributes that can have <see cref="FormerValues"/>.</summary>
 internal sealed class StoredTypes
 {
     private static readonly ConditionalWeakTable<TableDefinition, StoredTypes> Known = [];
@@ -18,7 +18,7 @@ internal sealed class StoredTypes
         {
             if (attribute is not { Type: { } name, Assigned: AssignedTime.None or AssignedTime.ExpiresAt }) continue;
             var type = (nested?.GetValueOrDefault(attribute.Name) ?? new FieldType(name, false)).Innermost;
-            if (table.Derived.Find(attribute.Name) is not null || (type.Fields is null && !DeclaredForm.Converts(type.Name))) continue;
+            if (table.Derived.Find(attribute.Name) is not null || (type.Fields is null && type.Name != "ID" && !DeclaredForm.Converts(type.Name))) continue;
             (types[attribute.Name], _spelled[attribute.Name]) = (type, string.Join(',', Spell(type, [])));
             Hash += StableHash.Of($"{attribute.Name}:{_spelled[attribute.Name]}");
         }

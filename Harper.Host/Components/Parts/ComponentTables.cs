@@ -84,7 +84,7 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
         databases.All.SelectMany(database => TableRule.ReplicatedIn(database.Engine.Catalog)).Select(Unkept).OfType<string>().Concat(
             from database in databases.All
             from table in database.Engine.Catalog.Tables.Values
-            from attribute in table.Former.Seen
+            from attribute in FormerValues.ToUpdate(table)
             select $"{database.Name}.{table.Name}.{attribute} has values of a former type, which slow its searches and sorts: update them");
 
     /// <summary>Gives the tables the rules of a version. Returns warnings about stored records that do not follow them, and about a lost rule by row.</summary>

@@ -27,7 +27,7 @@ internal sealed class Total(bool isMean) : MergingAggregate
 
     public override long Add(in Cell value)
     {
-        if (!value.IsNumeric || !_total.IsNumber || WouldRound(_total.Number, value.Number)) return Add(value.Box());
+        if (!value.IsNumeric || !_total.IsNumber || (!isMean && WouldRound(_total.Number, value.Number))) return Add(value.Box());
         _total = Cell.OfResult(_total.Number + value.Number);
         _count++;
         return 0;
@@ -39,8 +39,10 @@ internal sealed class Total(bool isMean) : MergingAggregate
     public static bool WouldRound(double total, double number) => Math.Abs(total + number) >= JsonNumber.FirstInexact
         && double.IsInteger(total) && double.IsInteger(number) && Math.Max(Math.Abs(total), Math.Abs(number)) <= JsonNumber.FirstInexact;
 
-    private Cell Plus(object number) => Cell.Unbox(NumberFunctions.Add(
-        _total.IsNumber && number is double plain && WouldRound(_total.Number, plain) ? new BigInteger(_total.Number) : _total.Box(), number));
+    public static object? Sum(object? total, object? number) =>
+        NumberFunctions.Add(total is double one && number is double other && WouldRound(one, other) ? new BigInteger(one) : total, number);
+
+    private Cell Plus(object number) => Cell.Unbox(isMean ? NumberFunctions.Add(_total.Box(), number) : Sum(_total.Box(), number));
 }
 
 /// <summary>MIN with the sign -1, and MAX with 1. Of equal values the first is kept.</summary>

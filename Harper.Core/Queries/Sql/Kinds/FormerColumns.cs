@@ -9,7 +9,10 @@ internal static class FormerColumns
 {
     public const string Name = "(declared)";
 
-    public static Expression Converted(Field field, TableDefinition table) => FormerValues.TypeOf(table, field.Name) is not { } type ? field
+    /// <summary>An ID that may be a number loses its <see cref="Field.Type"/>, so that <see cref="TypedComparisons"/> seeks both its forms.</summary>
+    public static Expression Converted(Field field, TableDefinition table) =>
+        field.Type == "ID" && FormerValues.MayHaveNumberIds(table, field.Name) ? field with { Type = null }
+        : FormerValues.TypeOf(table, field.Name) is not { } type ? field
         : new Call(field.At, Name, [field])
         {
             Function = new SqlFunction(Name, 1, 1, (values, _) => Converted(values[0], type)),

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Numerics;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Planning;
@@ -18,7 +19,6 @@ internal static class TypedComparisons
         var run = binder.Scope.Run;
         var hasDigits = Array.Exists(call.Arguments, side => side.Time == TimeKind.Digits);
         var value = Array.Find(call.Arguments, side => side.Declared is { Fields: null, Values: null, Element: null });
-        if (value is Field { Type: "ID" } id && HasOtherForm(call, id, run.Text)) call = WithoutType(call, id, out value);
         if (value is null or Field { Type: not null } || !Array.TrueForAll(call.Arguments, side => ReferenceEquals(side, value) || Formulas.IsConstant(side)))
             return hasDigits ? OfNumbers(call) : call;
         var written = Array.ConvertAll(
@@ -50,17 +50,6 @@ internal static class TypedComparisons
         return typed == written ? any : sign == "=" && list is Field ? new Call(any.At, "OR", [converted, any]) : converted;
     }
 
-    /// <summary>An ID is stored as it was written, so a constant that may be a text or a number is sought as both.</summary>
-    private static bool HasOtherForm(Call call, Field id, SqlText text) =>
-        Array.TrueForAll(call.Arguments, side => ReferenceEquals(side, id) || side is Literal) && !(call.Name == "IN" && call.Arguments[0] is Literal)
-        && call.Arguments.OfType<Literal>().Any(literal => !Equals(Converted(literal, id, call.Name, text), literal.Value));
-
-    private static Call WithoutType(Call call, Field id, out Expression untyped)
-    {
-        var plain = untyped = id with { Type = null };
-        return call with { Arguments = Array.ConvertAll(call.Arguments, side => ReferenceEquals(side, id) ? plain : side) };
-    }
-
     private static Call OfNumbers(Call call) => call with
     {
         Arguments = Array.ConvertAll(
@@ -73,8 +62,8 @@ internal static class TypedComparisons
         var (type, isEquality) = (compared.Declared!.Name, sign is "=" or "<>" or "IN");
         return (literal.Value, type) switch
         {
-            (double number, "String" or "ID") => SqlValue.Text(number),
-            (string digits, "ID") when isEquality && SqlValue.Numeric(digits) is double number && SqlValue.Text(number) == digits => number,
+            (double or BigInteger, "String" or "ID") => SqlValue.Text(literal.Value),
+            (string digits, "ID") when isEquality && SqlValue.Numeric(digits) is { } number && SqlValue.Text(number) == digits => number,
             (double or string, "Boolean") when Spelled.Truth(SqlValue.Text(literal.Value)!) is { } truth => SqlValue.Of(truth),
             // StoredDates compares with such a text.
             (string written, "Date") when DateFunctions.AsTime(written) is double => written,

@@ -84,7 +84,7 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
             {
                 if (double.IsNaN(numbers[row])) continue;
                 ref var total = ref totals[groups[row]];
-                if (!_counts && groups[row] != 0 && Total.WouldRound(total.Sum, numbers[row]))
+                if (Total.WouldRound(total.Sum, numbers[row]) && !(_counts || _isMean || groups[row] == 0))
                 {
                     for (; row < groups.Length; row++)
                         if (groups[row] != 0) Add(groups[row], values[row]);
@@ -104,7 +104,8 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
             if (value.IsNull) return;
             ref var total = ref _totals[group];
             if (_counts) total.Count++;
-            else if (value.IsNumeric && !IsGeneral(group) && !Total.WouldRound(total.Sum, value.Number)) total = (total.Sum + value.Number, total.Count + 1);
+            else if (value.IsNumeric && !IsGeneral(group) && (_isMean || !Total.WouldRound(total.Sum, value.Number)))
+                total = (total.Sum + value.Number, total.Count + 1);
             else
             {
                 if (!IsGeneral(group)) ((MergingAggregate)Make(group)).Merge(SqlValue.Of(total.Sum), total.Count);

@@ -100,6 +100,7 @@ internal abstract class FrameAggregate
                 "MAX" => Operators.Greater(earlier.Value, later.Value),
                 "FIRST" or "COUNT" => earlier.Value,
                 "LAST" => later.Value,
+                "SUM" => Total.Sum(earlier.Value, later.Value),
                 _ => NumberFunctions.Add(earlier.Value, later.Value),
             }, earlier.Count + later.Count);
     }

@@ -78,7 +78,7 @@ internal static class LocalResolution
             if (chosen == ChangeKind.Patch && !exists && row.HasExpired(group.Now)) chosen = ChangeKind.Put;
             var before = row.IsVisible(group.Now) ? row.Current : null;
             var value = chosen == ChangeKind.Delete ? EncodedRecord.Empty
-                : FillSlots(write, chosen, stamp.Version, changes.Exists(row) == false ? null : before);
+                : FillSlots(write, chosen, stamp.Version, changes.Of(row) is { Kind: not ChangeKind.Patch } earlier ? earlier.Value : before?.Value);
             if ((exists || write.MayDescribeBlobs) && chosen != ChangeKind.Delete
                 && KeptValues.Restore(group, table.Definition, exists ? before : null, write.MayDescribeBlobs, ref value) is { } described)
                 return WriteRefusals.Described(described);
@@ -208,7 +208,7 @@ internal static class LocalResolution
     /// Writes the times of creation and update into the places that the encoder left for them (rule 7). A patch carries no time of creation; a put over an
     /// existing record keeps the old one.
     /// </summary>
-    private static EncodedRecord FillSlots(in LocalWrite write, ChangeKind kind, double version, Row? before)
+    private static EncodedRecord FillSlots(in LocalWrite write, ChangeKind kind, double version, EncodedRecord? before)
     {
         var value = write.Value;
         if (write.Slots == TimeSlots.None) return value;
@@ -228,9 +228,9 @@ internal static class LocalResolution
         return value;
     }
 
-    private static double? CreatedBefore(Row? before, Shape shape)
+    private static double? CreatedBefore(EncodedRecord? before, Shape shape)
     {
-        if (before is null || !RecordReader.TryFind(before.Value, shape.Names[^1], out var created)) return null;
+        if (before is not { } record || !RecordReader.TryFind(record, shape.Names[^1], out var created)) return null;
         var reader = new ValueReader(created);
         return reader.Kind switch
         {

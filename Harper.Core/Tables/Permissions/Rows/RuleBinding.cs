@@ -102,7 +102,8 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
             (!HasForms() ? [value] : type == "Date" ? [value, written] : FormsOf(value)).Select(form => new RowTest.Comparison(name, how, form)));
 
         bool HasForms() => how == RuleOperator.NotEqual ? type is not (null or "Any")
-            : how is RuleOperator.Equal or RuleOperator.Has && FormerValues.TypeOf(table, name) is not null;
+            : how is RuleOperator.Equal or RuleOperator.Has
+                && (FormerValues.TypeOf(table, name) is not null || FormerValues.MayHaveNumberIds(table, name));
     }
 
     /// <summary>A claim that is missing, null or an object has no value, so nothing matches it.</summary>

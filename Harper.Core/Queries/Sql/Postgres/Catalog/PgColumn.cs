@@ -122,8 +122,8 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
         PgForm.Whole when value is BigInteger && attribute.Type == "Long" => throw PgError.NotServed("a Long beyond 2^53", $"declare {Name} as BigInt"),
         PgForm.Truth or PgForm.Whole or PgForm.Float or PgForm.Text => value,
         PgForm.Time when type != PgType.Time => new SqlDate(PgTime.Floor(PgTime.Of(value) + 500, 1000) / 1000),
-        PgForm.Numeric when attribute.Type == "BigInt" => ((PgNumeric)value).Trimmed() is { Scale: 0 } whole ? SqlValue.Whole(whole.Digits)
-            : throw PgError.Of("22000", $"\"{Name}\" holds whole numbers: round the value"),
+        PgForm.Numeric when attribute.Type == "BigInt" => ((PgNumeric)value).Trimmed() is { Scale: 0 } whole && whole.Digits.GetBitLength() < 990
+            ? SqlValue.Whole(whole.Digits) : throw PgError.Of("22000", $"\"{Name}\" holds whole numbers of fewer than 298 digits"),
         PgForm.Bytes => Binary(Convert.FromHexString((string)value)),
         _ => SqlCodec.Parsed(PgJson.Of(value, type, context)) ?? (value is "null" ? null : throw PgError.Of("22000", $"\"{Name}\" cannot store this value")),
     };

@@ -13,10 +13,11 @@ internal sealed class WriteLowering
     private readonly PgLowering _statement;
     private readonly PgScope _scope;
     private readonly List<CommonTable> _with;
+    private readonly bool _returns;
 
     public WriteLowering(PgStatement.Write write, PgLowering statement)
     {
-        (_statement, var catalog) = (statement, statement.Context.Catalog);
+        (_statement, _returns, var catalog) = (statement, write.Returning is not [], statement.Context.Catalog);
         (_scope, _with) = new QueryLowering(new PgScope(statement)).With(write.With);
         Table = (catalog.Find(write.Table.Path) ?? throw catalog.Missing(write.Table.Path, write.Table.At)) as PgTable
             ?? throw PgError.NotServed("writing to the catalog");
@@ -131,7 +132,9 @@ internal sealed class WriteLowering
     private Typed Assigned(PgColumn column, Typed value)
     {
         var isOpen = column.IsBlank && value is { Parameter: > 0, Type.Category: 'X' };
-        var isOpenNull = isOpen && !column.Attribute.IsPrimaryKey && (_statement.IsDescribed || value.Value is Literal { Value: null });
+
+        // A null says nothing of its column. Nor does a parameter that is not bound yet, but RETURNING must name a type for it.
+        var isOpenNull = isOpen && !column.Attribute.IsPrimaryKey && (_statement.IsDescribed ? !_returns : value.Value is Literal { Value: null });
         if (isOpen)
             value = _statement.Map("first", value, PgType.Text, text => column.Undoubted((string)text)) with { Parameter = value.Parameter };
 
