@@ -183,13 +183,44 @@ public sealed class SelectionWriter
                 JsonRecordWriter.WriteValue(ref reader, json, 0);
                 return true;
             }
-            if (reader.Kind is not (ValueKind.Record or ValueKind.Map)) return false;
+            if (reader.Kind is not (ValueKind.Record or ValueKind.Map or ValueKind.Array)) return false;
             if (name is { } property) json.WritePropertyName(property);
+            if (reader.Kind == ValueKind.Array)
+            {
+                WriteWithin(reader, inner, json, depth: 0);
+                return true;
+            }
             json.WriteStartObject();
             foreach (var attribute in inner.Attributes)
                 new Part(attribute, table, scope).TryWrite(record, from, path, JsonEncodedText.Encode(attribute.Name, Encoder), json);
             json.WriteEndObject();
             return true;
+        }
+
+        /// <summary>Writes the selected parts of a value that lies in a list, where no path reaches.</summary>
+        private static void WriteWithin(ValueReader value, Selection? parts, Utf8JsonWriter json, int depth)
+        {
+            if (depth > ValueReader.MaxDepth) throw ValueFormatException.TooDeep();
+            if (parts is null || parts.Attributes.Any(attribute => attribute.Name == "*")) JsonRecordWriter.WriteValue(ref value, json, 0);
+            else if (value.Kind == ValueKind.Array)
+            {
+                json.WriteStartArray();
+                for (var left = value.ReadArray(); left > 0; left--, value.Skip()) WriteWithin(value, parts, json, depth + 1);
+                json.WriteEndArray();
+            }
+            else if (value.Kind is ValueKind.Record or ValueKind.Map)
+            {
+                json.WriteStartObject();
+                foreach (var attribute in parts.Attributes)
+                {
+                    var part = value;
+                    if (!AttributePath.Enter(ref part, attribute.Name) || part.Kind == ValueKind.Undefined) continue;
+                    json.WritePropertyName(attribute.Name);
+                    WriteWithin(part, attribute.Inner, json, depth + 1);
+                }
+                json.WriteEndObject();
+            }
+            else json.WriteNullValue();
         }
 
         private static bool TryWriteValue(ReadOnlySpan<byte> value, JsonEncodedText? name, Utf8JsonWriter json)

@@ -241,6 +241,31 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
         Assert.Equal("200 3", await _node.AskAsync("/Rate/c.rate"));
     }
 
+    [Fact]
+    public async Task A_cache_should_patch_the_record_of_its_source_and_follow_every_kind_of_event()
+    {
+        await DeployAsync("kennel", """
+            const kept = { a: { name: 'Rex', age: 3 }, b: { name: 'Bo' } };
+            tables.Pet.sourcedFrom({ get: (id, context) => ((context.noCacheStore ||= id === 'shy'), kept[id] ?? {}), put: (id, pet) => void (kept[id] = pet) });
+            tables.Feed.sourcedFrom({
+                async *subscribe() {
+                    yield { type: 'transaction', writes: [{ type: 'put', id: 'a', value: { id: 'a', n: 1 } }, { type: 'patch', id: 'a', value: { m: 2 } }] };
+                    yield { type: 'message', id: 'a', value: {} };
+                    yield { type: 'put', id: 'last', value: { id: 'last' } };
+                    await new Promise(() => {});
+                },
+            });
+            export class Kept extends Resource { get() { return kept.a; } }
+            """, "type Pet @table @export { id: ID @primaryKey  name: String } type Feed @table @export { id: ID @primaryKey }");
+        Assert.Equal("204", await _node.AskAsync("/Pet/a", "PATCH", """{"age":4}"""));
+        foreach (var path in (string[])["/Pet/a", "/Kept/"]) Assert.Matches("(?=.*\"name\":\"Rex\").*\"age\":4", await _node.AskAsync(path));
+        Assert.Equal("200 \"Bo\"", await _node.AskAsync("/Pet/b.name", headers: ("Cache-Control", "no-store")));
+        Assert.StartsWith("200", await _node.AskAsync("/Pet/shy"));
+        Assert.StartsWith("501", await _node.AskAsync("/Pet/shy.name"));
+        await _node.UntilAsync("/Feed/?select(id)", """200 ["a","last"]""");
+        Assert.Equal("""200 {"id":"a","n":1,"m":2}""", await _node.AskAsync("/Feed/a"));
+    }
+
     private async Task DeployAsync(string project, string code, string? schema = null)
     {
         var application = new Application { ["resources.js"] = code };

@@ -60,6 +60,17 @@ public sealed class RestRequestSpecs(RestRequestSpecs.SharedNode shared) : IClas
     }
 
     [Fact]
+    public async Task A_record_should_keep_its_lists_when_it_comes_from_curl_is_selected_from_or_goes_as_message_pack()
+    {
+        const string record = """{"toys":[{"kind":"ball","n":2},{"kind":"rope","parts":[{"a":1,"b":2}]}],"tags":["big"]}""";
+        await _node.SendAsync("PUT", "/Cat/lists", record, contentType: "application/x-www-form-urlencoded");
+        Assert.Equal(
+            """{"id":"lists","toys":[{"kind":"ball"},{"kind":"rope","parts":[{"b":2}]}]}""", await _node.ReadAsync("/Cat/lists?select(id,toys{kind,parts{b}})"));
+        var packed = await _node.SendAsync("GET", "/Cat/lists?select(tags)", headers: ("Accept", "application/x-msgpack"));
+        Assert.Equal("""["big"]""", MessagePack.MessagePackSerializer.ConvertToJson(packed.Body));
+    }
+
+    [Fact]
     public async Task A_collection_should_exist_and_have_neither_a_tag_nor_a_date()
     {
         await _node.DoAsync("PUT", "/Cat/kept", """{"name":"Kept"}""");

@@ -34,6 +34,9 @@ public sealed record ResourceAnswer(int Status)
     /// <summary>The date in the request does not prove that the reader has the content, so it gives no 304.</summary>
     internal bool DateMayHideChange { get; init; }
 
+    /// <summary>It tells of one record, so a list in it is one value and no sequence of records.</summary>
+    internal bool IsOfOneRecord { get; init; }
+
     /// <summary>The content type that the ending of the URL asks for. It takes precedence over the types that the client accepts.</summary>
     public string? ContentType { get; init; }
 

@@ -78,7 +78,6 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
         return (found?.Key.Span.ToArray() ?? name.Key.Bytes, true);
     }
 
-
     public bool Concerns(in Change change) =>
         change.Table == table.Definition.Name && (_key is not { } only || change.Key == only.Key || change.Key == Rather?.Key
             || _otherKeys.Contains(change.Key))

@@ -35,6 +35,7 @@ internal static class TableReading
             Modified = access.Database.Engine.DateOf(access.Definition, found),
             DateMayHideChange = DatedRecord.MayHideChange(request.Conditions, access, found.Key, record.Version),
             ContentType = name.ContentType,
+            IsOfOneRecord = true,
         };
         if (name is { Property: null, ContentType: null } && select is null && TableMessages.BytesOf(request, access, record, answer) is { } bytes) return bytes;
         if (name.Property is not null) select = new Selection([new SelectedAttribute(name.Property)]);

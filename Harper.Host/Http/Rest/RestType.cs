@@ -21,6 +21,11 @@ internal sealed record RestType(string Name, string Ending, Func<IAnswerForm>? F
     public static readonly RestType Csv = new("text/csv", ":csv", () => new CsvAnswer(new CsvStyle(IsGuarded: true)));
     private static readonly RestType Ndjson = new("application/x-ndjson", ":ndjson", () => new NdjsonAnswer());
 
+    private static readonly RestType WholeMessagePack = MessagePack with { Form = () => new MessagePackAnswer() };
+
+    /// <summary>The same type for an answer whose outermost list must stay a list.</summary>
+    public RestType OfOneValue => ReferenceEquals(this, MessagePack) ? WholeMessagePack : this;
+
     /// <summary>Every name by which clients may ask for a type. Answers have the first name of their type.</summary>
     private static readonly (MediaTypeHeaderValue Name, RestType Type)[] Known =
     [

@@ -69,6 +69,7 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
     {
         if (answer.ContentType is { } named) _type = RestType.Of(named);
         if (ReferenceEquals(_type, RestType.Csv)) _type = CsvOf(answer);
+        if (answer.IsOfOneRecord) _type = _type.OfOneValue;
         var isRead = context.Request.Method is "GET" or "HEAD";
         var tag = answer.Tag is { } plain ? plain + _type.Ending : null;
         if (answer.DateMayHideChange) conditions = conditions with { ModifiedSince = null };

@@ -47,7 +47,8 @@ class Cache {
 		return source.prototype[method] !== (source[STORE] === this.#store ? Table : Resource).prototype[method];
 	}
 
-	read(context, id, isTarget) {
+	/** @param readsAgain the caller takes its answer from the stored copy, because only the host applies a selection or a role */
+	read(context, id, isTarget, readsAgain = false) {
 		const hasRule = isRuled(this.#store);
 		if (!hasRule && this.#source[STORE] && isRuled(this.#source[STORE]))
 			throw new HarperError(403, `${this.#store.name} has no rule for its rows, but its source has: give it the same`);
@@ -62,13 +63,14 @@ class Cache {
 			if (isTarget) context.responseHeaders.append('server-timing', 'miss');
 			// All callers share the copy. Each reads it under the cache's own rule; without one, the source may read no table that has a rule.
 			const asker = hasRule || !currentAsker() ? null : `!${currentAsker()}`;
-			const loading = inContext(currentContext(), () => this.#loadOnce(id, entry, context, !hasRule && wishes.includes('no-store')), asker);
+			const loading = inContext(currentContext(), () => this.#loadOnce(id, entry, context, !hasRule && !readsAgain && wishes.includes('no-store')), asker);
 			return loading.then(async ({ text, isStored }) => {
 				openTransaction(context)?.resetReadSnapshot();
 				const stored = isStored && (await this.#store.read(context, id, { isTarget }));
 				if (hasRule && text && !isStored) throw new HarperError(403, `The rule of ${this.#store.name} judges only records that are stored`);
 				if (hasRule && !stored) return undefined;
-				return text && { ...(stored || { record: decode(text)[0], version: Date.now(), text }), isFromSource: true };
+				if (readsAgain && text && !isStored) throw new HarperError(501, `The source of ${this.#store.name} forbids a copy, so only its whole record can be read`);
+				return text && { ...(stored || { record: decode(text)[0], version: Date.now(), text }), isFromSource: true, isUnstored: !isStored };
 			}, (error) => (entry && wishes.includes('stale-if-error') ? entry : Promise.reject(error)));
 		});
 	}
@@ -117,13 +119,21 @@ class Cache {
 		return { ...(answer.toJSON?.() ?? answer), [this.#store.primaryKey]: id };
 	}
 
+	/** A patch without a copy below it would be served as the whole record. */
+	beforePatch(context, id) {
+		if (!this.#has('get') || this.#store.read(context, id, { now: true })) return undefined;
+		return Promise.resolve().then(() => this.read(context, id, false)).catch(unlessAnswered);
+	}
+
 	passOn(method, id, record, context) {
 		if (context?.cache === this) return undefined;
 		this.#outdate(id);
-		if (!method || !this.#has(method)) return undefined;
+		const asPut = method === 'patch' && !this.#has('patch') && this.#has('put');
+		if (!method || !(asPut || this.#has(method))) return undefined;
 		if (isRuled(this.#store, true))
 			throw new HarperError(403, `The source of ${this.#store.name} would take the write before the rule for its rows is judged`);
 		const passed = { cache: this, requestContext: context, transaction: openTransaction(context) };
+		if (asPut) return when(this.#store.read(context, id), (entry) => entry && this.#source.put(id, entry.record, passed));
 		return method === 'delete' ? this.#source.delete(id, passed) : this.#source[method](id, record, passed);
 	}
 
@@ -137,19 +147,25 @@ class Cache {
 			// A source without get cannot be asked for what was missed, so it is to send its records again.
 			const events = await this.#source.subscribe({ omitCurrent: !isAfterGap || this.#has('get') });
 			if (isAfterGap) this.#endGap();
-			for await (const { type, value, id = value?.[this.#store.primaryKey] } of events) {
-				if (type === 'reset' && this.#source[STORE]) this.#endGap();
-				if (id === undefined) continue;
-				// The events of a table hold its records, not what the source's get() makes of them.
-				const record = type === 'put' && !this.#source[STORE] ? value : undefined;
-				this.#outdate(id);
-				await transact({}, (transaction) => this.#keep(transaction, id, record));
+			for await (const event of events) {
+				if (event.type === 'reset' && this.#source[STORE]) this.#endGap();
+				await transact({}, async (transaction) => {
+					for (const write of event.type === 'transaction' ? event.writes : [event]) await this.#take(transaction, write);
+				});
 			}
 		} catch (error) {
 			logger.error(`${this.#store.name} has lost the events of its source, and subscribes again:`, error);
 			host.followsSince(this.#name, host.facts.isolate, Infinity);
 			setTimeout(() => this.#follow(true), FOLLOW_AGAIN_MS);
 		}
+	}
+
+	#take(transaction, { type, value, id = value?.[this.#store.primaryKey] }) {
+		if (id === undefined || type === 'message' || type === 'publish') return undefined;
+		this.#outdate(id);
+		if (type === 'patch' && !this.#has('get')) return this.#store.write(transaction, 'Upsert', id, value);
+		// The events of a table hold its records, not what the source's get() makes of them.
+		return this.#keep(transaction, id, type === 'put' && !this.#source[STORE] ? value : undefined);
 	}
 
 	#endGap() {

@@ -59,7 +59,9 @@ class Table extends Resource {
 		const [store, context] = [this.#store, this.getContext()];
 		const isTarget = this.#admitted?.target.id === id && context.method === 'GET';
 		if (!asksSource || !store.cache) return store.read(context, id, { reader, query, isTarget });
-		return when(store.cache.read(context, id, isTarget), (entry) => (entry && (reader || query?.select) ? this.#read(id, false, reader, query) : entry));
+		const readsAgain = Boolean(query?.select || (reader && this.#admitted.attributes));
+		return when(store.cache.read(context, id, isTarget, readsAgain), (entry) =>
+			(entry && (reader || query?.select) && !entry.isUnstored ? this.#read(id, false, reader, query) : entry));
 	}
 
 	/** The target of a method that takes no data. */
@@ -96,7 +98,7 @@ class Table extends Resource {
 		const query = target.property ? { select: target.property } : target;
 		const isOwn = !isNewForm(this) && this.#isLoaded && target.id === this.getId();
 		if (isOwn && !query.select && !attributes) return this.doesExist() ? this : undefined;
-		return when(this.#read(target.id, !isOwn, reader, query), (entry) => {
+		return when(this.#read(target.id, !isOwn || this.#view.entry?.isUnstored, reader, query), (entry) => {
 			if (this.#admitted) this.#admitted.record = entry?.record;
 			return entry && !query.select ? this.#store.dress(entry.record) : entry?.record;
 		});
@@ -186,7 +188,8 @@ class Table extends Resource {
 	#write(method, mode, id, content, result, shows = true) {
 		const [store, context, admitted] = [this.#store, this.getContext(), this.#admitted];
 		const options = { reader: admitted?.reader, expiresAt: context?.expiresAt ?? (store.cache && admitted ? endOfMaxAge(context) : undefined) };
-		return writing(context, (transaction) => when(content, (record) => {
+		const ready = () => when(mode === 'Upsert' ? store.cache?.beforePatch(context, id) : undefined, () => content);
+		return writing(context, (transaction) => when(ready(), (record) => {
 			if (shows) transaction.save(store.watchKey(id));
 			if (transaction.open) guard(transaction, store, id, admitted?.target.id === id);
 			return when(store.write(transaction.heed(context), mode, id, record, options), (key) =>
