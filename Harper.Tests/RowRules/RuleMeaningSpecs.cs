@@ -55,6 +55,8 @@ public sealed class RuleMeaningSpecs
         var records = ((string[])[same, other]).Select(json => RecordOf(to => JsonValueReader.Read(JsonElement.Parse(json), to))).ToList();
         Assert.Equal([false, true], records.Select(record => Bind($"v != {literal}", table).Passes(record)));
         Assert.Equal([true, false], records.Select(record => Bind($"v = {literal}", table).Passes(record)));
+        var withoutOld = Bind($"v = {literal}", table with { Former = FormerValues.None });
+        Assert.Equal(RowRights.HashOf(withoutOld), RowRights.HashOf(Bind($"v = {literal}", table).WithoutOtherForms()));
     }
 
     [Fact]

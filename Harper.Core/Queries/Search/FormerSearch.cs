@@ -29,15 +29,10 @@ internal static class FormerSearch
     public static ReadOnlyMemory<byte> ValueOf(in EncodedRecord record, string attribute, FieldType type) =>
         RecordReader.TryFindMemory(record, attribute, out var value) ? DeclaredForm.Of(value, type) : default;
 
-    /// <summary>The same range among numbers; null: the test is no range, or its bounds spell no numbers.</summary>
-    private static SearchCondition.Comparison? OfNumbers(SearchCondition.Comparison test)
-    {
-        var isRange = test.Comparator is (>= Comparator.LessThan and <= Comparator.GreaterThanEqual) or Comparator.Between;
-        return isRange && NumberOf(test.Operand) is { } low && NumberOf(test.High ?? test.Operand) is { } high
-            ? test with { Operand = low, High = test.High is null ? null : high } : null;
-
-        static SearchOperand? NumberOf(SearchOperand bound) => bound.Others.FirstOrDefault(form => form.Class == ValueClass.Number);
-    }
+    /// <summary>The same range among numbers; null: the test is no range, or its bounds were sent as texts, which come after all numbers.</summary>
+    private static SearchCondition.Comparison? OfNumbers(SearchCondition.Comparison test) =>
+        test is { Comparator: (>= Comparator.LessThan and <= Comparator.GreaterThanEqual) or Comparator.Between, Operand.Sent: { Class: ValueClass.Number } low }
+        && test.High is null or { Sent.Class: ValueClass.Number } ? test with { Operand = low, High = test.High?.Sent } : null;
 
     private static SearchCondition Widened(SearchCondition.Comparison test, FieldType type)
     {

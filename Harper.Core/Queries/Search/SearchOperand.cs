@@ -51,6 +51,9 @@ public sealed class SearchOperand
     /// <summary>Other forms in which the same value may have been stored. A record with one of them matches too.</summary>
     public ImmutableArray<SearchOperand> Others { get; private init; } = [];
 
+    /// <summary>The value as it was sent, if the declared type has converted it.</summary>
+    internal SearchOperand? Sent { get; private init; }
+
     /// <summary>The UTF-8 of a text, empty for others.</summary>
     public ReadOnlySpan<byte> Text => Class == ValueClass.Text ? new ValueReader(_value).ReadText() : default;
 
@@ -83,8 +86,8 @@ public sealed class SearchOperand
         var value = isConverted ? converted.Written.ToArray() : sent.ToArray();
         // A rounded form with few digits is left out: such a float64 is that very number, not a longer one that was rounded.
         var others = OtherForms.Of(value, type).Where(other => !other.IsRounded || !JsonNumber.IsTold(new ValueReader(other.Value).ReadNumber())).Select(other => new SearchOperand(other.Value));
-        if (isRetyped) others = others.Prepend(new SearchOperand(sent.ToArray()));
-        return new SearchOperand(value) { Others = [.. others] };
+        var written = isRetyped ? new SearchOperand(sent.ToArray()) : null;
+        return new SearchOperand(value) { Others = [.. written is null ? others : others.Prepend(written)], Sent = written };
     }
 
     /// <summary>The operand as text, to search for it within values. An operand that has no text stays as it is.</summary>

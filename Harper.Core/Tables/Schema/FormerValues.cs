@@ -60,7 +60,8 @@ internal sealed record FormerValues(ImmutableSortedSet<string> Here, ImmutableSo
     public bool IsSame(FormerValues other) =>
         IsUnsearched == other.IsUnsearched && Here.SetEquals(other.Here) && Seen.SetEquals(other.Seen) && OnPeers.SetEquals(other.OnPeers);
 
-    private static FieldType? InDoubt(TableDefinition table, string attribute) =>
+    /// <summary>The declared type of an attribute that may have such values; null: it has none.</summary>
+    public static FieldType? InDoubt(TableDefinition table, string attribute) =>
         table.Former.Here.Contains(attribute) || table.Former.OnPeers.Contains(attribute) || AreAllInDoubt
             ? StoredTypes.Of(table).ByName.GetValueOrDefault(attribute) : null;
 }

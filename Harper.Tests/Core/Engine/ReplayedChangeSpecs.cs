@@ -389,7 +389,7 @@ public sealed class ReplayedChangeSpecs : IDisposable
     {
         using var cursor = _database.Store.Cursor(Family.Index);
         var count = 0;
-        for (cursor.Seek([0x7F]); cursor.Valid; cursor.Next()) count++;
+        for (cursor.Seek([0x7F, 0xFF, 0xFF, 0xFF]); cursor.Valid; cursor.Next()) count++;
         return count;
     }
 }

@@ -26,7 +26,8 @@ internal sealed class RuledTopics(MqttBroker broker, bool isDurable) : IDisposab
     /// <summary>See <see cref="SessionState.Rules"/>.</summary>
     public static ulong? HashOf(Caller caller, IEnumerable<TopicTable> tables) => caller.Rules is { } rules
         && tables.DistinctBy(table => table.Path).Where(table => caller.On(table.Database, table.Name).Granted.HasFlag(Grants.Read))
-            .Aggregate(0UL, (sum, table) => sum + RowRights.HashOf(rules.On(table.Database, table.Definition)?.Shown)) is > 0 and var hash ? hash : null;
+            .Aggregate(0UL, (sum, table) => sum + RowRights.HashOf(rules.On(table.Database, table.Definition)?.Shown?.WithoutOtherForms()))
+            is > 0 and var hash ? hash : null;
 
     /// <summary>Null: the caller reads every row.</summary>
     public static RowTest? RuleOf(MqttBroker broker, Caller caller, TopicTable table) =>

@@ -23,6 +23,11 @@ internal static class FormerColumns
     /// <summary>The column as it is stored, if the value is just that column.</summary>
     public static Expression Stored(Expression value) => value is Call { Name: Name, Arguments: [var field] } ? field : value;
 
+    /// <summary>An ID with the type that <see cref="Converted(Field, TableDefinition)"/> has taken from it.</summary>
+    public static Expression WithIdType(Expression value) => IsIdOfBothForms(value) ? (Field)value with { Type = "ID" } : value;
+
+    public static bool IsIdOfBothForms(Expression value) => value is Field { Type: null, Declared.Name: "ID" };
+
     private static object? Converted(object? value, FieldType type) =>
         SqlCodec.Encode(value) is var stored && DeclaredForm.Differs(stored, type) ? SqlCodec.Decode(DeclaredForm.Of(stored.ToArray(), type).Span) : value;
 }

@@ -20,7 +20,7 @@ internal static class TypedComparisons
         var hasDigits = Array.Exists(call.Arguments, side => side.Time == TimeKind.Digits);
         var value = Array.Find(call.Arguments, side => side.Declared is { Fields: null, Values: null, Element: null });
         if (value is null or Field { Type: not null } || !Array.TrueForAll(call.Arguments, side => ReferenceEquals(side, value) || Formulas.IsConstant(side)))
-            return hasDigits ? OfNumbers(call) : call;
+            return hasDigits ? OfNumbers(call) : call with { Arguments = Array.ConvertAll(call.Arguments, FormerColumns.WithIdType) };
         var written = Array.ConvertAll(
             call.Arguments, side => side is Call && Formulas.IsConstant(side) ? new Literal(side.At, new Formulas(run).Of(side)([])) : side);
         var typed = Array.ConvertAll(written, side => side is Literal literal ? literal with { Value = Converted(literal, value, call.Name, run.Text) } : side);

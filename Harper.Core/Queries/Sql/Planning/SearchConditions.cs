@@ -52,7 +52,8 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
     {
         ("AND", var parts) => All(parts),
         ("OR", { Length: <= MaxBranches } parts) => Any(Array.ConvertAll(parts, Of)),
-        ("IN", [Field field, .. var items]) when items.Length <= (field.Name == table.PrimaryKey ? MaxKeys : MaxBranches) =>
+        ("IN", [Field field, .. var items])
+            when items.Length <= (field.Name == table.PrimaryKey ? MaxKeys : MaxBranches) * (FormerColumns.IsIdOfBothForms(field) ? 2 : 1) =>
             Any(Array.ConvertAll(items, item => Compare(field, "=", item))),
         ("BETWEEN", [Field field, var low, var high]) => All([new Call(call.At, ">=", [field, low]), new Call(call.At, "<=", [field, high])]),
         ("LIKE", [Field field, var pattern, .. var escape]) => Loose(Beginning(field, pattern, escape)),

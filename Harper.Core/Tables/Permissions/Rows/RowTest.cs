@@ -33,6 +33,10 @@ internal abstract class RowTest
         return Join(kind == OfAll, parts);
     }
 
+    /// <summary>The rule as it was written, without the forms that come and go with a table's old values.</summary>
+    public RowTest WithoutOtherForms() => this is not Group group ? this
+        : Join(group.NeedsAll, group.Parts.Where(part => part is not Comparison { IsOtherForm: true }).Select(part => part.WithoutOtherForms()));
+
     public abstract bool Passes(in EncodedRecord record);
 
     public abstract ByteBuilder Write(ByteBuilder to);
@@ -64,6 +68,8 @@ internal abstract class RowTest
         public RuleOperator How => how;
 
         public byte[] Value => value;
+
+        public bool IsOtherForm { get; init; }
 
         public override IEnumerable<string> Attributes => [attribute];
 

@@ -95,15 +95,14 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
         if (how >= RuleOperator.IsNull) return new RowTest.Comparison(name, how, Encoded(ValueOf(right)));
         if (how == RuleOperator.Has && name == table.PrimaryKey) how = RuleOperator.Equal;
         var type = table.Find(name) is { } attribute ? attribute.Elements ?? attribute.Type : null;
+        var hasForms = how == RuleOperator.NotEqual ? type is not (null or "Any")
+            : how is RuleOperator.Equal or RuleOperator.Has && FormerValues.InDoubt(table, name) is not null;
         return RowTest.Join(needsAll: false, values.Select(written => Typed(written, type) is { } value ? Test(value, written) : RowTest.Never));
 
         // A value from before the attribute got its type is the same value, and must not pass for another one.
         RowTest Test(byte[] value, byte[] written) => RowTest.Join(needsAll: how == RuleOperator.NotEqual,
-            (!HasForms() ? [value] : type == "Date" ? [value, written] : FormsOf(value)).Select(form => new RowTest.Comparison(name, how, form)));
-
-        bool HasForms() => how == RuleOperator.NotEqual ? type is not (null or "Any")
-            : how is RuleOperator.Equal or RuleOperator.Has
-                && (FormerValues.TypeOf(table, name) is not null || FormerValues.MayHaveNumberIds(table, name));
+            (!hasForms ? [value] : type == "Date" ? [value, written] : FormsOf(value))
+                .Select((form, at) => new RowTest.Comparison(name, how, form) { IsOtherForm = at > 0 }));
     }
 
     /// <summary>A claim that is missing, null or an object has no value, so nothing matches it.</summary>
