@@ -98,7 +98,7 @@ internal static class TestBinding
         var value = new RecordBuffer(64);
         var writer = new ValueWriter(value);
         if (text.Value == "null" && text.Type != "string") writer.Null();
-        else if (type is null or "Any") WriteUntyped(name, text, writer);
+        else if (type is null or "Any" || (type, text.Type) is ("ID", "number")) WriteUntyped(name, text, writer);
         else if (IsWrong(text.Value, type)) throw Wrong(name, text.Value, type);
         else if (type == "Boolean") writer.Boolean(Spelled.Truth(text.Value)!.Value);
         // Base64 has no blanks, so they were plus signs.

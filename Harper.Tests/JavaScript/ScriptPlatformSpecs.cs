@@ -245,8 +245,9 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
     public async Task A_cache_should_patch_the_record_of_its_source_and_follow_every_kind_of_event()
     {
         await DeployAsync("kennel", """
-            const kept = { a: { name: 'Rex', age: 3 }, b: { name: 'Bo' } };
-            tables.Pet.sourcedFrom({ get: (id, context) => ((context.noCacheStore ||= id === 'shy'), kept[id] ?? {}), put: (id, pet) => void (kept[id] = pet) });
+            const kept = { a: { name: 'Rex', age: 3 } };
+            tables.Pet.sourcedFrom({ get: (id, context) => ((context.noCacheStore ||= id === 'shy'), id === 'new' ? undefined : { name: 'Bo', age: 3 }) });
+            tables.Told.sourcedFrom({ get: (id) => kept[id], patch: (id, changes) => void Object.assign(kept[id], changes) });
             tables.Feed.sourcedFrom({
                 async *subscribe() {
                     yield { type: 'transaction', writes: [{ type: 'put', id: 'a', value: { id: 'a', n: 1 } }, { type: 'patch', id: 'a', value: { m: 2 } }] };
@@ -255,10 +256,14 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
                     await new Promise(() => {});
                 },
             });
-            export class Kept extends Resource { get() { return kept.a; } }
-            """, "type Pet @table @export { id: ID @primaryKey  name: String } type Feed @table @export { id: ID @primaryKey }");
-        Assert.Equal("204", await _node.AskAsync("/Pet/a", "PATCH", """{"age":4}"""));
-        foreach (var path in (string[])["/Pet/a", "/Kept/"]) Assert.Matches("(?=.*\"name\":\"Rex\").*\"age\":4", await _node.AskAsync(path));
+            export class Older extends Resource { async post(id) { (await tables.Pet.update(id)).age += 1; } }
+            """, string.Concat(((string[])["Pet", "Told", "Feed"]).Select(table => $"type {table} @table @export {{ id: ID @primaryKey  name: String }} ")));
+        foreach (var path in (string[])["/Pet/a", "/Pet/new", "/Told/a"]) Assert.Equal("204", await _node.AskAsync(path, "PATCH", """{"age":4}"""));
+        Assert.Equal("204", await _node.AskAsync("/Older/", "POST", "\"c\""));
+        foreach (var path in (string[])["/Pet/a", "/Pet/c", "/Told/a"]) Assert.Matches("(?=.*\"name\").*\"age\":4", await _node.AskAsync(path));
+        Assert.Equal("""200 {"id":"new","age":4}""", await _node.AskAsync("/Pet/new"));
+        Assert.StartsWith("501", await _node.AskAsync("/Pet/shy", "PATCH", """{"age":4}"""));
+        Assert.StartsWith("409", await _node.AskAsync("/Older/", "POST", "\"shy\""));
         Assert.Equal("200 \"Bo\"", await _node.AskAsync("/Pet/b.name", headers: ("Cache-Control", "no-store")));
         Assert.StartsWith("200", await _node.AskAsync("/Pet/shy"));
         Assert.StartsWith("501", await _node.AskAsync("/Pet/shy.name"));

@@ -42,7 +42,7 @@ internal sealed class RestBody(HttpRequest request, string spoolFolder) : IResou
             RecordBodyType.Cbor => CborBody.ToJson(bytes, exact: true),
             RecordBodyType.MessagePack => MessagePackBody.ToJson(bytes, exact: true),
             // That is the type which curl gives to any body.
-            RecordBodyType.Form when bytes.Span.TrimStart(" \t\r\n"u8) is [(byte)'{', ..] or [(byte)'[', (byte)'{', ..] => JsonBody.Check(bytes),
+            RecordBodyType.Form when bytes.Span.Trim(" \t\r\n"u8) is [(byte)'{', ..] or [(byte)'[', .., (byte)']'] => JsonBody.Check(bytes),
             RecordBodyType.Form => RecordBodies.FromForm(bytes),
             RecordBodyType.Csv => RecordBodies.FromCsv(bytes, CsvStyle.GuardIn(ContentType), table),
             RecordBodyType.Ndjson => RecordBodies.FromNdjson(bytes),

@@ -19,6 +19,12 @@ internal static class TypedComparisons
         var run = binder.Scope.Run;
         var hasDigits = Array.Exists(call.Arguments, side => side.Time == TimeKind.Digits);
         var value = Array.Find(call.Arguments, side => side.Declared is { Fields: null, Values: null, Element: null });
+        if (call is { Name: "IN", Arguments: [var id, .. var items] } && FormerColumns.IsIdOfBothForms(id) && !Array.TrueForAll(items, Formulas.IsConstant))
+        {
+            var others = items.OfType<Literal>().Select(item => item with { Value = Converted(item, id, call.Name, run.Text) });
+            return call with { Arguments = [.. call.Arguments, .. others] };
+        }
+
         if (value is null or Field { Type: not null } || !Array.TrueForAll(call.Arguments, side => ReferenceEquals(side, value) || Formulas.IsConstant(side)))
             return hasDigits ? OfNumbers(call) : call with { Arguments = Array.ConvertAll(call.Arguments, FormerColumns.WithIdType) };
         var written = Array.ConvertAll(

@@ -102,7 +102,7 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
         // A value from before the attribute got its type is the same value, and must not pass for another one.
         RowTest Test(byte[] value, byte[] written) => RowTest.Join(needsAll: how == RuleOperator.NotEqual,
             (!hasForms ? [value] : type == "Date" ? [value, written] : FormsOf(value))
-                .Select((form, at) => new RowTest.Comparison(name, how, form) { IsOtherForm = at > 0 }));
+                .Select((form, at) => new RowTest.Comparison(name, how, form) { IsOtherForm = at > 0 && how != RuleOperator.NotEqual }));
     }
 
     /// <summary>A claim that is missing, null or an object has no value, so nothing matches it.</summary>

@@ -21,7 +21,7 @@ const unlessAnswered = (error) => (error?.statusCode < 500 ? undefined : Promise
 class Cache {
 	#store;
 	#source;
-	#hasWarned = false;
+	#warned = new Set();
 	#loading = new Map();
 	#isFollowed;
 
@@ -64,11 +64,13 @@ class Cache {
 			// All callers share the copy. Each reads it under the cache's own rule; without one, the source may read no table that has a rule.
 			const asker = hasRule || !currentAsker() ? null : `!${currentAsker()}`;
 			const loading = inContext(currentContext(), () => this.#loadOnce(id, entry, context, !hasRule && !readsAgain && wishes.includes('no-store')), asker);
-			return loading.then(async ({ text, isStored }) => {
+			return loading.then(async ({ text, isStored, wasWished }) => {
 				openTransaction(context)?.resetReadSnapshot();
 				const stored = isStored && (await this.#store.read(context, id, { isTarget }));
 				if (hasRule && text && !isStored) throw new HarperError(403, `The rule of ${this.#store.name} judges only records that are stored`);
 				if (hasRule && !stored) return undefined;
+				// The load may have been that of another client, who wanted no copy.
+				if (readsAgain && text && wasWished) return this.read(context, id, false, true);
 				if (readsAgain && text && !isStored) throw new HarperError(501, `The source of ${this.#store.name} forbids a copy, so only its whole record can be read`);
 				return text && { ...(stored || { record: decode(text)[0], version: Date.now(), text }), isFromSource: true, isUnstored: !isStored };
 			}, (error) => (entry && wishes.includes('stale-if-error') ? entry : Promise.reject(error)));
@@ -81,6 +83,7 @@ class Cache {
 		if (this.#loading.has(key)) return this.#loading.get(key);
 		const context = { cache: this, requestContext, replacingRecord: before?.record, replacingVersion: before?.version, noCacheStore };
 		const loading = transact(context, async (transaction) => {
+			transaction.isOfSource = true;
 			const since = this.#followedSince;
 			let record = await this.#recordOf(await this.#source.get(id, context), id, before);
 			// An answer from within a gap would be stored as a copy from after it.
@@ -90,22 +93,26 @@ class Cache {
 			const isWanted = !context.noCacheStore && !context.isOutdated && (await this.#store.read(context, id))?.version === before?.version;
 			if (isWanted && (record || before)) await this.#keep(transaction, id, record, context.expiresAt);
 			await require('web/blob').unreadBlobs(record);
-			return { text: record && encodeAnswer([record]), isStored: !context.noCacheStore };
+			return { text: record && encodeAnswer([record]), isStored: !context.noCacheStore, wasWished: noCacheStore && context.noCacheStore };
 		}).finally(() => this.#loading.delete(key));
 		this.#loading.set(key, Object.assign(loading, { context }));
 		return loading;
 	}
 
 	/** The original does not check what a source returns, and applications rely on that. So a record that breaks the schema is kept too. */
-	async #keep(transaction, id, record, expiresAt) {
+	async #keep(transaction, id, record, expiresAt, mode = 'Put') {
 		try {
-			await this.#store.write(transaction, record ? 'Put' : 'Delete', id, record, { expiresAt });
+			await this.#store.write(transaction, record ? mode : 'Delete', id, record, { expiresAt });
 		} catch (error) {
 			if (!record || error.statusCode !== 400) throw error;
-			await this.#store.write(transaction, 'Put', id, record, { expiresAt, unchecked: true });
-			if (!this.#hasWarned) logger.warn(`The source of ${this.#store.name} returns records that do not fit its schema: ${error.message}`);
-			this.#hasWarned = true;
+			await this.#store.write(transaction, mode, id, record, { expiresAt, unchecked: true });
+			this.#warnOnce('returns records that do not fit its schema', `: ${error.message}`);
 		}
+	}
+
+	#warnOnce(fault, detail = '') {
+		if (!this.#warned.has(fault)) logger.warn(`The source of ${this.#store.name} ${fault}${detail}`);
+		this.#warned.add(fault);
 	}
 
 	async #recordOf(answer, id, before) {
@@ -119,21 +126,23 @@ class Cache {
 		return { ...(answer.toJSON?.() ?? answer), [this.#store.primaryKey]: id };
 	}
 
-	/** A patch without a copy below it would be served as the whole record. */
-	beforePatch(context, id) {
-		if (!this.#has('get') || this.#store.read(context, id, { now: true })) return undefined;
-		return Promise.resolve().then(() => this.read(context, id, false)).catch(unlessAnswered);
+	/** A patch without a copy below it would be served as the whole record. The source's own code knows what it writes. */
+	lacksCopy(context, id) {
+		return this.#has('get') && context?.cache !== this && !openTransaction(context)?.isOfSource && !this.#store.read(context, id, { now: true });
+	}
+
+	get takesPatches() {
+		return this.#has('patch');
 	}
 
 	passOn(method, id, record, context) {
 		if (context?.cache === this) return undefined;
 		this.#outdate(id);
-		const asPut = method === 'patch' && !this.#has('patch') && this.#has('put');
-		if (!method || !(asPut || this.#has(method))) return undefined;
+		if (method === 'patch' && !this.takesPatches && this.#has('put')) this.#warnOnce('has put but no patch, so patches change only the copy');
+		if (!method || !this.#has(method)) return undefined;
 		if (isRuled(this.#store, true))
 			throw new HarperError(403, `The source of ${this.#store.name} would take the write before the rule for its rows is judged`);
 		const passed = { cache: this, requestContext: context, transaction: openTransaction(context) };
-		if (asPut) return when(this.#store.read(context, id), (entry) => entry && this.#source.put(id, entry.record, passed));
 		return method === 'delete' ? this.#source.delete(id, passed) : this.#source[method](id, record, passed);
 	}
 
@@ -163,7 +172,7 @@ class Cache {
 	#take(transaction, { type, value, id = value?.[this.#store.primaryKey] }) {
 		if (id === undefined || type === 'message' || type === 'publish') return undefined;
 		this.#outdate(id);
-		if (type === 'patch' && !this.#has('get')) return this.#store.write(transaction, 'Upsert', id, value);
+		if (type === 'patch' && !this.#has('get')) return this.#keep(transaction, id, value, undefined, 'Upsert');
 		// The events of a table hold its records, not what the source's get() makes of them.
 		return this.#keep(transaction, id, type === 'put' && !this.#source[STORE] ? value : undefined);
 	}

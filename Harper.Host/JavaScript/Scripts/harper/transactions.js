@@ -31,6 +31,8 @@ class Transaction {
 
 	/** The host holds a transaction to the rules by row of one asker, so code that works for another does not join it. */
 	asker = currentAsker();
+	/** A cache fetches a record in this transaction, or in one around it. */
+	isOfSource = currentContext()?.transaction?.isOfSource;
 	/** Set by checked.js, whose commit depends on what was read. */
 	commitChecked;
 	/** Set by checked.js too: for each operation that the callback has begun, a promise of whether it has written. */
