@@ -136,7 +136,7 @@ public sealed class FormerValueSpecs
         Assert.False(FormerValues.NeedLook(Definition(cluster[0], "dog")!));
         foreach (var (test, count) in ((string, int)[])
             [("owner = 5", 1), ("owner IN ('5', 6)", 2), ("owner <> 5", 2), ("NOT owner < 6", 2), ("id = '5'", 1), ("id <> 5", 2), ("id BETWEEN 6 AND 7", 2),
-             ("owner <> -(-5)", 2), ("owner IN (5, 6, (SELECT 'q'))", 2)])
+             ("owner <> -(-5)", 2), ("owner IN (5, +6, (SELECT 'q'))", 2)])
             Assert.Equal((test, count), (test, await CountAsync(cluster[0], $"dog WHERE {test}")));
         var below = new { attribute = "owner", comparator = "less_than", value = 7 };
         Assert.Equal(2, (await cluster[0].CallAsync(new { operation = "search_by_conditions", table = "dog", conditions = new[] { below } })).GetArrayLength());
