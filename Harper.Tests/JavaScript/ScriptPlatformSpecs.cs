@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.IO.Compression;
 using System.Net;
 using System.Net.Sockets;
@@ -260,15 +261,82 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
             """, string.Concat(((string[])["Pet", "Told", "Feed"]).Select(table => $"type {table} @table @export {{ id: ID @primaryKey  name: String }} ")));
         foreach (var path in (string[])["/Pet/a", "/Pet/new", "/Told/a"]) Assert.Equal("204", await _node.AskAsync(path, "PATCH", """{"age":4}"""));
         Assert.Equal("204", await _node.AskAsync("/Older/", "POST", "\"c\""));
-        foreach (var path in (string[])["/Pet/a", "/Pet/c", "/Told/a"]) Assert.Matches("(?=.*\"name\").*\"age\":4", await _node.AskAsync(path));
+        Assert.Equal("204", await _node.AskAsync("/Pet/d", "PATCH", """{"age":{"__op__":"add","value":1}}"""));
+        foreach (var path in (string[])["/Pet/a", "/Pet/c", "/Pet/d", "/Told/a"])
+            Assert.Matches("(?=.*\"name\").*\"age\":4", await _node.AskAsync(path));
         Assert.Equal("""200 {"id":"new","age":4}""", await _node.AskAsync("/Pet/new"));
-        Assert.StartsWith("501", await _node.AskAsync("/Pet/shy", "PATCH", """{"age":4}"""));
-        Assert.StartsWith("409", await _node.AskAsync("/Older/", "POST", "\"shy\""));
+        Assert.StartsWith("409", await _node.AskAsync("/Pet/shy", "PATCH", """{"age":4}"""));
         Assert.Equal("200 \"Bo\"", await _node.AskAsync("/Pet/b.name", headers: ("Cache-Control", "no-store")));
         Assert.StartsWith("200", await _node.AskAsync("/Pet/shy"));
         Assert.StartsWith("501", await _node.AskAsync("/Pet/shy.name"));
         await _node.UntilAsync("/Feed/?select(id)", """200 ["a","last"]""");
         Assert.Equal("""200 {"id":"a","n":1,"m":2}""", await _node.AskAsync("/Feed/a"));
+    }
+
+    [Fact]
+    public async Task Patches_that_wait_for_a_source_should_keep_their_order_and_leave_no_part_of_a_record()
+    {
+        await DeployAsync("stable", """
+            let [asking, most] = [0, 0];
+            const { Horse, Heard } = tables;
+            Horse.sourcedFrom({
+                async get(id) {
+                    most = Math.max(most, ++asking);
+                    await new Promise((resolve) => setTimeout(resolve, 5));
+                    asking--;
+                    if (id === 'down') throw new Error('The source is down');
+                    return { name: 'Bo', age: 3 };
+                },
+            });
+            const heard = { name: 'Bo', age: 3 };
+            Heard.sourcedFrom({ get: () => heard, patch: (id, changes) => void Object.assign(heard, changes) });
+            const cases = {
+                async together() {
+                    await Promise.all([Horse.get('a'), ...[1, 2].map(() => transaction(() => Horse.patch('a', { age: { __op__: 'add', value: 1 } })))]);
+                    return transaction(() => Horse.get('a'));
+                },
+                async ordered() {
+                    await Promise.all([transaction(() => Horse.patch('b', { age: 4 })), transaction(() => Horse.put({ id: 'b', name: 'Al', age: 5 }))]);
+                    return transaction(() => Horse.get('b'));
+                },
+                read: () => Horse.patch('c', { age: 4 }),
+                told: () => Heard.patch('c', { age: 4 }),
+                async checked() {
+                    let runs = 0;
+                    await transaction.checked(() => (runs++, Horse.patch('d', { age: 4 })));
+                    return runs;
+                },
+                async caught(resource) {
+                    await Horse.patch('down', { age: 4 });
+                    return transaction.commit(resource).catch(() => 'failed');
+                },
+                async invalidated() {
+                    await Horse.invalidate('e');
+                    await Horse.patch('e', { age: 4 });
+                },
+                async many(resource) {
+                    for (let i = 0; i < 100; i++) await Horse.patch(`many${i}`, { age: 4 });
+                    await transaction.commit(resource);
+                    return most;
+                },
+            };
+            export class Stable extends Resource {
+                async post(name) {
+                    const result = await cases[name](this);
+                    return name === 'read' ? Horse.get('c') : name === 'told' ? Heard.get('c') : result;
+                }
+            }
+            """, string.Concat(((string[])["Horse", "Heard"]).Select(table => $"type {table} @table @export {{ id: ID @primaryKey  name: String }} ")));
+        Task<string> RunAsync(string name) => _node.AskAsync("/Stable/", "POST", $"\"{name}\"");
+
+        Assert.Matches("(?=.*\"Bo\").*\"age\":5", await RunAsync("together"));
+        Assert.Matches("(?=.*\"Al\").*\"age\":5", await RunAsync("ordered"));
+        foreach (var name in (string[])["read", "told"]) Assert.Matches("(?=.*\"Bo\").*\"age\":4", await RunAsync(name));
+        Assert.Equal("200 1", await RunAsync("checked"));
+        Assert.Contains("failed", await RunAsync("caught"), StringComparison.Ordinal);
+        Assert.Equal("200 []", await _node.AskAsync("/Horse/?id=down"));
+        Assert.StartsWith("409", await RunAsync("invalidated"));
+        Assert.InRange(int.Parse((await RunAsync("many"))[4..], CultureInfo.InvariantCulture), 2, 32);
     }
 
     private async Task DeployAsync(string project, string code, string? schema = null)

@@ -55,6 +55,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         host["publish"] = Publish;
         host["guard"] = Guard;
         host["version"] = Version;
+        host["layOnFetched"] = LayOnFetched;
         host["check"] = Check;
         host["wish"] = Wish;
         host["noteReads"] = (in a) =>
@@ -84,18 +85,22 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         foreach (var id in _transactions.Keys.ToList()) End(id, keep: false);
     }
 
-    /// <summary>Further arguments: the key, a query with the selection, whether the URL names this record, whether the code cannot wait.</summary>
+    /// <summary>
+    /// Further arguments: the key, a query with the selection, whether the URL names this record, whether the code cannot wait,
+    /// whether a checked commit ignores this read.
+    /// </summary>
     private object? Get(in V8FastArgs a)
     {
         using var held = Open(a, out var transaction, out var table);
         var (key, select) = (KeyOf(a.GetString(4), table), a.TextOrNull(5) is { } query ? QueryOf(query).Select : null);
         var (tagged, own, snapshot) = (a.IsTruthy(6) ? transaction.Call : null, transaction.WrittenTo(table), held.Hold());
+        var isGlance = a.IsTruthy(8);
         return Result(a.IsTruthy(7), transaction.InTurn(async () =>
         {
             using var closing = snapshot;
             if (own is null || !(await own.RecordsAsync(table).ConfigureAwait(false)).TryGetValue(key.Key, out var found))
                 found = await snapshot.Session.FindAsync(table, key).ConfigureAwait(false);
-            if (transaction.Reads is { } reads) await reads.NoteAsync(snapshot.Session, table, key).ConfigureAwait(false);
+            if (!isGlance && transaction.Reads is { } reads) await reads.NoteAsync(snapshot.Session, table, key).ConfigureAwait(false);
             if (found is not { } record) return null;
             tagged?.RecordTag = RecordTag.Of(record.Record, table.Readable);
             var writer = new SelectionWriter(select, table.DatabaseName, table.Definition, table.Readable, snapshot.Session);
@@ -109,6 +114,18 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
                 json.WriteEndArray();
             });
         }));
+    }
+
+    /// <summary>A further argument: the key.</summary>
+    private Task<object?> LayOnFetched(in V8FastArgs a)
+    {
+        using var held = Open(a, out var transaction, out var table);
+        var (key, own) = (KeyOf(a.GetString(4), table).Key, transaction.WrittenTo(table));
+        return transaction.InTurn(async () =>
+        {
+            if (own is not null) await own.LayOnFetchedAsync(table, key).ConfigureAwait(false);
+            return null;
+        });
     }
 
     /// <summary>The version of a record in the snapshot, before the transaction's own writes. A further argument: the key.</summary>

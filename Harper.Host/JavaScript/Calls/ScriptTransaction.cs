@@ -83,6 +83,7 @@ internal sealed class OwnWrites(DataAccess data, RuleBinding? rules)
 {
     private readonly ConcurrentQueue<LocalWrite> _unread = new();
     private readonly HashSet<RecordKey> _deleted = [];
+    private readonly Dictionary<RecordKey, List<LocalWrite>> _patchesOfNothing = [];
     private ImmutableSortedDictionary<RecordKey, VisibleRecord?> _records = ImmutableSortedDictionary<RecordKey, VisibleRecord?>.Empty;
 
     public void Add(in LocalWrite write)
@@ -100,9 +101,30 @@ internal sealed class OwnWrites(DataAccess data, RuleBinding? rules)
         var whole = session.Table(table.DatabaseName, table.Definition.Name, Grants.Read);
         for (; _unread.TryPeek(out var write); _unread.TryDequeue(out _))
         {
-            if (!_records.TryGetValue(write.Key, out var before)) before = await session.FindAsync(whole, write.Key).ConfigureAwait(false);
-            _records = _records.SetItem(write.Key, WritePreview.After(write, before, table.Definition, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
+            if (!_records.TryGetValue(write.Key, out var before))
+            {
+                before = await session.FindAsync(whole, write.Key).ConfigureAwait(false);
+                if (before is null && write.Mode == WriteMode.Upsert) _patchesOfNothing[write.Key] = [];
+            }
+            _patchesOfNothing.GetValueOrDefault(write.Key)?.Add(write);
+            Lay(write, before, table);
         }
         return _records;
+    }
+
+    /// <summary>Works a record out again that was patched before a cache had fetched it.</summary>
+    public async ValueTask LayOnFetchedAsync(TableAccess table, RecordKey key)
+    {
+        if (!_patchesOfNothing.Remove(key, out var writes)) return;
+        using var session = data.Open(ScriptServices.Code.HeldTo(rules));
+        var record = await session.FindAsync(session.Table(table.DatabaseName, table.Definition.Name, Grants.Read), key).ConfigureAwait(false);
+        foreach (var write in writes) record = Lay(write, record, table);
+    }
+
+    private VisibleRecord? Lay(in LocalWrite write, VisibleRecord? before, TableAccess table)
+    {
+        var after = WritePreview.After(write, before, table.Definition, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        _records = _records.SetItem(write.Key, after);
+        return after;
     }
 }

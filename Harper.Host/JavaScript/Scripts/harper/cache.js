@@ -12,17 +12,24 @@ const FOLLOW_AGAIN_MS = 5000;
 /** A subscription that has lasted so long is taken to work. */
 const HOLDS_MS = 1000;
 const REMOVED_AT_ONCE = 500;
+const FETCHES_FOR_PATCH = 3;
 
 const isRuled = (store, forWrites = false) => currentAsker() !== undefined && host.isRuled(store.database, store.name, forWrites);
 
 /** A source that refuses one record has answered. */
 const unlessAnswered = (error) => (error?.statusCode < 500 ? undefined : Promise.reject(error));
+const unlessUnknown = (error) => (error?.statusCode === 404 ? undefined : Promise.reject(error));
+
+/** Stands in a transaction for a record that it has invalidated: its commit removes whatever is fetched meanwhile. */
+const afterInvalidation = () => undefined;
 
 class Cache {
 	#store;
 	#source;
 	#warned = new Set();
 	#loading = new Map();
+	/** By record, the end of the wait of patches for the source. */
+	#patching = new Map();
 	#isFollowed;
 
 	constructor(store, source) {
@@ -52,7 +59,7 @@ class Cache {
 		const hasRule = isRuled(this.#store);
 		if (!hasRule && this.#source[STORE] && isRuled(this.#source[STORE]))
 			throw new HarperError(403, `${this.#store.name} has no rule for its rows, but its source has: give it the same`);
-		return when(this.#store.read(context, id, { isTarget }), (entry) => {
+		return when(when(this.#completePatch(context, id), () => this.#store.read(context, id, { isTarget })), (entry) => {
 			if (context?.cache === this || !this.#has('get')) return entry;
 			const wishes = (isTarget && context.headers.get('cache-control')) || '';
 			if (entry?.version > this.#followedSince && !context?.noCache && !wishes.includes('no-cache')) {
@@ -61,9 +68,7 @@ class Cache {
 			}
 			if (context?.onlyIfCached || wishes.includes('only-if-cached')) throw new HarperError(504, 'Entry is not cached');
 			if (isTarget) context.responseHeaders.append('server-timing', 'miss');
-			// All callers share the copy. Each reads it under the cache's own rule; without one, the source may read no table that has a rule.
-			const asker = hasRule || !currentAsker() ? null : `!${currentAsker()}`;
-			const loading = inContext(currentContext(), () => this.#loadOnce(id, entry, context, !hasRule && !readsAgain && wishes.includes('no-store')), asker);
+			const loading = this.#load(id, entry, context, !hasRule && !readsAgain && wishes.includes('no-store'));
 			return loading.then(async ({ text, isStored, wasWished }) => {
 				openTransaction(context)?.resetReadSnapshot();
 				const stored = isStored && (await this.#store.read(context, id, { isTarget }));
@@ -77,13 +82,27 @@ class Cache {
 		});
 	}
 
+	/** A transaction that reads what it has patched needs the whole record before its commit. */
+	#completePatch(context, id) {
+		const transaction = openTransaction(context);
+		const step = transaction?.hasSteps && transaction.stepOf(this.#stepKey(id));
+		if (!step || step === afterInvalidation) return undefined;
+		return when(step(), () => transaction.open && this.#store.layOnFetched(transaction, id));
+	}
+
+	/** All callers share the copy. Each reads it under the cache's own rule; without one, the source may read no table that has a rule. */
+	#load(id, before, context, noCacheStore) {
+		const asker = isRuled(this.#store) || !currentAsker() ? null : `!${currentAsker()}`;
+		return inContext(currentContext(), () => this.#loadOnce(id, before, context, noCacheStore), asker);
+	}
+
 	/** Requests for the same record share one question to the source. The copy has a transaction of its own, since it is right even if they fail. */
 	#loadOnce(id, before, requestContext, noCacheStore) {
 		const key = encode(id);
 		if (this.#loading.has(key)) return this.#loading.get(key);
 		const context = { cache: this, requestContext, replacingRecord: before?.record, replacingVersion: before?.version, noCacheStore };
 		const loading = transact(context, async (transaction) => {
-			transaction.isOfSource = true;
+			transaction.fetchesFor = [...(transaction.fetchesFor ?? []), this];
 			const since = this.#followedSince;
 			let record = await this.#recordOf(await this.#source.get(id, context), id, before);
 			// An answer from within a gap would be stored as a copy from after it.
@@ -126,19 +145,70 @@ class Cache {
 		return { ...(answer.toJSON?.() ?? answer), [this.#store.primaryKey]: id };
 	}
 
-	/** A patch without a copy below it would be served as the whole record. The source's own code knows what it writes. */
-	lacksCopy(context, id) {
-		return this.#has('get') && context?.cache !== this && !openTransaction(context)?.isOfSource && !this.#store.read(context, id, { now: true });
+	/** The source's own code knows what it writes. */
+	#isOfSource(context) {
+		return context?.cache === this || openTransaction(context)?.fetchesFor?.includes(this);
 	}
 
-	get takesPatches() {
-		return this.#has('patch');
+	#lacksCopy(context, id) {
+		return id != null && this.#has('get') && !this.#isOfSource(context) && !this.#store.read(context, id, { now: true, isGlance: true });
+	}
+
+	#stepKey(id) {
+		return `${this.#name}/${encode(id)}`;
+	}
+
+	fetchMissing(context, id) {
+		return this.#lacksCopy(context, id) ? Promise.try(() => this.read(context, id, false)).catch(unlessUnknown) : undefined;
+	}
+
+	/**
+	 * A patch without a copy below it would be served as the whole record. That is mended just before the commit, so that the writes keep their order.
+	 * @param method what the source is asked to do as well; nothing for an invalidation
+	 */
+	around(write, transaction, context, id, mode, method) {
+		if (!this.#has('get') || this.#isOfSource(context)) return write();
+		const key = this.#stepKey(id);
+		const isPart = mode === 'Upsert' && this.#lacksCopy(context, id);
+		if (isPart && transaction.stepOf(key) === afterInvalidation && !this.#has('patch')) throw this.#noCopy();
+		return when(write(), (written) => {
+			// Writes that code makes outside a request have a transaction each, and must not overtake a patch that waits for the source.
+			if (transaction.id < 0) transaction.beforeCommit(`after ${key}`, () => this.#patching.get(key));
+			if (isPart) transaction.beforeCommit(key, () => this.#leaveNoPart(transaction, context, id));
+			else if (mode !== 'Upsert') transaction.beforeCommit(key, mode === 'Delete' && !method ? afterInvalidation : undefined);
+			return written;
+		});
+	}
+
+	#noCopy() {
+		return new HarperError(409, `${this.#store.name} has no copy of this record to patch: put the whole record`);
+	}
+
+	/** A source that has taken the patch is asked by the next read. Otherwise its record is stored now, and the commit patches that. */
+	#leaveNoPart(transaction, context, id) {
+		if (this.#has('patch')) return this.#store.write(transaction, 'Delete', id);
+		const [key, fetched] = [this.#stepKey(id), this.#fetchBelowPatch(context, id)];
+		const ended = Promise.allSettled([fetched, this.#patching.get(key)]).then(() => this.#patching.get(key) === ended && this.#patching.delete(key));
+		this.#patching.set(key, ended);
+		return fetched;
+	}
+
+	/** A load that was under way may store nothing: it was outdated by a write, or its client wanted no copy. */
+	async #fetchBelowPatch(context, id) {
+		for (let tries = 0; !inContext({}, () => this.#store.read(undefined, id, { now: true }), null); tries++) {
+			if (tries === FETCHES_FOR_PATCH) throw this.#noCopy();
+			const loaded = await this.#load(id, undefined, context, false).catch(unlessUnknown);
+			if (!loaded?.text) return;
+			if (!loaded.isStored && !loaded.wasWished) throw this.#noCopy();
+		}
 	}
 
 	passOn(method, id, record, context) {
 		if (context?.cache === this) return undefined;
-		this.#outdate(id);
-		if (method === 'patch' && !this.takesPatches && this.#has('put')) this.#warnOnce('has put but no patch, so patches change only the copy');
+		// A source that does not hear of a patch gives the record on which it is to lie.
+		const isBelow = method === 'patch' && !this.#has('patch') && this.#loading.get(encode(id))?.context.replacingVersion === undefined;
+		if (!isBelow) this.#outdate(id);
+		if (method === 'patch' && !this.#has('patch') && this.#has('put')) this.#warnOnce('has put but no patch, so patches change only the copy');
 		if (!method || !this.#has(method)) return undefined;
 		if (isRuled(this.#store, true))
 			throw new HarperError(403, `The source of ${this.#store.name} would take the write before the rule for its rows is judged`);

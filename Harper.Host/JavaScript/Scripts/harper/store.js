@@ -56,12 +56,12 @@ class Store {
 		return `${this.name}/${id}`;
 	}
 
-	/** Returns { record, version, expiresAt, text }, or nothing. */
-	read(context, id, { reader, query, isTarget = false, now = false } = {}) {
+	/** Returns { record, version, expiresAt, text }, or nothing. A glance saves no assignments, and a checked commit does not depend on it. */
+	read(context, id, { reader, query, isTarget = false, now = false, isGlance = false } = {}) {
 		const transaction = openTransaction(context);
-		transaction?.save(this.watchKey(id));
+		if (!isGlance) transaction?.save(this.watchKey(id));
 		const selection = query?.select ? encode(queryOf(query)) : undefined;
-		return when(host.get(transaction?.id ?? 0, this.database, this.name, reader, encode(id), selection, isTarget, now), (text) => {
+		return when(host.get(transaction?.id ?? 0, this.database, this.name, reader, encode(id), selection, isTarget, now, isGlance), (text) => {
 			if (text === undefined) return undefined;
 			const [record, version, expiresAt] = decode(text);
 			return { record, version, expiresAt, text };
@@ -84,6 +84,11 @@ class Store {
 			const generated = host.write(transaction.id, this.database, this.name, reader, mode, key, encode(record), expires, unchecked);
 			return generated === undefined ? id : decode(generated);
 		});
+	}
+
+	/** Lets a transaction see its patches on a copy that was fetched after them. */
+	layOnFetched(transaction, id) {
+		return host.layOnFetched(transaction.id, this.database, this.name, undefined, encode(id));
 	}
 
 	publish(transaction, id, message) {

@@ -25,8 +25,6 @@ class Table extends Resource {
 	#shown;
 	#target;
 	#isLoaded = false;
-	/** The key of which the source has said that it has no record. */
-	#absent;
 	#hasAskedSource = false;
 	#savedBy;
 
@@ -47,20 +45,14 @@ class Table extends Resource {
 		if (isNewForm(this) || target.isCollection || target.id == null || (isInherited && method !== 'get')) return undefined;
 		const asksSource = method === 'get' && this.#store.cache && !this.#hasAskedSource;
 		this.#hasAskedSource ||= asksSource;
-		// The method may not need its record, so it goes on without a source that fails.
-		const mayChangeCopy = (method === 'post' || method === 'patch') && this.#store.cache;
-		const load = () => (this.#isLoaded && !asksSource ? undefined : this.#load(asksSource));
-		return when(mayChangeCopy ? Promise.try(() => this.#loadToChange()).catch(load) : load(), () => {
+		return when(this.#isLoaded && !asksSource ? undefined : this.#load(asksSource), () => {
 			if (method === 'post' && !isInherited) this.update();
 		});
 	}
 
 	#load(asksSource) {
 		this.#isLoaded = true;
-		return when(this.#read(this.getId(), asksSource), (entry) => {
-			if (asksSource && !entry) this.#absent = this.getId();
-			this.#view.show(entry);
-		});
+		return when(this.#read(this.getId(), asksSource), (entry) => void this.#view.show(entry));
 	}
 
 	#read(id, asksSource, reader, query) {
@@ -134,23 +126,7 @@ class Table extends Resource {
 		const [target, changes] = this.#aimWith(first, second);
 		const id = this.#keyOf(target, changes);
 		if (id == null) throw new HarperError(400, `patch needs the ${this.#store.primaryKey} of its record`);
-		const fetched = this.#store.cache?.takesPatches ? undefined : this.#fetchCopy(id, true);
-		return this.#write('patch', 'Upsert', id, when(fetched, () => changes), () => undefined);
-	}
-
-	/** Asks the source for a record that is about to be changed, unless there is a copy. */
-	#fetchCopy(id, mustStore) {
-		const [{ cache }, context] = [this.#store, this.getContext()];
-		if (id == null || !cache?.lacksCopy(context, id)) return undefined;
-		const fetching = Promise.try(() => cache.read(context, id, false, mustStore)).catch((error) => (error?.statusCode === 404 ? undefined : Promise.reject(error)));
-		return fetching.then((entry) => {
-			if (!entry) this.#absent = id;
-			return entry;
-		});
-	}
-
-	#loadToChange() {
-		return when(this.#fetchCopy(this.getId(), false), (entry) => when(this.#load(), () => void (entry?.isUnstored && this.#view.show(entry))));
+		return this.#write('patch', 'Upsert', id, changes, () => undefined);
 	}
 
 	#keyOf(target, record) {
@@ -170,9 +146,9 @@ class Table extends Resource {
 		return this.#write('put', 'Insert', id, checked, (key) => this.#instanceOf(key));
 	}
 
-	#instanceOf(id, isToChange = false) {
+	#instanceOf(id) {
 		const instance = new this.#store.Class(id, this.getContext());
-		return when(isToChange ? instance.#loadToChange() : instance.#load(), () => instance);
+		return when(instance.#load(), () => instance);
 	}
 
 	post(first, second) {
@@ -214,12 +190,9 @@ class Table extends Resource {
 		const options = { reader: admitted?.reader, expiresAt: context?.expiresAt ?? (store.cache && admitted ? endOfMaxAge(context) : undefined) };
 		return writing(context, (transaction) => when(content, (record) => {
 			if (shows) transaction.save(store.watchKey(id));
-			const isFragment = mode === 'Upsert' && this.#absent !== id && store.cache?.lacksCopy(context, id);
-			if (isFragment && !store.cache.takesPatches) throw new HarperError(409, `${store.name} has no copy of this record to patch: put the whole record`);
 			if (transaction.open) guard(transaction, store, id, admitted?.target.id === id);
-			const written = when(store.write(transaction.heed(context), mode, id, record, options), (key) =>
-				(isFragment ? when(store.write(transaction, 'Delete', key), () => key) : key));
-			return when(written, (key) =>
+			const write = () => store.write(transaction.heed(context), mode, id, record, options);
+			return when(store.cache ? store.cache.around(write, transaction, context, id, mode, method) : write(), (key) =>
 				when(store.cache?.passOn(method, key, record, context), () =>
 					when(shows && this.#isLoaded && key === this.getId() ? this.#load() : undefined, () => result(key))));
 		}));
@@ -227,7 +200,7 @@ class Table extends Resource {
 
 	/** Returns the record as an object whose changes are written with the transaction. */
 	update(first, second) {
-		if (isNewForm(this)) return when(this.#instanceOf(refuseFilters(this.#aim(first), 'update').id, true), (instance) => instance.update(second));
+		if (isNewForm(this)) return when(this.#instanceOf(refuseFilters(this.#aim(first), 'update').id), (instance) => instance.update(second));
 		if (this.getId() == null) throw new HarperError(400, `update needs the ${this.#store.primaryKey} of its record`);
 		const view = this.#view;
 		for (const [name, value] of Object.entries(first ?? {})) view.set(name, value);
@@ -290,7 +263,9 @@ class Table extends Resource {
 	static async update(target, changes, given) {
 		if (changes?.transaction?.getContext || changes?.getContext) [changes, given] = [undefined, changes];
 		const context = contextOf(given);
-		const change = () => when(new this(null, context).#instanceOf(refuseFilters(targetOf(target), 'update').id, true), (instance) => instance.update(changes));
+		const { id } = refuseFilters(targetOf(target), 'update');
+		const fetch = () => (changes === undefined ? this[STORE].cache?.fetchMissing(context, id) : undefined);
+		const change = () => when(when(fetch(), () => new this(null, context).#instanceOf(id)), (instance) => instance.update(changes));
 		return changes ? writing(context, change) : change();
 	}
 

@@ -2,6 +2,8 @@
 const { HarperError } = require('harper/errors');
 const { currentAsker, currentContext, currentScope, hasRowsOf, inContext, when } = require('harper/turns');
 
+const STEPS_AT_ONCE = 32;
+
 let lastId = 0;
 const unfinished = new Set();
 
@@ -23,6 +25,7 @@ class Transaction {
 	#isOfRequest;
 	#pending = [];
 	#watched;
+	#lastSteps;
 	/** The wishes under which writes were made, by their JSON. */
 	#wishes;
 	#hasPlainWrites = false;
@@ -31,8 +34,10 @@ class Transaction {
 
 	/** The host holds a transaction to the rules by row of one asker, so code that works for another does not join it. */
 	asker = currentAsker();
-	/** A cache fetches a record in this transaction, or in one around it. */
-	isOfSource = currentContext()?.transaction?.isOfSource;
+	/** The caches that fetch a record in this transaction, or in one around it. */
+	fetchesFor = currentContext()?.transaction?.fetchesFor;
+	/** Only its last steps are left, so work that goes on in the background does not join it. */
+	isClosing = false;
 	/** Set by checked.js, whose commit depends on what was read. */
 	commitChecked;
 	/** Set by checked.js too: for each operation that the callback has begun, a promise of whether it has written. */
@@ -97,12 +102,49 @@ class Transaction {
 		if (this.#watched) for (const { save } of key ? (this.#watched.get(key) ?? []) : [...this.#watched.values()].flat()) save();
 	}
 
+	/** Sets or takes back what is to be done under a key once all writes are made. */
+	beforeCommit(key, step) {
+		if (step) (this.#lastSteps ??= new Map()).set(key, step);
+		else this.#lastSteps?.delete(key);
+	}
+
+	get hasSteps() {
+		return this.#lastSteps?.size > 0;
+	}
+
+	stepOf(key) {
+		return this.#lastSteps?.get(key);
+	}
+
+	/** Returns a promise only if a step has to wait. A step that fails takes the writes with it, since code may catch the error and go on. */
+	#takeLastSteps() {
+		const steps = [...this.#lastSteps.values()];
+		this.#lastSteps = undefined;
+		return this.#take(steps)?.catch((error) => {
+			this.abort();
+			throw error;
+		});
+	}
+
+	#take(steps) {
+		try {
+			while (steps.length > 0) {
+				const results = steps.splice(0, STEPS_AT_ONCE).map((step) => inContext(this.#context, step, this.asker ?? null));
+				if (results.some((result) => result instanceof Promise)) return Promise.all(results).then(() => this.#take(steps));
+			}
+			return undefined;
+		} catch (error) {
+			return Promise.reject(error);
+		}
+	}
+
 	/** Commits what was written until now. The transaction goes on. */
 	commit() {
 		if (this.commitChecked) throw new HarperError(400, 'transaction.checked commits when its callback has ended: leave commit out');
 		this.save();
 		// The method that commits is pending itself, so only single writes are waited for.
-		return Promise.resolve(this.include(when(this.#complete(this.#pending.filter(({ isMethod }) => !isMethod)), () => {
+		const ready = when(this.#complete(this.#pending.filter(({ isMethod }) => !isMethod)), () => this.hasSteps && this.#takeLastSteps());
+		return Promise.resolve(this.include(when(ready, () => {
 			this.#tellWishes();
 			const id = this.id;
 			this.id = --lastId;
@@ -114,7 +156,7 @@ class Transaction {
 	/** Forgets what was written until now. */
 	abort() {
 		const watched = this.#watched;
-		[this.#watched, this.#wishes, this.#hasPlainWrites] = [undefined, undefined, false];
+		[this.#watched, this.#lastSteps, this.#wishes, this.#hasPlainWrites] = [undefined, undefined, undefined, false];
 		inContext(this.#context, () => host.abort(this.id, this.open), this.asker ?? null);
 		if (!this.open || !watched) return;
 		for (const { reset } of [...watched.values()].flat()) reset();
@@ -130,6 +172,10 @@ class Transaction {
 		if (this.failed) throw rolledBack();
 		this.save();
 		if (this.#pending.length > 0) return this.#complete(this.#pending).then(() => this.finish(then));
+		if (this.hasSteps) {
+			this.isClosing = true;
+			return when(this.#takeLastSteps(), () => this.finish(then));
+		}
 		if (this.#wishes || wishesOf(this.#context)) this.#tellWishes();
 		this.open = false;
 		if (this.commitChecked) return this.commitChecked().then(then);
@@ -162,7 +208,7 @@ class Observed extends Promise {
 	}
 }
 
-const mayJoin = (transaction) => transaction?.open && hasRowsOf(transaction.asker);
+const mayJoin = (transaction) => transaction?.open && !transaction.isClosing && hasRowsOf(transaction.asker);
 
 const rolledBack = () => new HarperError(500, 'The transaction has failed and was rolled back: use transaction(callback) to write outside of it');
 
