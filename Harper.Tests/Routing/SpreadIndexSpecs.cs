@@ -132,7 +132,7 @@ public sealed class SpreadIndexSpecs(SpreadIndexSpecs.Shop shop) : IClassFixture
         await own.InitializeAsync();
         _asker = await own.Cluster.AddAsync(options => options with { Hubs = [own.Cluster[0].Name] });
         await Wait.UntilAsync(
-            async () => _asker.Has("plain", Shop.Size - 1) && (await _asker.TryCallAsync(RoutedKennel.Statement("SELECT id FROM keyed"))).Status == 200,
+            async () => _asker.Has("plain", Shop.Size - 1) && await _asker.AnswersAsync(RoutedKennel.Statement("SELECT id FROM keyed")),
             "the leaf reads the tables");
         foreach (var question in (string[])[Newest, Near + ",'limit':5"])
         {

@@ -124,6 +124,19 @@ public sealed class ClusterNode : IAsyncDisposable
         return (answer.Status, document.RootElement.Clone());
     }
 
+    /// <summary>For waits. A streamed answer is refused only while it is written, which <see cref="TryCallAsync"/> throws.</summary>
+    public async Task<bool> AnswersAsync(object operation)
+    {
+        try
+        {
+            return (await TryCallAsync(operation)).Status == 200;
+        }
+        catch (Harper.Core.Operations.OperationError refused) when (refused.Status >= 500)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Writes a row of <c>data</c>; the table is made when it is not there.</summary>
     public async Task InsertAsync(string table, int id, string name)
     {
