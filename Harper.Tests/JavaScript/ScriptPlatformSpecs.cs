@@ -301,6 +301,10 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
                 },
                 read: () => Horse.patch('c', { age: 4 }),
                 told: () => Heard.patch('c', { age: 4 }),
+                async selected() {
+                    await Heard.patch('s', { age: 4 });
+                    return Heard.get({ id: 's', select: ['name'] });
+                },
                 async checked() {
                     let runs = 0;
                     await transaction.checked(() => (runs++, Horse.patch('d', { age: 4 })));
@@ -336,6 +340,7 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
         Assert.Contains("failed", await RunAsync("caught"), StringComparison.Ordinal);
         Assert.Equal("200 []", await _node.AskAsync("/Horse/?id=down"));
         Assert.StartsWith("409", await RunAsync("invalidated"));
+        Assert.StartsWith("409", await RunAsync("selected"));
         Assert.InRange(int.Parse((await RunAsync("many"))[4..], CultureInfo.InvariantCulture), 2, 32);
     }
 

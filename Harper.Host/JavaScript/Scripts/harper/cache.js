@@ -77,7 +77,10 @@ class Cache {
 				// The load may have been that of another client, who wanted no copy.
 				if (readsAgain && text && wasWished) return this.read(context, id, false, true);
 				if (readsAgain && text && !isStored) throw new HarperError(501, `The source of ${this.#store.name} forbids a copy, so only its whole record can be read`);
-				return text && { ...(stored || { record: decode(text)[0], version: Date.now(), text }), isFromSource: true, isUnstored: !isStored };
+				// A transaction that will remove the copy at its commit does not see it.
+				const isUnstored = !isStored || Boolean(!stored && openTransaction(context)?.stepOf(this.#stepKey(id)));
+				if (readsAgain && text && isUnstored) throw new HarperError(409, `This transaction removes the copy in ${this.#store.name}: read the whole record, or commit first`);
+				return text && { ...(stored || { record: decode(text)[0], version: Date.now(), text }), isFromSource: true, isUnstored };
 			}, (error) => (entry && wishes.includes('stale-if-error') ? entry : Promise.reject(error)));
 		});
 	}
