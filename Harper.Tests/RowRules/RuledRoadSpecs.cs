@@ -143,6 +143,8 @@ public sealed class RuledRoadSpecs(RuledShop shop)
     [InlineData("await transaction({}, () => Doc.put('d8', { owner: 'ann', n: 8 }))", "403")]
     [InlineData("await Doc.delete('d8'); await Doc.create({ id: 'd8', owner: 'ann', n: 8 })", "409")]
     [InlineData("return [await tables.Copy.get('bob'), await tables.Copy.get('bob'), (await tables.Copy.get('ann')).id]", """200 [null,null,"ann"]""")]
+    [InlineData("await tables.Copy.invalidate('ann'); return [(await tables.Copy.get('ann'))?.owner]", """200 ["ann"]""")]
+    [InlineData("return [await tables.Copy.get('shy'), await tables.Copy.get({ id: 'shy ann', select: 'owner' })]", """200 [null,"ann"]""")]
     [InlineData("await tables.Copy.put('ann', { owner: 'ann' })", "403")]
     [InlineData("return [await transaction.withAllRows(async () => (await Doc.get('d8')).n), await Doc.get('d8')]", "200 [8,null]")]
     [InlineData("return tables.Bare.get('d8')", "403")]

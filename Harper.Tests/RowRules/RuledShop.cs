@@ -32,7 +32,7 @@ public sealed class RuledShop : IAsyncLifetime, ICollectionFixture<RuledShop>
         }
         tables.Bare.sourcedFrom({ get: (id) => tables.Doc.get(id) });
         globalThis.bus = new EventEmitter();
-        tables.Copy.sourcedFrom({ get: (id) => ({ owner: id }), put() {} });
+        tables.Copy.sourcedFrom({ get: (id, context) => ((context.noCacheStore = id.startsWith('shy')), { owner: id.replace('shy ', '') }), put() {} });
         """;
 
     private static readonly string[] Tables = ["Doc", "Shelf", "Live", "Far", "Copy"];

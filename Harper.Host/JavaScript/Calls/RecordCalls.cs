@@ -87,18 +87,21 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
 
     /// <summary>
     /// Further arguments: the key, a query with the selection, whether the URL names this record, whether the code cannot wait,
-    /// whether a checked commit ignores this read.
+    /// whether a checked commit ignores this read, a list of one record that stands for the stored one.
     /// </summary>
     private object? Get(in V8FastArgs a)
     {
         using var held = Open(a, out var transaction, out var table);
         var (key, select) = (KeyOf(a.GetString(4), table), a.TextOrNull(5) is { } query ? QueryOf(query).Select : null);
+        var fetched = a.TextOrNull(9) is { } text ? AsIfStored(table, key, _values.FromScript(text)[1..^1]) : null;
         var (tagged, own, snapshot) = (a.IsTruthy(6) ? transaction.Call : null, transaction.WrittenTo(table), held.Hold());
         var isGlance = a.IsTruthy(8);
         return Result(a.IsTruthy(7), transaction.InTurn(async () =>
         {
             using var closing = snapshot;
-            if (own is null || !(await own.RecordsAsync(table).ConfigureAwait(false)).TryGetValue(key.Key, out var found))
+            VisibleRecord? found;
+            if (fetched is { } given) found = table.Shows(given) ? given : null;
+            else if (own is null || !(await own.RecordsAsync(table).ConfigureAwait(false)).TryGetValue(key.Key, out found))
                 found = await snapshot.Session.FindAsync(table, key).ConfigureAwait(false);
             if (!isGlance && transaction.Reads is { } reads) await reads.NoteAsync(snapshot.Session, table, key).ConfigureAwait(false);
             if (found is not { } record) return null;
@@ -114,6 +117,24 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
                 json.WriteEndArray();
             });
         }));
+    }
+
+    /// <summary>A record as a cache would keep it: in the declared types if it fits them, and else as it is.</summary>
+    private VisibleRecord? AsIfStored(TableAccess seen, KeyName key, ReadOnlyMemory<byte> record)
+    {
+        using var session = _services.Data.Open(ScriptServices.Code);
+        var table = session.Table(seen.DatabaseName, seen.Definition.Name, Grants.All);
+        try
+        {
+            session.Write(table, WriteMode.Put, key, record);
+        }
+        catch (OperationError error) when (error.Status == 400)
+        {
+            session.Write(table.WithoutChecks(), WriteMode.Put, key, record);
+        }
+        var stored = WritePreview.After(session.LastWrite(table), null, table.Definition, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        session.Discard();
+        return stored;
     }
 
     /// <summary>A further argument: the key.</summary>

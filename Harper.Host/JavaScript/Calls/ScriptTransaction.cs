@@ -123,7 +123,9 @@ internal sealed class OwnWrites(DataAccess data, RuleBinding? rules)
 
     private VisibleRecord? Lay(in LocalWrite write, VisibleRecord? before, TableAccess table)
     {
-        var after = WritePreview.After(write, before, table.Definition, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var after = before is null && write.Mode == WriteMode.Update
+            ? null
+            : WritePreview.After(write, before, table.Definition, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         _records = _records.SetItem(write.Key, after);
         return after;
     }

@@ -20,8 +20,13 @@ const isRuled = (store, forWrites = false) => currentAsker() !== undefined && ho
 const unlessAnswered = (error) => (error?.statusCode < 500 ? undefined : Promise.reject(error));
 const unlessUnknown = (error) => (error?.statusCode === 404 ? undefined : Promise.reject(error));
 
-/** Stands in a transaction for a record that it has invalidated: its commit removes whatever is fetched meanwhile. */
-const afterInvalidation = () => undefined;
+async function textOf(record) {
+	await require('web/blob').unreadBlobs(record);
+	return record && encodeAnswer([record]);
+}
+
+/** These steps stand in a transaction for a record that it has removed: only from the cache, or from the source too. */
+const [afterInvalidation, afterDelete] = [() => undefined, () => undefined];
 
 class Cache {
 	#store;
@@ -30,6 +35,8 @@ class Cache {
 	#loading = new Map();
 	/** By record, the end of the wait of patches for the source. */
 	#patching = new Map();
+	/** By transaction, the keys of the steps of its patches that have no copy below them yet. */
+	#parts = new WeakMap();
 	#isFollowed;
 
 	constructor(store, source) {
@@ -54,12 +61,12 @@ class Cache {
 		return source.prototype[method] !== (source[STORE] === this.#store ? Table : Resource).prototype[method];
 	}
 
-	/** @param readsAgain the caller takes its answer from the stored copy, because only the host applies a selection or a role */
-	read(context, id, isTarget, readsAgain = false) {
+	/** Returns an entry as the store does. One that is not stored has `fetched`, to which only the host can apply a selection or a role. */
+	read(context, id, isTarget) {
 		const hasRule = isRuled(this.#store);
 		if (!hasRule && this.#source[STORE] && isRuled(this.#source[STORE]))
 			throw new HarperError(403, `${this.#store.name} has no rule for its rows, but its source has: give it the same`);
-		return when(when(this.#completePatch(context, id), () => this.#store.read(context, id, { isTarget })), (entry) => {
+		return when(when(this.completePatches(context, id), () => this.#store.read(context, id, { isTarget })), (entry) => {
 			if (context?.cache === this || !this.#has('get')) return entry;
 			const wishes = (isTarget && context.headers.get('cache-control')) || '';
 			if (entry?.version > this.#followedSince && !context?.noCache && !wishes.includes('no-cache')) {
@@ -68,29 +75,32 @@ class Cache {
 			}
 			if (context?.onlyIfCached || wishes.includes('only-if-cached')) throw new HarperError(504, 'Entry is not cached');
 			if (isTarget) context.responseHeaders.append('server-timing', 'miss');
-			const loading = this.#load(id, entry, context, !hasRule && !readsAgain && wishes.includes('no-store'));
-			return loading.then(async ({ text, isStored, wasWished }) => {
-				openTransaction(context)?.resetReadSnapshot();
+			const transaction = openTransaction(context);
+			const isRemoved = !entry && transaction?.hasSteps && transaction.stepOf(this.#keyOf(id));
+			const loading = isRemoved ? this.#loadWithin(transaction, id, context) : this.#load(id, entry, context, wishes.includes('no-store'));
+			return loading.then(async ({ fetched, isStored }) => {
+				if (isStored) openTransaction(context)?.resetReadSnapshot();
 				const stored = isStored && (await this.#store.read(context, id, { isTarget }));
-				if (hasRule && text && !isStored) throw new HarperError(403, `The rule of ${this.#store.name} judges only records that are stored`);
-				if (hasRule && !stored) return undefined;
-				// The load may have been that of another client, who wanted no copy.
-				if (readsAgain && text && wasWished) return this.read(context, id, false, true);
-				if (readsAgain && text && !isStored) throw new HarperError(501, `The source of ${this.#store.name} forbids a copy, so only its whole record can be read`);
-				// A transaction that will remove the copy at its commit does not see it.
-				const isUnstored = !isStored || Boolean(!stored && openTransaction(context)?.stepOf(this.#stepKey(id)));
-				if (readsAgain && text && isUnstored) throw new HarperError(409, `This transaction removes the copy in ${this.#store.name}: read the whole record, or commit first`);
-				return text && { ...(stored || { record: decode(text)[0], version: Date.now(), text }), isFromSource: true, isUnstored };
+				if (stored) return { ...stored, isFromSource: true };
+				if (!fetched || (hasRule && (isStored || !(await this.#store.read(context, id, { fetched }))))) return undefined;
+				return { record: decode(fetched)[0], version: Date.now(), text: fetched, fetched, isFromSource: true };
 			}, (error) => (entry && wishes.includes('stale-if-error') ? entry : Promise.reject(error)));
 		});
 	}
 
-	/** A transaction that reads what it has patched needs the whole record before its commit. */
-	#completePatch(context, id) {
+	/** A transaction that reads what it has patched needs whole records before its commit: that of one key, or all. Returns a promise if it must wait. */
+	completePatches(context, id) {
 		const transaction = openTransaction(context);
-		const step = transaction?.hasSteps && transaction.stepOf(this.#stepKey(id));
-		if (!step || step === afterInvalidation) return undefined;
-		return when(step(), () => transaction.open && this.#store.layOnFetched(transaction, id));
+		const parts = this.#parts.get(transaction);
+		if (!parts) return undefined;
+		const keys = id === undefined ? [...parts] : [this.#keyOf(id)].filter((key) => parts.has(key));
+		return when(transaction.takeEarly(keys), () => keys.forEach((key) => parts.delete(key)));
+	}
+
+	/** The source sees the writes of the transaction, so its answer is neither shared nor stored. */
+	async #loadWithin(transaction, id, requestContext) {
+		const context = { cache: this, requestContext, transaction };
+		return { fetched: await textOf(await this.#recordOf(await inContext(context, () => this.#source.get(id, context)), id)), isStored: false };
 	}
 
 	/** All callers share the copy. Each reads it under the cache's own rule; without one, the source may read no table that has a rule. */
@@ -99,10 +109,14 @@ class Cache {
 		return inContext(currentContext(), () => this.#loadOnce(id, before, context, noCacheStore), asker);
 	}
 
-	/** Requests for the same record share one question to the source. The copy has a transaction of its own, since it is right even if they fail. */
+	/**
+	 * Requests for the same record share one question to the source, unless a write has outdated it. The copy has a transaction of its own, since it is right
+	 * even if they fail. `isStored` says that the table has the answer now, or a newer record.
+	 */
 	#loadOnce(id, before, requestContext, noCacheStore) {
-		const key = encode(id);
-		if (this.#loading.has(key)) return this.#loading.get(key);
+		const key = this.#keyOf(id);
+		const ticket = host.beginFetch(key);
+		if (this.#loading.get(key)?.ticket === ticket) return this.#loading.get(key);
 		const context = { cache: this, requestContext, replacingRecord: before?.record, replacingVersion: before?.version, noCacheStore };
 		const loading = transact(context, async (transaction) => {
 			transaction.fetchesFor = [...(transaction.fetchesFor ?? []), this];
@@ -112,12 +126,16 @@ class Cache {
 			if (this.#followedSince !== since && this.#followedSince !== Infinity) record = await this.#recordOf(await this.#source.get(id, context), id, before);
 			transaction.resetReadSnapshot();
 			// A record that was written while the source took its time is newer than the source's answer.
-			const isWanted = !context.noCacheStore && !context.isOutdated && (await this.#store.read(context, id))?.version === before?.version;
+			const present = await this.#store.read(context, id);
+			const isUnchanged = present?.version === before?.version;
+			const isWanted = isUnchanged && !context.noCacheStore && host.isFetchCurrent(key, ticket);
 			if (isWanted && (record || before)) await this.#keep(transaction, id, record, context.expiresAt);
-			await require('web/blob').unreadBlobs(record);
-			return { text: record && encodeAnswer([record]), isStored: !context.noCacheStore, wasWished: noCacheStore && context.noCacheStore };
-		}).finally(() => this.#loading.delete(key));
-		this.#loading.set(key, Object.assign(loading, { context }));
+			return { fetched: await textOf(record), isStored: isUnchanged ? isWanted : present !== undefined };
+		}).finally(() => {
+			host.endFetch(key, ticket);
+			if (this.#loading.get(key) === loading) this.#loading.delete(key);
+		});
+		this.#loading.set(key, Object.assign(loading, { ticket }));
 		return loading;
 	}
 
@@ -157,7 +175,7 @@ class Cache {
 		return id != null && this.#has('get') && !this.#isOfSource(context) && !this.#store.read(context, id, { now: true, isGlance: true });
 	}
 
-	#stepKey(id) {
+	#keyOf(id) {
 		return `${this.#name}/${encode(id)}`;
 	}
 
@@ -167,18 +185,26 @@ class Cache {
 
 	/**
 	 * A patch without a copy below it would be served as the whole record. That is mended just before the commit, so that the writes keep their order.
+	 * @param write takes the mode
 	 * @param method what the source is asked to do as well; nothing for an invalidation
 	 */
 	around(write, transaction, context, id, mode, method) {
-		if (!this.#has('get') || this.#isOfSource(context)) return write();
-		const key = this.#stepKey(id);
-		const isPart = mode === 'Upsert' && this.#lacksCopy(context, id);
-		if (isPart && transaction.stepOf(key) === afterInvalidation && !this.#has('patch')) throw this.#noCopy();
-		return when(write(), (written) => {
+		if (!this.#has('get') || this.#isOfSource(context)) return write(mode);
+		const key = this.#keyOf(id);
+		const step = transaction.stepOf(key);
+		// After a delete that the source has taken, a patch that it does not hear of is the whole record.
+		const isPart = mode === 'Upsert' && (step !== afterDelete || this.#has('patch')) && this.#lacksCopy(context, id);
+		if (isPart && step === afterInvalidation && !this.#has('patch')) throw this.#noCopy();
+		// The copy may be removed before the commit, for example by the source's event about this very patch.
+		return when(write(mode === 'Upsert' && !isPart && step !== afterDelete ? 'Update' : mode), (written) => {
 			// Writes that code makes outside a request have a transaction each, and must not overtake a patch that waits for the source.
 			if (transaction.id < 0) transaction.beforeCommit(`after ${key}`, () => this.#patching.get(key));
-			if (isPart) transaction.beforeCommit(key, () => this.#leaveNoPart(transaction, context, id));
-			else if (mode !== 'Upsert') transaction.beforeCommit(key, mode === 'Delete' && !method ? afterInvalidation : undefined);
+			if (isPart) {
+				transaction.beforeCommit(key, () => this.#leaveNoPart(transaction, context, id));
+				this.#parts.set(transaction, (this.#parts.get(transaction) ?? new Set()).add(key));
+			}
+			else if (mode === 'Delete') transaction.beforeCommit(key, method && this.#has(method) ? afterDelete : afterInvalidation);
+			else if (mode !== 'Upsert') transaction.beforeCommit(key, undefined);
 			return written;
 		});
 	}
@@ -190,38 +216,36 @@ class Cache {
 	/** A source that has taken the patch is asked by the next read. Otherwise its record is stored now, and the commit patches that. */
 	#leaveNoPart(transaction, context, id) {
 		if (this.#has('patch')) return this.#store.write(transaction, 'Delete', id);
-		const [key, fetched] = [this.#stepKey(id), this.#fetchBelowPatch(context, id)];
+		const [key, fetched] = [this.#keyOf(id), this.#fetchBelowPatch(context, id)];
 		const ended = Promise.allSettled([fetched, this.#patching.get(key)]).then(() => this.#patching.get(key) === ended && this.#patching.delete(key));
 		this.#patching.set(key, ended);
-		return fetched;
+		return fetched.then(() => transaction.open && this.#store.layOnFetched(transaction, id));
 	}
 
-	/** A load that was under way may store nothing: it was outdated by a write, or its client wanted no copy. */
+	/** A load that was under way may store nothing: it was outdated by a write, or its client or the source wanted no copy. */
 	async #fetchBelowPatch(context, id) {
 		for (let tries = 0; !inContext({}, () => this.#store.read(undefined, id, { now: true }), null); tries++) {
 			if (tries === FETCHES_FOR_PATCH) throw this.#noCopy();
-			const loaded = await this.#load(id, undefined, context, false).catch(unlessUnknown);
-			if (!loaded?.text) return;
-			if (!loaded.isStored && !loaded.wasWished) throw this.#noCopy();
+			if (!(await this.#load(id, undefined, context, false).catch(unlessUnknown))?.fetched) return;
 		}
 	}
 
 	passOn(method, id, record, context) {
 		if (context?.cache === this) return undefined;
 		// A source that does not hear of a patch gives the record on which it is to lie.
-		const isBelow = method === 'patch' && !this.#has('patch') && this.#loading.get(encode(id))?.context.replacingVersion === undefined;
+		const isBelow = method === 'patch' && !this.#has('patch') && this.#parts.get(openTransaction(context))?.has(this.#keyOf(id));
 		if (!isBelow) this.#outdate(id);
 		if (method === 'patch' && !this.#has('patch') && this.#has('put')) this.#warnOnce('has put but no patch, so patches change only the copy');
 		if (!method || !this.#has(method)) return undefined;
 		if (isRuled(this.#store, true))
 			throw new HarperError(403, `The source of ${this.#store.name} would take the write before the rule for its rows is judged`);
 		const passed = { cache: this, requestContext: context, transaction: openTransaction(context) };
-		return method === 'delete' ? this.#source.delete(id, passed) : this.#source[method](id, record, passed);
+		// A question that begins while the source takes the write may still get the record of before.
+		return when(method === 'delete' ? this.#source.delete(id, passed) : this.#source[method](id, record, passed), () => this.#outdate(id));
 	}
 
 	#outdate(id) {
-		const loading = this.#loading.get(encode(id));
-		if (loading) loading.context.isOutdated = true;
+		host.outdateFetch(this.#keyOf(id));
 	}
 
 	async #follow(isAfterGap = false) {

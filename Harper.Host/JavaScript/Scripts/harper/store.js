@@ -56,12 +56,15 @@ class Store {
 		return `${this.name}/${id}`;
 	}
 
-	/** Returns { record, version, expiresAt, text }, or nothing. A glance saves no assignments, and a checked commit does not depend on it. */
-	read(context, id, { reader, query, isTarget = false, now = false, isGlance = false } = {}) {
+	/**
+	 * Returns { record, version, expiresAt, text }, or nothing. A glance saves no assignments, and a checked commit does not depend on it.
+	 * `fetched` is the text of a record that is read in the place of the stored one.
+	 */
+	read(context, id, { reader, query, fetched, isTarget = false, now = false, isGlance = false } = {}) {
 		const transaction = openTransaction(context);
 		if (!isGlance) transaction?.save(this.watchKey(id));
 		const selection = query?.select ? encode(queryOf(query)) : undefined;
-		return when(host.get(transaction?.id ?? 0, this.database, this.name, reader, encode(id), selection, isTarget, now, isGlance), (text) => {
+		return when(host.get(transaction?.id ?? 0, this.database, this.name, reader, encode(id), selection, isTarget, now, isGlance, fetched), (text) => {
 			if (text === undefined) return undefined;
 			const [record, version, expiresAt] = decode(text);
 			return { record, version, expiresAt, text };
@@ -129,7 +132,7 @@ class Store {
 	/** @param withWhole each record comes as a list: as the query shows it, and as it is stored */
 	#found(context, query, reader, dress, withWhole = false) {
 		const text = encode(query);
-		const { database, name } = this;
+		const { database, name, cache } = this;
 		return Results.of(function* batches(now) {
 			const id = ++lastSearch;
 			const transaction = openTransaction(context);
@@ -141,8 +144,14 @@ class Store {
 				return dress ? records.map(dress) : records;
 			};
 			transaction?.save();
+			const completing = cache?.completePatches(context);
+			if (completing && now) {
+				// The commit takes the same steps, and reports their failure.
+				completing.catch(() => undefined);
+				throw new HarperError(409, `This transaction has patched a record that ${name} must fetch first: read the search with for await`);
+			}
 			try {
-				yield when(host.search(transaction?.id ?? 0, database, name, reader, id, text, now, withWhole), take);
+				yield when(when(completing, () => host.search(transaction?.id ?? 0, database, name, reader, id, text, now, withWhole)), take);
 				while (more) yield when(host.nextRecords(id, now), take);
 			} finally {
 				if (more) host.closeSearch(id);

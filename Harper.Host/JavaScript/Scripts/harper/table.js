@@ -55,13 +55,13 @@ class Table extends Resource {
 		return when(this.#read(this.getId(), asksSource), (entry) => void this.#view.show(entry));
 	}
 
-	#read(id, asksSource, reader, query) {
+	/** @param shown how the record is shown: { reader, query }, and `fetched` for one that a cache has not stored */
+	#read(id, asksSource, shown) {
 		const [store, context] = [this.#store, this.getContext()];
 		const isTarget = this.#admitted?.target.id === id && context.method === 'GET';
-		if (!asksSource || !store.cache) return store.read(context, id, { reader, query, isTarget });
-		const readsAgain = Boolean(query?.select || (reader && this.#admitted.attributes));
-		return when(store.cache.read(context, id, isTarget, readsAgain), (entry) =>
-			(entry && (reader || query?.select) && !entry.isUnstored ? this.#read(id, false, reader, query) : entry));
+		if (!asksSource || !store.cache) return store.read(context, id, { ...shown, isTarget });
+		return when(store.cache.read(context, id, isTarget), (entry) =>
+			(entry && (shown?.reader || shown?.query.select) ? this.#read(id, false, { ...shown, fetched: entry.fetched }) : entry));
 	}
 
 	/** The target of a method that takes no data. */
@@ -98,7 +98,7 @@ class Table extends Resource {
 		const query = target.property ? { select: target.property } : target;
 		const isOwn = !isNewForm(this) && this.#isLoaded && target.id === this.getId();
 		if (isOwn && !query.select && !attributes) return this.doesExist() ? this : undefined;
-		return when(this.#read(target.id, !isOwn || this.#view.entry?.isUnstored, reader, query), (entry) => {
+		return when(this.#read(target.id, !isOwn, { reader, query, fetched: isOwn ? this.#view.entry?.fetched : undefined }), (entry) => {
 			if (this.#admitted) this.#admitted.record = entry?.record;
 			return entry && !query.select ? this.#store.dress(entry.record) : entry?.record;
 		});
@@ -191,8 +191,8 @@ class Table extends Resource {
 		return writing(context, (transaction) => when(content, (record) => {
 			if (shows) transaction.save(store.watchKey(id));
 			if (transaction.open) guard(transaction, store, id, admitted?.target.id === id);
-			const write = () => store.write(transaction.heed(context), mode, id, record, options);
-			return when(store.cache ? store.cache.around(write, transaction, context, id, mode, method) : write(), (key) =>
+			const write = (as) => store.write(transaction.heed(context), as, id, record, options);
+			return when(store.cache ? store.cache.around(write, transaction, context, id, mode, method) : write(mode), (key) =>
 				when(store.cache?.passOn(method, key, record, context), () =>
 					when(shows && this.#isLoaded && key === this.getId() ? this.#load() : undefined, () => result(key))));
 		}));
@@ -273,6 +273,7 @@ class Table extends Resource {
 	static async getVersioned(target, given) {
 		const [store, context, { id }] = [this[STORE], contextOf(given), refuseFilters(targetOf(target), 'getVersioned', 'use get')];
 		const read = async (transaction) => {
+			await store.cache?.completePatches({ transaction }, id);
 			const versionNow = host.version(transaction.id, store.database, store.name, undefined, encode(id));
 			const [entry, version] = await Promise.all([store.read({ transaction }, id), versionNow]);
 			return entry && { record: store.dress(entry.record), version: version ?? null };

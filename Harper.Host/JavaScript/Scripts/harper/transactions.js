@@ -116,6 +116,11 @@ class Transaction {
 		return this.#lastSteps?.get(key);
 	}
 
+	/** Takes the steps of some keys now. The commit takes them again. */
+	takeEarly(keys) {
+		return this.#take(keys.map((key) => this.stepOf(key)).filter(Boolean));
+	}
+
 	/** Returns a promise only if a step has to wait. A step that fails takes the writes with it, since code may catch the error and go on. */
 	#takeLastSteps() {
 		const steps = [...this.#lastSteps.values()];
