@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Harper.Tests.Components;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.JavaScript;
@@ -218,6 +219,18 @@ public sealed class CacheSpecs(OneScriptNode fixture) : IClassFixture<OneScriptN
             """, Named("Cow"));
 
         Assert.Matches("""^200 \["(Bo|Al)","Al","Al"\]""", await _node.AskAsync("/Field/", "POST", "{}"));
+    }
+
+    [Fact]
+    public async Task Any_mix_of_writes_should_leave_a_cache_only_records_of_its_source()
+    {
+        await _node.DoAsync(new { operation = "deploy_component", package = Path.Combine(ScriptNode.Folder, "caches") });
+
+        for (var seed = 0; seed < LongRun.Scale(60, 6000); seed++)
+        {
+            var faults = await _node.AskAsync("/History/", "POST", $"{seed}");
+            Assert.True(faults == "200 []", faults);
+        }
     }
 
     private static string Named(params string[] tables) =>

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Numerics;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Functions;
-using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Values;
@@ -22,7 +21,7 @@ internal static class TypedComparisons
         var value = Array.Find(call.Arguments, side => side.Declared is { Fields: null, Values: null, Element: null });
         if (call is { Name: "IN", Arguments: [var id, .. var items] } && FormerColumns.IsIdOfBothForms(id) && !Array.TrueForAll(items, Formulas.IsConstant))
         {
-            var others = items.Where(item => Formulas.IsConstant(item) && !item.Parts().Any(part => part is Call { Detail: ILateValue }))
+            var others = items.Where(item => Formulas.IsConstant(item) && !Formulas.HasLatePart(item))
                 .Select(item => new Literal(item.At, new Formulas(run).Of(item)([])))
                 .Select(item => item with { Value = Converted(item, id, call.Name, run.Text) });
             return call with { Arguments = [.. call.Arguments, .. others] };

@@ -28,6 +28,8 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
         _ => expression is Literal,
     };
 
+    public static bool HasLatePart(Expression constant) => constant is Call && constant.Parts().Any(part => part is Call { Detail: ILateValue });
+
     /// <summary>Whether there is such an operator or function.</summary>
     public static bool Knows(Call call) =>
         call.IsComparison || call.Name is "AND" or "OR" or "CASE" or "IF" or "IIF" or TimeSpellings.Apart || Aggregates.Has(call.Name)
@@ -49,8 +51,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     {
         var value = constant is Literal literal ? literal.Value : Of(constant)([]);
         // Values of rows are not converted, whether they are known while planning or not.
-        if (FormerColumns.Stored(compared) is not Field { Type: { } type }
-            || (constant is Call && constant.Parts().Any(part => part is Call { Detail: ILateValue }))) return value;
+        if (FormerColumns.Stored(compared) is not Field { Type: { } type } || HasLatePart(constant)) return value;
         run.Make(SqlValue.Size(value));
         if (type == "Boolean" && value is double or string && Spelled.Truth(SqlValue.Text(value)!) is { } truth) return SqlValue.Of(truth);
         var converted = new ArrayBufferWriter<byte>();

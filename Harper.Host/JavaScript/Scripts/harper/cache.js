@@ -35,8 +35,8 @@ class Cache {
 	#loading = new Map();
 	/** By record, the end of the wait of patches for the source. */
 	#patching = new Map();
-	/** By transaction, the keys of the steps of its patches that have no copy below them yet. */
-	#parts = new WeakMap();
+	/** By transaction, the keys of its patches whose steps no read has taken yet. */
+	#incomplete = new WeakMap();
 	#isFollowed;
 
 	constructor(store, source) {
@@ -91,10 +91,10 @@ class Cache {
 	/** A transaction that reads what it has patched needs whole records before its commit: that of one key, or all. Returns a promise if it must wait. */
 	completePatches(context, id) {
 		const transaction = openTransaction(context);
-		const parts = this.#parts.get(transaction);
-		if (!parts) return undefined;
-		const keys = id === undefined ? [...parts] : [this.#keyOf(id)].filter((key) => parts.has(key));
-		return when(transaction.takeEarly(keys), () => keys.forEach((key) => parts.delete(key)));
+		const incomplete = this.#incomplete.get(transaction);
+		if (!incomplete) return undefined;
+		const keys = id === undefined ? [...incomplete] : [this.#keyOf(id)].filter((key) => incomplete.has(key));
+		return when(transaction.takeEarly(keys), () => keys.forEach((key) => incomplete.delete(key)));
 	}
 
 	/** The source sees the writes of the transaction, so its answer is neither shared nor stored. */
@@ -115,8 +115,8 @@ class Cache {
 	 */
 	#loadOnce(id, before, requestContext, noCacheStore) {
 		const key = this.#keyOf(id);
-		const ticket = host.beginFetch(key);
-		if (this.#loading.get(key)?.ticket === ticket) return this.#loading.get(key);
+		const writes = host.timesNoted(`written ${key}`);
+		if (this.#loading.get(key)?.writes === writes) return this.#loading.get(key);
 		const context = { cache: this, requestContext, replacingRecord: before?.record, replacingVersion: before?.version, noCacheStore };
 		const loading = transact(context, async (transaction) => {
 			transaction.fetchesFor = [...(transaction.fetchesFor ?? []), this];
@@ -128,19 +128,17 @@ class Cache {
 			// A record that was written while the source took its time is newer than the source's answer.
 			const present = await this.#store.read(context, id);
 			const isUnchanged = present?.version === before?.version;
-			const isWanted = isUnchanged && !context.noCacheStore && host.isFetchCurrent(key, ticket);
+			const isWanted = isUnchanged && !context.noCacheStore && host.timesNoted(`written ${key}`) === writes;
 			if (isWanted && (record || before)) await this.#keep(transaction, id, record, context.expiresAt);
 			return { fetched: await textOf(record), isStored: isUnchanged ? isWanted : present !== undefined };
-		}).finally(() => {
-			host.endFetch(key, ticket);
-			if (this.#loading.get(key) === loading) this.#loading.delete(key);
-		});
-		this.#loading.set(key, Object.assign(loading, { ticket }));
+		}).finally(() => this.#loading.get(key) === loading && this.#loading.delete(key));
+		this.#loading.set(key, Object.assign(loading, { writes }));
 		return loading;
 	}
 
 	/** The original does not check what a source returns, and applications rely on that. So a record that breaks the schema is kept too. */
 	async #keep(transaction, id, record, expiresAt, mode = 'Put') {
+		host.note(`kept ${this.#keyOf(id)}`);
 		try {
 			await this.#store.write(transaction, record ? mode : 'Delete', id, record, { expiresAt });
 		} catch (error) {
@@ -199,14 +197,24 @@ class Cache {
 		return when(write(mode === 'Upsert' && !isPart && step !== afterDelete ? 'Update' : mode), (written) => {
 			// Writes that code makes outside a request have a transaction each, and must not overtake a patch that waits for the source.
 			if (transaction.id < 0) transaction.beforeCommit(`after ${key}`, () => this.#patching.get(key));
-			if (isPart) {
-				transaction.beforeCommit(key, () => this.#leaveNoPart(transaction, context, id));
-				this.#parts.set(transaction, (this.#parts.get(transaction) ?? new Set()).add(key));
-			}
+			if (isPart) this.#completeBy(transaction, key, () => this.#leaveNoPart(transaction, context, id));
 			else if (mode === 'Delete') transaction.beforeCommit(key, method && this.#has(method) ? afterDelete : afterInvalidation);
 			else if (mode !== 'Upsert') transaction.beforeCommit(key, undefined);
+			else if (!step && this.#has('patch')) this.#completeBy(transaction, key, this.#unlessKeptAnew(transaction, id));
 			return written;
 		});
+	}
+
+	#completeBy(transaction, key, step) {
+		transaction.beforeCommit(key, step);
+		this.#incomplete.set(transaction, (this.#incomplete.get(transaction) ?? new Set()).add(key));
+	}
+
+	/** A copy that comes from the source after this patch may contain it already, and would count its additions twice. */
+	#unlessKeptAnew(transaction, id) {
+		const kept = `kept ${this.#keyOf(id)}`;
+		const before = host.timesNoted(kept);
+		return () => host.timesNoted(kept) === before || this.#store.write(transaction, 'Delete', id);
 	}
 
 	#noCopy() {
@@ -233,7 +241,7 @@ class Cache {
 	passOn(method, id, record, context) {
 		if (context?.cache === this) return undefined;
 		// A source that does not hear of a patch gives the record on which it is to lie.
-		const isBelow = method === 'patch' && !this.#has('patch') && this.#parts.get(openTransaction(context))?.has(this.#keyOf(id));
+		const isBelow = method === 'patch' && !this.#has('patch') && this.#incomplete.get(openTransaction(context))?.has(this.#keyOf(id));
 		if (!isBelow) this.#outdate(id);
 		if (method === 'patch' && !this.#has('patch') && this.#has('put')) this.#warnOnce('has put but no patch, so patches change only the copy');
 		if (!method || !this.#has(method)) return undefined;
@@ -245,7 +253,7 @@ class Cache {
 	}
 
 	#outdate(id) {
-		host.outdateFetch(this.#keyOf(id));
+		host.note(`written ${this.#keyOf(id)}`);
 	}
 
 	async #follow(isAfterGap = false) {
