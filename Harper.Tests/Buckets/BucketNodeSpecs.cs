@@ -16,6 +16,24 @@ public sealed class BucketNodeSpecs : BucketNodes
     private const string Dogs = "SELECT id, name FROM data.dog ORDER BY id";
 
     [Fact]
+    public async Task A_database_that_begins_anew_while_its_base_is_written_should_get_a_new_base()
+    {
+        var node = await StartAsync();
+        for (var round = 0; round < 30; round++)
+        {
+            await node.CallAsync(new { operation = "drop_database", database = "data" });
+            await CreateAsync(node, "dog");
+            await ReachAsync(node);
+        }
+        await WriteAsync(node, "INSERT INTO data.dog (id, name) VALUES (1, 'Last')");
+        await UntilFollowingAsync(node);
+
+        Assert.Distinct(HeadOf(node).Bases);
+        await StopAsync(node);
+        Assert.Equal("1:Last", await RestoredAsync(null, Dogs));
+    }
+
+    [Fact]
     public async Task A_restore_should_have_the_tables_users_and_applications_of_its_moment()
     {
         var node = await StartAsync();

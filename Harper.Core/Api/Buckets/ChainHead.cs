@@ -40,6 +40,9 @@ internal sealed record ChainHead(string Chain, string Node, double Began)
 
     /// <summary>The other chains of the cluster, also those that have ended.</summary>
     public ImmutableHashSet<string> Known { get; init; } = [];
+
+    /// <summary>A base whose run ends while it is written enters the head as one that has ended.</summary>
+    public bool Has(ChainBase taken) => Bases.Exists(each => each with { Ended = null } == taken);
 }
 
 /// <param name="Chain">Null: the member writes none.</param>

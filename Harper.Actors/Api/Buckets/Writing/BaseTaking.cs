@@ -29,7 +29,7 @@ internal sealed class BaseTaking(BucketParts parts, SealedBucket bucket, Databas
         var bases = stored.Bases;
         foreach (var (name, (work, _)) in _running.Where(each => each.Value.Work.IsCompleted).ToList())
         {
-            if (work.IsCompletedSuccessfully && await work.ConfigureAwait(false) is var taken && !stored.Bases.Contains(taken)
+            if (work.IsCompletedSuccessfully && await work.ConfigureAwait(false) is var taken && !stored.Has(taken)
                 && ObjectNames.ChainOf(taken.Bundle.Name) == stored.Chain)
             {
                 (bases, Failure) = (bases.Add(taken), null);
