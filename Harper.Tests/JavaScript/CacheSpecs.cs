@@ -148,15 +148,20 @@ public sealed class CacheSpecs(OneScriptNode fixture) : IClassFixture<OneScriptN
     {
         await DeployAsync("herd", """
             const { Goat, Sheep, Flock } = tables;
-            Goat.sourcedFrom({ get: (id) => (id === 'new' ? undefined : { name: 'Bo', age: 3 }) });
+            Goat.sourcedFrom({
+                get(id, context) {
+                    context.noCacheStore = id === 'shy';
+                    return id === 'new' ? undefined : { name: 'Bo', age: 3, ...(id === 'odd' && { months: 1 }) };
+                },
+            });
             Sheep.sourcedFrom(Flock);
             const AsyncFunction = (async () => {}).constructor;
             const named = (table, id) => table.search({ conditions: [['id', id]], select: ['name', 'age'] });
             export class Herd extends Resource {
                 post(code) { return new AsyncFunction('{ Goat, Sheep, Flock }', 'named', code)(tables, named); }
             }
-            """, Named("Goat", "Sheep", "Flock"));
-        await _node.DoAsync(new { operation = "insert", table = "Flock", records = "abcd".Select(id => new { id = $"{id}", name = "Bo", age = 3 }) });
+            """, Named("Goat", "Sheep", "Flock").Replace("}", """age: Int  months: Int @computed(from: "age * 12") }""", StringComparison.Ordinal));
+        await _node.DoAsync(new { operation = "insert", table = "Flock", records = "abcdefg".Select(id => new { id = $"{id}", name = "Bo", age = 3 }) });
         (string Code, string Answer)[] cases =
         [
             ("await Goat.patch('a', { age: 4 }); return named(Goat, 'a').asArray", """200 [{"name":"Bo","age":4}]"""),
@@ -171,14 +176,27 @@ public sealed class CacheSpecs(OneScriptNode fixture) : IClassFixture<OneScriptN
             ("await Sheep.delete('c'); return [await Sheep.get('c')]", "200 [null]"),
             ("await Flock.patch('d', { age: 4 }); await Sheep.invalidate('d'); const { age } = await Sheep.get('d'); transaction.abort(); return age", "200 4"),
             ("return (await Sheep.get('d')).age", "200 3"),
+            ("await Goat.patch('u', { name: 'Al' }); return ++(await Goat.update('u')).age", "200 4"),
+            ("await Sheep.invalidate('e'); const sheep = await Sheep.update('e'); sheep.age++; return [sheep.age, sheep.months]", "200 [4,48]"),
+            ("await Sheep.create({ id: 'f', name: 'Al' })", "409"),
+            ("return [(await Goat.get('shy')).months, (await Goat.get('odd')).months]", "200 [36,36]"),
+            ("await Goat.get('v'); await Goat.patch('v', { age: 4 }); await transaction(() => Goat.invalidate('v')); return (await Goat.get('v')).age", "200 4"),
             ("await Goat.get('e'); await Goat.patch('e', { age: 4 }); await transaction(() => Goat.invalidate('e'))", "204"),
-            ("return (await Goat.get('e')).name", "200 \"Bo\""),
+            ("const { name, age } = await Goat.get('e'); return [name, age]", """200 ["Bo",4]"""),
         ];
 
         var answers = new List<string>();
         foreach (var (code, _) in cases) answers.Add(await _node.AskAsync("/Herd/", "POST", JsonSerializer.Serialize(code)));
 
         Assert.Equal(string.Join('\n', cases.Select(each => each.Answer)), string.Join('\n', answers.Select(answer => answer[0] == '2' ? answer : answer[..3])));
+
+        // A put keeps what the role cannot see, also if only the source has it.
+        var name = new { attribute_name = "name", read = true, insert = true, update = true };
+        var rights = new { read = true, insert = true, update = true, delete = false, attribute_permissions = new[] { name } };
+        await _node.DoAsync(new { operation = "add_role", role = "namer", permission = new { data = new { tables = new { Sheep = rights } } } });
+        await _node.DoAsync(new { operation = "add_user", role = "namer", username = "namer", password = SecuredNode.Password, active = true });
+        Assert.Equal("204", await _node.AskAsync("/Sheep/g", "PUT", """{"name":"Al"}""", "namer"));
+        Assert.Equal("""200 {"name":"Al","age":3}""", await _node.AskAsync("/Flock/g?select(name,age)"));
     }
 
     [Fact]

@@ -145,6 +145,7 @@ public sealed class RuledRoadSpecs(RuledShop shop)
     [InlineData("return [await tables.Copy.get('bob'), await tables.Copy.get('bob'), (await tables.Copy.get('ann')).id]", """200 [null,null,"ann"]""")]
     [InlineData("await tables.Copy.invalidate('ann'); return [(await tables.Copy.get('ann'))?.owner]", """200 ["ann"]""")]
     [InlineData("return [await tables.Copy.get('shy'), await tables.Copy.get({ id: 'shy ann', select: 'owner' })]", """200 [null,"ann"]""")]
+    [InlineData("await transaction(() => tables.Kept.put('bob', { owner: 'ann' }))", "403")]
     [InlineData("await tables.Copy.put('ann', { owner: 'ann' })", "403")]
     [InlineData("return [await transaction.withAllRows(async () => (await Doc.get('d8')).n), await Doc.get('d8')]", "200 [8,null]")]
     [InlineData("return tables.Bare.get('d8')", "403")]

@@ -18,6 +18,7 @@ public sealed class RuledShop : IAsyncLifetime, ICollectionFixture<RuledShop>
         type Far @table @export {{Own}} @residency(copies: 1) { {{Fields}} }
         type Bare @table { id: ID @primaryKey }
         type Copy @table {{Own}} { {{Fields}} }
+        type Kept @table {{Own}} { {{Fields}} }
         """;
 
     private const string Code = """
@@ -31,6 +32,7 @@ public sealed class RuledShop : IAsyncLifetime, ICollectionFixture<RuledShop>
           allowRead() { return true; }
         }
         tables.Bare.sourcedFrom({ get: (id) => tables.Doc.get(id) });
+        tables.Kept.sourcedFrom({ get: (id) => ({ owner: id }) });
         globalThis.bus = new EventEmitter();
         tables.Copy.sourcedFrom({ get: (id, context) => ((context.noCacheStore = id.startsWith('shy')), { owner: id.replace('shy ', '') }), put() {} });
         """;

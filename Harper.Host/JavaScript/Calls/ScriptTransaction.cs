@@ -104,7 +104,7 @@ internal sealed class OwnWrites(DataAccess data, RuleBinding? rules)
             if (!_records.TryGetValue(write.Key, out var before))
             {
                 before = await session.FindAsync(whole, write.Key).ConfigureAwait(false);
-                if (before is null && write.Mode == WriteMode.Upsert) _patchesOfNothing[write.Key] = [];
+                if (before is null && write.Mode is WriteMode.Upsert or WriteMode.Update) _patchesOfNothing[write.Key] = [];
             }
             _patchesOfNothing.GetValueOrDefault(write.Key)?.Add(write);
             Lay(write, before, table);

@@ -5,7 +5,7 @@ const { Resource } = require('harper/resource');
 const { Table, STORE } = require('harper/table');
 const { openTransaction, transact } = require('harper/transactions');
 const { currentAsker, currentContext, inContext, when } = require('harper/turns');
-const { encode, encodeAnswer, decode } = require('harper/values');
+const { encode, encodeAnswer } = require('harper/values');
 const { setTimeout } = require('web/timers');
 
 const FOLLOW_AGAIN_MS = 5000;
@@ -25,8 +25,8 @@ async function textOf(record) {
 	return record && encodeAnswer([record]);
 }
 
-/** These steps stand in a transaction for a record that it has removed: only from the cache, or from the source too. */
-const [afterInvalidation, afterDelete] = [() => undefined, () => undefined];
+/** These steps stand in a transaction for a record that it has removed from the cache, deleted in the source too, or written whole. */
+const [afterInvalidation, afterDelete, afterPut] = [() => undefined, () => undefined, () => undefined];
 
 class Cache {
 	#store;
@@ -61,11 +61,12 @@ class Cache {
 		return source.prototype[method] !== (source[STORE] === this.#store ? Table : Resource).prototype[method];
 	}
 
-	/** Returns an entry as the store does. One that is not stored has `fetched`, to which only the host can apply a selection or a role. */
+	/** Returns an entry as the store does. One that is not stored has `fetched`, by which the store reads it again. */
 	read(context, id, isTarget) {
 		const hasRule = isRuled(this.#store);
 		if (!hasRule && this.#source[STORE] && isRuled(this.#source[STORE]))
 			throw new HarperError(403, `${this.#store.name} has no rule for its rows, but its source has: give it the same`);
+		openTransaction(context)?.save(this.#store.watchKey(id));
 		return when(when(this.completePatches(context, id), () => this.#store.read(context, id, { isTarget })), (entry) => {
 			if (context?.cache === this || !this.#has('get')) return entry;
 			const wishes = (isTarget && context.headers.get('cache-control')) || '';
@@ -82,8 +83,8 @@ class Cache {
 				if (isStored) openTransaction(context)?.resetReadSnapshot();
 				const stored = isStored && (await this.#store.read(context, id, { isTarget }));
 				if (stored) return { ...stored, isFromSource: true };
-				if (!fetched || (hasRule && (isStored || !(await this.#store.read(context, id, { fetched }))))) return undefined;
-				return { record: decode(fetched)[0], version: Date.now(), text: fetched, fetched, isFromSource: true };
+				const unstored = fetched && !(hasRule && isStored) ? await this.#store.read(context, id, { fetched }) : undefined;
+				return unstored && { ...unstored, isFromSource: true };
 			}, (error) => (entry && wishes.includes('stale-if-error') ? entry : Promise.reject(error)));
 		});
 	}
@@ -161,7 +162,9 @@ class Cache {
 		}
 		if (answer == null) return undefined;
 		if (typeof answer !== 'object') throw new TypeError(`The source of ${this.#store.name} must return an object, not a ${typeof answer}`);
-		return { ...(answer.toJSON?.() ?? answer), [this.#store.primaryKey]: id };
+		const record = { ...(answer.toJSON?.() ?? answer), [this.#store.primaryKey]: id };
+		for (const { name, table } of this.#store.derived) if (!table) delete record[name];
+		return record;
 	}
 
 	/** The source's own code knows what it writes. */
@@ -177,8 +180,15 @@ class Cache {
 		return `${this.#name}/${encode(id)}`;
 	}
 
-	fetchMissing(context, id) {
-		return this.#lacksCopy(context, id) ? Promise.try(() => this.read(context, id, false)).catch(unlessUnknown) : undefined;
+	/** The record that is about to be changed. The source is asked only if there is no whole copy. */
+	readForChange(context, id) {
+		return when(this.completePatches(context, id), () => (this.#lacksCopy(context, id)
+			? Promise.try(() => this.read(context, id, false)).catch(unlessUnknown)
+			: this.#store.read(context, id)));
+	}
+
+	get passesPutsOn() {
+		return this.#has('put');
 	}
 
 	/**
@@ -187,7 +197,7 @@ class Cache {
 	 * @param method what the source is asked to do as well; nothing for an invalidation
 	 */
 	around(write, transaction, context, id, mode, method) {
-		if (!this.#has('get') || this.#isOfSource(context)) return write(mode);
+		if (id == null || !this.#has('get') || this.#isOfSource(context)) return write(mode);
 		const key = this.#keyOf(id);
 		const step = transaction.stepOf(key);
 		// After a delete that the source has taken, a patch that it does not hear of is the whole record.
@@ -199,8 +209,10 @@ class Cache {
 			if (transaction.id < 0) transaction.beforeCommit(`after ${key}`, () => this.#patching.get(key));
 			if (isPart) this.#completeBy(transaction, key, () => this.#leaveNoPart(transaction, context, id));
 			else if (mode === 'Delete') transaction.beforeCommit(key, method && this.#has(method) ? afterDelete : afterInvalidation);
-			else if (mode !== 'Upsert') transaction.beforeCommit(key, undefined);
+			// The rule is to judge the record that is replaced, also if only the source has it.
+			else if (mode !== 'Upsert') transaction.beforeCommit(key, isRuled(this.#store, true) ? () => this.#fetchBelow(context, id) : afterPut);
 			else if (!step && this.#has('patch')) this.#completeBy(transaction, key, this.#unlessKeptAnew(transaction, id));
+			else if (!step) this.#completeBy(transaction, key, () => this.#isStored(id) || this.#leaveNoPart(transaction, context, id));
 			return written;
 		});
 	}
@@ -224,15 +236,19 @@ class Cache {
 	/** A source that has taken the patch is asked by the next read. Otherwise its record is stored now, and the commit patches that. */
 	#leaveNoPart(transaction, context, id) {
 		if (this.#has('patch')) return this.#store.write(transaction, 'Delete', id);
-		const [key, fetched] = [this.#keyOf(id), this.#fetchBelowPatch(context, id)];
+		const [key, fetched] = [this.#keyOf(id), this.#fetchBelow(context, id)];
 		const ended = Promise.allSettled([fetched, this.#patching.get(key)]).then(() => this.#patching.get(key) === ended && this.#patching.delete(key));
 		this.#patching.set(key, ended);
 		return fetched.then(() => transaction.open && this.#store.layOnFetched(transaction, id));
 	}
 
+	#isStored(id) {
+		return inContext({}, () => this.#store.read(undefined, id, { now: true }), null) !== undefined;
+	}
+
 	/** A load that was under way may store nothing: it was outdated by a write, or its client or the source wanted no copy. */
-	async #fetchBelowPatch(context, id) {
-		for (let tries = 0; !inContext({}, () => this.#store.read(undefined, id, { now: true }), null); tries++) {
+	async #fetchBelow(context, id) {
+		for (let tries = 0; !this.#isStored(id); tries++) {
 			if (tries === FETCHES_FOR_PATCH) throw this.#noCopy();
 			if (!(await this.#load(id, undefined, context, false).catch(unlessUnknown))?.fetched) return;
 		}
@@ -241,7 +257,7 @@ class Cache {
 	passOn(method, id, record, context) {
 		if (context?.cache === this) return undefined;
 		// A source that does not hear of a patch gives the record on which it is to lie.
-		const isBelow = method === 'patch' && !this.#has('patch') && this.#incomplete.get(openTransaction(context))?.has(this.#keyOf(id));
+		const isBelow = method === 'patch' && !this.#has('patch') && !this.#isStored(id);
 		if (!isBelow) this.#outdate(id);
 		if (method === 'patch' && !this.#has('patch') && this.#has('put')) this.#warnOnce('has put but no patch, so patches change only the copy');
 		if (!method || !this.#has(method)) return undefined;

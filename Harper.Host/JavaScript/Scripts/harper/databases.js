@@ -26,8 +26,7 @@ function define(store) {
 		const property = {
 			configurable: true,
 			get() {
-				const id = this[store.primaryKey];
-				return id == null ? undefined : (store.read(undefined, id, { query: { select }, now: true })?.record ?? undefined);
+				return store.derive(this, this instanceof Table ? this.getRecord() : this, select);
 			},
 		};
 		for (const prototype of [withDerived, store.Class.prototype]) Object.defineProperty(prototype, select, property);

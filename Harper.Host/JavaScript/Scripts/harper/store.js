@@ -5,13 +5,15 @@ const { Results } = require('harper/results');
 const { isGroup } = require('harper/target');
 const { openTransaction } = require('harper/transactions');
 const { when } = require('harper/turns');
-const { encode, decode } = require('harper/values');
+const { encode, encodeAnswer, decode } = require('harper/values');
 const { Blob, createBlob, unreadBlobs } = require('web/blob');
 const { setTimeout } = require('web/timers');
 
 const COMPARATORS = new Map(Object.entries({ '>': 'gt', '>=': 'ge', '<': 'lt', '<=': 'le', '=': 'eq', gte: 'ge', lte: 'le' }));
 /** An attribute of such a name in a query is not meant as a condition. */
 const OF_TARGET = new Set(['id', 'pathname', 'search', 'property', 'operator', 'sort', 'limit', 'offset', 'select', 'explain']);
+/** For each record that a cache has not stored, the text from its source. */
+const unstored = new WeakMap();
 let lastSearch = 0;
 let sweep;
 
@@ -67,8 +69,20 @@ class Store {
 		return when(host.get(transaction?.id ?? 0, this.database, this.name, reader, encode(id), selection, isTarget, now, isGlance, fetched), (text) => {
 			if (text === undefined) return undefined;
 			const [record, version, expiresAt] = decode(text);
-			return { record, version, expiresAt, text };
+			if (fetched && !selection) unstored.set(record, fetched);
+			return { record, version, expiresAt, text, fetched };
 		});
+	}
+
+	/**
+	 * A relationship or a computed attribute of a record.
+	 * @param shown the record or its instance, with what the code has changed
+	 */
+	derive(shown, record, select) {
+		const id = shown[this.primaryKey];
+		if (id == null) return undefined;
+		const fetched = unstored.has(record) ? encodeAnswer([{ ...decode(unstored.get(record))[0], ...shown }]) : undefined;
+		return this.read(undefined, id, { query: { select }, fetched, now: true })?.record ?? undefined;
 	}
 
 	/** Returns the key. */

@@ -55,6 +55,11 @@ class Table extends Resource {
 		return when(this.#read(this.getId(), asksSource), (entry) => void this.#view.show(entry));
 	}
 
+	/** The record that a write would replace, also if only the source of a cache has it. */
+	#readForChange(id) {
+		return this.#store.cache ? this.#store.cache.readForChange(this.getContext(), id) : this.#read(id);
+	}
+
 	/** @param shown how the record is shown: { reader, query }, and `fetched` for one that a cache has not stored */
 	#read(id, asksSource, shown) {
 		const [store, context] = [this.#store, this.getContext()];
@@ -98,7 +103,7 @@ class Table extends Resource {
 		const query = target.property ? { select: target.property } : target;
 		const isOwn = !isNewForm(this) && this.#isLoaded && target.id === this.getId();
 		if (isOwn && !query.select && !attributes) return this.doesExist() ? this : undefined;
-		return when(this.#read(target.id, !isOwn, { reader, query, fetched: isOwn ? this.#view.entry?.fetched : undefined }), (entry) => {
+		return when(this.#read(target.id, !isOwn || this.#view.entry?.fetched !== undefined, { reader, query }), (entry) => {
 			if (this.#admitted) this.#admitted.record = entry?.record;
 			return entry && !query.select ? this.#store.dress(entry.record) : entry?.record;
 		});
@@ -118,7 +123,7 @@ class Table extends Resource {
 		const [target, record] = this.#aimWith(first, second);
 		const limited = this.#admitted?.attributes;
 		const id = this.#keyOf(target, record);
-		const whole = limited && id != null ? when(this.#read(id), (entry) => keepingOthers(this.#admitted, entry?.record, record)) : record;
+		const whole = limited && id != null ? when(this.#readForChange(id), (entry) => keepingOthers(this.#admitted, entry?.record, record)) : record;
 		return this.#write('put', 'Put', id, whole, () => undefined);
 	}
 
@@ -139,16 +144,18 @@ class Table extends Resource {
 	create(first, second) {
 		const [target, record] = this.#aimWith(first, second);
 		const id = (target.isCollection ? undefined : target.id) ?? record[this.#store.primaryKey];
-		const checked = when(id == null ? undefined : this.#read(id), (existing) => {
+		const checked = when(id == null ? undefined : this.#store.cache?.passesPutsOn ? this.#readForChange(id) : this.#read(id), (existing) => {
 			if (existing) throw new HarperError(409, 'Record already exists');
 			return record;
 		});
 		return this.#write('put', 'Insert', id, checked, (key) => this.#instanceOf(key));
 	}
 
-	#instanceOf(id) {
+	/** @param isRead the code will read the record to change it */
+	#instanceOf(id, isRead = false) {
 		const instance = new this.#store.Class(id, this.getContext());
-		return when(instance.#load(), () => instance);
+		instance.#isLoaded = true;
+		return when(isRead ? instance.#readForChange(id) : instance.#read(id), (entry) => (instance.#view.show(entry), instance));
 	}
 
 	post(first, second) {
@@ -264,8 +271,7 @@ class Table extends Resource {
 		if (changes?.transaction?.getContext || changes?.getContext) [changes, given] = [undefined, changes];
 		const context = contextOf(given);
 		const { id } = refuseFilters(targetOf(target), 'update');
-		const fetch = () => (changes === undefined ? this[STORE].cache?.fetchMissing(context, id) : undefined);
-		const change = () => when(when(fetch(), () => new this(null, context).#instanceOf(id)), (instance) => instance.update(changes));
+		const change = () => when(new this(null, context).#instanceOf(id, changes === undefined), (instance) => instance.update(changes));
 		return changes ? writing(context, change) : change();
 	}
 
