@@ -3,6 +3,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Numerics;
 using System.Text;
+using System.Text.RegularExpressions;
 using Harper.Core.Json;
 using Harper.Core.Values;
 
@@ -12,7 +13,7 @@ namespace Harper.Core.Schema;
 /// Converts a value to the declared type of its attribute, if it stands for a value of that type: "2" becomes 2 for an Int, 2 becomes "2" for an ID, and a text
 /// becomes a time for a Date. All keys and all values in searches are converted in this way.
 /// </summary>
-public static class TypedValue
+public static partial class TypedValue
 {
     /// <summary>
     /// Writes the converted value. Returns false and writes nothing if the value stays as it is: it has the type already, or cannot be converted.
@@ -44,12 +45,23 @@ public static class TypedValue
     {
         if (TryFarDate(text, out milliseconds)) return true;
         if (text.Length == 4 && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var year) && year > 0) text += "-01-01";
+        if (!HasYear(text)) return false;
         var parsed = DateTimeOffset.TryParse(
             text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var date);
         // The whole milliseconds are counted apart, because a float64 cannot hold the ticks of a far date.
         milliseconds = parsed ? date.ToUnixTimeMilliseconds() + date.UtcTicks % TimeSpan.TicksPerMillisecond / (double)TimeSpan.TicksPerMillisecond : 0;
         return parsed;
     }
+
+    /// <summary>The parser would take the year of the clock for 12/25, and make a year of the day in 3-Feb.</summary>
+    private static bool HasYear(string text) => text is [>= '0' and <= '9', _, _, >= '0' and <= '9', '-', ..] || WholeDay().IsMatch(TimeOfDay().Replace(text, " "));
+
+    [GeneratedRegex(@"[0-9]{1,2}(:[0-9]+)+([.,][0-9]+)?\s*([AaPp][Mm])?\s*([A-Z]{0,3}[+-][0-9:]+)?|[0-9]{1,2}\s*[AaPp][Mm]\b")]
+    private static partial Regex TimeOfDay();
+
+    /// <summary>A year of four digits, three numbers, or two numbers and a word.</summary>
+    [GeneratedRegex("[0-9]{4}|[0-9][^0-9]+[0-9]+[^0-9]+[0-9]|[0-9][^0-9A-Za-z]*[A-Za-z]{3,}[^0-9]*[0-9]|[A-Za-z]{3}[^0-9]*[0-9]+[^0-9]+[0-9]")]
+    private static partial Regex WholeDay();
 
     /// <summary>Reads a year before 1 or after 9999 as answers show it. The calendar repeats after 400 years, so a nearer year stands in for it.</summary>
     private static bool TryFarDate(string text, out double milliseconds)

@@ -287,6 +287,43 @@ public sealed class FileLoadSpecs : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("id,v\nA7,a\n2,b\n", "id,v\n2,new\n", """[{"id":"2","v":"new"},{"id":"A7","v":"a"}]""")]
+    [InlineData("id,v\n2,b\n", "id,v\nA7,a\n2,new\n", """[{"id":2,"v":"new"},{"id":"A7","v":"a"}]""")]
+    [InlineData("id,v\n7A,a\n", "id,v\n2,new\n", """[{"id":2,"v":"new"},{"id":"7A","v":"a"}]""")]
+    public async Task A_later_file_should_name_keys_as_the_table_has_them(string first, string later, string rows)
+    {
+        await _node.LoadAsync(first);
+        Assert.Equal(rows, (await _node.LoadAsync("t1", Encoding.UTF8.GetBytes(later), "\"action\":\"upsert\"")).Rows);
+    }
+
+    [Theory]
+    [InlineData("3-Feb", "", "is no Date")]
+    [InlineData("Feb-24", "", "is no Date")]
+    [InlineData("1.5", "", "is no Date")]
+    [InlineData("12/25 10:30", "", "is no Date")]
+    [InlineData("01/13/2024", "dmy", "does not have the day first")]
+    [InlineData("01.13.2024", "dmy", "does not have the day first")]
+    [InlineData("01.02.2024", "mdy", "2024-01-02T")]
+    [InlineData("3-Feb-24", "", "2024-02-03T")]
+    [InlineData("03 Feb 2024 10:30:00 GMT", "", "2024-02-03T10:30")]
+    [InlineData("Feb 3 24 5 PM", "", "2024-02-03T17")]
+    public async Task A_date_should_be_read_in_the_order_that_was_told_and_get_no_year_that_it_lacks(string cell, string order, string seen)
+    {
+        var load = await _node.LoadAsync($"id,day\n1,{cell}\n", "\"types\":{\"day\":\"Date\"}" + (order == "" ? "" : $",\"dates\":\"{order}\""));
+        Assert.Contains(seen, load.IsComplete ? load.Rows : load.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("id,ok\n1,t\n2,f\n", "\"types\":{\"ok\":\"Boolean\"}", """[{"id":1,"ok":true},{"id":2,"ok":false}]""")]
+    [InlineData("id;lat;price\n1;52.520;1,5\n", "", "column 'lat' were read with separated thousands")]
+    [InlineData("[\n1,\n2\n]", "\"generate_keys\":true", "is not an object")]
+    public async Task What_other_programs_write_should_be_read_or_named(string file, string options, string seen)
+    {
+        var load = await _node.LoadAsync(file, options);
+        Assert.Contains(seen, load.Message + load.Result + load.Rows, StringComparison.Ordinal);
+    }
+
     private static byte[] Packed(byte[] bytes)
     {
         using var packed = new MemoryStream();

@@ -83,6 +83,8 @@ public static partial class CellCoercion
         if (rules.Type == "Date" && TimeAlone().IsMatch(cell)) return $"'{cell}' is a time without a day";
         if (rules.Type == "Date" && rules.Dates == DateOrder.Unknown && SpelledDate.IsUnclear(cell))
             return $"'{cell}' may have the day or the month first: say which with 'dates': 'dmy' or 'mdy'";
+        if (rules.Type == "Date" && SpelledDate.Contradicts(cell, rules.Dates))
+            return $"'{cell}' does not have the {(rules.Dates == DateOrder.MonthFirst ? "month" : "day")} first: say the order with 'dates': 'dmy' or 'mdy'";
         if (TypedValue.IsNumber(rules.Type) && SpelledNumber.Read(cell) is not NumberMarks.None and var marks && !rules.IsClear(marks)) return Unclear(cell);
         return rules.IsTold && !ToldTypes.TryWrite(null, cell, rules) ? $"'{CsvBatches.Short(cell)}' is no {rules.Type}" : null;
     }
@@ -171,8 +173,8 @@ public static partial class CellCoercion
 
     internal static bool? FlagOf(string cell) => cell.Trim().ToLowerInvariant() switch
     {
-        "true" or "yes" or "y" or "1" => true,
-        "false" or "no" or "n" or "0" => false,
+        "true" or "t" or "yes" or "y" or "1" => true,
+        "false" or "f" or "no" or "n" or "0" => false,
         _ => null,
     };
 

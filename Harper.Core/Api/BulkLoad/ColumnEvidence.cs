@@ -86,6 +86,8 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
         if (Column.Type is not (null or "Any") || Column.IsTold) return rules;
         if (SheetTexts > Values) return rules with { Nulls = textNulls };
         if (Values == 0 && !HasMissing) return rules;
+        if (Keys is not null && options.NumberKeysAreTexts == true) return rules with { Kind = ColumnKind.String, Nulls = textNulls };
+        if (Keys is not null && options.NumberKeysAreTexts == false && _texts.Count > 0 && _colliding.Count == 0) return rules with { Nulls = textNulls };
         if (IsNumeric && Unclear(rules).Count == 0 && _colliding.Count == 0)
         {
             if (Keys?.Search(cells, rules.HasDecimalCommas ? ',' : '.') is not var (cell, row)) return rules with { Kind = ColumnKind.Float };
@@ -117,6 +119,9 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
             yield return $"Column '{name}' was loaded as text, because it has {misfits.Counted("value")} among its {type}s that cannot be one, {misfits.First}."
                 + " 'types' chooses another type, and 'nulls' names words that mean null";
         }
+        if (IsNumeric && rules.HasThousands && options.Decimal is null && !HasPoints && !HasCommas
+            && _marks.GetValueOrDefault(rules.HasDecimalCommas ? NumberMarks.PointOrThousands : NumberMarks.CommaOrThousands) is { Count: > 0 } grouped)
+            yield return $"Numbers of column '{name}' were read with separated thousands, by the marks of other numbers, {grouped.First}";
         if (_missing.Count > 0 && (rules.Kind is ColumnKind.Float or ColumnKind.Boolean or ColumnKind.Json || IsOnlyMissing(rules)))
             yield return $"Words for a missing value in column '{name}' ({_missing.Count}) were loaded as null, {_missing.First}: {keep}";
         if (rules.Kind == ColumnKind.Json && _broken.Count > 0)

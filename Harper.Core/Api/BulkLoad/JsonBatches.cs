@@ -19,7 +19,7 @@ public sealed class JsonBatches(int maxRecords, int maxBytes)
         var text = sample.AsSpan().TrimStart('\uFEFF').TrimStart();
         if (text.IsEmpty || text[0] is not ('[' or '{')) return false;
         var next = text[1..].TrimStart();
-        return next.IsEmpty ? text.Length == 1 : text[0] == '{' ? next[0] is '"' or '}' : next[0] is '{' or ']';
+        return next.IsEmpty ? text.Length == 1 : text[0] == '{' ? next[0] is '"' or '}' : next[0] is '{' or ']' or '[' or '"' || text[1] is '\r' or '\n';
     }
 
     /// <summary>The first line, if it is a comment or the fence of a code block above the JSON; null: there is no such line.</summary>

@@ -18,13 +18,18 @@ internal static class SpelledDate
     /// <summary>Whether the date can be read in both orders and is another day in each.</summary>
     public static bool IsUnclear(string cell) => TrySplit(cell, out var first, out var second, out var mark) && mark != '.' && first != second && first <= 12 && second <= 12;
 
+    /// <summary>Whether the date exists only with its day and month the other way round. Points put the day first, unless the order says otherwise.</summary>
+    public static bool Contradicts(string cell, DateOrder order) =>
+        TrySplit(cell, out var first, out var second, out var mark) && (order != DateOrder.Unknown || mark == '.')
+        && (order == DateOrder.MonthFirst ? first > 12 && second <= 12 : second > 12 && first <= 12);
+
     /// <summary>The date in ISO 8601; null: the cell is no such date.</summary>
     public static string? ToIso(string cell, DateOrder order)
     {
         var text = cell.Trim();
         if (text.Length == 8 && Parse(text, "yyyyMMdd", "") is { } packed) return packed;
         if (!TrySplit(cell, out _, out _, out var mark)) return null;
-        var (day, month) = order == DateOrder.MonthFirst && mark != '.' ? ("M", "d") : ("d", "M");
+        var (day, month) = order == DateOrder.MonthFirst ? ("M", "d") : ("d", "M");
         foreach (var year in (string[])["yyyy", "yy"])
             foreach (var time in Times)
                 if (Parse(text, $"{day}'{mark}'{month}'{mark}'{year}", time) is { } iso) return iso;

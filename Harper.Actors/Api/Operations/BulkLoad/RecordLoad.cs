@@ -59,9 +59,16 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
     /// <summary>Null: the file is empty.</summary>
     private IRecordFile? Recognise(LoadInput input)
     {
-        var table = databases.Require(arguments.Database, 400).Require(arguments.Table, 400);
+        var database = databases.Require(arguments.Database, 400);
+        var table = database.Require(arguments.Table, 400);
         _creation = caller.SuperUser ? GivenCreation.Of(table) : null;
-        return Recognise(csv, input, table, arguments.Options);
+        return Recognise(csv, input, table, WithKeysOf(database, table, arguments.Options));
+    }
+
+    public static LoadOptions WithKeysOf(IDatabaseHandle database, TableDefinition table, LoadOptions options)
+    {
+        using var view = database.OpenView();
+        return options with { NumberKeysAreTexts = StoredKeys.NumbersAreTexts(view, table) };
     }
 
     /// <summary>Null: the file is empty.</summary>
