@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Numerics;
 using System.Text.Json;
 using Harper.Core.Operations;
 using Microsoft.AspNetCore.Http;
@@ -52,7 +54,8 @@ internal sealed record GraphQlRequest(string Query, string? OperationName, Dicti
         JsonValueKind.Array => json.EnumerateArray().Select(ValueOf).ToList(),
         JsonValueKind.String => json.GetString(),
         JsonValueKind.Number => json.TryGetInt32(out var small) ? small : json.TryGetInt64(out var large) ? (object)large
-            : json.TryGetDouble(out var number) && double.IsFinite(number) ? number : throw OperationError.Bad("A number of the request is too large"),
+            : !json.TryGetDouble(out var number) || !double.IsFinite(number) ? throw OperationError.Bad("A number of the request is too large")
+            : BigInteger.TryParse(json.GetRawText(), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var whole) ? (object)whole : number,
         JsonValueKind.True or JsonValueKind.False => json.GetBoolean(),
         _ => null,
     };

@@ -1,5 +1,7 @@
 using System.Collections;
 using System.Collections.Immutable;
+using System.Globalization;
+using System.Numerics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using GraphQL;
@@ -108,7 +110,14 @@ internal sealed class SearchMaker(string key)
 
     private static JsonNode? Path(ImmutableArray<string> path) => path is [var only] ? only : Json(path);
 
-    private static JsonNode? Json(object? value) => JsonSerializer.SerializeToNode(value);
+    /// <summary>The serializer does not know a big integer as a number.</summary>
+    private static JsonNode? Json(object? value) => value switch
+    {
+        BigInteger whole => JsonNode.Parse(whole.ToString(CultureInfo.InvariantCulture)),
+        IDictionary<string, object?> members => new JsonObject(members.Select(member => KeyValuePair.Create(member.Key, Json(member.Value)))),
+        IList items => new JsonArray([.. Items(items).Select(Json)]),
+        _ => JsonSerializer.SerializeToNode(value),
+    };
 
     /// <summary>A null asks for nothing, as that of a variable that a form left empty, except after <c>eq</c> and <c>ne</c>.</summary>
     private IEnumerable<JsonNode> Filter(ImmutableArray<string> path, object? value, IGraphType type) =>

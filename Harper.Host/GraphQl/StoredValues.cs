@@ -22,7 +22,7 @@ internal static class StoredValues
         (StoredScalar, _) => context.FieldAst.SelectionSet is null ? value : JsonSerializer.SerializeToElement(Parts(value, [context.FieldAst], context)),
         (IdGraphType or StringGraphType, JsonValueKind.String or JsonValueKind.Number) => value.ToString(),
         (IdGraphType, JsonValueKind.Array) => value.GetRawText(),
-        (FloatGraphType, JsonValueKind.Number) => value.GetDouble(),
+        (FloatGraphType, JsonValueKind.Number) when value.TryGetDouble(out var number) && double.IsFinite(number) => number,
         (IntGraphType, JsonValueKind.Number) when value.TryGetInt32(out var whole) => whole,
         (BooleanGraphType, JsonValueKind.True or JsonValueKind.False) => value.GetBoolean(),
         _ => throw new ExecutionError($"The stored value is no {type}: write the record anew, or declare the attribute as Any"),

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Text.Json;
 using Harper.Core.Operations;
 using Harper.Core.Values;
@@ -86,6 +87,20 @@ internal sealed class MessagePackAnswer(bool asSequence = false) : IAnswerForm
         }
     }
 
+    /// <summary>The library writes only the years of a <see cref="DateTime"/>, so far dates get the timestamp of 96 bits here.</summary>
+    private static void Timestamp(long milliseconds, ref MessagePackWriter writer)
+    {
+        if (Math.Abs(milliseconds) < 6e13)
+        {
+            writer.Write(DateTime.UnixEpoch.AddTicks(milliseconds * TimeSpan.TicksPerMillisecond));
+            return;
+        }
+        var (bytes, rest) = (new byte[12], ((milliseconds % 1000) + 1000) % 1000);
+        BinaryPrimitives.WriteUInt32BigEndian(bytes, (uint)rest * 1_000_000);
+        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(4), (milliseconds - rest) / 1000);
+        writer.WriteExtensionFormat(new ExtensionResult(ReservedMessagePackExtensionTypeCode.DateTime, bytes));
+    }
+
     private static void Exact(ValueReader value, ref MessagePackWriter writer)
     {
         switch (value.Kind)
@@ -93,8 +108,8 @@ internal sealed class MessagePackAnswer(bool asSequence = false) : IAnswerForm
             case ValueKind.Binary:
                 writer.Write(value.ReadBinary());
                 break;
-            case ValueKind.Date when value.ReadDate() is var milliseconds && Math.Abs(milliseconds) < 6e13:
-                writer.Write(DateTime.UnixEpoch.AddTicks((long)milliseconds * TimeSpan.TicksPerMillisecond));
+            case ValueKind.Date when value.ReadDate() is var milliseconds && double.IsFinite(milliseconds):
+                Timestamp((long)milliseconds, ref writer);
                 break;
             case ValueKind.BigInteger when value.ReadBigInteger() is var integer:
                 if (!JsonPieces.FitsIn64Bits(integer)) writer.WriteExtensionFormat(new ExtensionResult(BigIntegerType, integer.ToByteArray(isBigEndian: true)));

@@ -1,0 +1,37 @@
+using System.Text.Json;
+using Harper.Tests.Components;
+using MessagePack;
+using Xunit;
+
+namespace Harper.Tests.Writing;
+
+/// <summary>Values at the ends of their types come back as they were written.</summary>
+[Collection(nameof(WritingNode))]
+public sealed class FarValueSpecs(WritingNode writing)
+{
+    [Theory]
+    [InlineData("0001-01-01T00:00:00.001Z")]
+    [InlineData("9999-12-31T23:59:59.250Z")]
+    public async Task MessagePack_should_have_far_dates(string day)
+    {
+        await writing.AskAsync("PUT", "/Asset/far", JsonSerializer.Serialize(new { day }));
+        using var answer = await writing.Node.SendAsync("GET", "/Asset/far.day", headers: ("Accept", "application/x-msgpack"));
+        var cancellation = TestContext.Current.CancellationToken;
+        var read = MessagePackSerializer.Deserialize<DateTime>(await answer.Content.ReadAsByteArrayAsync(cancellation), cancellationToken: cancellation);
+        Assert.Equal(JsonSerializer.Deserialize<DateTime>($"\"{day}\""), read);
+    }
+
+    [Fact]
+    public async Task GraphQL_should_keep_the_digits_of_a_variable_and_name_a_number_that_is_no_Float()
+    {
+        var schema = "type Huge @table @export { id: ID @primaryKey  big: BigInt  ratio: Float }";
+        var config = "graphql: true\ngraphqlSchema:\n  files: schema.graphql\n";
+        await writing.Node.DoAsync(new Application { ["config.yaml"] = config, ["schema.graphql"] = schema }.Deployment("huge"));
+        await writing.AskAsync("PUT", "/Huge/a", """{"big":18446744073709551615,"ratio":1e400}""");
+        var answer = await writing.Node.AskAsync("/graphql", "POST", """
+            {"query":"query($b:BigInt,$all:[BigInt!]){Huge(big:$b,where:{big:{in:$all}}){id ratio}}",
+             "variables":{"b":18446744073709551615,"all":[18446744073709551615]}}
+            """);
+        Assert.Matches("""^200 (?=.*is no Float).*"id":"a","ratio":null""", answer);
+    }
+}
