@@ -84,17 +84,18 @@ internal sealed class PointInTime(List<BackupFile> backups, DateTime until, Data
                 continue;
             }
 
+            var saved = database.Catalog;
             var replayed = LogReplay.Run(database, later, _untilMs, cancellation);
             if (start is null && database.Catalog.Tables.Count + database.Catalog.Dropped.Count == 0) return false;
             using (var nothing = store.CreateBatch()) store.Write(nothing, sync: true);
             await File.WriteAllBytesAsync(Path.Combine(pending, BackupArchive.RestoredMark), [], cancellation).ConfigureAwait(false);
-            Report(database, later, from, replayed);
+            Report(database, later, from, replayed, saved);
             return true;
         }
         throw new CommandFailure($"database '{later.Name}' cannot be brought to {until:u} {refusal}. Restore a backup without --until. Nothing was changed");
     }
 
-    private void Report(DatabaseEngine database, DatabaseEngine later, string from, Replayed replayed)
+    private void Report(DatabaseEngine database, DatabaseEngine later, string from, Replayed replayed, DatabaseCatalog saved)
     {
         var last = database.Positions.Head > 0 ? $"; its last change is of {DateTime.UnixEpoch.AddMilliseconds(database.Positions.Head):yyyy-MM-dd'T'HH:mm:ss.fff'Z'}" : "";
         output.WriteLine($"Database '{database.Name}': {replayed.Transactions} transactions after {from} are replayed{last}");
@@ -106,6 +107,10 @@ internal sealed class PointInTime(List<BackupFile> backups, DateTime until, Data
             output.WriteLine($"  Table '{name}' {what}, last at {DateTime.UnixEpoch.AddMilliseconds(at):u}. That is not replayed: {remedy}");
         }
 
+        foreach (var (table, attribute, isLeftOut) in TableReplay.InDoubt(saved, later.StoredTables, _untilMs))
+            output.WriteLine($"  Attribute '{attribute}' of table '{table}' " + (isLeftOut
+                ? "was dropped later, and the backup lacks its type and rules. Its values are there: declare it again, by a schema file or create_attribute"
+                : "was dropped at an unknown time, and made anew later. It is there: drop it again if it was gone by then"));
         if (later.Catalog.Lacking(TableFeature.WholeBackup).Select(table => table.Name.Value).Order().ToList() is [_, ..] spread)
             output.WriteLine($"  Of {string.Join(", ", spread)} it holds this node's share and its own writes: restore every node to the same time");
         if (!later.Positions.Confirmed.IsEmpty && !database.Name.IsSystem)

@@ -53,6 +53,28 @@ public sealed class LogReplaySpecs
     }
 
     [Fact]
+    public void A_replay_should_bring_indexes_back_and_name_the_attributes_whose_past_is_forgotten()
+    {
+        using var live = new TestDatabase();
+        live.Write(Insert("a", ("x", 1), ("y", 2), ("again", 3)));
+        using var restored = new TestDatabase(CopyOf(live));
+        live.Now += 10;
+        Edit(live, new SchemaEdit.WantIndex(TestDatabase.Dogs, ["x", "y"], IsWanted: true));
+        Edit(live, new SchemaEdit.CreateAttribute(TestDatabase.Dogs, "typed", "Int"));
+        Edit(live, new SchemaEdit.DropAttribute(TestDatabase.Dogs, "again"));
+        var until = live.Now + 5;
+        live.Now += 10;
+        Edit(live, new SchemaEdit.DropAttribute(TestDatabase.Dogs, "typed"));
+        Edit(live, new SchemaEdit.CreateAttribute(TestDatabase.Dogs, "again"));
+
+        var doubts = TableReplay.InDoubt(restored.Engine.Catalog, live.Engine.StoredTables, until).ToList();
+        LogReplay.Run(restored.Engine, live.Engine, until, TestContext.Current.CancellationToken);
+
+        Assert.Equal([(TestDatabase.Dogs, "typed", true), (TestDatabase.Dogs, "again", false)], doubts);
+        Assert.Equal(["x", "y"], Assert.Single(restored.Table.Indexes).Attributes);
+    }
+
+    [Fact]
     public void A_database_should_remember_when_a_comparison_last_changed_a_table()
     {
         using var live = new TestDatabase();

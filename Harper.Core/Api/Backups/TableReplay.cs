@@ -50,6 +50,25 @@ internal sealed class TableReplay
             foreach (var dropped in table.DroppedAttributes)
                 if (dropped.Life.At <= _untilMs && _database.Catalog.Find(name)?.Find(dropped.Name) is not null)
                     Edit(new SchemaEdit.DropAttribute(name, dropped.Name), dropped.Life.At);
+
+            // Nothing says when an index was asked for, and one too many changes no answer.
+            foreach (var index in table.Definition.Indexes.Where(index => index.IsOwn))
+                if (_database.Catalog.Find(name) is not null) Edit(new SchemaEdit.WantIndex(name, index.Attributes, IsWanted: true), _untilMs);
+        }
+    }
+
+    /// <summary>The attributes that may not come back as they were, because a drop forgets their rules, and a new start forgets the drop.</summary>
+    /// <param name="saved">The tables from which the replay begins.</param>
+    public static IEnumerable<(TableName Table, string Attribute, bool IsLeftOut)> InDoubt(DatabaseCatalog saved, IEnumerable<StoredTable> later, double untilMs)
+    {
+        foreach (var table in later.Where(table => table.Definition.Born <= untilMs && !(table.DroppedAt <= untilMs)))
+        {
+            var definition = table.Definition;
+            var before = saved.Find(definition.Name) is { } same && same.Born == definition.Born ? same : null;
+            foreach (var (name, life) in table.DroppedAttributes)
+                if (life.Born <= untilMs && life.At > untilMs && before?.Find(name) is null) yield return (definition.Name, name, true);
+            foreach (var attribute in definition.Attributes)
+                if (attribute.Born > untilMs && before?.Find(attribute.Name) is not null) yield return (definition.Name, attribute.Name, false);
         }
     }
 
