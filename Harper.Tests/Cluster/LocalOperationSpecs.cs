@@ -72,6 +72,10 @@ public sealed class LocalOperationSpecs : IAsyncDisposable
         Assert.Contains("Nine", await RowsAsync(_b, "data", "dog", "name"));
         await _b.CallAsync(new { operation = "drop_table", table = "dog" });
         foreach (var node in (LocalNode[])[_a, _b]) Assert.Equal(404, (await node.RunAsync(new { operation = "describe_table", table = "dog" })).Status);
+
+        // A new table of the name has no past.
+        await _b.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
+        Assert.Equal("[]", (await _b.CallAsync(new { operation = "read_audit_log", database = "data", table = "dog" })).GetRawText());
     }
 
     /// <summary>What the log says of each transaction, between which times and how many; trimming it on one node leaves that of the other.</summary>

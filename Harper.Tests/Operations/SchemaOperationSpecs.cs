@@ -17,6 +17,17 @@ public sealed class SchemaOperationSpecs : IDisposable
     }
 
     [Fact]
+    public async Task A_change_of_an_attribute_should_say_what_it_does_not_do()
+    {
+        await _node.DoAsync("""{"operation":"create_table","table":"t","primary_key":"id"}""");
+        await _node.DoAsync("""{"operation":"insert","table":"t","records":[{"id":1,"v":"x"}]}""");
+        await RefusedAsync("""{"operation":"create_attribute","table":"t","attribute":"v","indexed":true,"type":"Int"}""", 400,
+            "attribute 'v' exists with another type: leave 'type' out, or change it in a schema file");
+        var dropped = await _node.DoAsync("""{"operation":"drop_attribute","table":"t","attribute":"v"}""");
+        Assert.StartsWith("Records keep their values", (string?)dropped["note"], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_database_should_be_made_once_and_dropped_once()
     {
         Assert.Equal("database 'dev' successfully created", await MessageAsync("""{"operation":"create_database","database":"dev"}"""));

@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Text.Json;
 using Harper.Tests.Components;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Writing;
@@ -22,6 +24,24 @@ public sealed class ExpiringWriteSpecs(WritingNode writing)
         """;
 
     private const long Until = 4_102_444_800_000;
+
+    [Fact]
+    public async Task A_time_of_expiry_should_be_obeyed_or_refused_and_let_no_role_end_attributes_that_it_may_not_write()
+    {
+        var (table, records) = ("Note", new[] { new { id = "lasting", text = "a" } });
+        await writing.Node.RefusesAsync(new { operation = "upsert", table, records, expiresAt = "2020-01-01" }, 400, "must be a number");
+        var steps = new[] { new { operation = "upsert", table, records } };
+        await writing.Node.RefusesAsync(new { operation = "transaction", operations = steps, expiresAt = 1 }, 400, "belongs into each");
+
+        await writing.Node.DoAsync(steps[0]);
+        var text = new { attribute_name = "text", read = true, insert = false, update = true };
+        var rights = new { read = true, insert = false, update = true, delete = false, attribute_permissions = new[] { text } };
+        await writing.Node.DoAsync(new { operation = "add_role", role = "editor", permission = new { data = new { tables = new { Note = rights } } } });
+        await writing.Node.DoAsync(new { operation = "add_user", role = "editor", username = "editor", password = SecuredNode.Password, active = true });
+        var update = new { operation = "update", table, records, expiresAt = 1 };
+        foreach (var call in (object[])[update, new { operation = "transaction", operations = new[] { update } }])
+            Assert.StartsWith("403", await writing.Node.AskAsync("/", "POST", JsonSerializer.Serialize(call), "editor", 9925), StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task A_patch_on_any_road_should_keep_the_time_and_a_write_to_a_cache_should_obey_max_age()

@@ -67,6 +67,7 @@ public static class AccessDecision
             return;
         }
         if (permission.Attributes is null) return;
+        if (demand.SetsExpiry && !permission.Granted.HasFlag(Grants.Delete)) missing.Add(new MissingAccess(database, table, Grants.Delete, []));
         var named = isIdle && demand.Attributes.IsEmpty ? [key!] : demand.Attributes;
         invalid.AddRange(named.Where(name => !permission.Knows(name, name == key)).Select(name => $"Attribute '{name}' does not exist on '{database}.{table}'"));
         var lacking = named.Where(name => permission.Knows(name, name == key))

@@ -31,4 +31,8 @@ public sealed record AccessDemand
 
 /// <param name="Attributes">The attributes that the call names. Each of them needs the grants <paramref name="Needed"/> too. Deletes name no
 /// attributes.</param>
-public readonly record struct TableDemand(DatabaseName Database, TableName Table, Grants Needed, ImmutableArray<string> Attributes);
+public readonly record struct TableDemand(DatabaseName Database, TableName Table, Grants Needed, ImmutableArray<string> Attributes)
+{
+    /// <summary>The call says when records that exist expire, which ends all their attributes.</summary>
+    internal bool SetsExpiry { get; init; }
+}

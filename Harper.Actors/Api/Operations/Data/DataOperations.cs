@@ -44,7 +44,8 @@ public sealed class DataOperations(DataAccess data) : IOperationFamily
             WriteMode.Delete or WriteMode.Check => [],
             WriteMode.Publish => [.. PublishedList.Attributes(write.Items)],
             _ => [.. RecordAttributes.Of(write.Items.Span)],
-        });
+        })
+    { SetsExpiry = write.ExpiresAt is not null && Needed(write.Mode).HasFlag(Grants.Update) };
 
     internal static Grants Needed(WriteMode mode) => mode switch
     {

@@ -122,8 +122,10 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         var (type, elements) = AttributeTypes.Parse(arguments.Type);
         if (AttributeTypes.Problem(arguments.Attribute, type, elements) is { } unknown) throw OperationError.Bad(unknown);
         if (arguments.IsUnique) throw OperationError.Bad("'unique' is not served for create_attribute: declare it in a schema file, or in create_table");
-        if (table.Find(arguments.Attribute) is not null && arguments.Indexed)
+        if (table.Find(arguments.Attribute) is { } known && arguments.Indexed)
         {
+            if (type is not null && (type, elements) != (known.Type ?? "Any", known.Elements))
+                throw OperationError.Bad($"attribute '{arguments.Attribute}' exists with another type: leave 'type' out, or change it in a schema file");
             if (arguments.IsReplicated)
                 throw OperationError.Bad("'create_attribute' indexes an attribute that exists on this node alone: use 'create_index' with 'replicated'");
             await EditAsync(database, new SchemaEdit.AddIndex(arguments.Table, arguments.Attribute)).ConfigureAwait(false);
@@ -146,7 +148,11 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         if (attribute.Name is CreateTableArguments.CreatedTime or CreateTableArguments.UpdatedTime)
             throw OperationError.Bad($"cannot drop internal timestamp attribute: {attribute.Name}");
         await EditAsync(database, new SchemaEdit.DropAttribute(arguments.Table, arguments.Attribute)).ConfigureAwait(false);
-        return OperationAnswer.Message($"successfully deleted attribute '{arguments.Attribute}'");
+        var message = $"successfully deleted attribute '{arguments.Attribute}'";
+        using var view = database.OpenView();
+        if (view.Catalog.Find(arguments.Table) is not { } left || view.Count(left, exact: false) == 0) return OperationAnswer.Message(message);
+        var note = "Records keep their values of it, and show them when the name is used again: to erase them, set them to null before the drop";
+        return OperationAnswer.Json(JsonSerializer.SerializeToElement(new { message, note }));
     }
 
     private async ValueTask<OperationAnswer> EditIndexAsync(IndexArguments arguments, Func<TableDefinition, SchemaEdit> edit, string done)

@@ -74,7 +74,7 @@ internal static class DataPages
           attributes! list its attributes
           + replicated
           > {"table": "dog", "attributes": ["breed", "age"]}
-        drop_attribute: Removes an attribute from all records.
+        drop_attribute: Removes an attribute and its index from the table. Records keep their values of it.
           + table
           attribute! text its name
           + replicated

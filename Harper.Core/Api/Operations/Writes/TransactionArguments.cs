@@ -26,6 +26,7 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
         var database = check.Database();
         if (fields.Raw("operations") is not { } operations) check.Problem("'operations' is required");
         else if (operations.Span[0] != (byte)'[') check.Problem("'operations' must be an array");
+        if (fields.Has("expiresAt") && !fields.IsNull("expiresAt")) check.Problem("'expiresAt' belongs into each of the 'operations' whose records are to expire");
         var confirmation = ConfirmationWish.Parse(check, fields);
         var maySkip = check.Flag(WriteSteps.Allowance) ?? false;
         check.Throw();

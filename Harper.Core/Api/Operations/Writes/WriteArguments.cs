@@ -28,6 +28,8 @@ public sealed record WriteArguments(DatabaseName Database, TableName Table, Writ
         var confirmation = ConfirmationWish.Parse(check, fields);
         if (mode == WriteMode.Publish && (fields.Has("expiresAt") || confirmation.Holders is { IsEverywhere: false }))
             check.Problem("A message goes to every node and is no record, so it takes no 'expiresAt' and no 'replicateTo'");
+        else if (fields.Has("expiresAt") && !fields.IsNull("expiresAt") && fields.Number("expiresAt") is null)
+            check.Problem("'expiresAt' must be a number: milliseconds since 1970");
         check.Throw();
         return new WriteArguments(
             new DatabaseName(database), new TableName(table), mode, fields.Raw(name)!.Value, fields.Number("expiresAt"))
