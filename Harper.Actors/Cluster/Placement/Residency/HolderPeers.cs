@@ -24,9 +24,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     /// <summary>A peer is asked at every tick until so many answers in a row brought nothing new.</summary>
     private const int CalmAnswers = 3;
 
-    private static readonly TimeSpan PollPatience = TimeSpan.FromSeconds(5), StartPatience = TimeSpan.FromSeconds(10), Look = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PollPatience = TimeSpan.FromSeconds(5), MeetingPatience = TimeSpan.FromSeconds(10), Look = TimeSpan.FromMilliseconds(20);
 
-    private readonly long _started = Stopwatch.GetTimestamp();
+    private readonly ConcurrentDictionary<NodeName, long> _firstAsked = new();
     private readonly ConcurrentDictionary<NodeName, bool> _capable = new(), _original = new(), _routing = new(), _draining = new(), _writing = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ReadOnlyMemory<byte>>> _links = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ControlFrame.HolderResponse>> _passing = new();
@@ -149,8 +149,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     public async Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation)
     {
-        // A node that has just started gives its connections a moment.
-        for (; !_capable.ContainsKey(node) && patience > Look && Stopwatch.GetElapsedTime(_started) < StartPatience; patience -= Look)
+        // The first connection gets a moment. Nodes that join together hear of each other long after their start.
+        for (; !_capable.ContainsKey(node) && patience > Look && Stopwatch.GetElapsedTime(_firstAsked.GetOrAdd(node, Stopwatch.GetTimestamp())) < MeetingPatience;
+            patience -= Look)
             await Task.Delay(Look, cancellation).ConfigureAwait(false);
         if (!IsCapable(node)) throw new OperationError(502, "it has not been connected since this node started");
         var link = _links.GetOrAdd(node, peer => new(peer, () => dial(peer), () => ReplyIn, socket => Opened(socket)));
