@@ -166,7 +166,8 @@ public sealed class CacheSpecs(OneScriptNode fixture) : IClassFixture<OneScriptN
         [
             ("await Goat.patch('a', { age: 4 }); return named(Goat, 'a').asArray", """200 [{"name":"Bo","age":4}]"""),
             ("await Goat.patch('new', { name: 'Al', age: 4 }); return named(Goat, 'new').asArray", """200 [{"name":"Al","age":4}]"""),
-            ("await Goat.patch('b', { age: 4 }); return [...named(Goat, 'b')]", "409"),
+            ("await Goat.patch('b', { age: 4 }); return [...named(Goat, 'b')]", "200 []"),
+            ("return [...named(Goat, 'b')]", """200 [{"name":"Bo","age":4}]"""),
             ("await Goat.patch('c', { age: 4 }); await Goat.get('c'); return [...named(Goat, 'c')]", """200 [{"name":"Bo","age":4}]"""),
             ("await Goat.patch('d', { age: 4 }); return [(await Goat.getVersioned('d')).record.name]", """200 ["Bo"]"""),
             ("await Goat.invalidate('a'); return Goat.get({ id: 'a', select: ['age'] })", """200 {"age":3}"""),

@@ -221,13 +221,13 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         return null;
     }
 
-    /// <summary>Further arguments: the search's number, the query, whether the code cannot wait, whether it needs the whole records too.</summary>
+    /// <summary>Further arguments: the search's number, the query, whether the code cannot wait, whether it needs the whole records too, whether it hides parts.</summary>
     private object? Search(in V8FastArgs a)
     {
         if (_searches.Count >= MaxSearches && CloseIdle() >= MaxSearches) throw new OperationError(503, $"{MaxSearches} searches are open already: read them to their end, or give them a limit");
         using var held = Open(a, out var transaction, out var table);
         var query = QueryOf(a.GetString(5));
-        _searches[a.GetInt64(4)] = new ScriptSearch(transaction, held.Hold(), table, query, _values) { WithWhole = a.IsTruthy(7) };
+        _searches[a.GetInt64(4)] = new ScriptSearch(transaction, held.Hold(), table, query, _values) { WithWhole = a.IsTruthy(7), HidesParts = a.IsTruthy(8) };
         return Next(a.GetInt64(4), a.IsTruthy(6));
     }
 

@@ -27,6 +27,9 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
     /// <summary>Each record comes as a list of two: as the query shows it, and whole, for a filter of the code.</summary>
     public bool WithWhole { get; init; }
 
+    /// <summary>Leaves out what the transaction has patched before a cache has fetched it.</summary>
+    public bool HidesParts { get; init; }
+
     public bool IsClosed => _closed;
 
     public ScriptTransaction Transaction => transaction;
@@ -122,7 +125,8 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
     {
         var search = new QueryBinding(table.DatabaseName, table.Definition, snapshot.Session).Bind(query);
         if (_own is null) return StoredAsync(search);
-        return WithOwnAsync(search, await _own.RecordsAsync(table).ConfigureAwait(false)).Skip(search.Offset).Take(search.Limit ?? int.MaxValue);
+        var own = await _own.RecordsAsync(table).ConfigureAwait(false);
+        return WithOwnAsync(search, HidesParts ? own.RemoveRange(_own.PatchedWithoutRecord) : own).Skip(search.Offset).Take(search.Limit ?? int.MaxValue);
     }
 
     private async IAsyncEnumerable<VisibleRecord> StoredAsync(SearchQuery search)

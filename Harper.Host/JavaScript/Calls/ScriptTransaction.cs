@@ -92,6 +92,9 @@ internal sealed class OwnWrites(DataAccess data, RuleBinding? rules)
         if (write.Mode == WriteMode.Delete) _deleted.Add(write.Key);
     }
 
+    public IEnumerable<RecordKey> PatchedWithoutRecord =>
+        _patchesOfNothing.Where(each => each.Value.TrueForAll(write => write.Mode is WriteMode.Upsert or WriteMode.Update)).Select(each => each.Key);
+
     public bool HasDeleted(RecordKey key) => _deleted.Contains(key);
 
     /// <summary>The written records by key; null for a deleted one.</summary>

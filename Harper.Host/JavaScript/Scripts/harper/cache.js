@@ -18,7 +18,7 @@ const isRuled = (store, forWrites = false) => currentAsker() !== undefined && ho
 
 /** A source that refuses one record has answered. */
 const unlessAnswered = (error) => (error?.statusCode < 500 ? undefined : Promise.reject(error));
-const unlessUnknown = (error) => (error?.statusCode === 404 ? undefined : Promise.reject(error));
+const unlessUnknown = (error) => ((error?.statusCode ?? error?.status ?? error?.response?.status) === 404 ? undefined : Promise.reject(error));
 
 async function textOf(record) {
 	await require('web/blob').unreadBlobs(record);
@@ -187,8 +187,9 @@ class Cache {
 			: this.#store.read(context, id)));
 	}
 
-	get passesPutsOn() {
-		return this.#has('put');
+	/** Another source decides by its own `put` what becomes of a record that it has. */
+	get writesToTable() {
+		return this.#source[STORE] !== undefined && this.#has('put');
 	}
 
 	/**

@@ -159,13 +159,11 @@ class Store {
 			};
 			transaction?.save();
 			const completing = cache?.completePatches(context);
-			if (completing && now) {
-				// The commit takes the same steps, and reports their failure.
-				completing.catch(() => undefined);
-				throw new HarperError(409, `This transaction has patched a record that ${name} must fetch first: read the search with for await`);
-			}
+			// A search that cannot wait leaves out the records that have no copy yet. The commit takes the same steps, and reports their failure.
+			const hidesParts = now && completing?.catch(() => undefined) !== undefined;
 			try {
-				yield when(when(completing, () => host.search(transaction?.id ?? 0, database, name, reader, id, text, now, withWhole)), take);
+				const search = () => host.search(transaction?.id ?? 0, database, name, reader, id, text, now, withWhole, hidesParts);
+				yield when(now ? search() : when(completing, search), take);
 				while (more) yield when(host.nextRecords(id, now), take);
 			} finally {
 				if (more) host.closeSearch(id);

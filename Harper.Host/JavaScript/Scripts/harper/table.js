@@ -144,7 +144,7 @@ class Table extends Resource {
 	create(first, second) {
 		const [target, record] = this.#aimWith(first, second);
 		const id = (target.isCollection ? undefined : target.id) ?? record[this.#store.primaryKey];
-		const checked = when(id == null ? undefined : this.#store.cache?.passesPutsOn ? this.#readForChange(id) : this.#read(id), (existing) => {
+		const checked = when(id == null ? undefined : this.#store.cache?.writesToTable ? this.#readForChange(id) : this.#read(id), (existing) => {
 			if (existing) throw new HarperError(409, 'Record already exists');
 			return record;
 		});

@@ -63,7 +63,7 @@ async function act(Cache, id, record, check) {
 }
 
 const times = (count, action) => Array.from({ length: count }).reduce((before) => before.then(action), Promise.resolve());
-const calm = async () => (waitingEvents > 0 ? new Promise((resolve) => setTimeout(resolve, 1)).then(calm) : undefined);
+const until = async (holds) => (await holds()) || new Promise((resolve) => setTimeout(resolve, 1)).then(() => until(holds));
 
 export class History extends Resource {
 	/** Returns what was wrong. */
@@ -80,7 +80,10 @@ export class History extends Resource {
 				// Only a table can take a write back.
 				if (Cache === OfTable && below(4) === 0) [record] = [before, own.abort()];
 			});
-			await Promise.all([other, calm()]);
+			await other;
+			// A copy that was fetched just before the commit goes with the source's event.
+			const copies = () => transaction(() => Cache.search({ conditions: [['id', id]] }).asArray);
+			await until(async () => waitingEvents === 0 && (Cache !== OfTable || (await copies()).every((copy) => shown(copy) === shown(record))));
 			if (below(2)) check('a later get', await transaction(() => Cache.get(id)));
 		});
 		return faults;
