@@ -41,11 +41,13 @@ public static partial class TypedValue
     internal static bool IsNumber(string? type) => type is "Int" or "Long" or "Float" or "BigInt";
 
     /// <summary>An ISO date or date-time; without an offset it is UTC. Four digits are a year, which is its first moment.</summary>
-    public static bool TryDate(string text, out double milliseconds)
+    public static bool TryDate(string text, out double milliseconds) => TryMoment(text, out milliseconds) && !LacksYear(text);
+
+    /// <summary>Also takes a day without a year, for functions that want only a part of it.</summary>
+    internal static bool TryMoment(string text, out double milliseconds)
     {
         if (TryFarDate(text, out milliseconds)) return true;
         if (text.Length == 4 && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var year) && year > 0) text += "-01-01";
-        if (!HasYear(text)) return false;
         var parsed = DateTimeOffset.TryParse(
             text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var date);
         // The whole milliseconds are counted apart, because a float64 cannot hold the ticks of a far date.
@@ -54,14 +56,17 @@ public static partial class TypedValue
     }
 
     /// <summary>The parser would take the year of the clock for 12/25, and make a year of the day in 3-Feb.</summary>
-    private static bool HasYear(string text) => text is [>= '0' and <= '9', _, _, >= '0' and <= '9', '-', ..] || WholeDay().IsMatch(TimeOfDay().Replace(text, " "));
+    private static bool LacksYear(string text) => text is not [>= '0' and <= '9', _, _, >= '0' and <= '9', '-', ..]
+        && TimeOfDay().Replace(text, " ") is var day && !Year().IsMatch(day) && PartOfDay().Count(day) is 1 or 2;
 
     [GeneratedRegex(@"[0-9]{1,2}(:[0-9]+)+([.,][0-9]+)?\s*([AaPp][Mm])?\s*([A-Z]{0,3}[+-][0-9:]+)?|[0-9]{1,2}\s*[AaPp][Mm]\b")]
     private static partial Regex TimeOfDay();
 
-    /// <summary>A year of four digits, three numbers, or two numbers and a word.</summary>
-    [GeneratedRegex("[0-9]{4}|[0-9][^0-9]+[0-9]+[^0-9]+[0-9]|[0-9][^0-9A-Za-z]*[A-Za-z]{3,}[^0-9]*[0-9]|[A-Za-z]{3}[^0-9]*[0-9]+[^0-9]+[0-9]")]
-    private static partial Regex WholeDay();
+    [GeneratedRegex("[0-9]{4}")]
+    internal static partial Regex Year();
+
+    [GeneratedRegex("[0-9]+|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec", RegexOptions.IgnoreCase)]
+    private static partial Regex PartOfDay();
 
     /// <summary>Reads a year before 1 or after 9999 as answers show it. The calendar repeats after 400 years, so a nearer year stands in for it.</summary>
     private static bool TryFarDate(string text, out double milliseconds)

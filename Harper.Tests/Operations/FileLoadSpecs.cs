@@ -291,6 +291,8 @@ public sealed class FileLoadSpecs : IDisposable
     [InlineData("id,v\nA7,a\n2,b\n", "id,v\n2,new\n", """[{"id":"2","v":"new"},{"id":"A7","v":"a"}]""")]
     [InlineData("id,v\n2,b\n", "id,v\nA7,a\n2,new\n", """[{"id":2,"v":"new"},{"id":"A7","v":"a"}]""")]
     [InlineData("id,v\n7A,a\n", "id,v\n2,new\n", """[{"id":2,"v":"new"},{"id":"7A","v":"a"}]""")]
+    [InlineData("id,v\n1,x\n", "id,v\n1.100,a\n1,b\ntrue,c\n", """[{"id":1,"v":"b"},{"id":"1.100","v":"a"},{"id":"true","v":"c"}]""")]
+    [InlineData("id,v\n1,x\n", "\"id\",\"v\"\n\"1\",5\n", """[{"id":1,"v":5}]""")]
     public async Task A_later_file_should_name_keys_as_the_table_has_them(string first, string later, string rows)
     {
         await _node.LoadAsync(first);
@@ -305,6 +307,10 @@ public sealed class FileLoadSpecs : IDisposable
     [InlineData("01/13/2024", "dmy", "does not have the day first")]
     [InlineData("01.13.2024", "dmy", "does not have the day first")]
     [InlineData("01.02.2024", "mdy", "2024-01-02T")]
+    [InlineData("Fri 12/25", "", "is no Date")]
+    [InlineData("01.02.2024\n2,12/31/2024", "", "2024-02-01T")]
+    [InlineData("01.02.2024\n2,12.31.2024", "", "2024-01-02T")]
+    [InlineData("01.02.2024\n2,31.12.2024", "mdy", "2024-02-01T")]
     [InlineData("3-Feb-24", "", "2024-02-03T")]
     [InlineData("03 Feb 2024 10:30:00 GMT", "", "2024-02-03T10:30")]
     [InlineData("Feb 3 24 5 PM", "", "2024-02-03T17")]
@@ -318,6 +324,7 @@ public sealed class FileLoadSpecs : IDisposable
     [InlineData("id,ok\n1,t\n2,f\n", "\"types\":{\"ok\":\"Boolean\"}", """[{"id":1,"ok":true},{"id":2,"ok":false}]""")]
     [InlineData("id;lat;price\n1;52.520;1,5\n", "", "column 'lat' were read with separated thousands")]
     [InlineData("[\n1,\n2\n]", "\"generate_keys\":true", "is not an object")]
+    [InlineData("[[x]],id\n1,2\n", "", """[{"id":2,"[[x]]":1}]""")]
     public async Task What_other_programs_write_should_be_read_or_named(string file, string options, string seen)
     {
         var load = await _node.LoadAsync(file, options);

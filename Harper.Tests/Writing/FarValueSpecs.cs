@@ -22,6 +22,14 @@ public sealed class FarValueSpecs(WritingNode writing)
     }
 
     [Fact]
+    public async Task A_day_without_a_year_should_be_no_Date_but_have_its_parts_in_SQL()
+    {
+        Assert.StartsWith("400", await writing.Node.AskAsync("/Asset/yearless", "PUT", """{"day":"3-Feb"}"""), StringComparison.Ordinal);
+        var parts = await writing.Node.TryAsync(new { operation = "sql", sql = "SELECT HOUR('10:30:00') AS h, MONTH('12/25') AS m" });
+        Assert.Equal("""200 [{"h":10,"m":12}]""", parts);
+    }
+
+    [Fact]
     public async Task GraphQL_should_keep_the_digits_of_a_variable_and_name_a_number_that_is_no_Float()
     {
         var schema = "type Huge @table @export { id: ID @primaryKey  big: BigInt  ratio: Float }";

@@ -43,6 +43,11 @@ public static partial class CellCoercion
         if (rules.IsTold && ToldTypes.TryWrite(json, cell, rules)) return;
         switch (rules.Type)
         {
+            // Only the usual spelling of a number counts, so that no two keys become one.
+            case null or "Any" when rules.NumbersAreTexts is { } asText && IsUsualNumber(cell):
+                if (asText) json.WriteStringValue(cell);
+                else json.WriteRawValue(cell);
+                break;
             case null or "Any" when isText || rules.Kind == ColumnKind.String:
                 if (isText && IsContainer(cell)) json.WriteRawValue(cell);
                 else json.WriteStringValue(cell);
@@ -61,7 +66,7 @@ public static partial class CellCoercion
             case "Boolean" when FlagOf(cell) is { } flag:
                 json.WriteBooleanValue(flag);
                 break;
-            case "Date" when SpelledDate.ToIso(cell, rules.Dates) is { } date:
+            case "Date" when SpelledDate.ToIso(cell, rules.OrderOf(cell)) is { } date:
                 json.WriteStringValue(date);
                 break;
             default:
@@ -83,8 +88,8 @@ public static partial class CellCoercion
         if (rules.Type == "Date" && TimeAlone().IsMatch(cell)) return $"'{cell}' is a time without a day";
         if (rules.Type == "Date" && rules.Dates == DateOrder.Unknown && SpelledDate.IsUnclear(cell))
             return $"'{cell}' may have the day or the month first: say which with 'dates': 'dmy' or 'mdy'";
-        if (rules.Type == "Date" && SpelledDate.Contradicts(cell, rules.Dates))
-            return $"'{cell}' does not have the {(rules.Dates == DateOrder.MonthFirst ? "month" : "day")} first: say the order with 'dates': 'dmy' or 'mdy'";
+        if (rules.Type == "Date" && rules.OrderOf(cell) is var order && SpelledDate.Contradicts(cell, order))
+            return $"'{cell}' does not have the {(order == DateOrder.MonthFirst ? "month" : "day")} first: say the order with 'dates': 'dmy' or 'mdy'";
         if (TypedValue.IsNumber(rules.Type) && SpelledNumber.Read(cell) is not NumberMarks.None and var marks && !rules.IsClear(marks)) return Unclear(cell);
         return rules.IsTold && !ToldTypes.TryWrite(null, cell, rules) ? $"'{CsvBatches.Short(cell)}' is no {rules.Type}" : null;
     }
@@ -106,6 +111,9 @@ public static partial class CellCoercion
 
     /// <summary>Whether the cell is a JSON object or list.</summary>
     internal static bool IsContainer(string cell) => cell.AsSpan().TrimEnd() is ['{', .., '}'] or ['[', .., ']'] && IsJson(cell);
+
+    internal static bool IsUsualNumber(string cell) =>
+        cell.Length < 16 && cell != "-0" && IsJsonNumber(cell) && double.Parse(cell, CultureInfo.InvariantCulture).ToString(CultureInfo.InvariantCulture) == cell;
 
     internal static bool IsJsonNumber(string cell) => JsonNumber().IsMatch(cell);
 

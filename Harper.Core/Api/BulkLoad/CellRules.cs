@@ -34,6 +34,12 @@ public readonly record struct CellRules
     /// <inheritdoc cref="CsvColumn.IsTold"/>
     internal bool IsTold { get; init; }
 
+    /// <summary>The order of dates with points, in which the day is first unless something says otherwise.</summary>
+    internal DateOrder PointDates { get; init; }
+
+    /// <summary>For the key's column: <see cref="StoredKeys.NumbersAreTexts"/>.</summary>
+    internal bool? NumbersAreTexts { get; init; }
+
     /// <summary>The words that mean null; null: the usual ones.</summary>
     internal FrozenSet<string>? Nulls { get; init; }
 
@@ -44,6 +50,8 @@ public readonly record struct CellRules
     internal bool IsOfSheet { get; init; }
 
     public char DecimalMark => HasDecimalCommas ? ',' : '.';
+
+    internal DateOrder OrderOf(string date) => SpelledDate.HasPoints(date) ? PointDates : Dates;
 
     /// <summary>Whether a number with such marks can be read in one way only.</summary>
     public bool IsClear(NumberMarks marks) => (marks & ~NumberMarks.Odd) switch

@@ -11,7 +11,8 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
 
     private readonly Dictionary<NumberMarks, CellTally> _marks = [];
     private CellTally _numbers, _flags, _containers, _broken, _texts, _missing, _nulls, _spaced, _colliding;
-    private bool _hasDayFirst, _hasMonthFirst, _groupsByPoint, _groupsByComma;
+    private readonly HashSet<(bool HasPoints, DateOrder Order)> _dates = [];
+    private bool _groupsByPoint, _groupsByComma;
 
     public CsvColumn Column { get; } = column;
 
@@ -48,10 +49,9 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
         if (cell.Length == 0 || Column.Name is null || options.Nulls?.Contains(cell) == true) return;
         if (Column.Type == "Date")
         {
-            var order = SpelledDate.OrderOf(cell);
-            _hasDayFirst |= order == DateOrder.DayFirst && !cell.Contains('.', StringComparison.Ordinal);
-            _hasMonthFirst |= order == DateOrder.MonthFirst;
-            IsOdd |= order != DateOrder.Unknown;
+            var (hasPoints, order) = (SpelledDate.HasPoints(cell), SpelledDate.OrderOf(cell));
+            if (order != DateOrder.Unknown) _dates.Add((hasPoints, order));
+            IsOdd |= hasPoints || order != DateOrder.Unknown;
             return;
         }
         if (Column.Type is not (null or "Any") && !TypedValue.IsNumber(Column.Type)) return;
@@ -64,8 +64,15 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
     /// <param name="first">The rules that hold before any cell is known.</param>
     public CellRules Rules(CellRules first, CsvLayout layout, bool? fileHasCommas)
     {
-        var seen = _hasDayFirst == _hasMonthFirst ? DateOrder.Unknown : _hasDayFirst ? DateOrder.DayFirst : DateOrder.MonthFirst;
-        var rules = first with { IsNumeric = IsNumeric, Dates = options.Dates != DateOrder.Unknown ? options.Dates : seen };
+        var seen = _dates.Where(date => !date.HasPoints).ToList() is [var only] ? only.Order : DateOrder.Unknown;
+        var pointsHaveMonthFirst = options.Dates != DateOrder.DayFirst && !_dates.Contains((true, DateOrder.DayFirst))
+            && (options.Dates == DateOrder.MonthFirst || _dates.Contains((true, DateOrder.MonthFirst)));
+        var rules = first with
+        {
+            IsNumeric = IsNumeric,
+            Dates = options.Dates != DateOrder.Unknown ? options.Dates : seen,
+            PointDates = pointsHaveMonthFirst ? DateOrder.MonthFirst : DateOrder.DayFirst,
+        };
         if (options.Decimal is { } told) return rules with { HasDecimalCommas = told == ',', HasThousands = true };
         // If commas separate the columns, a comma within quotes may also separate the parts of a list, unless the column is known to hold numbers.
         var isDeclared = TypedValue.IsNumber(Column.Type);
@@ -86,8 +93,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
         if (Column.Type is not (null or "Any") || Column.IsTold) return rules;
         if (SheetTexts > Values) return rules with { Nulls = textNulls };
         if (Values == 0 && !HasMissing) return rules;
-        if (Keys is not null && options.NumberKeysAreTexts == true) return rules with { Kind = ColumnKind.String, Nulls = textNulls };
-        if (Keys is not null && options.NumberKeysAreTexts == false && _texts.Count > 0 && _colliding.Count == 0) return rules with { Nulls = textNulls };
+        if (rules.NumbersAreTexts == true && IsNumeric) return rules with { Kind = ColumnKind.String, Nulls = textNulls };
         if (IsNumeric && Unclear(rules).Count == 0 && _colliding.Count == 0)
         {
             if (Keys?.Search(cells, rules.HasDecimalCommas ? ',' : '.') is not var (cell, row)) return rules with { Kind = ColumnKind.Float };
@@ -114,7 +120,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
         {
             yield return $"The keys in column '{name}' stayed text, because as numbers some would equal others, {_colliding.First}";
         }
-        else if (rules.Kind == ColumnKind.String && Misfits() is var (type, misfits) && misfits.Count > 0)
+        else if (rules is { Kind: ColumnKind.String, NumbersAreTexts: null } && Misfits() is var (type, misfits) && misfits.Count > 0)
         {
             yield return $"Column '{name}' was loaded as text, because it has {misfits.Counted("value")} among its {type}s that cannot be one, {misfits.First}."
                 + " 'types' chooses another type, and 'nulls' names words that mean null";

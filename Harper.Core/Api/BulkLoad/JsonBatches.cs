@@ -19,7 +19,22 @@ public sealed class JsonBatches(int maxRecords, int maxBytes)
         var text = sample.AsSpan().TrimStart('\uFEFF').TrimStart();
         if (text.IsEmpty || text[0] is not ('[' or '{')) return false;
         var next = text[1..].TrimStart();
-        return next.IsEmpty ? text.Length == 1 : text[0] == '{' ? next[0] is '"' or '}' : next[0] is '{' or ']' or '[' or '"' || text[1] is '\r' or '\n';
+        return next.IsEmpty ? text.Length == 1 : text[0] == '{' ? next[0] is '"' or '}' : next[0] is '{' or ']' || BeginsAList(text);
+    }
+
+    /// <summary>A header of CSV may begin with a bracket too, but is then no JSON.</summary>
+    private static bool BeginsAList(ReadOnlySpan<char> text)
+    {
+        try
+        {
+            var json = new Utf8JsonReader(System.Text.Encoding.UTF8.GetBytes(text.ToString()), isFinalBlock: false, default);
+            while (json.Read()) continue;
+            return true;
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
     }
 
     /// <summary>The first line, if it is a comment or the fence of a code block above the JSON; null: there is no such line.</summary>

@@ -10,18 +10,17 @@ internal static class SpelledDate
     /// <summary>The order that a date certainly has; <see cref="DateOrder.Unknown"/>: both are possible, or the cell is no such date.</summary>
     public static DateOrder OrderOf(string cell)
     {
-        if (!TrySplit(cell, out var first, out var second, out var mark)) return DateOrder.Unknown;
-        if (mark == '.' || first > 12) return DateOrder.DayFirst;
-        return second > 12 ? DateOrder.MonthFirst : DateOrder.Unknown;
+        if (!TrySplit(cell, out var first, out var second, out _)) return DateOrder.Unknown;
+        return first > 12 ? DateOrder.DayFirst : second > 12 ? DateOrder.MonthFirst : DateOrder.Unknown;
     }
+
+    public static bool HasPoints(string cell) => TrySplit(cell, out _, out _, out var mark) && mark == '.';
 
     /// <summary>Whether the date can be read in both orders and is another day in each.</summary>
     public static bool IsUnclear(string cell) => TrySplit(cell, out var first, out var second, out var mark) && mark != '.' && first != second && first <= 12 && second <= 12;
 
-    /// <summary>Whether the date exists only with its day and month the other way round. Points put the day first, unless the order says otherwise.</summary>
-    public static bool Contradicts(string cell, DateOrder order) =>
-        TrySplit(cell, out var first, out var second, out var mark) && (order != DateOrder.Unknown || mark == '.')
-        && (order == DateOrder.MonthFirst ? first > 12 && second <= 12 : second > 12 && first <= 12);
+    /// <summary>Whether the date exists only in the other order.</summary>
+    public static bool Contradicts(string cell, DateOrder order) => order != DateOrder.Unknown && OrderOf(cell) is not DateOrder.Unknown and var own && own != order;
 
     /// <summary>The date in ISO 8601; null: the cell is no such date.</summary>
     public static string? ToIso(string cell, DateOrder order)

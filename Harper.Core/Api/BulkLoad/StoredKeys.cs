@@ -29,7 +29,7 @@ internal static class StoredKeys
         for (var tried = 0; tried < MostTried && records.MoveNext(); tried++)
         {
             if (records.Current.Key.Span[0] > '9') break;
-            if (CellCoercion.IsJsonNumber(Encoding.UTF8.GetString(records.Current.Key.Span))) return true;
+            if (CellCoercion.IsUsualNumber(Encoding.UTF8.GetString(records.Current.Key.Span))) return true;
         }
         return false;
     }

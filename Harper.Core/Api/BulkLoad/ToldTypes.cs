@@ -49,7 +49,7 @@ internal static class ToldTypes
             case "Boolean" when CellCoercion.FlagOf(cell) is { } flag:
                 json?.WriteBooleanValue(flag);
                 return true;
-            case "Date" when TypedValue.TryDate(SpelledDate.ToIso(cell, rules.Dates) ?? cell, out var milliseconds):
+            case "Date" when TypedValue.TryDate(SpelledDate.ToIso(cell, rules.OrderOf(cell)) ?? cell, out var milliseconds):
                 if (json is not null) WriteExact(json, value => new ValueWriter(value).Date(milliseconds));
                 return true;
             case "Bytes" when Base64.IsValid(cell):

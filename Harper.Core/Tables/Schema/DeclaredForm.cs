@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using System.Text.RegularExpressions;
 using Harper.Core.Json;
 using Harper.Core.Values;
 
@@ -10,7 +9,7 @@ namespace Harper.Core.Schema;
 /// Gives a value the type that is declared for it, so that it can be compared: "10115" from before its attribute became an Int, or the text that an expression
 /// computes for a Float. A value that stands for none of that type stays as it is.
 /// </summary>
-internal static partial class DeclaredForm
+internal static class DeclaredForm
 {
     /// <summary>An ID is none of these types, because it may be a text or a number.</summary>
     public static bool Converts(string type) => TypedValue.IsNumber(type) || type is "String" or "Date" or "Boolean";
@@ -99,13 +98,10 @@ internal static partial class DeclaredForm
                 if (truth is { } known) writer.Boolean(known);
                 return truth is not null;
             // A text without a year would mean another time on each day.
-            case ValueKind.Text when type == "Date" && !FourDigits().IsMatch(Encoding.UTF8.GetString(reader.ReadText())):
+            case ValueKind.Text when type == "Date" && !TypedValue.Year().IsMatch(Encoding.UTF8.GetString(reader.ReadText())):
                 return false;
             default:
                 return TypedValue.TryConvert(value, type, into);
         }
     }
-
-    [GeneratedRegex("[0-9]{4}")]
-    private static partial Regex FourDigits();
 }

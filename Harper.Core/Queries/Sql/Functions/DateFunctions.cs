@@ -52,7 +52,7 @@ internal static class DateFunctions
 
     public static DateTimeOffset? TimeOf(object? value)
     {
-        var since = value is string { Length: <= 100 } text && TypedValue.TryDate(text, out var parsed) ? parsed : value is bool ? null : Number(value);
+        var since = value is string { Length: <= 100 } text && TypedValue.TryMoment(text, out var parsed) ? parsed : value is bool ? null : Number(value);
         return since is >= Earliest and <= Latest ? DateTimeOffset.FromUnixTimeMilliseconds((long)since) : null;
     }
 
