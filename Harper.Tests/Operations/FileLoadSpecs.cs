@@ -293,6 +293,7 @@ public sealed class FileLoadSpecs : IDisposable
     [InlineData("id,v\n7A,a\n", "id,v\n2,new\n", """[{"id":2,"v":"new"},{"id":"7A","v":"a"}]""")]
     [InlineData("id,v\n1,x\n", "id,v\n1.100,a\n1,b\ntrue,c\n", """[{"id":1,"v":"b"},{"id":"1.100","v":"a"},{"id":"true","v":"c"}]""")]
     [InlineData("id,v\n1,x\n", "\"id\",\"v\"\n\"1\",5\n", """[{"id":1,"v":5}]""")]
+    [InlineData("id,v\n1234,x\n", "id;v\n1.234;2,5\n", """[{"id":1234,"v":2.5}]""")]
     public async Task A_later_file_should_name_keys_as_the_table_has_them(string first, string later, string rows)
     {
         await _node.LoadAsync(first);

@@ -43,7 +43,7 @@ public static partial class CellCoercion
         if (rules.IsTold && ToldTypes.TryWrite(json, cell, rules)) return;
         switch (rules.Type)
         {
-            // Only the usual spelling of a number counts, so that no two keys become one.
+            // Only the usual spelling of a whole number counts, so that no two keys become one.
             case null or "Any" when rules.NumbersAreTexts is { } asText && IsUsualNumber(cell):
                 if (asText) json.WriteStringValue(cell);
                 else json.WriteRawValue(cell);
@@ -113,7 +113,7 @@ public static partial class CellCoercion
     internal static bool IsContainer(string cell) => cell.AsSpan().TrimEnd() is ['{', .., '}'] or ['[', .., ']'] && IsJson(cell);
 
     internal static bool IsUsualNumber(string cell) =>
-        cell.Length < 16 && cell != "-0" && IsJsonNumber(cell) && double.Parse(cell, CultureInfo.InvariantCulture).ToString(CultureInfo.InvariantCulture) == cell;
+        cell.Length < 16 && long.TryParse(cell, CultureInfo.InvariantCulture, out var whole) && whole.ToString(CultureInfo.InvariantCulture) == cell;
 
     internal static bool IsJsonNumber(string cell) => JsonNumber().IsMatch(cell);
 

@@ -29,7 +29,8 @@ public sealed record CsvReading(CsvColumns Columns, ImmutableArray<CellRules> Ru
         new(columns, [.. columns.All.Select(column => new CellRules
         {
             Type = column.Type, IsTold = column.IsTold, Nulls = options.Nulls, IsGuarded = layout.IsGuarded, IsOfSheet = options.IsOfSheet,
-            NumbersAreTexts = column.Name == table.PrimaryKey && !column.IsTold && options.QuotedIsText != true ? options.NumberKeysAreTexts : null,
+            NumbersAreTexts = column.Name == table.PrimaryKey && !column.IsTold && (options.QuotedIsText != true || options.IsOfSheet)
+                ? options.NumberKeysAreTexts : null,
         })])
         {
             Separator = layout.Separator,
