@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Harper.Client;
 using Harper.Tests.Components;
@@ -205,6 +206,21 @@ public sealed class GraphQlSpecs(Kennel kennel)
         var body = $"{{'operation':'{operation}','table':'Dog',{members},'get_attributes':['months',{{'name':'breed','select':['name']}}]}}".Replace('\'', '"');
         Assert.Equal("""200 [{"months":48,"breed":{"name":"Lab"}}]""", await kennel.Node.AskAsync("/", "POST", body, port: 9925));
         Assert.StartsWith("403 ", await kennel.Node.AskAsync("/", "POST", body, "walker", 9925), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_search_for_near_vectors_without_conditions_should_be_answered_however_often_it_comes()
+    {
+        var sort = new { attribute = "looks", target = (int[])[0, 1] };
+        var search = new { operation = "search_by_conditions", table = "Dog", sort, limit = 1, get_attributes = (string[])["id"] };
+        using var connection = new HttpClient(new SocketsHttpHandler { MaxConnectionsPerServer = 1 });
+        connection.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"admin:{SecuredNode.Password}")));
+        for (var time = 0; time < 10; time++)
+        {
+            using var body = new StringContent(JsonSerializer.Serialize(search), Encoding.UTF8, "application/json");
+            using var answer = await connection.PostAsync($"http://{kennel.Node.Address}:9925", body, TestContext.Current.CancellationToken);
+            Assert.Equal("""[{"id":"bo"}]""", await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
+        }
     }
 
     [Fact]

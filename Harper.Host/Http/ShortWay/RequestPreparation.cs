@@ -17,7 +17,7 @@ internal sealed class RequestPreparation(RequestFront front, OperationDispatcher
         if (context.Response.StatusCode != 200 || !NeedsPlainAnswer(context.Request.Headers) || front.LogInOf(context) is not { } logIn) return;
         var (prepared, name) = (connection.PreparedFor(logIn), fields.Text("operation")!);
         if (prepared.MayTryAnother() && dispatcher.Prepare(fields, logIn.Caller) is { } operation
-            && OperationTemplate.Of(body.Span, fields.Raw(operation.ListField)!.Value.Span) is { } template)
+            && fields.Raw(operation.ListField) is { } list && OperationTemplate.Of(body.Span, list.Span) is { } template)
             prepared.Add(new PreparedRequest(name, operation, failure => dispatcher.AnswerTo(failure, name), counts)
             {
                 Body = template,
