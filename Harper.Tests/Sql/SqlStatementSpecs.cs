@@ -120,6 +120,7 @@ public sealed class SqlStatementSpecs : IAsyncLifetime
     public async Task A_limit_should_bound_what_is_written()
     {
         Assert.Equal("0 of 0 records successfully deleted", await _sql.RunAsync("DELETE FROM dog LIMIT 0"));
+        await _sql.RunAsync("INSERT INTO dog (id, age) SELECT id + 10, id + 10 FROM dog LIMIT 0");
         await _sql.RunAsync("DELETE FROM dog WHERE id > 1 LIMIT 2");
         await _sql.RunAsync("UPDATE dog SET age = 0 LIMIT 1");
         Assert.Equal("1,0;4,5", await _sql.RunAsync("SELECT id, age FROM dog"));

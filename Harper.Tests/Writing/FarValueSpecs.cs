@@ -30,6 +30,14 @@ public sealed class FarValueSpecs(WritingNode writing)
     }
 
     [Fact]
+    public async Task SQL_should_keep_the_digits_of_a_whole_number_that_it_rounds()
+    {
+        var sql = "SELECT 9007199254740993 DIV 1 AS d, FLOOR(9007199254740993) AS f, CEIL(-9007199254740993) AS c, 9007199254740993 DIV 0 AS z";
+        Assert.Equal(
+            """200 [{"d":9007199254740993,"f":9007199254740993,"c":-9007199254740993,"z":null}]""", await writing.Node.TryAsync(new { operation = "sql", sql }));
+    }
+
+    [Fact]
     public async Task GraphQL_should_keep_the_digits_of_a_variable_and_name_a_number_that_is_no_Float()
     {
         var schema = "type Huge @table @export { id: ID @primaryKey  big: BigInt  ratio: Float }";

@@ -1,6 +1,7 @@
 using Harper.Actors.Data;
 using Harper.Actors.Operations.Data;
 using Harper.Core.Commit;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
@@ -49,6 +50,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
     private async ValueTask<OperationAnswer> RunStatementAsync(OperationCall call, CancellationToken cancellation)
     {
         var statement = SqlStatement.Parse(call.Fields, settings.Operations.Memory);
+        RefuseOtherDatabase(statement, call);
         if (statement.IsExplained || statement.Target is not { } target) return Read(statement, call.Caller);
         if (call.Origin == CallOrigin.Job) throw OperationError.Bad("Only a SELECT can be exported");
         DatabaseLookup.RefuseSystem(target.Database);
@@ -57,6 +59,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
         var check = new FieldCheck(call.Fields);
         var confirmation = ConfirmationWish.Parse(check, call.Fields);
         var maySkip = check.Flag(WriteSteps.Allowance) ?? false;
+        if (call.Fields.Has("expiresAt") && !call.Fields.IsNull("expiresAt")) check.Problem("'expiresAt' has no effect on SQL: write with insert, update or upsert");
         check.Throw();
         if (target.Mode != WriteMode.Insert) await data.CatchUpAsync(target.Database, target.Table, cancellation).ConfigureAwait(false);
 
@@ -75,6 +78,15 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
                 await Task.Delay(Random.Shared.Next(pause), cancellation).ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>A table without a database is in <c>data</c>, but a caller who names another one that has such a table means that.</summary>
+    private void RefuseOtherDatabase(SqlStatement statement, OperationCall call)
+    {
+        if (call.Fields.Text("database") is not { Length: > 0 } named || new DatabaseName(named) is var database && database == DatabaseName.Data) return;
+        foreach (var table in statement.Named.Where(source => !source.HasDatabase).Select(source => source.Table))
+            if (call.Caller.On(database, table).Visible && data.Bind(database, table) is not null)
+                throw OperationError.Bad($"'database' has no effect on SQL: write {database}.{table}, or data.{table}");
     }
 
     /// <summary>Finds the mistakes in the statement before the first byte is written.</summary>

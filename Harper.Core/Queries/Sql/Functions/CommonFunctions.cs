@@ -10,7 +10,7 @@ internal static partial class CommonFunctions
 {
     public static IEnumerable<SqlFunction> All =>
     [
-        new("DIV", 2, 2, (values, _) => Number(values[0]) / Number(values[1]) is { } quotient ? Of(Math.Truncate(quotient)) : null),
+        new("DIV", 2, 2, (values, _) => NumberFunctions.DivideWhole(values[0], values[1])),
         new("TRUNC TRUNCATE", 1, 2, (values, _) => Truncate(values[0], values is [_, var digits] ? Number(digits) : 0)),
         new("PI", 0, 0, (_, _) => Math.PI),
         new("ATAN2", 2, 2, (values, _) => (Number(values[0]), Number(values[1])) is ({ } y, { } x) ? Of(Math.Atan2(y, x)) : null),

@@ -18,12 +18,14 @@ internal static class NumberFunctions
         new("ABS", 1, 1, (values, _) => Multiply(values[0], Number(values[0]) < 0 ? -1d : 1d)),
         new("ROUND", 1, 2, (values, _) => Round(values[0], values is [_, var digits] ? digits : 0d)),
         new("RANDOM", 0, 1, (values, run) => values is [var below] ? Of(Math.Floor(run.Host.NextRandom() * (Number(below) ?? double.NaN))) : run.Host.NextRandom()),
-        OfOne("CEIL CEILING", Math.Ceiling), OfOne("FLOOR", Math.Floor), OfOne("SQRT", Math.Sqrt), OfOne("EXP", Math.Exp), OfOne("LN LOG", Math.Log), OfOne("LOG10", Math.Log10),
+        ToWhole("CEIL CEILING", Math.Ceiling), ToWhole("FLOOR", Math.Floor), OfOne("SQRT", Math.Sqrt), OfOne("EXP", Math.Exp), OfOne("LN LOG", Math.Log), OfOne("LOG10", Math.Log10),
     ];
 
     public static object? Add(object? one, object? other) => Exact(one, other, (a, b) => a + b, (a, b) => a + b);
 
     public static object? Multiply(object? one, object? other) => Exact(one, other, (a, b) => a * b, (a, b) => a * b);
+
+    public static object? DivideWhole(object? one, object? other) => Number(other) == 0 ? null : Exact(one, other, (a, b) => Math.Truncate(a / b), (a, b) => a / b);
 
     /// <summary>Halves are rounded up, as in the original.</summary>
     public static object? Round(object? value, object? digits)
@@ -49,6 +51,9 @@ internal static class NumberFunctions
     }
 
     private static SqlFunction OfOne(string names, Func<double, double> apply) => new(names, 1, 1, (values, _) => Number(values[0]) is { } number ? Of(apply(number)) : null);
+
+    private static SqlFunction ToWhole(string names, Func<double, double> round) =>
+        new(names, 1, 1, (values, _) => Numeric(values[0]) is var value && value is double number ? Of(round(number)) : value);
 
     private static object? Exact(object? one, object? other, Func<double, double, double> rough, Func<BigInteger, BigInteger, BigInteger> exact) => (Numeric(one), Numeric(other)) switch
     {

@@ -125,7 +125,8 @@ internal sealed class ColumnBinder
     /// <summary>Refuses a text where a condition belongs. It would hold for every record, as in <c>status = 'old' OR 'new'</c>.</summary>
     /// <param name="isChoice">It stands beside OR. Elsewhere a text may say what it means, as in <c>WHERE '1'</c>.</param>
     public Expression CheckCondition(Expression bound, bool isChoice = false) =>
-        bound is Literal { Value: string text } && _run.Text.Value[bound.At] is '\'' or '"' && (isChoice || text is not ("" or "1" or "true" or "TRUE"))
+        bound is Literal { Value: string text } && _run.Text.Value[bound.At] is var first && (first is '\'' or '"') is var isWritten
+        && (isWritten || (_run.Writes && first is '?' or '$' or ':')) && ((isChoice && isWritten) || text is not ("" or "1" or "true" or "TRUE"))
         ? throw _run.Text.Invalid(bound.At, $"the text '{SqlText.Short(text)}' is no condition: compare a column with it") : bound;
 
     /// <summary>Refuses a value that reads no column but has a word in double quotes, which is then a column that is misspelt.</summary>

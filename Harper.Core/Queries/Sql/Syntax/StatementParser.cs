@@ -35,6 +35,13 @@ internal sealed class StatementParser(SqlTokens tokens, object? parameters)
         return select.Limit == 0 ? select with { Limit = null, Offset = 0 } : select;
     }
 
+    /// <summary>LIMIT 0 inserts nothing, and only a sub-select can have no rows.</summary>
+    private SelectStatement Inserted()
+    {
+        var (at, select) = (tokens.Current.At, Queries.Parse());
+        return select.Limit == 0 ? QueryParser.AllOf(at, new Derived(select)) : select;
+    }
+
     private TableSource Table() => new FromParser(tokens, _expressions).Table();
 
     private TableSource Aliased() => Table() with { Alias = tokens.Alias(), HasDatabase = true };
@@ -50,7 +57,7 @@ internal sealed class StatementParser(SqlTokens tokens, object? parameters)
         var columns = tokens.Before(")", tokens.List(() => Written(table, seen), QueryParser.MaxColumns));
         var (at, selects) = (tokens.Current.At, Queries.Count);
         if (tokens.TakeAny("VALUES", "VALUE") is null)
-            return new InsertStatement(table, columns, [], Queries.IsAtQuery || tokens.Current.Is("(") ? Select() : throw tokens.Expected("VALUES or SELECT"));
+            return new InsertStatement(table, columns, [], Queries.IsAtQuery || tokens.Current.Is("(") ? Inserted() : throw tokens.Expected("VALUES or SELECT"));
         var rows = Queries.Rows(columns.Count);
         return Queries.Count == selects && !hasWith ? new InsertStatement(table, columns, rows, null)
             : new InsertStatement(table, columns, [], QueryParser.AllOf(at, new ValuesList(rows)));
