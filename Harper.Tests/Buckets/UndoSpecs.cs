@@ -65,6 +65,60 @@ public sealed class UndoSpecs : BucketNodes
         Assert.Equal(before, $"{await node.CallAsync(read)}");
     }
 
+    [Fact]
+    public async Task An_undo_and_a_restore_should_bring_back_a_declared_attribute_with_its_rules()
+    {
+        var node = await StartAsync();
+        await CreateAsync(node, "first");
+        await UntilFollowingAsync(node);
+        var attributes = new[] { new { name = "age", type = "Int", indexed = true } };
+        await node.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", attributes });
+        await WriteAsync(node, "INSERT INTO data.dog (id, age) VALUES (1, 3)");
+        var until = await FollowedAsync(node);
+        await node.CallAsync(new { operation = "drop_attribute", table = "dog", attribute = "age" });
+        await UntilAsync(node, "SELECT * FROM data.dog", "1");
+
+        await UndoAsync(node, "dog", until);
+        string[] questions = ["SELECT age FROM data.dog WHERE age = 3", "INSERT INTO data.dog (id, age) VALUES (2, 'old')"];
+        Assert.Matches(@"^3 \| 400", $"{await SqlAsync(node, questions[0])} | {await SqlAsync(node, questions[1])}");
+        await StopAsync(node);
+        Assert.Matches(@"^3 \| 400", await RestoredAsync(until, questions));
+    }
+
+    [Fact]
+    public async Task An_undo_should_revert_a_record_that_later_writes_have_kept_alive_or_made_anew()
+    {
+        var node = await StartAsync();
+        await node.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id", expiration = 5 });
+        await CreateAsync(node, "cat");
+        await WriteAsync(node, "INSERT INTO data.cat (id) VALUES (1)");
+        await UntilFollowingAsync(node);
+        await WriteAsync(node, "INSERT INTO data.dog (id, name) VALUES (1, 'good'), (2, 'gone')");
+        var (until, created) = (await MomentAsync(), await SqlAsync(node, "SELECT __createdtime__ FROM data.cat"));
+        await Wait.UntilAsync(async () => await SqlAsync(node, "SELECT id FROM data.dog WHERE id = 2") == "", "the other record has expired");
+        await node.CallAsync(new { operation = "upsert", table = "dog", records = new[] { new { id = 1, name = "bad" } }, expiresAt = Now + 600_000 });
+        await WriteAsync(node, "DELETE FROM data.cat");
+        await WriteAsync(node, "INSERT INTO data.cat (id) VALUES (1)");
+
+        Assert.Equal((0, 1, 0), await UndoAsync(node, "dog", until));
+        Assert.Equal((0, 1, 0), await UndoAsync(node, "cat", until));
+        Assert.Equal(created, await SqlAsync(node, "SELECT __createdtime__ FROM data.cat"));
+        Assert.Equal((0, 0, 1), await UndoAsync(node, "cat", until));
+    }
+
+    [Fact]
+    public async Task A_bucket_that_is_given_up_should_get_the_last_writes()
+    {
+        var node = await Node(("STORAGE_BUCKET_INTERVAL", "60000")).StartAndWaitAsync();
+        await CreateAsync(node, "dog");
+        await node.CallAsync(Bucket.Naming);
+        await UntilFollowingAsync(node);
+        await WriteAsync(node, "INSERT INTO data.dog (id) VALUES (1)");
+        await node.CallAsync(new { operation = "set_bucket", url = "none" });
+
+        Assert.Equal("1", await RestoredAsync(null, "SELECT id FROM data.dog"));
+    }
+
     private static async Task<(int Restored, int Reverted, int Unchanged)> UndoAsync(LocalNode node, string table, double until)
     {
         var counts = (await JobAsync(node, new { operation = "undo_table", table, until })).Member("result").Member("counts");

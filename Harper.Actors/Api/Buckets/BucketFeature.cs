@@ -63,6 +63,7 @@ internal sealed class BucketFeature(BucketParts parts, Func<Props, Task<IActorRe
     {
         if (naming.Changed <= _naming?.Changed) return;
         var isSame = naming.IsSame(_naming);
+        if (!isSame) await GiveLastWritesAsync().ConfigureAwait(false);
         if (_naming is { IsFromPeer: false } own && (own.Url, own.Passphrase) == (naming.Url, naming.Passphrase)) naming = naming with { IsFromPeer = false };
         Directory.CreateDirectory(parts.Folder);
         await BackupOperations.WriteFileAsync(Path.Combine(parts.Folder, NamingFile), to => JsonSerializer.SerializeAsync(to, naming)).ConfigureAwait(false);
@@ -102,19 +103,21 @@ internal sealed class BucketFeature(BucketParts parts, Func<Props, Task<IActorRe
         }
     }
 
-    /// <summary>Gives the bucket the last writes, if it takes them at once.</summary>
     public async ValueTask StopAsync()
     {
-        if (_writer is not null && Failure is null)
-        {
-            using var deadline = new CancellationTokenSource(LastRound);
-            await ReachAsync(parts.Now, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
+        await GiveLastWritesAsync().ConfigureAwait(false);
         lock (_gate) _isStopped = true;
         await _ending.CancelAsync().ConfigureAwait(false);
         await _round.WaitAsync(LastRound).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_round.IsCompleted) await CloseWriterAsync().WaitAsync(LastRound).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Waits only for a bucket that takes them at once.</summary>
+    private async Task GiveLastWritesAsync()
+    {
+        if (_writer is null || Failure is not null) return;
+        using var deadline = new CancellationTokenSource(LastRound);
+        await ReachAsync(parts.Now, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void Wake() => _actor?.Tell(new BucketActor.Wake(), ActorRefs.NoSender);

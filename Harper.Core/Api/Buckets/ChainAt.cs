@@ -18,13 +18,12 @@ internal sealed record ChainAt(ChainHead Newest, ChainHead Head, ChainHead? Befo
     public static ChainAt Damaged(ChainHead newest, string damage) =>
         new(newest, newest, null, Array.Empty<StoredTable>().ToLookup(_ => "")) { Damage = damage };
 
-    /// <summary>The tables as a later segment has them, but without rules that were set after the moment.</summary>
+    /// <summary>The tables as a later segment has them, but without what was done to them after the moment.</summary>
     public static ILookup<string, StoredTable> TablesAt(double moment, ILookup<string, StoredTable> later, ILookup<string, StoredTable> earlier) => (
         from database in later
         from table in database
-        let before = Math.Max(table.Definition.Ruled, table.Definition.Residency?.Changed ?? 0) <= moment ? null
-            : earlier[database.Key].FirstOrDefault(each => each.Definition.Incarnation == table.Definition.Incarnation)
-        select (database.Key, Table: before is null ? table : before with { DroppedAt = table.DroppedAt })).ToLookup(each => each.Key, each => each.Table);
+        let before = earlier[database.Key].FirstOrDefault(each => each.Definition.Incarnation == table.Definition.Incarnation)
+        select (database.Key, Table: before is null ? table : TableAt(moment, table, before))).ToLookup(each => each.Key, each => each.Table);
 
     public IEnumerable<TableDefinition> Living(string database, double moment) =>
         Tables[database].Where(table => table.Definition.Born <= moment && !(table.DroppedAt <= moment)).Select(table => table.Definition);
@@ -32,6 +31,29 @@ internal sealed record ChainAt(ChainHead Newest, ChainHead Head, ChainHead? Befo
     /// <summary>The bases from which the segments lead to the moment without a gap, oldest first.</summary>
     public List<ChainBase> BasesOf(string database, double moment) =>
         [.. Newest.Bases.Where(each => each.Database == database && each.Run == Head.Databases[database].Run && each.Time <= moment)];
+
+    private static StoredTable TableAt(double moment, StoredTable later, StoredTable earlier)
+    {
+        var definition = later.Definition;
+        if (Math.Max(definition.Ruled, definition.Residency?.Changed ?? 0) > moment) return earlier with { DroppedAt = later.DroppedAt };
+        var changed = later.DroppedAttributes.Where(dropped => dropped.Life.At > moment).Select(dropped => dropped.Name)
+            .Concat(definition.Attributes.Where(attribute => attribute.Born > moment).Select(attribute => attribute.Name))
+            .Where(name => earlier.Definition.Find(name) is not null || earlier.FindDropped(name) is not null).ToHashSet();
+        var attributes = definition.Attributes.Where(attribute => !changed.Contains(attribute.Name))
+            .Concat(earlier.Definition.Attributes.Where(attribute => changed.Contains(attribute.Name)));
+
+        // Nothing says when an index was dropped, and one too many changes no answer.
+        var indexes = earlier.Definition.Indexes.Where(index => index.IsOwn && !definition.Indexes.Any(kept => kept.Attributes.SequenceEqual(index.Attributes)));
+        return later with
+        {
+            Definition = definition with { Attributes = [.. attributes.OrderBy(attribute => attribute.Id)], Indexes = [.. definition.Indexes, .. indexes] },
+            DroppedAttributes =
+            [
+                .. later.DroppedAttributes.Where(dropped => !changed.Contains(dropped.Name)),
+                .. earlier.DroppedAttributes.Where(dropped => changed.Contains(dropped.Name)),
+            ],
+        };
+    }
 }
 
 /// <summary>One node's part in a restore of a database.</summary>

@@ -85,7 +85,11 @@ public abstract record SchemaEdit
     /// <summary>Sets <see cref="TableDefinition.WasDroppedAlone"/>, unless another table has the name by now.</summary>
     internal sealed record MarkDroppedAlone(TableName Table, int Id, bool Value) : SchemaEdit;
 
-    public sealed record CreateAttribute(TableName Table, string Attribute, string? Type = null) : SchemaEdit;
+    public sealed record CreateAttribute(TableName Table, string Attribute, string? Type = null) : SchemaEdit
+    {
+        /// <summary>The rules that the attribute is to have in place of <see cref="Type"/>.</summary>
+        internal AttributeDefinition? Rules { get; init; }
+    }
 
     /// <summary>Builds the index of an attribute, unless it has one.</summary>
     internal sealed record AddIndex(TableName Table, string Attribute) : SchemaEdit;

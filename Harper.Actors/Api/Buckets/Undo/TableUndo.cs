@@ -26,8 +26,10 @@ namespace Harper.Actors.Buckets;
 /// Writes the records of a rebuilt table into the running cluster, as a client would. A record counts if it met the condition then, or meets it now. Records
 /// that are equal are not written, so an undo that was cut off can be run again.
 /// </summary>
-/// <param name="past">The rebuilt database.</param>
-internal sealed class TableUndo(UndoArguments undo, IReadView past, DataAccess data, Caller caller, IJobProgress progress, CancellationToken cancellation)
+/// <param name="past">The rebuilt database, without the records that have expired by now.</param>
+/// <param name="unexpired">The same with those that had not expired at its moment.</param>
+internal sealed class TableUndo(
+    UndoArguments undo, IReadView past, IReadView unexpired, DataAccess data, Caller caller, IJobProgress progress, CancellationToken cancellation)
 {
     private const int MostRecords = 500, MostBytes = 4 << 20;
 
@@ -46,6 +48,7 @@ internal sealed class TableUndo(UndoArguments undo, IReadView past, DataAccess d
         if (_target is not null && (undo.Into is not null || _target.PrimaryKey != _table.PrimaryKey))
             throw new OperationError(409, $"Another table '{undo.Target}' exists: name a new one with 'into'");
         if (_target is null && !undo.IsPreview) _target = await CreateAsync(databases, now).ConfigureAwait(false);
+        if (existed) await MakeAttributesAgainAsync(databases.Find(undo.Database)!).ConfigureAwait(false);
         Tally.ShowsRecords = _table.Allows(TableFeature.ForeignBucket) && now?.Allows(TableFeature.ForeignBucket) != false;
         if (existed) await data.CatchUpAsync(undo.Database, undo.Target, cancellation).ConfigureAwait(false);
 
@@ -74,6 +77,21 @@ internal sealed class TableUndo(UndoArguments undo, IReadView past, DataAccess d
         await CommitAsync(database, new CommitRequest.Schema([new SchemaEdit.CreateTable(BucketRules.Like(_table, now, undo.Target)), .. indexes]))
             .ConfigureAwait(false);
         return database.Engine.Catalog.Find(undo.Target);
+    }
+
+    /// <summary>An attribute without rules comes back with the records of a table that learns from them.</summary>
+    private async Task MakeAttributesAgainAsync(IDatabaseHandle database)
+    {
+        var target = _target!;
+        var lacking = _table.Attributes.Where(attribute => attribute.Assigned is not (AssignedTime.Created or AssignedTime.Updated)
+            && target.Find(attribute.Name) is null && target.Derived.Find(attribute.Name) is null
+            && (target.SchemaDefined || attribute is { Type: not null } or { IsUnique: true } or { Nullable: false })).ToList();
+        Tally.Attributes = lacking.ConvertAll(attribute => attribute.Name);
+        if (undo.IsPreview || lacking.Count == 0) return;
+        var edits = lacking.Select(attribute =>
+            new SchemaEdit.CreateAttribute(undo.Target, attribute.Name) { Rules = attribute with { IsUnique = attribute.IsUnique && target.IsAgreed } });
+        await CommitAsync(database, new CommitRequest.Schema([.. edits])).ConfigureAwait(false);
+        _target = database.Engine.Catalog.Find(undo.Target);
     }
 
     private static async Task CommitAsync(IDatabaseHandle database, CommitRequest request)
@@ -125,7 +143,12 @@ internal sealed class TableUndo(UndoArguments undo, IReadView past, DataAccess d
         {
             foreach (var (key, _) in keys)
             {
-                var (then, now) = (past.TryRead(_table, key, out var record) ? record : (VisibleRecord?)null, present.GetValueOrDefault(key));
+                var now = present.GetValueOrDefault(key);
+
+                // Later writes have kept a record alive whose table would have let it expire.
+                var then = past.TryRead(_table, key, out var record)
+                    || (now is not null && unexpired.TryRead(_table, key, out record) && past.ReadRow(_table, key)?.ExpirySource != ExpirySource.Field
+                        && OwnTime(record) is null) ? record : (VisibleRecord?)null;
                 var change = then is null ? undo.DeletesNewer ? UndoTally.Deleted : UndoTally.Kept
                     : now is null ? UndoTally.Restored
                     : IsSame(record, now.Value) ? UndoTally.Unchanged : UndoTally.Reverted;
@@ -167,8 +190,15 @@ internal sealed class TableUndo(UndoArguments undo, IReadView past, DataAccess d
     private static ImmutableArray<string> WrittenOf(TableDefinition table, VisibleRecord record) =>
         [.. record.Record.Shape.Names.Where(name => (ConflictRule.IsWritten(table, name) || IsPlainTime(table, name)) && !IsDropped(table, name))];
 
+    private static double? CreationOf(TableDefinition table, VisibleRecord record)
+    {
+        var created = table.Attributes.FirstOrDefault(attribute => attribute.Assigned == AssignedTime.Created)?.Name ?? CreateTableArguments.CreatedTime;
+        return RecordReader.TryFind(record.Record, created, out var value) ? ExpiryRule.TimeIn(value) : null;
+    }
+
     private bool IsSame(VisibleRecord then, VisibleRecord now) =>
         RecordTag.Of(then.Record, WrittenOf(_table, then)) == RecordTag.Of(now.Record, WrittenOf(_target!, now))
+        && (CreationOf(_target!, now) is not { } created || CreationOf(_table, then) is not { } former || created == former || BlobValue.Files(then.Record) is not null)
         && (now.ExpiresAt == then.ExpiresAt || (OwnTime(then) is null && now.ExpiresAt == now.Version + (_target!.ExpirationSeconds * 1000)));
 
     /// <summary>Null: the table or a field gives the time of expiry, so it must move with later writes.</summary>
@@ -199,9 +229,6 @@ internal sealed class TableUndo(UndoArguments undo, IReadView past, DataAccess d
             JsonRecordWriter.Write(record.Record, new JsonSelection([.. WrittenOf(_table, record)], absentAsNull: false), json);
         session.Write(access, WriteMode.Put, new KeyName(Named(record).Key), bytes.WrittenMemory);
         if (OwnTime(record) is { } expires) session.ExpireLastWrite(access, expires);
-
-        var created = _table.Attributes.FirstOrDefault(attribute => attribute.Assigned == AssignedTime.Created)?.Name ?? "__createdtime__";
-        if (RecordReader.TryFind(record.Record, created, out var value) && ExpiryRule.TimeIn(value) is { } time)
-            session.WritesTo(access).KeepCreation(session.WritesTo(access).Count - 1, time);
+        if (CreationOf(_table, record) is { } time) session.WritesTo(access).KeepCreation(session.WritesTo(access).Count - 1, time);
     }
 }

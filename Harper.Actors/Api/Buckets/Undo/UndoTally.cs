@@ -21,9 +21,13 @@ internal sealed class UndoTally(UndoArguments undo)
     /// <summary>A node outside of a strict place stores no record of it in a job.</summary>
     public bool ShowsRecords { get; set; }
 
+    /// <summary>The attributes that are made again.</summary>
+    public List<string> Attributes { get; set; } = [];
+
     public string Message => $"{(undo.IsPreview ? "Preview of " : "")}'{undo.Database}.{undo.Target}' as of {MomentPlan.Text(undo.Until)}: "
         + $"{_counts[Restored]} records restored, {_counts[Reverted]} reverted, {_counts[Unchanged]} unchanged, "
-        + $"{_counts[Deleted] + _counts[Kept]} newer ones {(undo.DeletesNewer ? Deleted : Kept)}{(undo.IsPreview ? ". Nothing was written" : "")}";
+        + $"{_counts[Deleted] + _counts[Kept]} newer ones {(undo.DeletesNewer ? Deleted : Kept)}"
+        + $"{(Attributes.Count > 0 ? $"; attributes made again: {string.Join(", ", Attributes)}" : "")}{(undo.IsPreview ? ". Nothing was written" : "")}";
 
     public void Count(string change, RecordKey key, VisibleRecord? then, VisibleRecord? now)
     {

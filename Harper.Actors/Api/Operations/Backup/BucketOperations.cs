@@ -108,7 +108,8 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
             var rebuild = new DatabaseRebuild(reading.Cluster, plan.Databases[0], reading.Tools, ends);
             using var replica = await rebuild.WholeAsync(reading.Scratch, acceptsLoss: false, plan.Notes).ConfigureAwait(false);
             using var past = replica.Engine.OpenView(Parts.Now);
-            var work = new TableUndo(undo, past, data, call.Caller, reading.Progress, ends);
+            using var unexpired = replica.Engine.OpenView(undo.Until);
+            var work = new TableUndo(undo, past, unexpired, data, call.Caller, reading.Progress, ends);
             await work.RunAsync(Parts.Node.Databases, reading.Wish).ConfigureAwait(false);
             reading.Progress.Keep(work.Tally.ToJson(plan.Notes));
             return work.Tally.Message;

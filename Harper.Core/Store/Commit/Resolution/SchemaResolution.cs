@@ -134,7 +134,7 @@ internal static class SchemaResolution
         if (create.Attribute.Length == 0 || table.Stored.LastAttributeId >= Storage.Layout.StoreKeys.MaxAttributeId)
             return new(CommitRejection.InvalidSchema, $"Table '{create.Table}' cannot take the attribute '{create.Attribute}'");
         var (type, elements) = AttributeTypes.Parse(create.Type);
-        TableChanges.AddAttribute(group, table, new AttributeDefinition(0, create.Attribute, type, Indexed: true, Elements: elements)
+        TableChanges.AddAttribute(group, table, (create.Rules ?? new AttributeDefinition(0, create.Attribute, type, Indexed: true, Elements: elements)) with
         {
             Born = Math.Max(group.NextVersion, Math.BitIncrement(table.Stored.FindDropped(create.Attribute)?.Life.Born ?? 0)),
         });
