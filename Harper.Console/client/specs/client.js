@@ -83,7 +83,7 @@ test('a slip should be refused, and not reach more records', async () => {
   for (const key of ['', '.', '..', undefined, null, NaN]) await assert.rejects(things.delete(key), TypeError);
   for (const query of [{ where: { n: undefined } }, { where: { n: {} } }, { where: { n: { gte: 1 } } }, { n: 1 }, { limit: -1 }])
     await assert.rejects(things.find(query), TypeError);
-  await assert.rejects(things.patch('stays', { n: NaN }), TypeError);
+  for (const n of [NaN, new Date('31.12.2026'), new Set([1])]) await assert.rejects(things.patch('stays', { n }), TypeError);
   await assert.rejects(things.patch('stays', { n: 'one' }), { status: 400, message: /must be an integer/, mayHaveWritten: false });
   await assert.rejects(harper.table('Nothing').get('a'), { status: 404 });
   await assert.rejects(things.find({ where: { nothing: 1 } }), { status: 404, message: /nothing/ });

@@ -9,7 +9,9 @@ export function parse<T>(text: string): T {
 }
 
 export function stringify(value: unknown): string {
-  return JSON.stringify(value, (name, part) => {
+  return JSON.stringify(value, function (this: Record<string, unknown>, name, part) {
+    if (part === null && this[name] instanceof Date) throw new TypeError(`${name} is an invalid date, which would be stored as null`);
+    if (part instanceof Set || part instanceof Map) throw new TypeError(`${name} is a ${part.constructor.name}, which would be stored as {}`);
     if (typeof part === 'number' && !Number.isFinite(part)) throw new TypeError(`${name} is ${part}, which would be stored as null`);
     return typeof part === 'bigint' ? mark + part : part;
   }).replace(new RegExp(`"${mark}(-?\\d+)"`, 'g'), '$1');
