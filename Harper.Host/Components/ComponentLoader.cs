@@ -46,7 +46,7 @@ internal sealed class ComponentLoader(
         try
         {
             var created = await tables.CreateAsync(loaded.Tables).ConfigureAwait(false);
-            await records.CreateTablesAsync(files).ConfigureAwait(false);
+            var undeclared = await records.CreateTablesAsync(files).ConfigureAwait(false);
             await LoadCodeAsync(load.Name, loaded, cancellation).ConfigureAwait(false);
             isAltered = true;
             manifest.Warnings.AddRange(await tables.AlterAsync(load.Name, loaded.Tables).ConfigureAwait(false));
@@ -54,8 +54,10 @@ internal sealed class ComponentLoader(
             if (files.Count > 0)
             {
                 var before = load.Before is null ? [] : ComponentRecords.Read(new ComponentManifest(load.Before));
-                before.RemoveAll(file => created.Exists(table => table.Database == file.Database && table.Spec.Name == file.Table));
-                await records.LoadAsync(files.Where(file => load.IsLoadedElsewhere?.Invoke(file) != true), before, cancellation).ConfigureAwait(false);
+                before.RemoveAll(file => created.Exists(table => table.Database == file.Database && table.Spec.Name == file.Table)
+                    || undeclared.Exists(other => other.Database == file.Database && other.Table == file.Table));
+                await records.LoadAsync(files.Where(file => load.IsLoadedElsewhere?.Invoke(file) != true), before, manifest.Warnings, cancellation)
+                    .ConfigureAwait(false);
             }
             await roles.SaveAsync(changedRoles).ConfigureAwait(false);
             commit();

@@ -49,7 +49,10 @@ internal sealed class YamlReader(Parser parser)
     private (AnchorName Anchor, ConfigNode Node) ReadValue(int depth)
     {
         if (parser.TryConsume<Scalar>(out var scalar))
-            return (scalar.Anchor, new ConfigNode.Scalar(scalar.Value, scalar.Style is not ScalarStyle.Plain) { Line = (int)scalar.Start.Line, LastLine = LastOf(scalar) });
+        {
+            var isText = scalar.Style is not ScalarStyle.Plain || scalar.Tag == "tag:yaml.org,2002:str";
+            return (scalar.Anchor, new ConfigNode.Scalar(scalar.Value, isText) { Line = (int)scalar.Start.Line, LastLine = LastOf(scalar) });
+        }
         if (parser.TryConsume<SequenceStart>(out var list))
         {
             var items = ImmutableArray.CreateBuilder<ConfigNode>();

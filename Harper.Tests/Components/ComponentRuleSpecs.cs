@@ -39,6 +39,14 @@ public sealed class ComponentRuleSpecs
         Assert.All([there with { Version = "own" }, there with { Shared = second }, there with { Shared = second with { Origin = "c" } }], report => Assert.False(second.IsOwedTo(report)));
     }
 
+    [Theory]
+    [InlineData("K=\"{\"a\":\"b\"}\"", "K={\"a\":\"b\"}")]
+    [InlineData("L='O'Brien' # why", "L=O'Brien")]
+    [InlineData("M=\"C:\\dir\\\"\nN=\"two\"", "M=C:\\dir\\ N=two")]
+    [InlineData("E: 5", "E=5")]
+    public void A_quote_within_a_variable_should_not_end_it(string file, string variables) =>
+        Assert.Equal(variables, string.Join(' ', EnvFile.Parse(file).Select(variable => $"{variable.Key}={variable.Value}")));
+
     [Fact]
     public void Variables_should_be_read_as_they_are_written() => Assert.Equal(
         ["A=a b", "B=x#\ny", "C=$HOME\nD=no", "E="],

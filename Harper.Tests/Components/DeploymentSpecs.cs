@@ -15,6 +15,46 @@ public sealed class DeploymentSpecs(OneNode fixture) : IClassFixture<OneNode>
 
     private readonly ComponentNode _node = fixture.Node;
 
+    [Fact]
+    public async Task The_next_version_should_patch_exactly_the_loaded_records_that_no_user_has_touched()
+    {
+        const string Schema = "type Sown @table @export { id: ID @primaryKey  v: Int  born: Date  days: [Date]  made: Float @createdTime }";
+        Task<System.Text.Json.Nodes.JsonNode> DeployAsync(string records) => _node.DoAsync(new Application
+        {
+            ["config.yaml"] = "dataLoader: {files: d.yaml}", ["s.graphql"] = Schema, ["d.yaml"] = $"table: Sown\nrecords: [{records}]",
+        }.Deployment("sown"));
+        const string Typed = "born: 1700000000000, days: ['2020-01-01'], made: 5, code: !!str 12, big: 12345678901234567890";
+        await DeployAsync($"{{id: a, v: 1, {Typed}}}, {{id: b, v: 1}}, {{id: c, v: 1, zip: '1.1'}}, {{id: 7, v: 1}}, {{x: 1, v: 0}}");
+        await _node.AskAsync("/Sown/b", "PATCH", """{"age":9}""");
+        await _node.AskAsync("/Sown/c", "PATCH", """{"zip":"1.01"}""");
+        await _node.AskAsync("/Sown/7", "DELETE");
+
+        var next = await DeployAsync(
+            $"{{id: a, v: 2, {Typed}}}, {{id: a, v: 3}}, {{id: b, v: 2, age: 3}}, {{id: c, v: 2, zip: '1.1'}}, {{id: '7', v: 1}}, {{v: 0, x: 1}}");
+
+        Assert.Contains("repeat an earlier key", $"{next["warnings"]}", StringComparison.Ordinal);
+        Assert.Equal("""200 [{"id":"a","v":2},{"id":"b","v":1},{"id":"c","v":1}]""", await _node.AskAsync("/Sown/?v=gt=0&select(id,v)"));
+        Assert.Equal("""200 {"code":"12","big":12345678901234567890}""", await _node.AskAsync("/Sown/a?select(code,big)"));
+        Assert.Equal("200 [0]", await _node.AskAsync("/Sown/?v=0&select(v)"));
+    }
+
+    [Fact]
+    public async Task The_last_definition_of_a_role_should_hold_at_every_load_and_a_hidden_file_be_named()
+    {
+        var application = new Application
+        {
+            ["config.yaml"] = "roles: {files: '*.yml'}\nstatic: {files: 'web/{en,de}/**'}", ["s.graphql"] = "type Twice @table { id: ID @primaryKey }",
+            ["a.yml"] = "twice: {data: {Twice: {delete: true, read: true}}}", ["b.yml"] = "twice: {data: {Twice: {read: true}}}",
+            ["web/en/twice.txt"] = "", ["web/de/twice.txt"] = "",
+        };
+        for (var load = 0; load < 2; load++)
+        {
+            Assert.Matches("(?s)hides another file.*replaces an earlier", $"{(await _node.DoAsync(application.Deployment("twice")))["warnings"]}");
+            var role = (await _node.DoAsync(new { operation = "list_roles" })).AsArray().Single(each => $"{each!["role"]}" == "twice");
+            Assert.False((bool)role!["permission"]!["data"]!["tables"]!["Twice"]!["delete"]!);
+        }
+    }
+
     [Theory]
     [InlineData("config.yaml", "static: [\n", "config.yaml: line")]
     [InlineData("config.yaml", "static: {files: ../../**}", "leads out of the component")]

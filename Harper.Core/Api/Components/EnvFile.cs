@@ -10,13 +10,19 @@ public static partial class EnvFile
         var variables = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (Match line in Assignment().Matches(text.ReplaceLineEndings("\n")))
         {
-            variables[line.Groups["name"].Value] = line.Groups["escaped"] is { Success: true } escaped
-                ? escaped.Value.Replace("\\n", "\n", StringComparison.Ordinal).Replace("\\r", "\r", StringComparison.Ordinal)
-                : line.Groups["quoted"] is { Success: true } quoted ? quoted.Value : line.Groups["plain"].Value.Trim();
+            var value = line.Groups["value"].Value.Trim();
+            var isQuoted = value is ['"', .., '"'] or ['\'', .., '\''] or ['`', .., '`'];
+            var inner = isQuoted ? value[1..^1] : value;
+            variables[line.Groups["name"].Value] = isQuoted && value[0] == '"'
+                ? inner.Replace("\\n", "\n", StringComparison.Ordinal).Replace("\\r", "\r", StringComparison.Ordinal)
+                : inner;
         }
         return variables;
     }
 
-    [GeneratedRegex("""^[ \t]*(export[ \t]+)?(?<name>[\w.-]+)[ \t]*=[ \t]*("(?<escaped>(\\"|[^"])*)"|'(?<quoted>[^']*)'|`(?<quoted>[^`]*)`|(?<plain>[^#\n]*))""", RegexOptions.Multiline)]
+    /// <summary>A quote closes a value only at the end of a line, or before a comment.</summary>
+    [GeneratedRegex(
+        """^[ \t]*(export[ \t]+)?(?<name>[\w.-]+)([ \t]*=|:[ \t])[ \t]*(?<value>(?<quote>["'`])(\\\k<quote>|(?!\k<quote>)[\s\S])*\k<quote>|[^#\n]*)[ \t]*(#.*)?$""",
+        RegexOptions.Multiline)]
     private static partial Regex Assignment();
 }

@@ -11,9 +11,10 @@ internal static class ComponentDocument
     private const int MaxBytes = 32 << 20;
 
     /// <exception cref="OperationError">400, with the file and the line.</exception>
-    public static JsonElement Read(string folder, string file)
+    public static JsonElement Read(string folder, string file, List<string>? warnings = null)
     {
         var text = ReadText(folder, file);
+        if (text.Contains('\uFFFD', StringComparison.Ordinal)) warnings?.Add($"{file}: has letters that are no UTF-8, and that were lost: save it as UTF-8");
         try
         {
             return file.EndsWith(".json", StringComparison.OrdinalIgnoreCase) ? JsonElement.Parse(text) : ConfigJson.ToElement(YamlText.Parse(text), hidesSecrets: false);

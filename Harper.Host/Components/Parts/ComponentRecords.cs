@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
@@ -9,6 +8,7 @@ using Harper.Core.Json;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
+using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
@@ -23,11 +23,12 @@ internal sealed record RecordFile(string Path, DatabaseName Database, TableName 
 /// </summary>
 internal sealed class ComponentRecords(DataAccess data, IDatabaseDirectory databases)
 {
-    public static List<RecordFile> Read(ComponentManifest manifest) => [.. manifest.Files(ComponentManifest.Data).Select(file => Read(manifest.Folder, file.Path))];
+    public static List<RecordFile> Read(ComponentManifest manifest) => [.. manifest.Files(ComponentManifest.Data).Select(file => Read(manifest, file.Path))];
 
-    /// <summary>Creates the tables that no schema declares, with the key <c>id</c>.</summary>
-    public async Task CreateTablesAsync(IEnumerable<RecordFile> files)
+    /// <summary>Creates the tables that no schema declares, with the key <c>id</c>. Returns the files whose tables are new.</summary>
+    public async Task<List<RecordFile>> CreateTablesAsync(IEnumerable<RecordFile> files)
     {
+        var created = new List<RecordFile>();
         foreach (var file in files)
         {
             var (database, _) = await databases.CreateAsync(file.Database).ConfigureAwait(false);
@@ -35,11 +36,13 @@ internal sealed class ComponentRecords(DataAccess data, IDatabaseDirectory datab
             var table = new TableSpec(file.Table, "id", [new AttributeDefinition(0, "id", IsPrimaryKey: true)]);
             if (await database.CommitAsync(new CommitRequest.Schema([new SchemaEdit.CreateTable(table)])).ConfigureAwait(false)
                 is CommitResult.Rejected { Reason: not CommitRejection.TableExists } refusal) throw OperationError.Bad($"{file.Path}: {refusal.Message}");
+            created.Add(file);
         }
+        return created;
     }
 
     /// <summary>Writes one transaction for each database and kind of table, after all records were checked.</summary>
-    public async Task LoadAsync(IEnumerable<RecordFile> files, IReadOnlyList<RecordFile> before, CancellationToken cancellation)
+    public async Task LoadAsync(IEnumerable<RecordFile> files, IReadOnlyList<RecordFile> before, List<string> warnings, CancellationToken cancellation)
     {
         using var session = data.Open(new Caller(null, SuperUser: true));
         using var agreed = session.Beside();
@@ -49,7 +52,7 @@ internal sealed class ComponentRecords(DataAccess data, IDatabaseDirectory datab
             {
                 var loaded = before.Where(old => old.Database == file.Database && old.Table == file.Table).SelectMany(old => old.Records);
                 var standsApart = databases.Find(file.Database)?.Engine.Catalog.Find(file.Table)?.Allows(TableFeature.MixedTransaction) == false;
-                await AddAsync(standsApart ? agreed : session, file, loaded, cancellation).ConfigureAwait(false);
+                await AddAsync(standsApart ? agreed : session, file, loaded, warnings, cancellation).ConfigureAwait(false);
             }
             catch (Exception failure) when (failure is OperationError or KeyFormatException)
             {
@@ -68,9 +71,9 @@ internal sealed class ComponentRecords(DataAccess data, IDatabaseDirectory datab
         await session.CommitAsync(default, cancellation).ConfigureAwait(false);
     }
 
-    private static RecordFile Read(string folder, string path)
+    private static RecordFile Read(ComponentManifest manifest, string path)
     {
-        var file = ComponentDocument.Read(folder, path);
+        var file = ComponentDocument.Read(manifest.Folder, path, manifest.Warnings);
         if (file.Member("records") is not { ValueKind: JsonValueKind.Array } records || records.EnumerateArray().Any(record => record.ValueKind != JsonValueKind.Object))
             throw OperationError.Bad($"{path}: needs 'table', and 'records' with a list of objects");
         var check = new FieldCheck(OperationFields.ParseObject(JsonSerializer.SerializeToUtf8Bytes(file)));
@@ -87,35 +90,65 @@ internal sealed class ComponentRecords(DataAccess data, IDatabaseDirectory datab
         return new RecordFile(path, database, table, [.. records.EnumerateArray()]);
     }
 
-    private static async Task AddAsync(DataSession session, RecordFile file, IEnumerable<JsonElement> loaded, CancellationToken cancellation)
+    /// <summary>Tells the records of two versions apart, however a file spells their keys or orders their attributes.</summary>
+    private static string NameOf(JsonElement record, TableDefinition table) => record.Member(table.PrimaryKey) switch
     {
-        var table = session.Table(file.Database, file.Table, Grants.Insert);
-        var key = table.Definition.PrimaryKey;
-        var before = loaded.DistinctBy(NameOf).ToDictionary(NameOf);
-        foreach (var record in file.Records)
-        {
-            var isNew = !before.TryGetValue(NameOf(record), out var old);
-            if (isNew || (!JsonElement.DeepEquals(old, record) && await IsUntouchedAsync(session, table, old, cancellation).ConfigureAwait(false)))
-                session.Write(table, isNew ? WriteMode.Insert : WriteMode.Update, JsonSerializer.SerializeToUtf8Bytes<JsonElement[]>([record]));
-        }
+        { ValueKind: JsonValueKind.Undefined or JsonValueKind.Null } =>
+            JsonSerializer.Serialize(record.EnumerateObject().OrderBy(member => member.Name, StringComparer.Ordinal).Select(member => new { member.Name, member.Value })),
+        { ValueKind: JsonValueKind.String } id when table.KeyType is not (null or "Any") => id.ToString(),
+        var id => JsonSerializer.Serialize(id),
+    };
 
-        string NameOf(JsonElement record) => JsonSerializer.Serialize(record.TryGetProperty(key, out var id) ? id : record);
+    private static JsonElement JsonOf(VisibleRecord record)
+    {
+        using var text = new MemoryStream();
+        using (var json = new Utf8JsonWriter(text)) JsonRecordWriter.Write(record.Record, json);
+        return JsonElement.Parse(text.ToArray());
     }
 
-    private static async Task<bool> IsUntouchedAsync(DataSession session, TableAccess table, JsonElement loaded, CancellationToken cancellation)
+    private static bool HasKey(JsonElement record, TableDefinition table) => record.Member(table.PrimaryKey).ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null);
+
+    private async Task AddAsync(DataSession session, RecordFile file, IEnumerable<JsonElement> loaded, List<string> warnings, CancellationToken cancellation)
+    {
+        var table = session.Table(file.Database, file.Table, Grants.Insert);
+        var definition = table.Definition;
+        var before = loaded.DistinctBy(record => NameOf(record, definition)).ToDictionary(record => NameOf(record, definition));
+        var (seen, repeated) = (new HashSet<string>(), new List<string>());
+        foreach (var record in file.Records)
+        {
+            var (name, hasKey) = (NameOf(record, definition), HasKey(record, definition));
+            if (hasKey && !seen.Add(name)) repeated.Add(name);
+            else if (!before.TryGetValue(name, out var old)) Write(WriteMode.Insert);
+            else if (hasKey && !JsonElement.DeepEquals(old, record) && await IsUntouchedAsync(session, table, old, record, cancellation).ConfigureAwait(false))
+                Write(WriteMode.Update);
+
+            void Write(WriteMode mode) => session.Write(table, mode, JsonSerializer.SerializeToUtf8Bytes<JsonElement[]>([record]));
+        }
+        if (repeated is [var first, ..]) warnings.Add($"{file.Path}: {repeated.Count} records repeat an earlier key and are left out, the first {first}");
+    }
+
+    /// <summary>Whether the stored record has what the version before has loaded, and no value of a user where the next version brings a new attribute.</summary>
+    private async Task<bool> IsUntouchedAsync(DataSession session, TableAccess table, JsonElement loaded, JsonElement next, CancellationToken cancellation)
     {
         var key = KeyName.Of(loaded.GetProperty(table.Definition.PrimaryKey), table.Definition.KeyType);
         if (await session.FindAsync(table, key, cancellation).ConfigureAwait(false) is not { } found) return false;
-        using var text = new MemoryStream();
-        using (var json = new Utf8JsonWriter(text)) JsonRecordWriter.Write(found.Record, json);
-        var stored = JsonElement.Parse(text.ToArray());
-        return loaded.EnumerateObject().All(attribute => stored.TryGetProperty(attribute.Name, out var value) && IsSame(attribute.Value, value));
+        var stored = JsonOf(found);
+        return Agrees(loaded, _ => true)
+            && Agrees(next, name => !loaded.TryGetProperty(name, out _) && stored.Member(name).ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null));
+
+        bool Agrees(JsonElement written, Func<string, bool> counts)
+        {
+            var differing = written.EnumerateObject().Where(attribute => counts(attribute.Name) && !IsStored(attribute.Name, attribute.Value)
+                && table.Definition.Find(attribute.Name)?.Assigned is not (AssignedTime.Created or AssignedTime.Updated)).ToList();
+            if (differing.Count == 0) return true;
+
+            // A declared type may have changed the form of a value.
+            var values = JsonSerializer.SerializeToUtf8Bytes(differing.DistinctBy(each => each.Name).ToDictionary(each => each.Name, each => each.Value));
+            var typed = JsonOf(UnstoredRecord.Of(data, table, key, values));
+            return differing.TrueForAll(attribute => typed.TryGetProperty(attribute.Name, out var value) && IsStored(attribute.Name, value));
+        }
+
+        bool IsStored(string name, JsonElement value) =>
+            stored.TryGetProperty(name, out var own) && (JsonElement.DeepEquals(value, own) || value.ToString() == own.ToString());
     }
-
-    /// <summary>A declared type may have turned a number into a text, or a text into a date.</summary>
-    private static bool IsSame(JsonElement written, JsonElement stored) =>
-        JsonElement.DeepEquals(written, stored) || written.ToString() == stored.ToString() || (DateOf(written) is { } date && date == DateOf(stored));
-
-    private static DateTimeOffset? DateOf(JsonElement value) =>
-        DateTimeOffset.TryParse(value.Text(), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var date) ? date : null;
 }

@@ -17,19 +17,19 @@ internal sealed class ComponentRoles(IUserStore users, IDatabaseDirectory databa
     public List<UserRole> Prepare(ComponentManifest manifest, bool isConfined)
     {
         var changed = new List<UserRole>();
-        foreach (var file in manifest.Files(ComponentManifest.Roles))
+        var definitions = manifest.Files(ComponentManifest.Roles).SelectMany(file => ComponentDocument.Read(manifest.Folder, file.Path).Members(file.Path)
+            .Select(written => (Written: written, Place: $"{file.Path}: role '{written.Name}'")));
+        foreach (var same in definitions.GroupBy(each => each.Written.Name))
         {
-            foreach (var written in ComponentDocument.Read(manifest.Folder, file.Path).Members(file.Path))
-            {
-                var place = $"{file.Path}: role '{written.Name}'";
-                var known = users.ListRoles().FirstOrDefault(role => role.Name == written.Name) ?? users.FindRole(written.Name);
-                var role = (known ?? new UserRole(written.Name, written.Name, default)) with { Permission = PermissionOf(written.Value, place) };
-                if (known is not null && JsonElement.DeepEquals(known.Permission, role.Permission)) continue;
-                if (known is { IsSuperUser: true }) throw OperationError.Bad($"{place} is a role of super_users, which only alter_role changes");
-                if (isConfined && (role.IsSuperUser || role.Allows.Operations is not null)) throw PeerTrust.Refusal($"{place} with 'super_user' or 'operations'");
-                Check(role, place);
-                changed.Add(role);
-            }
+            var (written, place) = same.Last();
+            if (same.Skip(1).Any()) manifest.Warnings.Add($"{place} replaces an earlier definition of that role");
+            var known = users.ListRoles().FirstOrDefault(role => role.Name == written.Name) ?? users.FindRole(written.Name);
+            var role = (known ?? new UserRole(written.Name, written.Name, default)) with { Permission = PermissionOf(written.Value, place) };
+            if (known is not null && JsonElement.DeepEquals(known.Permission, role.Permission)) continue;
+            if (known is { IsSuperUser: true }) throw OperationError.Bad($"{place} is a role of super_users, which only alter_role changes");
+            if (isConfined && (role.IsSuperUser || role.Allows.Operations is not null)) throw PeerTrust.Refusal($"{place} with 'super_user' or 'operations'");
+            Check(role, place);
+            changed.Add(role);
         }
         return changed;
     }

@@ -31,11 +31,15 @@ internal sealed class StaticSite
         if (written is "." or ['.', '/', ..]) written = component + written[1..];
         Prefix = written.Trim('/') is { Length: > 0 } prefix ? $"/{prefix}/" : "/";
         var root = options.Member("root").Text()?.Trim('/') + "/";
+        var (urls, hidden) = (new HashSet<string>(StringComparer.Ordinal), (string?)null);
         foreach (var (path, stem) in manifest.Files(ComponentManifest.Static))
         {
             if (stem.Split('/').Any(name => name is ['.', ..] and not ".well-known")) continue;
-            Add(Prefix + (path.StartsWith(root, StringComparison.Ordinal) ? path[root.Length..] : stem), new StaticFile(Path.Combine(manifest.Folder, path)), options);
+            var url = Prefix + (path.StartsWith(root, StringComparison.Ordinal) ? path[root.Length..] : stem);
+            if (!urls.Add(url)) hidden ??= $"{path} hides another file at {url}: 'static.root' keeps the folders below it in the URLs";
+            Add(url, new StaticFile(Path.Combine(manifest.Folder, path)), options);
         }
+        if (hidden is not null) manifest.Warnings.Add(hidden);
         if (options.Member("fallthrough").ValueKind == JsonValueKind.False) NotFound = NotFoundOf(options.Member("notFound"), manifest.Folder);
     }
 

@@ -93,7 +93,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
     {
         using var held = Open(a, out var transaction, out var table);
         var (key, select) = (KeyOf(a.GetString(4), table), a.TextOrNull(5) is { } query ? QueryOf(query).Select : null);
-        var fetched = a.TextOrNull(9) is { } text ? AsIfStored(table, key, _values.FromScript(text)[1..^1]) : null;
+        var fetched = a.TextOrNull(9) is { } text ? UnstoredRecord.Of(_services.Data, table, key, _values.FromScript(text)[1..^1]) : (VisibleRecord?)null;
         var (tagged, own, snapshot) = (a.IsTruthy(6) ? transaction.Call : null, transaction.WrittenTo(table), held.Hold());
         var isGlance = a.IsTruthy(8);
         return Result(a.IsTruthy(7), transaction.InTurn(async () =>
@@ -117,24 +117,6 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
                 json.WriteEndArray();
             });
         }));
-    }
-
-    /// <summary>A record as a cache would keep it: in the declared types if it fits them, and else as it is.</summary>
-    private VisibleRecord? AsIfStored(TableAccess seen, KeyName key, ReadOnlyMemory<byte> record)
-    {
-        using var session = _services.Data.Open(ScriptServices.Code);
-        var table = session.Table(seen.DatabaseName, seen.Definition.Name, Grants.All);
-        try
-        {
-            session.Write(table, WriteMode.Put, key, record);
-        }
-        catch (OperationError error) when (error.Status == 400)
-        {
-            session.Write(table.WithoutChecks(), WriteMode.Put, key, record);
-        }
-        var stored = WritePreview.After(session.LastWrite(table), null, table.Definition, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        session.Discard();
-        return stored;
     }
 
     /// <summary>A further argument: the key.</summary>
