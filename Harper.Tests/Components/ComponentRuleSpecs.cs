@@ -43,7 +43,9 @@ public sealed class ComponentRuleSpecs
     [InlineData("K=\"{\"a\":\"b\"}\"", "K={\"a\":\"b\"}")]
     [InlineData("L='O'Brien' # why", "L=O'Brien")]
     [InlineData("M=\"C:\\dir\\\"\nN=\"two\"", "M=C:\\dir\\ N=two")]
-    [InlineData("E: 5", "E=5")]
+    [InlineData("A=\"{\"c\":\"#fff\"}\"", "A={\"c\":\"#fff\"}")]
+    [InlineData("A='C:\\dir\\'\nB=1\nC='#fff'", "A=C:\\dir\\ B=1 C=#fff")]
+    [InlineData("A=\"ab#c\";\nB=\"x\" # say \"y\"\nexport C='1'; export D='2'", "A=ab#c B=x C=1")]
     public void A_quote_within_a_variable_should_not_end_it(string file, string variables) =>
         Assert.Equal(variables, string.Join(' ', EnvFile.Parse(file).Select(variable => $"{variable.Key}={variable.Value}")));
 

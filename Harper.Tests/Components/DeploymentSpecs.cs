@@ -16,7 +16,7 @@ public sealed class DeploymentSpecs(OneNode fixture) : IClassFixture<OneNode>
     private readonly ComponentNode _node = fixture.Node;
 
     [Fact]
-    public async Task The_next_version_should_patch_exactly_the_loaded_records_that_no_user_has_touched()
+    public async Task The_next_version_should_patch_exactly_the_records_whose_loaded_values_no_user_has_touched()
     {
         const string Schema = "type Sown @table @export { id: ID @primaryKey  v: Int  born: Date  days: [Date]  made: Float @createdTime }";
         Task<System.Text.Json.Nodes.JsonNode> DeployAsync(string records) => _node.DoAsync(new Application
@@ -32,8 +32,8 @@ public sealed class DeploymentSpecs(OneNode fixture) : IClassFixture<OneNode>
         var next = await DeployAsync(
             $"{{id: a, v: 2, {Typed}}}, {{id: a, v: 3}}, {{id: b, v: 2, age: 3}}, {{id: c, v: 2, zip: '1.1'}}, {{id: '7', v: 1}}, {{v: 0, x: 1}}");
 
-        Assert.Contains("repeat an earlier key", $"{next["warnings"]}", StringComparison.Ordinal);
-        Assert.Equal("""200 [{"id":"a","v":2},{"id":"b","v":1},{"id":"c","v":1}]""", await _node.AskAsync("/Sown/?v=gt=0&select(id,v)"));
+        Assert.Matches("(?s)repeat an earlier key.*replace stored ones", $"{next["warnings"]}");
+        Assert.Equal("""200 [{"id":"a","v":2},{"id":"b","v":2},{"id":"c","v":1}]""", await _node.AskAsync("/Sown/?v=gt=0&select(id,v)"));
         Assert.Equal("""200 {"code":"12","big":12345678901234567890}""", await _node.AskAsync("/Sown/a?select(code,big)"));
         Assert.Equal("200 [0]", await _node.AskAsync("/Sown/?v=0&select(v)"));
     }

@@ -10,19 +10,20 @@ public static partial class EnvFile
         var variables = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (Match line in Assignment().Matches(text.ReplaceLineEndings("\n")))
         {
-            var value = line.Groups["value"].Value.Trim();
-            var isQuoted = value is ['"', .., '"'] or ['\'', .., '\''] or ['`', .., '`'];
-            var inner = isQuoted ? value[1..^1] : value;
-            variables[line.Groups["name"].Value] = isQuoted && value[0] == '"'
-                ? inner.Replace("\\n", "\n", StringComparison.Ordinal).Replace("\\r", "\r", StringComparison.Ordinal)
-                : inner;
+            variables[line.Groups["name"].Value] = line.Groups["escaped"] is { Success: true } escaped
+                ? escaped.Value.Replace("\\n", "\n", StringComparison.Ordinal).Replace("\\r", "\r", StringComparison.Ordinal)
+                : line.Groups["quoted"] is { Success: true } quoted ? quoted.Value : line.Groups["plain"].Value.Trim();
         }
         return variables;
     }
 
-    /// <summary>A quote closes a value only at the end of a line, or before a comment.</summary>
-    [GeneratedRegex(
-        """^[ \t]*(export[ \t]+)?(?<name>[\w.-]+)([ \t]*=|:[ \t])[ \t]*(?<value>(?<quote>["'`])(\\\k<quote>|(?!\k<quote>)[\s\S])*\k<quote>|[^#\n]*)[ \t]*(#.*)?$""",
-        RegexOptions.Multiline)]
+    [GeneratedRegex("""
+        ^[ \t]*(export[ \t]+)?(?<name>[\w.-]+)[ \t]*=[ \t]*
+        ( "(?<escaped>(\\"|[^"])*)"[ \t]*(\#.*)?$
+        # A quote that more of the value follows at once, as in JSON or in O'Brien, ends nothing.
+        | "(?<escaped>[^"\n]*"[^\s;,\#/].*?)"[ \t]*(\#[^"\n]*)?$
+        | '(?<quoted>[^'\n]*'[^\s;,\#/].*?)'[ \t]*(\#[^'\n]*)?$
+        | "(?<escaped>(\\"|[^"])*)" | '(?<quoted>[^']*)' | `(?<quoted>[^`]*)` | (?<plain>[^\#\n]*))
+        """, RegexOptions.Multiline | RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Assignment();
 }

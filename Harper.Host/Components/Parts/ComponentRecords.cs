@@ -46,13 +46,14 @@ internal sealed class ComponentRecords(DataAccess data, IDatabaseDirectory datab
     {
         using var session = data.Open(new Caller(null, SuperUser: true));
         using var agreed = session.Beside();
+        var seen = new HashSet<(DatabaseName, TableName, string)>();
         foreach (var file in files)
         {
             try
             {
                 var loaded = before.Where(old => old.Database == file.Database && old.Table == file.Table).SelectMany(old => old.Records);
                 var standsApart = databases.Find(file.Database)?.Engine.Catalog.Find(file.Table)?.Allows(TableFeature.MixedTransaction) == false;
-                await AddAsync(standsApart ? agreed : session, file, loaded, warnings, cancellation).ConfigureAwait(false);
+                await AddAsync(standsApart ? agreed : session, file, loaded, seen, warnings, cancellation).ConfigureAwait(false);
             }
             catch (Exception failure) when (failure is OperationError or KeyFormatException)
             {
@@ -106,49 +107,53 @@ internal sealed class ComponentRecords(DataAccess data, IDatabaseDirectory datab
         return JsonElement.Parse(text.ToArray());
     }
 
-    private static bool HasKey(JsonElement record, TableDefinition table) => record.Member(table.PrimaryKey).ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null);
+    private static bool HasValue(JsonElement record, string name) => record.Member(name).ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null);
 
-    private async Task AddAsync(DataSession session, RecordFile file, IEnumerable<JsonElement> loaded, List<string> warnings, CancellationToken cancellation)
+    private static bool Has(JsonElement record, string name, JsonElement value) =>
+        record.TryGetProperty(name, out var own) && (JsonElement.DeepEquals(value, own) || value.ToString() == own.ToString());
+
+    /// <param name="seen">The keys of the files so far.</param>
+    private async Task AddAsync(
+        DataSession session, RecordFile file, IEnumerable<JsonElement> loaded, HashSet<(DatabaseName, TableName, string)> seen, List<string> warnings,
+        CancellationToken cancellation)
     {
         var table = session.Table(file.Database, file.Table, Grants.Insert);
         var definition = table.Definition;
         var before = loaded.DistinctBy(record => NameOf(record, definition)).ToDictionary(record => NameOf(record, definition));
-        var (seen, repeated) = (new HashSet<string>(), new List<string>());
+        var (repeated, replaced) = (new List<string>(), new List<string>());
         foreach (var record in file.Records)
         {
-            var (name, hasKey) = (NameOf(record, definition), HasKey(record, definition));
-            if (hasKey && !seen.Add(name)) repeated.Add(name);
+            var (name, hasKey) = (NameOf(record, definition), HasValue(record, definition.PrimaryKey));
+            if (hasKey && !seen.Add((file.Database, file.Table, name))) repeated.Add(name);
             else if (!before.TryGetValue(name, out var old)) Write(WriteMode.Insert);
-            else if (hasKey && !JsonElement.DeepEquals(old, record) && await IsUntouchedAsync(session, table, old, record, cancellation).ConfigureAwait(false))
+            else if (hasKey && !JsonElement.DeepEquals(old, record) && await UntouchedAsync(session, table, old, cancellation).ConfigureAwait(false) is { } stored)
+            {
                 Write(WriteMode.Update);
+                replaced.AddRange(
+                    from attribute in record.EnumerateObject()
+                    where !old.TryGetProperty(attribute.Name, out _) && HasValue(stored, attribute.Name) && !Has(stored, attribute.Name, attribute.Value)
+                    select $"'{attribute.Name}' of {name}");
+            }
 
             void Write(WriteMode mode) => session.Write(table, mode, JsonSerializer.SerializeToUtf8Bytes<JsonElement[]>([record]));
         }
-        if (repeated is [var first, ..]) warnings.Add($"{file.Path}: {repeated.Count} records repeat an earlier key and are left out, the first {first}");
+        if (repeated is [var key, ..]) warnings.Add($"{file.Path}: {repeated.Count} records repeat an earlier key and are left out, the first {key}");
+        if (replaced is [var first, ..]) warnings.Add($"{file.Path}: {replaced.Count} values that are new in the file replace stored ones, the first {first}");
     }
 
-    /// <summary>Whether the stored record has what the version before has loaded, and no value of a user where the next version brings a new attribute.</summary>
-    private async Task<bool> IsUntouchedAsync(DataSession session, TableAccess table, JsonElement loaded, JsonElement next, CancellationToken cancellation)
+    /// <summary>The stored record, if it has what the version before has loaded.</summary>
+    private async Task<JsonElement?> UntouchedAsync(DataSession session, TableAccess table, JsonElement loaded, CancellationToken cancellation)
     {
         var key = KeyName.Of(loaded.GetProperty(table.Definition.PrimaryKey), table.Definition.KeyType);
-        if (await session.FindAsync(table, key, cancellation).ConfigureAwait(false) is not { } found) return false;
+        if (await session.FindAsync(table, key, cancellation).ConfigureAwait(false) is not { } found) return null;
         var stored = JsonOf(found);
-        return Agrees(loaded, _ => true)
-            && Agrees(next, name => !loaded.TryGetProperty(name, out _) && stored.Member(name).ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null));
+        var differing = loaded.EnumerateObject().DistinctBy(attribute => attribute.Name).Where(attribute => !Has(stored, attribute.Name, attribute.Value)
+            && table.Definition.Find(attribute.Name)?.Assigned is not (AssignedTime.Created or AssignedTime.Updated))
+            .ToDictionary(attribute => attribute.Name, attribute => attribute.Value);
+        if (differing.Count == 0) return stored;
 
-        bool Agrees(JsonElement written, Func<string, bool> counts)
-        {
-            var differing = written.EnumerateObject().Where(attribute => counts(attribute.Name) && !IsStored(attribute.Name, attribute.Value)
-                && table.Definition.Find(attribute.Name)?.Assigned is not (AssignedTime.Created or AssignedTime.Updated)).ToList();
-            if (differing.Count == 0) return true;
-
-            // A declared type may have changed the form of a value.
-            var values = JsonSerializer.SerializeToUtf8Bytes(differing.DistinctBy(each => each.Name).ToDictionary(each => each.Name, each => each.Value));
-            var typed = JsonOf(UnstoredRecord.Of(data, table, key, values));
-            return differing.TrueForAll(attribute => typed.TryGetProperty(attribute.Name, out var value) && IsStored(attribute.Name, value));
-        }
-
-        bool IsStored(string name, JsonElement value) =>
-            stored.TryGetProperty(name, out var own) && (JsonElement.DeepEquals(value, own) || value.ToString() == own.ToString());
+        // A declared type may have changed the form of a value.
+        var typed = JsonOf(UnstoredRecord.Of(data, table, key, JsonSerializer.SerializeToUtf8Bytes(differing)));
+        return differing.Keys.All(name => typed.TryGetProperty(name, out var value) && Has(stored, name, value)) ? stored : null;
     }
 }

@@ -48,7 +48,9 @@ internal sealed class TableUndo(
         if (_target is not null && (undo.Into is not null || _target.PrimaryKey != _table.PrimaryKey))
             throw new OperationError(409, $"Another table '{undo.Target}' exists: name a new one with 'into'");
         if (_target is null && !undo.IsPreview) _target = await CreateAsync(databases, now).ConfigureAwait(false);
-        if (existed) await MakeAttributesAgainAsync(databases.Find(undo.Database)!).ConfigureAwait(false);
+
+        // An undo of some records puts no rules on all the others.
+        if (existed && condition is null) await MakeAttributesAgainAsync(databases.Find(undo.Database)!).ConfigureAwait(false);
         Tally.ShowsRecords = _table.Allows(TableFeature.ForeignBucket) && now?.Allows(TableFeature.ForeignBucket) != false;
         if (existed) await data.CatchUpAsync(undo.Database, undo.Target, cancellation).ConfigureAwait(false);
 

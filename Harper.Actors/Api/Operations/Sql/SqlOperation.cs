@@ -80,12 +80,12 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
         }
     }
 
-    /// <summary>A table without a database is in <c>data</c>, but a caller who names another one that has such a table means that.</summary>
+    /// <summary>A table without a database is in <c>data</c>, but a caller who names another one that has such a table too means that.</summary>
     private void RefuseOtherDatabase(SqlStatement statement, OperationCall call)
     {
         if (call.Fields.Text("database") is not { Length: > 0 } named || new DatabaseName(named) is var database && database == DatabaseName.Data) return;
         foreach (var table in statement.Named.Where(source => !source.HasDatabase).Select(source => source.Table))
-            if (call.Caller.On(database, table).Visible && data.Bind(database, table) is not null)
+            if (call.Caller.On(database, table).Visible && data.Bind(database, table) is not null && data.Bind(DatabaseName.Data, table) is not null)
                 throw OperationError.Bad($"'database' has no effect on SQL: write {database}.{table}, or data.{table}");
     }
 
