@@ -22,6 +22,9 @@ public sealed partial class RuledRoadShapeSpecs
         // It looks only at a row that the caller has read, or hands a version to the writer, for whom a hidden row meets no date.
         "DatedRecord",
 
+        // It reads no stored record, and commits nothing.
+        "UnstoredRecord",
+
         // They show only the types of columns.
         "SqlHost", "PgTable",
 

@@ -35,6 +35,9 @@ public sealed class OperationFields
 
     public bool Has(string name) => _fields.ContainsKey(name);
 
+    /// <summary>Whether the field is there and not null.</summary>
+    internal bool IsGiven(string name) => Has(name) && !IsNull(name);
+
     public bool IsNull(string name) => _fields.TryGetValue(name, out var raw) && raw.Span.SequenceEqual("null"u8);
 
     /// <summary>The text of a string or number, or null when it is absent, null or of another type.</summary>

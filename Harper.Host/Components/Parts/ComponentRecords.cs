@@ -94,7 +94,7 @@ internal sealed class ComponentRecords(DataAccess data, IDatabaseDirectory datab
     /// <summary>Tells the records of two versions apart, however a file spells their keys or orders their attributes.</summary>
     private static string NameOf(JsonElement record, TableDefinition table) => record.Member(table.PrimaryKey) switch
     {
-        { ValueKind: JsonValueKind.Undefined or JsonValueKind.Null } =>
+        _ when !HasValue(record, table.PrimaryKey) =>
             JsonSerializer.Serialize(record.EnumerateObject().OrderBy(member => member.Name, StringComparer.Ordinal).Select(member => new { member.Name, member.Value })),
         { ValueKind: JsonValueKind.String } id when table.KeyType is not (null or "Any") => id.ToString(),
         var id => JsonSerializer.Serialize(id),

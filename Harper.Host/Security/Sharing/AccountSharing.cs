@@ -115,7 +115,7 @@ internal sealed partial class AccountSharing : IOperationFamily
         Run = (call, cancellation) => IsForAll(call.Operation, call.Fields) ? RunOnAllAsync(call, cancellation) : entry.Run(call, cancellation),
     };
 
-    private bool IsForAll(string operation, OperationFields fields) => fields.Has(ReplicatedFlag.Name) && !fields.IsNull(ReplicatedFlag.Name)
+    private bool IsForAll(string operation, OperationFields fields) => fields.IsGiven(ReplicatedFlag.Name)
         ? fields.Flag(ReplicatedFlag.Name)
         : IsDefault || ReplicatedFlag.ChangesKeys(operation) || (fields.Text("username") is { Length: > 0 } name && _parts.Users.Find(name) is { IsKey: true });
 

@@ -53,7 +53,7 @@ internal sealed class SharingUserStore(IUserStore users, SharedAccountTable tabl
     private SharedAccount Set(AccountKind kind, string name, params (string Name, object Value)[] fields) => Change(kind, name, (change, stamp) => change with
     {
         Added = Adds ? stamp : default,
-        Fields = change.Fields.AddRange(fields.Where(field => Adds || (call.Fields.Has(field.Name) && !call.Fields.IsNull(field.Name)))
+        Fields = change.Fields.AddRange(fields.Where(field => Adds || call.Fields.IsGiven(field.Name))
             .Select(field => KeyValuePair.Create(field.Name, new SharedField(stamp, JsonSerializer.SerializeToElement(field.Value))))),
     });
 

@@ -90,8 +90,7 @@ internal sealed class TableUndo(
             && (target.SchemaDefined || attribute is { Type: not null } or { IsUnique: true } or { Nullable: false })).ToList();
         Tally.Attributes = lacking.ConvertAll(attribute => attribute.Name);
         if (undo.IsPreview || lacking.Count == 0) return;
-        var edits = lacking.Select(attribute =>
-            new SchemaEdit.CreateAttribute(undo.Target, attribute.Name) { Rules = attribute with { IsUnique = attribute.IsUnique && target.IsAgreed } });
+        var edits = lacking.Select(attribute => new SchemaEdit.CreateAttribute(undo.Target, attribute.Name) { Rules = attribute });
         await CommitAsync(database, new CommitRequest.Schema([.. edits])).ConfigureAwait(false);
         _target = database.Engine.Catalog.Find(undo.Target);
     }

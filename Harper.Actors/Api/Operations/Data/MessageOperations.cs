@@ -27,12 +27,12 @@ internal sealed class MessageOperations(DataAccess data) : IOperationFamily
         var asked = new Arguments(
             new DatabaseName(check.Database()), new TableName(check.RequiredName("table")), Optional("prefix"), Optional("after"),
             check.Count("previous_count", 0) ?? 0, check.Count("limit", 0) ?? UsualLimit);
-        if (asked.Prefix is not null && fields.Has("id") && !fields.IsNull("id")) check.Problem("Give either 'id' or 'prefix'");
+        if (asked.Prefix is not null && fields.IsGiven("id")) check.Problem("Give either 'id' or 'prefix'");
         if (asked is { After: not null, PreviousCount: > 0 }) check.Problem("Give either 'after' or 'previous_count'");
         check.Throw();
         return asked;
 
-        string? Optional(string name) => fields.Has(name) && !fields.IsNull(name) ? check.Required(name) : null;
+        string? Optional(string name) => fields.IsGiven(name) ? check.Required(name) : null;
     }
 
     private static LogPlace PlaceOf(string text) =>

@@ -61,7 +61,7 @@ public sealed class RolePermissions(IDatabaseDirectory databases, IUserStore? us
     }
 
     public Caller Resolve(Caller caller, OperationFields fields) =>
-        fields.Has("impersonate") && !fields.IsNull("impersonate") ? Impersonation.Resolve(caller, fields.Element("impersonate")!.Value, users) : caller;
+        fields.IsGiven("impersonate") ? Impersonation.Resolve(caller, fields.Element("impersonate")!.Value, users) : caller;
 
     /// <summary>
     /// A peer that was identified as a node of the cluster may run what nodes ask of each other, and what is forwarded to every node. It is not an

@@ -45,7 +45,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     ];
 
     private static bool IsForThisNode(OperationCall call) => call.Origin == CallOrigin.Socket
-        || (call.Fields.Has(ReplicatedFlag.Name) && !call.Fields.IsNull(ReplicatedFlag.Name) && !call.Fields.Flag(ReplicatedFlag.Name));
+        || (call.Fields.IsGiven(ReplicatedFlag.Name) && !call.Fields.Flag(ReplicatedFlag.Name));
 
     private static AccessDemand Whole(DatabaseName database) => new() { Structure = database, WholeDatabase = true };
 
@@ -149,8 +149,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
             throw OperationError.Bad($"cannot drop internal timestamp attribute: {attribute.Name}");
         await EditAsync(database, new SchemaEdit.DropAttribute(arguments.Table, arguments.Attribute)).ConfigureAwait(false);
         var message = $"successfully deleted attribute '{arguments.Attribute}'";
-        using var view = database.OpenView();
-        if (view.Catalog.Find(arguments.Table) is not { } left || view.Count(left, exact: false) == 0) return OperationAnswer.Message(message);
+        if (database.Engine.Statistics.Rows.GetValueOrDefault(arguments.Table) == 0) return OperationAnswer.Message(message);
         var note = "Records keep their values of it, and show them when the name is used again: to erase them, set them to null before the drop";
         return OperationAnswer.Json(JsonSerializer.SerializeToElement(new { message, note }));
     }

@@ -59,7 +59,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
         var check = new FieldCheck(call.Fields);
         var confirmation = ConfirmationWish.Parse(check, call.Fields);
         var maySkip = check.Flag(WriteSteps.Allowance) ?? false;
-        if (call.Fields.Has("expiresAt") && !call.Fields.IsNull("expiresAt")) check.Problem("'expiresAt' has no effect on SQL: write with insert, update or upsert");
+        if (call.Fields.IsGiven("expiresAt")) check.Problem("'expiresAt' has no effect on SQL: write with insert, update or upsert");
         check.Throw();
         if (target.Mode != WriteMode.Insert) await data.CatchUpAsync(target.Database, target.Table, cancellation).ConfigureAwait(false);
 

@@ -26,7 +26,7 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
         var database = check.Database();
         if (fields.Raw("operations") is not { } operations) check.Problem("'operations' is required");
         else if (operations.Span[0] != (byte)'[') check.Problem("'operations' must be an array");
-        if (fields.Has("expiresAt") && !fields.IsNull("expiresAt")) check.Problem("'expiresAt' belongs into each of the 'operations' whose records are to expire");
+        if (fields.IsGiven("expiresAt")) check.Problem("'expiresAt' belongs into each of the 'operations' whose records are to expire");
         var confirmation = ConfirmationWish.Parse(check, fields);
         var maySkip = check.Flag(WriteSteps.Allowance) ?? false;
         check.Throw();
@@ -77,7 +77,7 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
         if (fields.Has("database") && fields.Text("database") != database)
             throw OperationError.Bad($"a transaction stays in one database, and this one is in '{database}'");
         if (mode == WriteMode.Check) return ReadCheck(fields, database);
-        if (fields.Has("version") && !fields.IsNull("version")) throw OperationError.Bad("'version' belongs into a 'check' of its own, beside the write");
+        if (fields.IsGiven("version")) throw OperationError.Bad("'version' belongs into a 'check' of its own, beside the write");
         var arguments = WriteArguments.Parse(fields, mode);
         if (arguments.Confirmation.Nodes > 0) throw OperationError.Bad("'replicatedConfirmation' belongs beside 'operations': a transaction is confirmed as a whole");
         if (arguments.Confirmation.Holders is { IsEverywhere: false }) throw OperationError.Bad("'replicateTo' belongs beside 'operations': it holds for the whole transaction");

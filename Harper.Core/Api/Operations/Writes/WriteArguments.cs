@@ -28,7 +28,7 @@ public sealed record WriteArguments(DatabaseName Database, TableName Table, Writ
         var confirmation = ConfirmationWish.Parse(check, fields);
         if (mode == WriteMode.Publish && (fields.Has("expiresAt") || confirmation.Holders is { IsEverywhere: false }))
             check.Problem("A message goes to every node and is no record, so it takes no 'expiresAt' and no 'replicateTo'");
-        else if (fields.Has("expiresAt") && !fields.IsNull("expiresAt") && fields.Number("expiresAt") is null)
+        else if (fields.IsGiven("expiresAt") && fields.Number("expiresAt") is null)
             check.Problem("'expiresAt' must be a number: milliseconds since 1970");
         check.Throw();
         return new WriteArguments(

@@ -18,7 +18,7 @@ internal static class Consistency
     };
 
     public static bool IsAskedIn(OperationFields fields) =>
-        fields.Has(Field) && !fields.IsNull(Field) && (IsCluster(fields.Text(Field)) ?? throw OperationError.Bad(Choice));
+        fields.IsGiven(Field) && (IsCluster(fields.Text(Field)) ?? throw OperationError.Bad(Choice));
 
     /// <summary>An export may ask within its search.</summary>
     public static bool IsAskedForRead(OperationFields fields) =>
