@@ -124,10 +124,18 @@ internal sealed class ColumnBinder
 
     /// <summary>Refuses a text where a condition belongs. It would hold for every record, as in <c>status = 'old' OR 'new'</c>.</summary>
     /// <param name="isChoice">It stands beside OR. Elsewhere a text may say what it means, as in <c>WHERE '1'</c>.</param>
-    public Expression CheckCondition(Expression bound, bool isChoice = false) =>
-        bound is Literal { Value: string text } && _run.Text.Value[bound.At] is var first && (first is '\'' or '"') is var isWritten
-        && (isWritten || (_run.Writes && first is '?' or '$' or ':')) && ((isChoice && isWritten) || text is not ("" or "1" or "true" or "TRUE"))
-        ? throw _run.Text.Invalid(bound.At, $"the text '{SqlText.Short(text)}' is no condition: compare a column with it") : bound;
+    public Expression CheckCondition(Expression bound, bool isChoice = false)
+    {
+        if (bound is not Literal { Value: string text }) return bound;
+        var isTruth = text is "" or "1" or "true" or "TRUE";
+        var isRefused = _run.Text.Value[bound.At] switch
+        {
+            '\'' or '"' => isChoice || !isTruth,
+            '?' or '$' or ':' => _run.Writes && !isTruth,
+            _ => false,
+        };
+        return isRefused ? throw _run.Text.Invalid(bound.At, $"the text '{SqlText.Short(text)}' is no condition: compare a column with it") : bound;
+    }
 
     /// <summary>Refuses a value that reads no column but has a word in double quotes, which is then a column that is misspelt.</summary>
     public void CheckWords(Expression written, List<SelectItem>? aliases = null)
@@ -298,7 +306,7 @@ internal sealed class ColumnBinder
     {
         if (!Tables[table].Slots.TryGetValue(name, out var slot)) Tables[table].Slots[name] = slot = NewSlot();
         var attribute = Tables[table].Definition.Find(name);
-        var field = new Field(at, table, slot, name, attribute?.Type);
+        var field = new Field(at, table, slot, name, attribute?.Type) { IsKey = Tables[table].Rows is null && name == Tables[table].Definition.PrimaryKey };
         if (_run.IsTyped) return field.Type == "Blob" ? field : field with { Type = null };
         if (Tables[table].Rows is not { } rows) return DeclaredTypes.Of(field, Tables[table].Definition);
         return attribute is null ? field : rows.Columns[attribute.Id].Describing(field);
