@@ -301,6 +301,20 @@ public sealed class FileLoadSpecs : IDisposable
     }
 
     [Theory]
+    [InlineData("\"5\"", 1200)]
+    [InlineData("\"-5\"", 1)]
+    [InlineData("\"5\",6", 1)]
+    public async Task A_file_should_find_each_key_among_whatever_others(string keys, int others)
+    {
+        await _node.LoadAsync($"[{string.Join(',', keys.Split(',').Concat(Enumerable.Range(0, others).Select(n => $"\"0x{n}\"")).Select(id => $"{{\"id\":{id}}}"))}]");
+        var file = string.Concat(keys.Split(',').Select(id => $"{id.Trim('"')},new\n").Prepend("id,v\n"));
+
+        var load = await _node.LoadAsync("t1", Encoding.UTF8.GetBytes(file), "\"action\":\"upsert\"");
+
+        Assert.All(keys.Split(','), id => Assert.Contains($$"""{"id":{{id}},"v":"new"}""", load.Rows, StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("3-Feb", "", "is no Date")]
     [InlineData("Feb-24", "", "is no Date")]
     [InlineData("1.5", "", "is no Date")]

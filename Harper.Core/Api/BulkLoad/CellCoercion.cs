@@ -44,7 +44,7 @@ public static partial class CellCoercion
         switch (rules.Type)
         {
             // Only the usual spelling of a whole number counts, so that no two keys become one.
-            case null or "Any" when rules.NumbersAreTexts is { } asText && IsUsualNumber(cell):
+            case null or "Any" when rules.StoredKeys is { } keys && IsUsualNumber(cell) && keys.IsText(cell) is { } asText:
                 if (asText) json.WriteStringValue(cell);
                 else json.WriteRawValue(cell);
                 break;

@@ -37,8 +37,8 @@ public readonly record struct CellRules
     /// <summary>The order of dates with points, in which the day is first unless something says otherwise.</summary>
     internal DateOrder PointDates { get; init; }
 
-    /// <summary>For the key's column: <see cref="StoredKeys.NumbersAreTexts"/>.</summary>
-    internal bool? NumbersAreTexts { get; init; }
+    /// <summary>Only for the key's column.</summary>
+    internal StoredKeys? StoredKeys { get; init; }
 
     /// <summary>The words that mean null; null: the usual ones.</summary>
     internal FrozenSet<string>? Nulls { get; init; }

@@ -93,7 +93,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
         if (Column.Type is not (null or "Any") || Column.IsTold) return rules;
         if (SheetTexts > Values) return rules with { Nulls = textNulls };
         if (Values == 0 && !HasMissing) return rules;
-        if (rules.NumbersAreTexts == true && IsNumeric) return rules with { Kind = ColumnKind.String, Nulls = textNulls };
+        if (IsNumeric && rules.StoredKeys?.AreTexts == true) return rules with { Kind = ColumnKind.String, Nulls = textNulls };
         if (IsNumeric && Unclear(rules).Count == 0 && _colliding.Count == 0)
         {
             if (Keys?.Search(cells, rules.HasDecimalCommas ? ',' : '.') is not var (cell, row)) return rules with { Kind = ColumnKind.Float };
@@ -120,7 +120,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
         {
             yield return $"The keys in column '{name}' stayed text, because as numbers some would equal others, {_colliding.First}";
         }
-        else if (rules is { Kind: ColumnKind.String, NumbersAreTexts: null } && Misfits() is var (type, misfits) && misfits.Count > 0)
+        else if (rules.Kind == ColumnKind.String && Misfits() is var (type, misfits) && misfits.Count > 0 && rules.StoredKeys?.AreTexts is null)
         {
             yield return $"Column '{name}' was loaded as text, because it has {misfits.Counted("value")} among its {type}s that cannot be one, {misfits.First}."
                 + " 'types' chooses another type, and 'nulls' names words that mean null";

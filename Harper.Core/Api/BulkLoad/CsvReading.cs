@@ -29,8 +29,8 @@ public sealed record CsvReading(CsvColumns Columns, ImmutableArray<CellRules> Ru
         new(columns, [.. columns.All.Select(column => new CellRules
         {
             Type = column.Type, IsTold = column.IsTold, Nulls = options.Nulls, IsGuarded = layout.IsGuarded, IsOfSheet = options.IsOfSheet,
-            NumbersAreTexts = column.Name == table.PrimaryKey && !column.IsTold && (options.QuotedIsText != true || options.IsOfSheet)
-                ? options.NumberKeysAreTexts : null,
+            StoredKeys = column.Name == table.PrimaryKey && !column.IsTold && (options.QuotedIsText != true || options.IsOfSheet)
+                ? options.StoredKeys : null,
         })])
         {
             Separator = layout.Separator,

@@ -42,8 +42,7 @@ public sealed record LoadOptions
     /// <summary>The words that mean null; null: they are found out from the file.</summary>
     internal FrozenSet<string>? Nulls { get; init; }
 
-    /// <inheritdoc cref="StoredKeys.NumbersAreTexts"/>
-    internal bool? NumberKeysAreTexts { get; init; }
+    internal StoredKeys? StoredKeys { get; init; }
 
     /// <summary>An empty cell leaves its attribute out of the record.</summary>
     internal bool SkipEmpty { get; init; }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
@@ -6,31 +7,44 @@ using Harper.Core.Schema;
 
 namespace Harper.Core.BulkLoad;
 
-/// <summary>Finds how a table without a type for its key stores keys such as 2. A file must name them in the same way, or it would double the records.</summary>
-internal static class StoredKeys
+/// <summary>
+/// Finds how a table without a type for its key stores keys such as 2. A file must name them in the same way, or it would double the records. The table is read
+/// only when a file has such a key, because that may take a scan.
+/// </summary>
+internal sealed class StoredKeys(Func<IReadView> open, TableDefinition table)
 {
-    private const int MostTried = 1000;
+    private (bool HasNumbers, bool HasTexts)? _forms;
 
     /// <summary>Null: the table has such keys in both forms, or in none.</summary>
-    public static bool? NumbersAreTexts(IReadView view, TableDefinition table)
-    {
-        if (table.KeyType is not (null or "Any")) return null;
-        using var first = view.Scan(table);
+    public bool? AreTexts => Forms.HasNumbers == Forms.HasTexts ? null : Forms.HasTexts;
 
-        // A node may hold no record of a spread table.
-        if (!first.MoveNext()) return table.Find(table.PrimaryKey)?.Unchecked.Name() is { } found ? found == "String" : null;
-        var hasTexts = HasNumberAsText(view, table);
-        return hasTexts == first.Current.Key.Span[0] < TableState.FirstOfText ? null : hasTexts;
+    private (bool HasNumbers, bool HasTexts) Forms => _forms ??= FindForms();
+
+    /// <summary>Null: the table does not tell.</summary>
+    public bool? IsText(string number)
+    {
+        if (Forms is not (true, true)) return AreTexts;
+        using var view = open();
+        var isText = view.TryRead(table, KeyCodec.FromText(number), out _);
+        return isText == view.TryRead(table, KeyCodec.FromNumber(double.Parse(number, CultureInfo.InvariantCulture)), out _) ? null : isText;
     }
 
-    private static bool HasNumberAsText(IReadView view, TableDefinition table)
+    private (bool HasNumbers, bool HasTexts) FindForms()
     {
-        using var records = view.Scan(table, after: KeyCodec.FromText("/"));
-        for (var tried = 0; tried < MostTried && records.MoveNext(); tried++)
-        {
-            if (records.Current.Key.Span[0] > '9') break;
+        if (table.KeyType is not (null or "Any")) return default;
+        using var view = open();
+        using var first = view.Scan(table);
+        if (first.MoveNext()) return (first.Current.Key.Span[0] < TableState.FirstOfText, HasNumberAsText(view));
+
+        // A node may hold no record of a spread table.
+        return table.Find(table.PrimaryKey)?.Unchecked.Name() is { } found ? (found != "String", found == "String") : default;
+    }
+
+    private bool HasNumberAsText(IReadView view)
+    {
+        using var records = view.Scan(table, after: KeyCodec.FromText("-"));
+        while (records.MoveNext() && records.Current.Key.Span[0] <= '9')
             if (CellCoercion.IsUsualNumber(Encoding.UTF8.GetString(records.Current.Key.Span))) return true;
-        }
         return false;
     }
 }

@@ -65,11 +65,8 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         return Recognise(csv, input, table, WithKeysOf(database, table, arguments.Options));
     }
 
-    public static LoadOptions WithKeysOf(IDatabaseHandle database, TableDefinition table, LoadOptions options)
-    {
-        using var view = database.OpenView();
-        return options with { NumberKeysAreTexts = StoredKeys.NumbersAreTexts(view, table) };
-    }
+    public static LoadOptions WithKeysOf(IDatabaseHandle database, TableDefinition table, LoadOptions options) =>
+        options with { StoredKeys = new StoredKeys(database.OpenView, table) };
 
     /// <summary>Null: the file is empty.</summary>
     public static IRecordFile? Recognise(ICsvReader csv, LoadInput input, TableDefinition table, LoadOptions options)
