@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Globalization;
+using System.Numerics;
 using System.Text.Json;
 
 namespace Harper.Host.Configuration;
@@ -64,7 +66,7 @@ internal static class ConfigJson
             case null: writer.WriteNullValue(); break;
             case bool flag: writer.WriteBooleanValue(flag); break;
             case long integer: writer.WriteNumberValue(integer); break;
-            case double when scalar.Text is [>= '1' and <= '9', ..] && scalar.Text.All(char.IsAsciiDigit): writer.WriteRawValue(scalar.Text); break;
+            case BigInteger whole: writer.WriteRawValue(whole.ToString(CultureInfo.InvariantCulture)); break;
             case double number: writer.WriteNumberValue(number); break;
             default: writer.WriteStringValue(scalar.Text); break;
         }

@@ -1,11 +1,12 @@
 using System.Globalization;
+using System.Numerics;
 
 namespace Harper.Host.Configuration;
 
 /// <summary>Guesses the type of an unquoted scalar whose key has none, by YAML 1.2's core schema.</summary>
 internal static class ScalarTypes
 {
-    /// <summary>Null, bool, long, double or the text itself.</summary>
+    /// <summary>Null, bool, long, BigInteger, double or the text itself.</summary>
     public static object? Guess(string text) => text switch
     {
         "" or "~" or "null" or "Null" or "NULL" => null,
@@ -18,6 +19,7 @@ internal static class ScalarTypes
     {
         if (!char.IsAsciiDigit(text[^1]) || !(char.IsAsciiDigit(text[0]) || text[0] is '-' or '+' or '.')) return text;
         if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var integer)) return integer;
-        return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number) ? number : text;
+        if (!double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) || !double.IsFinite(number)) return text;
+        return BigInteger.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var whole) ? whole : (object)number;
     }
 }

@@ -23,7 +23,7 @@ public sealed class DeploymentSpecs(OneNode fixture) : IClassFixture<OneNode>
         {
             ["config.yaml"] = "dataLoader: {files: d.yaml}", ["s.graphql"] = Schema, ["d.yaml"] = $"table: Sown\nrecords: [{records}]",
         }.Deployment("sown"));
-        const string Typed = "born: 1700000000000, days: ['2020-01-01'], made: 5, code: !!str 12, big: 12345678901234567890";
+        const string Typed = "born: 1700000000000, days: ['2020-01-01'], made: 5, code: !!str 12, big: 12345678901234567890, debt: -12345678901234567890";
         await DeployAsync($"{{id: a, v: 1, {Typed}}}, {{id: b, v: 1}}, {{id: c, v: 1, zip: '1.1'}}, {{id: 7, v: 1}}, {{x: 1, v: 0}}");
         await _node.AskAsync("/Sown/b", "PATCH", """{"age":9}""");
         await _node.AskAsync("/Sown/c", "PATCH", """{"zip":"1.01"}""");
@@ -34,7 +34,7 @@ public sealed class DeploymentSpecs(OneNode fixture) : IClassFixture<OneNode>
 
         Assert.Matches("(?s)repeat an earlier key.*replace stored ones", $"{next["warnings"]}");
         Assert.Equal("""200 [{"id":"a","v":2},{"id":"b","v":2},{"id":"c","v":1}]""", await _node.AskAsync("/Sown/?v=gt=0&select(id,v)"));
-        Assert.Equal("""200 {"code":"12","big":12345678901234567890}""", await _node.AskAsync("/Sown/a?select(code,big)"));
+        Assert.Equal("""200 {"code":"12","big":12345678901234567890,"debt":-12345678901234567890}""", await _node.AskAsync("/Sown/a?select(code,big,debt)"));
         Assert.Equal("200 [0]", await _node.AskAsync("/Sown/?v=0&select(v)"));
     }
 
