@@ -86,6 +86,25 @@ public sealed class UndoSpecs : BucketNodes
     }
 
     [Fact]
+    public async Task A_preview_should_be_refused_where_its_undo_is()
+    {
+        var node = await StartAsync();
+        Task DeployAsync(string more) => node.CallAsync(
+            new Application { ["schema.graphql"] = $"type Cat @table @sealed {{ id: ID @primaryKey {more} }}" }.Deployment("cats", replicated: false));
+        await DeployAsync("age: Int");
+        await WriteAsync(node, "INSERT INTO data.Cat (id, age) VALUES ('a', 3)");
+        var until = await FollowedAsync(node);
+        await WriteAsync(node, "DELETE FROM data.Cat");
+        await DeployAsync("age: Boolean");
+
+        foreach (var preview in (bool[])[true, false])
+        {
+            var job = await JobAsync(node, new { operation = "undo_table", table = "Cat", until, preview }, "ERROR");
+            Assert.Contains("age", $"{job.Member("message")}", StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task An_undo_should_revert_a_record_that_later_writes_have_kept_alive_or_made_anew()
     {
         var node = await StartAsync();

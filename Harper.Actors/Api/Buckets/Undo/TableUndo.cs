@@ -140,27 +140,26 @@ internal sealed class TableUndo(
         using var session = data.Open(caller);
         var access = _target is null ? null : session.Table(undo.Database, undo.Target, Grants.All);
         var present = exists ? await FindAsync(session, access!, keys).ConfigureAwait(false) : [];
+
+        // A preview prepares the writes too, so that it is refused as the undo would be. It cannot do so for a table or attributes that the undo would make.
+        var isChecked = !undo.IsPreview || (exists && Tally.Attributes.Count == 0);
         try
         {
             foreach (var (key, _) in keys)
             {
                 var now = present.GetValueOrDefault(key);
-
-                // Later writes have kept a record alive whose table would have let it expire.
-                var then = past.TryRead(_table, key, out var record)
-                    || (now is not null && unexpired.TryRead(_table, key, out record) && past.ReadRow(_table, key)?.ExpirySource != ExpirySource.Field
-                        && OwnTime(record) is null) ? record : (VisibleRecord?)null;
+                var then = past.TryRead(_table, key, out var record) ? record : now is null ? null : Renewed(key);
                 var change = then is null ? undo.DeletesNewer ? UndoTally.Deleted : UndoTally.Kept
                     : now is null ? UndoTally.Restored
-                    : IsSame(record, now.Value) ? UndoTally.Unchanged : UndoTally.Reverted;
+                    : IsSame(then.Value, now.Value) ? UndoTally.Unchanged : UndoTally.Reverted;
                 Tally.Count(change, key, then, now);
-                if (undo.IsPreview || change is UndoTally.Kept or UndoTally.Unchanged) continue;
+                if (!isChecked || change is UndoTally.Kept or UndoTally.Unchanged) continue;
                 session.WritesTo(access!).MaySplit = true;
                 if (then is null) session.Delete(access!, new KeyName(key));
-                else await PutAsync(session, access!, record).ConfigureAwait(false);
+                else await PutAsync(session, access!, then.Value).ConfigureAwait(false);
             }
 
-            await session.CommitAsync(cancellation: cancellation).ConfigureAwait(false);
+            if (!undo.IsPreview) await session.CommitAsync(cancellation: cancellation).ConfigureAwait(false);
         }
         finally
         {
@@ -169,6 +168,10 @@ internal sealed class TableUndo(
 
         progress.Report(Tally.Message);
     }
+
+    /// <summary>A record that its table would have let expire by now, had later writes not kept it alive.</summary>
+    private VisibleRecord? Renewed(RecordKey key) =>
+        unexpired.TryRead(_table, key, out var record) && past.ReadRow(_table, key)?.ExpirySource != ExpirySource.Field && OwnTime(record) is null ? record : null;
 
     private async Task<Dictionary<RecordKey, VisibleRecord?>> FindAsync(DataSession session, TableAccess access, List<KeyName> keys)
     {
@@ -218,7 +221,8 @@ internal sealed class TableUndo(
         // No client can name a stored content, so such a record goes to the writer as it was.
         if (BlobValue.Files(record.Record) is { } files)
         {
-            foreach (var piece in files.SelectMany(past.ReadPieces)) await CommitAsync(access.Database, Replica.Keeping(piece)).ConfigureAwait(false);
+            foreach (var piece in undo.IsPreview ? [] : files.SelectMany(past.ReadPieces))
+                await CommitAsync(access.Database, Replica.Keeping(piece)).ConfigureAwait(false);
             var kept = record.Record.Shape.Names.Where(name => IsDropped(_table, name))
                 .Aggregate(Owned(record), (value, name) => RecordBuilder.Without(value, name, new ShapeCache(4)));
             session.WritesTo(access).Add(new LocalWrite(undo.Target, Named(record).Key, WriteMode.Put, kept, ExpiresAt: OwnTime(record)));
