@@ -144,6 +144,26 @@ public sealed class CacheSpecs(OneScriptNode fixture) : IClassFixture<OneScriptN
     }
 
     [Fact]
+    public async Task A_source_should_be_able_to_refuse_the_creation_of_a_record_that_it_has()
+    {
+        await DeployAsync("roost", """
+            const hens = new Map([['a', { name: 'Bo' }]]);
+            tables.Hen.sourcedFrom({
+                get: (id) => hens.get(id),
+                put(id, record, { isNew }) {
+                    if (isNew && hens.has(id)) throw Object.assign(new Error('taken'), { statusCode: 409 });
+                    hens.set(id, record);
+                },
+            });
+            """, Named("Hen"));
+
+        Assert.StartsWith("409", await _node.AskAsync("/Hen/", "POST", """{"id":"a","name":"Al"}"""));
+        Assert.Equal("200 \"Bo\"", await _node.AskAsync("/Hen/a.name"));
+        Assert.StartsWith("2", await _node.AskAsync("/Hen/", "POST", """{"id":"b","name":"Al"}"""));
+        Assert.StartsWith("2", await _node.AskAsync("/Hen/a", "PUT", """{"name":"Al"}"""));
+    }
+
+    [Fact]
     public async Task A_transaction_should_read_whole_records_with_its_own_writes_from_a_cache()
     {
         await DeployAsync("herd", """

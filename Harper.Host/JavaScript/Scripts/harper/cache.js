@@ -255,7 +255,8 @@ class Cache {
 		}
 	}
 
-	passOn(method, id, record, context) {
+	/** @param isNew the record is being created, which only the source can refuse if it has one already */
+	passOn(method, id, record, context, isNew) {
 		if (context?.cache === this) return undefined;
 		// A source that does not hear of a patch gives the record on which it is to lie.
 		const isBelow = method === 'patch' && !this.#has('patch') && !this.#isStored(id);
@@ -264,7 +265,7 @@ class Cache {
 		if (!method || !this.#has(method)) return undefined;
 		if (isRuled(this.#store, true))
 			throw new HarperError(403, `The source of ${this.#store.name} would take the write before the rule for its rows is judged`);
-		const passed = { cache: this, requestContext: context, transaction: openTransaction(context) };
+		const passed = { cache: this, requestContext: context, transaction: openTransaction(context), isNew };
 		// A question that begins while the source takes the write may still get the record of before.
 		return when(method === 'delete' ? this.#source.delete(id, passed) : this.#source[method](id, record, passed), () => this.#outdate(id));
 	}

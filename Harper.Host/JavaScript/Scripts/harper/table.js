@@ -200,7 +200,7 @@ class Table extends Resource {
 			if (transaction.open) guard(transaction, store, id, admitted?.target.id === id);
 			const write = (as) => store.write(transaction.heed(context), as, id, record, options);
 			return when(store.cache ? store.cache.around(write, transaction, context, id, mode, method) : write(mode), (key) =>
-				when(store.cache?.passOn(method, key, record, context), () =>
+				when(store.cache?.passOn(method, key, record, context, mode === 'Insert'), () =>
 					when(shows && this.#isLoaded && key === this.getId() ? this.#load() : undefined, () => result(key))));
 		}));
 	}
