@@ -16,8 +16,6 @@ internal sealed class FormerValueWatch(TableState table)
     /// <summary>Writes wait while a look goes on.</summary>
     private const int RowsOfLook = 4000, BytesOfLook = 4 << 20;
 
-    private static readonly FieldType Text = new("String", false);
-
     /// <summary>For each attribute in doubt, the key before which all its values fit. It stays at the first that does not, until that is updated.</summary>
     private readonly Dictionary<string, byte[]> _from = new(StringComparer.Ordinal);
 
@@ -27,7 +25,7 @@ internal sealed class FormerValueWatch(TableState table)
     /// <summary>The <see cref="StoredTypes.Hash"/> under which the stored findings were made. An earlier version may have changed a type since.</summary>
     private ulong _storedUnder;
 
-    private (Shape? Shape, FieldType? Key, FieldType?[] Types) _last;
+    private WatchedShape? _last;
 
     /// <summary>As of the last commit.</summary>
     public FormerValues Shown { get; private set; } = FormerValues.None;
@@ -60,7 +58,7 @@ internal sealed class FormerValueWatch(TableState table)
     public void Follow(IOrderedStore store)
     {
         var before = Types;
-        (_definition, Types, _last) = (table.Definition, StoredTypes.Of(table.Definition), default);
+        (_definition, Types, _last) = (table.Definition, StoredTypes.Of(table.Definition), null);
         var changed = Types.ChangedSince(before).ToList();
         var gone = _from.Keys.Union(_now.Here).Where(name => !Types.ByName.ContainsKey(name)).ToList();
         if (changed.Count + gone.Count == 0) return;
@@ -137,24 +135,20 @@ internal sealed class FormerValueWatch(TableState table)
     {
         if (Types.ByName[name].Name == "ID") _from.Remove(name);
         else _from[name] = from;
-        if (!_now.Seen.Contains(name)) (_now, _last) = (_now with { Here = _now.Here.Add(name), Seen = _now.Seen.Add(name) }, default);
+        if (!_now.Seen.Contains(name)) (_now, _last) = (_now with { Here = _now.Here.Add(name), Seen = _now.Seen.Add(name) }, null);
     }
 
     /// <summary>The attributes of a row that have a value of a former type; null: none has.</summary>
     private List<string>? NamesIn(RecordKey key, Row row)
     {
-        if (!ReferenceEquals(_last.Shape, row.Value.Shape))
-        {
-            var primary = _definition.PrimaryKey;
-            _last = (row.Value.Shape, Watched(primary), [.. row.Value.Shape.Names.Select(name => name == primary ? null : Watched(name))]);
-        }
-
+        if (_last is not { } watched || !ReferenceEquals(watched.Shape, row.Value.Shape))
+            _last = watched = new WatchedShape(row.Value.Shape, _definition.PrimaryKey, Watched);
         List<string>? names = null;
         try
         {
-            if (IsFormer(key)) names = [_definition.PrimaryKey];
+            if (watched.IsFormer(key)) names = [_definition.PrimaryKey];
             for (var reader = new RecordReader(row.Value); reader.MoveNext();)
-                if (_last.Types[reader.Index] is { } type && IsFormer(reader.Value, type)) (names ??= []).Add(reader.Name);
+                if (watched.IsFormer(reader.Index, reader.Value)) (names ??= []).Add(reader.Name);
         }
         catch (Exception failure) when (failure is ValueFormatException or KeyFormatException)
         {
@@ -165,14 +159,4 @@ internal sealed class FormerValueWatch(TableState table)
     }
 
     private FieldType? Watched(string name) => Types.ByName.GetValueOrDefault(name) is { } type && !(type.Name == "ID" && _now.Seen.Contains(name)) ? type : null;
-
-    private static bool IsFormer(ReadOnlySpan<byte> value, FieldType type) => DeclaredForm.Differs(value, type.Name == "ID" ? Text : type);
-
-    private bool IsFormer(RecordKey key)
-    {
-        if (_last.Key is not { } type || key.Span[0] >= TableState.FirstOfText == (type.Name is "String" or "ID")) return false;
-        var value = new RecordBuffer(64);
-        KeyName.WriteValue(key, null, value);
-        return new ValueReader(value.Written).Kind != ValueKind.Array && IsFormer(value.Written, type);
-    }
 }

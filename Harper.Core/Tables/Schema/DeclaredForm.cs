@@ -27,6 +27,15 @@ internal static class DeclaredForm
         return !value.IsEmpty && Differs(ref reader, type.Innermost, 0);
     }
 
+    /// <summary>A bit for each <see cref="ValueKind"/> whose values may differ from the type.</summary>
+    public static int KindsThatMayDiffer(FieldType type)
+    {
+        var kinds = (1 << (int)ValueKind.Array) | (1 << (int)ValueKind.Record);
+        for (var kind = ValueKind.Boolean; kind <= ValueKind.Date; kind++)
+            if (IsForeign(kind, type.Innermost.Name)) kinds |= 1 << (int)kind;
+        return kinds;
+    }
+
     public static ReadOnlyMemory<byte> Of(ReadOnlyMemory<byte> value, FieldType type)
     {
         if (!Differs(value.Span, type)) return value;
