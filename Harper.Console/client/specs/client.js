@@ -186,6 +186,15 @@ test('live queries should share one connection, go on at the other node, and equ
   assert.ok(streams.every(({ cut }) => cut.signal.aborted));
 });
 
+test('a live query should sort dates of any year by their time', async () => {
+  const table = harper.table('Dated'), years = [-20, -3, 2024, 9999, 10_000, 12_000];
+  for (const [index, year] of years.entries()) await table.put(`${years.length - index}`, { day: new Date(Date.UTC(year, 0)) });
+  const [seen, found] = [follow(table, { sort: 'day' }), await table.find({ sort: 'day' })];
+  assert.deepEqual(found.map(({ day }) => new Date(day).getUTCFullYear()), years);
+  await seen.shows(found);
+  seen.stop();
+});
+
 test('a refused query should end alone, a class should keep its guard, and lost rights should end the rest', async () => {
   const rights = { read: true, insert: false, update: false, delete: false, attribute_permissions: [] };
   await operate('add_role', { role: 'reader', permission: { data: { tables: { Spread: rights, Kept: rights } } } });

@@ -4,6 +4,9 @@ export interface Entry { id: unknown; value: Record<string, unknown> }
 
 const kinds: Record<string, number> = { boolean: 0, number: 1, bigint: 1, string: 2, object: 3 };
 
+/** Dates arrive as texts, which have their order but for the years before 0 and after 9999. */
+const date = /^([+-]\d\d)?\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/, farDate = /^[+-]/;
+
 /** Lists and objects follow the single values, and records without a value come last, in either direction. */
 const placeOf = (value: unknown): number => (value === null || value === undefined ? 2 : typeof value === 'object' ? 1 : 0);
 
@@ -21,6 +24,7 @@ export function orderBy(terms: string[]): (one: Entry, other: Entry) => number {
 
 function compare(a: unknown, b: unknown): number {
   if (typeof a !== 'string' || typeof b !== 'string') return kinds[typeof a]! - kinds[typeof b]! || Number(a! > b!) - Number(a! < b!);
+  if ((farDate.test(a) || farDate.test(b)) && date.test(a) && date.test(b)) return Date.parse(a) - Date.parse(b);
   // Nodes compare code points, and `<` would compare their halves.
   let at = 0;
   while (at < a.length && a[at] === b[at]) at++;
