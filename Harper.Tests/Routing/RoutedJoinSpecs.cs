@@ -10,18 +10,10 @@ namespace Harper.Tests.Routing;
 [Collection(typeof(Alone))]
 public sealed class RoutedJoinSpecs : IDisposable
 {
-    private static readonly string[] OfKeys =
-    [
-        "SELECT id FROM a ORDER BY id", "SELECT id FROM a WHERE x >= 0 ORDER BY id DESC LIMIT 3", "SELECT id FROM b ORDER BY x IS NULL, id LIMIT 4",
-        "SELECT MIN(id), MAX(id) FROM a", "SELECT MIN(id), MAX(id), SUM(x) FROM b", "SELECT x, MAX(id) FROM a GROUP BY x", "SELECT DISTINCT y FROM b",
-    ];
-
     public void Dispose() => Thresholds.Trial = null;
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Generated_statements_should_answer_as_on_whole_tables(bool someKeysAreLists)
+    [Fact]
+    public async Task Generated_statements_should_answer_as_on_whole_tables()
     {
         var (random, dice, faults) = (new Random(8), new StatementDice(8), new List<string>());
         using var whole = new SqlNode();
@@ -31,7 +23,7 @@ public sealed class RoutedJoinSpecs : IDisposable
         await cluster[0].CallAsync(new { operation = "create_table", table = "c", primary_key = "id" });
         foreach (var table in StatementDice.Tables)
         {
-            var records = Enumerable.Range(0, 12).Select(id => new { id = Key(id), x = Value(), y = Value() }).ToList();
+            var records = Enumerable.Range(0, 12).Select(id => new { id, x = Value(), y = Value() }).ToList();
             await cluster[0].CallAsync(new { operation = "insert", table, records });
             await whole.FillAsync(table, JsonSerializer.Serialize(records));
         }
@@ -39,7 +31,7 @@ public sealed class RoutedJoinSpecs : IDisposable
         await RoutedKennel.UntilCalmAsync(cluster);
         for (var round = 0; round < LongRun.Scale(100, 2000) && faults.Count < 20; round++)
         {
-            var statement = round < OfKeys.Length ? OfKeys[round] : dice.Joins();
+            var statement = dice.Joins();
             Thresholds.Trial = new LargePlanSpecs.Drawn(null);
             var expected = (await whole.CallAsync(statement)).Body!.ToJsonString();
             Thresholds.Trial = new LargePlanSpecs.Drawn(random);
@@ -49,8 +41,6 @@ public sealed class RoutedJoinSpecs : IDisposable
         }
 
         Assert.True(faults.Count == 0, string.Join("\n\n", faults.OrderBy(fault => fault.Length).Take(4)));
-
-        object Key(int id) => someKeysAreLists && id % 3 == 0 ? new[] { id / 2, id } : id;
 
         int? Value() => random.Next(5) == 0 ? null : random.Next(5);
     }

@@ -23,7 +23,7 @@ internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout 
     private readonly int[] _holders = new int[layout.Nodes.Length];
     private readonly bool[] _isAsked = [.. Enumerable.Range(0, layout.Nodes.Length).Select(question.Among.Contains)];
     private readonly IRecordCursor _records = merged ?? Open(view, table, question);
-    private readonly StatementRows? _statement = question.Statement is { } part ? new StatementRows(part.WithKey(table.PrimaryKey)) : null;
+    private readonly StatementRows? _statement = question.Statement is { } part ? new StatementRows(part) : null;
     private IndexPlace? _horizon;
     private Row? _row;
     private int _looked;
@@ -84,7 +84,7 @@ internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout 
     /// <summary>Null: some record cannot be added up here, so the asker must read the records.</summary>
     public TalliedStretch? Tally()
     {
-        var (count, groups) = (0, _statement is null ? null : new PartialGroups(_statement.Part));
+        var (count, groups) = (0, question.Statement is { } part ? new PartialGroups(part) : null);
         while (Next(isFull: groups?.Bytes >= MostBytes) is var finding and not Finding.End)
         {
             if (finding is Finding.Passed or Finding.Spare) continue;

@@ -23,10 +23,6 @@ internal sealed class SqlOrder : IEqualityComparer<object?>
         _ => Rank(left) - Rank(right),
     };
 
-    /// <summary>The order in which a table stores its keys: a list stands right behind its first element.</summary>
-    public static int CompareKeys(object? left, object? right) => left is object?[] || right is object?[]
-        ? CompareLists(left as object?[] ?? [left], right as object?[] ?? [right], ofKeys: true) : Compare(left, right);
-
     public static bool IsNumber(object? value) => value is double or BigInteger or SqlDate;
 
     bool IEqualityComparer<object?>.Equals(object? x, object? y) => Compare(x, y) == 0;
@@ -60,10 +56,10 @@ internal sealed class SqlOrder : IEqualityComparer<object?>
         static int Weight(char letter) => char.IsSurrogate(letter) ? letter + 0x10000 : letter;
     }
 
-    private static int CompareLists(object?[] one, object?[] other, bool ofKeys = false)
+    private static int CompareLists(object?[] one, object?[] other)
     {
         for (var index = 0; index < Math.Min(one.Length, other.Length); index++)
-            if ((ofKeys ? CompareKeys(one[index], other[index]) : Compare(one[index], other[index])) is var order and not 0) return order;
+            if (Compare(one[index], other[index]) is var order and not 0) return order;
         return one.Length - other.Length;
     }
 }

@@ -32,8 +32,6 @@ internal readonly struct Cell
 
     public bool IsText => _held is not null && _bits != IsBoxed && _held != DateMark;
 
-    public bool IsList => _bits == IsBoxed && _held is object?[];
-
     /// <summary>Of a number, or the milliseconds of a date.</summary>
     public double Number => BitConverter.Int64BitsToDouble(~_bits);
 

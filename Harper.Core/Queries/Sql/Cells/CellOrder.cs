@@ -19,12 +19,9 @@ internal sealed class CellOrder : IEqualityComparer<Cell>
         return left.IsNull || right.IsNull ? (right.IsNull ? 1 : 0) - (left.IsNull ? 1 : 0) : SqlOrder.Compare(left.Box(), right.Box());
     }
 
-    public static int Compare(in Cell left, in Cell right, bool ofKeys) =>
-        ofKeys && (left.IsList || right.IsList) ? SqlOrder.CompareKeys(left.Box(), right.Box()) : Compare(left, right);
-
     public static int Compare(in Cell left, in Cell right, Direction direction)
     {
-        var order = Compare(left, right, direction.OfKeys);
+        var order = Compare(left, right);
         return (left.IsNull || right.IsNull ? direction.NullsLast : direction.Descending) ? -order : order;
     }
 
@@ -41,8 +38,6 @@ internal sealed class CellOrder : IEqualityComparer<Cell>
     public static ulong Beginning(in Cell cell, Direction direction)
     {
         if (cell.IsNull) return direction.NullsLast ? ulong.MaxValue : 0;
-        if (direction.OfKeys && cell.IsList && cell.Box() is object?[] and [var first, ..])
-            return Beginning(Cell.Unbox(first), direction with { NullsLast = direction.Descending });
         var (rank, bits) = cell.Kind switch
         {
             CellKind.Truth => (1UL, 0UL),

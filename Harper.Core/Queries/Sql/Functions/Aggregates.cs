@@ -48,7 +48,7 @@ internal static class Aggregates
     {
         "COUNT" => new Count(),
         "SUM" or "AVG" or "MEAN" => new Total(isMean: call.Name != "SUM"),
-        "MIN" or "MAX" => new Extreme(call),
+        "MIN" or "MAX" => new Extreme(call.Name == "MIN" ? -1 : 1),
         _ => null,
     };
 
@@ -61,7 +61,8 @@ internal static class Aggregates
         Postgres.PgAggregates.ExactSum => (_, _) => new Postgres.PgAggregates.ExactTotal(),
         Postgres.PgAggregates.Squares => (_, _) => new Postgres.PgAggregates.SumOfSquares(),
         "PROD" => (_, _) => new Numbers(1d, NumberFunctions.Multiply, (product, count) => count == 0 ? null : product),
-        "MIN" or "MAX" => (call, _) => new Extreme(call),
+        "MIN" => (_, _) => new Extreme(-1),
+        "MAX" => (_, _) => new Extreme(1),
         "FIRST" => (_, _) => new Chosen((first, _) => first),
         "LAST" => (_, _) => new Chosen((_, last) => last),
         "VAR" => (_, _) => new Spread((squares, count) => squares / (count - 1)),

@@ -1,7 +1,6 @@
 using System.Numerics;
 using Harper.Core.Json;
 using Harper.Core.Sql.Cells;
-using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Functions;
 
@@ -47,10 +46,8 @@ internal sealed class Total(bool isMean) : MergingAggregate
 }
 
 /// <summary>MIN with the sign -1, and MAX with 1. Of equal values the first is kept.</summary>
-internal sealed class Extreme(Call call) : MergingAggregate
+internal sealed class Extreme(int sign) : MergingAggregate
 {
-    private readonly int _sign = call.Name == "MIN" ? -1 : 1;
-    private readonly bool _ofKeys = call.HoldsKeys;
     private Cell _chosen;
 
     public override (object? Value, long Count) Partial => (_chosen.Box(), 0);
@@ -61,7 +58,7 @@ internal sealed class Extreme(Call call) : MergingAggregate
 
     public override long Add(in Cell value)
     {
-        if (value.IsNull || (!_chosen.IsNull && Math.Sign(CellOrder.Compare(value, _chosen, _ofKeys)) != _sign)) return 0;
+        if (value.IsNull || (!_chosen.IsNull && Math.Sign(CellOrder.Compare(value, _chosen)) != sign)) return 0;
         var before = _chosen.Size();
         _chosen = value.Copy();
         return _chosen.Size() - before;

@@ -39,7 +39,7 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
         if (tables.Length + select.Joins.Length > 1 || select.SkipsAttributes || select.IgnoresOrder || _binder.Tables is [{ Rows: not null }])
             tables = Trimmed([.. tables, .. select.Joins], shown.Concat(select.Keys).Append(joins?.Filter?.Source), keySlots);
         return new SelectPlan(
-            tables, joins?.Filter, groups, select.Names, values, select.Distinct, [.. order.Select(term => term.OfSort)], offset, select.Limit, _binder.Width)
+            tables, joins?.Filter, groups, select.Names, values, select.Distinct, [.. order.Select(term => term.Direction)], offset, select.Limit, _binder.Width)
         { KeySlots = keySlots, IsSortedByFirst = joined?.IsSortedByFirst ?? false, AfterJoins = select.AfterJoins, AfterGroups = afterGroups };
     }
 

@@ -84,18 +84,6 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
         };
     }
 
-    /// <summary>The bytes do not say which field is the key, so the holder tells it by its table.</summary>
-    public StatementPart WithKey(string name)
-    {
-        return this with
-        {
-            Aggregates = Array.ConvertAll(Aggregates, call => (Call)Marked(call)),
-            Order = Array.ConvertAll(Order, term => term with { Value = Marked(term.Value) }),
-        };
-
-        Expression Marked(Expression value) => value.Replace(part => part is Field field && field.Name == name ? field with { IsKey = true } : null);
-    }
-
     /// <summary>Null: nothing is left to do.</summary>
     public StatementPart? WithoutPage() => Filter is null ? null : (this with { Order = [], Keep = 0, IsOfPartitions = false }).Written();
 

@@ -23,7 +23,6 @@ internal sealed class StatementRows
     private readonly object?[] _row;
     private readonly Formula? _filter;
     private readonly Formula[] _keys, _values, _order;
-    private readonly Direction[] _directions;
 
     /// <summary>The row holds the record that was last tested.</summary>
     private bool _isRead;
@@ -37,10 +36,7 @@ internal sealed class StatementRows
         _filter = part.Filter is { } filter ? formulas.Of(filter) : null;
         (_keys, _values) = (formulas.Of(part.Keys), formulas.Of(part.Aggregates.Select(call => call.Arguments[0])));
         _order = formulas.Of(part.Order.Select(term => term.Value));
-        _directions = Array.ConvertAll(part.Order, term => part.IsOfPartitions ? term.Direction : term.OfSort);
     }
-
-    public StatementPart Part => _part;
 
     /// <summary>Comes before the other members for each record. Null: that cannot be told here.</summary>
     public bool? Passes(in VisibleRecord record)
@@ -85,7 +81,7 @@ internal sealed class StatementRows
     private int Compare(Ranked left, Ranked right)
     {
         for (var term = 0; term < left.Terms.Length; term++)
-            if (CellOrder.Compare(left.Terms[term], right.Terms[term], _directions[term]) is var order and not 0) return order;
+            if (CellOrder.Compare(left.Terms[term], right.Terms[term], _part.Order[term].Direction) is var order and not 0) return order;
         return left.Key.CompareTo(right.Key);
     }
 

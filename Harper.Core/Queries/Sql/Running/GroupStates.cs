@@ -21,7 +21,7 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
     public static GroupStates Of(AggregatePlan plan, Action<long> hold) => plan.Call switch
     {
         { Name: "COUNT" or "SUM" or "AVG", Distinct: false, Detail: null } => new Totals(plan, hold),
-        { Name: "MIN", Detail: null, Arguments: [Call { Name: "[]" } list] } when Array.TrueForAll(list.Arguments, item => item is Field { IsKey: true }) =>
+        { Name: "MIN", Detail: null, Arguments: [Call { Name: "[]" } list] } when Array.TrueForAll(list.Arguments, item => item is Field) =>
             new LeastLists(plan, Array.ConvertAll(list.Arguments, item => ((Field)item).Slot), hold),
         { Name: "MIN" or "MAX", Detail: null } => new Extremes(plan, hold),
         _ => new GroupStates(plan, hold),
@@ -158,7 +158,7 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
         }
     }
 
-    /// <summary>MIN of a list of keys, without making a list of each row. Groups of joined rows find their first row so.</summary>
+    /// <summary>MIN of a list of columns, without making a list of each row. Groups of joined rows find their first row so.</summary>
     private sealed class LeastLists(AggregatePlan plan, int[] slots, Action<long> hold) : GroupStates(plan, hold)
     {
         private readonly Cell[] _row = new Cell[slots.DefaultIfEmpty().Max() + 1];
@@ -169,7 +169,7 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
         public override void Add(int group, Cell[] row)
         {
             var (least, order) = (_least[group], 0);
-            for (var part = 0; least is not null && order == 0 && part < slots.Length; part++) order = Compare(row[slots[part]], least[part]);
+            for (var part = 0; least is not null && order == 0 && part < slots.Length; part++) order = CellOrder.Compare(row[slots[part]], least[part]);
             if (least is not null && order >= 0) return;
             var grown = least is null ? 32L * (slots.Length + 1) : 0;
             least = _least[group] ??= new Cell[slots.Length];
@@ -181,14 +181,12 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
         {
             for (var row = 0; row < groups.Length; row++)
             {
-                if (groups[row] == 0 || (_least[groups[row]] is [var first, ..] && Compare(block[slots[0]][row], first) > 0)) continue;
+                if (groups[row] == 0 || (_least[groups[row]] is [var first, ..] && CellOrder.Compare(block[slots[0]][row], first) > 0)) continue;
                 block.Load(row, slots, _row);
                 Add(groups[row], _row);
             }
         }
 
         public override Cell Result(int group) => _least[group] is { } least ? Cell.Unbox(RowFlow.Box(least, least.Length)) : default;
-
-        private static int Compare(in Cell left, in Cell right) => CellOrder.Compare(left, right, ofKeys: true);
     }
 }

@@ -103,7 +103,7 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
     {
         run.Notes?.Of(plan).IsHashed = true;
         return plan.SortsBy is not { } key ? _right.Rows()
-            : new CellSorter([key, .. RightSlots.Where(slot => slot != key)], [Syntax.Direction.ByKey], null, run).Of(_right.Rows(), row);
+            : new CellSorter([key, .. RightSlots.Where(slot => slot != key)], [default], null, run).Of(_right.Rows(), row);
     }
 
     private IEnumerable<Task?> Matched(IEnumerable<Task?> left) => plan.LeftKey.Length > 0 ? Hashed(left) : EachWithEach(left, RightRows());

@@ -113,7 +113,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
         if (plan.KeySlots.Length > 0)
         {
             var slots = plan.KeySlots.Union(plan.Tables.SelectMany(table => table.Carried ?? [.. table.Table.Slots.Values])).ToArray();
-            rows = Noted(new CellSorter(slots, Array.ConvertAll(plan.KeySlots, _ => Direction.ByKey), keep: null, run).Of(rows, _row), "keys");
+            rows = Noted(new CellSorter(slots, new Direction[plan.KeySlots.Length], keep: null, run).Of(rows, _row), "keys");
         }
         if (plan.AfterJoins is { } afterJoins) rows = Through(afterJoins, rows);
         if (plan.Groups is not { } groups) return rows;

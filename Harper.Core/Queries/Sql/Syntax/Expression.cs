@@ -16,10 +16,6 @@ internal abstract record Expression(int At)
     /// <summary>The type that a schema declares for a bound value; null: none.</summary>
     public FieldType? Declared { get; init; }
 
-    /// <summary>Its values are primary keys, or lists of them, so they have the order of <see cref="SqlOrder.CompareKeys"/>.</summary>
-    public bool HoldsKeys => this is Field { IsKey: true }
-        || (this is Call { Name: "MIN" or "MAX" or "[]", Arguments: [_, ..] parts } && Array.TrueForAll(parts, part => part.HoldsKeys));
-
     /// <summary>This expression and all within it.</summary>
     public IEnumerable<Expression> Parts()
     {
@@ -66,11 +62,7 @@ internal sealed record Column(int At, string[] Table, string? Name) : Expression
 /// <param name="Table">The number of its table in the statement.</param>
 /// <param name="Slot">The place of its value in a row.</param>
 /// <param name="Type">The declared type; null: none.</param>
-internal sealed record Field(int At, int Table, int Slot, string Name, string? Type) : Expression(At)
-{
-    /// <summary>It is the primary key of a stored table.</summary>
-    public bool IsKey { get; init; }
-}
+internal sealed record Field(int At, int Table, int Slot, string Name, string? Type) : Expression(At);
 
 /// <summary>A function or an operator, with its name in capitals.</summary>
 internal sealed record Call(int At, string Name, Expression[] Arguments, bool Distinct = false) : Expression(At)

@@ -67,13 +67,6 @@ internal sealed record OrderTerm(Expression Value, Direction Direction)
 {
     /// <summary>The statement says where nulls go.</summary>
     public bool StatesNulls { get; init; }
-
-    /// <summary>The direction with which a sort gives the order that a search would.</summary>
-    public Direction OfSort => Direction with { OfKeys = Value.HoldsKeys };
 }
 
-/// <param name="OfKeys">See <see cref="Expression.HoldsKeys"/>.</param>
-internal readonly record struct Direction(bool Descending, bool NullsLast, bool OfKeys = false)
-{
-    public static readonly Direction ByKey = new(Descending: false, NullsLast: false, OfKeys: true);
-}
+internal readonly record struct Direction(bool Descending, bool NullsLast);
