@@ -71,6 +71,27 @@ public sealed class VectorIndexSpecs : IDisposable
         double[] Draw() => [.. Enumerable.Range(0, 24).Select(_ => shift + _chance.Next(-99, 100))];
     }
 
+    [Theory]
+    [InlineData(Candidates.ExactUpTo + 900)]
+    [InlineData(Candidates.ExactUpTo - 100)]
+    public async Task A_page_should_be_full_also_of_records_that_the_bits_hide(int count)
+    {
+        await DeclareAsync("@indexed(type: \"HNSW\")");
+        await PutAsync(Enumerable.Range(0, count), Draw);
+        await SearchAsync(Draw(), 1);
+        await PutAsync(Enumerable.Range(0, 1000), Draw);
+        for (var round = 0; round < 9; round++)
+        {
+            var target = Draw();
+            object[] conditions = round % 3 == 0 ? [new { attribute = "v", comparator = "le", value = 1.9, target }] : [];
+            var near = Nearest(target, count, VectorMeasure.Cosine)
+                .FindAll(key => conditions is [] || VectorValue.Distance(_expected[key], target, VectorMeasure.Cosine) <= 1.9);
+            Assert.Equal(near, (await SearchAsync(target, round % 3 == 1 ? null : count, conditions: conditions)).Keys);
+        }
+
+        double[] Draw() => [.. Enumerable.Range(0, 8).Select(_ => (double)_chance.Next(-999, 1000))];
+    }
+
     [Fact]
     public async Task A_search_should_see_the_vectors_of_its_own_snapshot()
     {
@@ -131,11 +152,11 @@ public sealed class VectorIndexSpecs : IDisposable
     private List<int> Nearest(double[] target, int count, VectorMeasure measure) =>
         [.. _expected.OrderBy(one => (VectorValue.Distance(one.Value, target, measure), one.Key)).Take(count).Select(one => one.Key)];
 
-    private async Task<(List<int> Keys, string Plan, int Measured)> SearchAsync(double[] target, int limit, DataSession? given = null)
+    private async Task<(List<int> Keys, string Plan, int Measured)> SearchAsync(double[] target, int? limit, DataSession? given = null, object[]? conditions = null)
     {
         using var session = given ?? _node.Data.Open(OperationNode.Admin);
         var table = session.Table(DatabaseName.Data, new TableName("Doc"), Grants.Read);
-        var query = JsonQueryReader.Read(JsonSerializer.SerializeToElement(new { sort = new { attribute = "v", target }, limit }));
+        var query = JsonQueryReader.Read(JsonSerializer.SerializeToElement(new { sort = new { attribute = "v", target }, limit, conditions = conditions ?? [] }));
         var search = new QueryBinding(DatabaseName.Data, table.Definition, session).Bind(query);
         using var records = session.Search(table, search, TestContext.Current.CancellationToken);
         var keys = new List<int>();

@@ -15,6 +15,9 @@ internal sealed record NearSearch(DistanceTo Distance, double Within, bool IsOrd
     /// <summary>No record may be missed, however many vectors there are. Searches of spread tables promise that.</summary>
     public bool IsExact { get; init; }
 
+    /// <summary>How many of the nearest matches are wanted; 0: that is not known.</summary>
+    public long Page { get; init; }
+
     /// <summary>How the plan through the index is named.</summary>
     public string Text => $"vectors {Distance.Path[0]}";
 
@@ -67,7 +70,11 @@ internal sealed record NearSearch(DistanceTo Distance, double Within, bool IsOrd
     public SearchPlan? Plan(SearchPlan ordinary, SearchQuery query, Sketches sketches)
     {
         if (SketchedTarget.Of(sketches.Space, Distance.Target) is not { } target) return null;
-        var path = new AccessPath.Nearest(this, sketches, target);
+        var page = IsOrder ? (query.Limit + (long)query.Offset) ?? 0 : 0;
+
+        // Without a page, a search in order may need every record, for itself or for a later filter.
+        var isExact = IsExact || (page == 0 && (query.Expected is not null || double.IsPositiveInfinity(Within)));
+        var path = new AccessPath.Nearest(this with { Page = isExact ? 0 : page, IsExact = isExact }, sketches, target);
         return new SearchPlan(ordinary.Table, path, query.Condition, false, IsOrder ? [] : query.Sort) { Watch = ordinary.Watch };
     }
 

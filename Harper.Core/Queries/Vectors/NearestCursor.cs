@@ -13,21 +13,34 @@ internal sealed class NearestCursor(IReadView view, SearchPlan plan, NearSearch 
     /// <summary>So many of the records that wait for their turn are kept. The others are read again.</summary>
     private const int MaxKept = 64;
 
-    private readonly Candidates _candidates = new(sketches, target, search.IsExact);
     private readonly PriorityQueue<VisibleRecord?, (double Distance, RecordKey Key)> _measured = new();
     private readonly HashSet<RecordKey> _read = [];
+    private Candidates _candidates = new(sketches, target, search.IsExact);
     private IRecordCursor? _others;
     private int _unsketched;
 
     /// <summary>A record that the bits had hidden is nearer than those that were returned. It is left out, so that the order stays right.</summary>
     private double _reached = double.NegativeInfinity;
 
+    /// <summary>The distances of the nearest matches, the farthest first, until the page is known.</summary>
+    private PriorityQueue<double, double>? _page = search.Page > 0 ? new() : null;
+
+    private bool _isExact = search.IsExact;
+
     public VisibleRecord Current { get; private set; }
 
     public bool MoveNext()
     {
-        for (; _unsketched < sketches.Unsketched.Count; _unsketched++) Measure(sketches.Unsketched[_unsketched]);
-        while (_candidates.TakeWithin(_measured.TryPeek(out _, out var nearest) ? nearest.Distance : search.Within) is { } key) Measure(key);
+        while (NextKey() is { } key)
+        {
+            plan.Watch?.Tick();
+            if (!_read.Add(key) || !view.TryRead(plan.Table, key, out var read)) continue;
+            Current = read;
+
+            // The search passes over a record that its filter refuses, and can pause there.
+            if (_page is not null && plan.Filter?.Matches(read.Record) == false) return true;
+            Measure(key, read);
+        }
         if (!_measured.TryDequeue(out var kept, out var next)) return search.KeepsOthers && MoveToOther();
         var record = kept.GetValueOrDefault();
         if (kept is null) view.TryRead(plan.Table, next.Key, out record);
@@ -52,11 +65,29 @@ internal sealed class NearestCursor(IReadView view, SearchPlan plan, NearSearch 
         return false;
     }
 
-    private void Measure(RecordKey key)
+    /// <summary>A whole page is measured before its first record is returned, so that no record which the bits hide can leave it short.</summary>
+    private RecordKey? NextKey()
     {
-        plan.Watch?.Tick();
-        if (!_read.Add(key) || !view.TryRead(plan.Table, key, out var record)) return;
-        if (search.Distance.Of(record.Record) is { } distance && distance <= search.Within && distance >= _reached)
-            _measured.Enqueue(Threshold.MeasuredRecords.IsReached(_measured.Count, MaxKept) ? null : record, (distance, key));
+        if (_unsketched < sketches.Unsketched.Count) return sketches.Unsketched[_unsketched++];
+        while (_page is not null)
+        {
+            var isFull = _page.Count == search.Page;
+            if (_candidates.TakeWithin(isFull ? _page.Peek() : search.Within) is { } key) return key;
+            if (isFull || _isExact || double.IsPositiveInfinity(search.Within)) _page = null;
+            else
+            {
+                _candidates.Dispose();
+                _candidates = new Candidates(sketches, target, _isExact = true);
+            }
+        }
+        return _candidates.TakeWithin(_measured.TryPeek(out _, out var nearest) ? nearest.Distance : search.Within);
+    }
+
+    private void Measure(RecordKey key, VisibleRecord record)
+    {
+        if (search.Distance.Of(record.Record) is not { } distance || distance > search.Within || distance < _reached) return;
+        _measured.Enqueue(Threshold.MeasuredRecords.IsReached(_measured.Count, MaxKept) ? null : record, (distance, key));
+        _page?.Enqueue(distance, -distance);
+        if (_page?.Count > search.Page) _page.Dequeue();
     }
 }

@@ -29,7 +29,7 @@ internal sealed class Candidates : IDisposable
     public Candidates(Sketches sketches, SketchedTarget target, bool isExact)
     {
         (_sketches, _target) = (sketches, target);
-        var groups = new (int First, float Least)[isExact || sketches.Count <= ExactUpTo ? 0 : (sketches.Count + Lanes - 1) / Lanes];
+        var groups = new (int First, float Least)[isExact || sketches.Count - sketches.Stale <= ExactUpTo ? 0 : (sketches.Count + Lanes - 1) / Lanes];
         _bounds = ArrayPool<float>.Shared.Rent(groups.Length * Lanes);
         for (var group = 0; group < groups.Length; group++)
         {

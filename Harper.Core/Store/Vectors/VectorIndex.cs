@@ -46,7 +46,8 @@ internal sealed class VectorIndex(string attribute, VectorMeasure measure, Vecto
             else if (content.Position < position) CatchUp(content, view, table, position);
             else
             {
-                if (changes.Read(position, long.MaxValue) is { } later) ready = content.Sketched.With(later.ConvertAll(change => change.Key));
+                if (changes.Read(position, long.MaxValue) is { } later)
+                    ready = content.Sketched.With(later.ConvertAll(change => change.Key)) with { Stale = content.Replaced };
                 return false;
             }
             if (Bytes <= bytes || room.Holds(this)) return true;

@@ -43,7 +43,7 @@ internal static class VectorValue
         {
             VectorMeasure.Euclidean => apart,
             VectorMeasure.DotProduct => 0 - product,
-            _ => first == 0 || second == 0 ? 1 : Math.Clamp(1 - (product / (Math.Sqrt(first) * Math.Sqrt(second))), 0, 2),
+            _ => first == 0 || second == 0 ? 1 : apart == 0 ? 0 : Math.Clamp(1 - (product / (Math.Sqrt(first) * Math.Sqrt(second))), 0, 2),
         };
         return double.IsFinite(distance + first + second) ? distance : null;
     }
