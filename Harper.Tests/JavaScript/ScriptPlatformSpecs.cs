@@ -35,11 +35,33 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
     {
         var folder = Path.Combine(ScriptNode.Folder, "likeness");
         await _node.DoAsync(new { operation = "deploy_component", package = folder });
-        var expected = await Shell.RunAsync(folder, $"""node --input-type=module -e "console.log(await (await import('./{script}.mjs')).run())" """);
+        var expected = await Shell.RunAsync(folder, $"""node --no-deprecation --input-type=module -e "console.log(await (await import('./{script}.mjs')).run())" """);
         var seen = await _node.AskAsync($"/Likeness/{script}");
         Assert.StartsWith("200 ", seen);
         var different = expected.Split('\n').Zip(seen[4..].Split('\n')).Where(pair => pair.First != pair.Second);
         Assert.True(expected == seen[4..], string.Concat(different.Select(pair => $"\nNode.js: {pair.First}\nhere:    {pair.Second}")));
+    }
+
+    [Fact]
+    public async Task A_fetch_should_send_the_URL_and_the_headers_that_it_was_given()
+    {
+        using var server = new TcpListener(IPAddress.Parse(_node.Address), 0);
+        server.Start();
+        await DeployAsync("sending", $$"""
+            const url = 'http://{{server.LocalEndpoint}}/e?a=%7e%41|#h', headers = { 'content-type': 'text/csv' };
+            export class Send extends Resource { async get() { return (await fetch(url, { method: 'POST', headers })).url; } }
+            """);
+
+        var asking = _node.AskAsync("/Send");
+        using var client = await server.AcceptTcpClientAsync(Cancellation);
+        using var request = new StreamReader(client.GetStream());
+        var head = new List<string>();
+        while (await request.ReadLineAsync(Cancellation) is { Length: > 0 } line) head.Add(line);
+        await client.GetStream().WriteAsync("HTTP/1.1 204 OK\r\nConnection: close\r\n\r\n"u8.ToArray(), Cancellation);
+
+        Assert.Equal("POST /e?a=%7e%41| HTTP/1.1", head[0]);
+        Assert.Contains("Content-Type: text/csv", head);
+        Assert.EndsWith("%41|\"", await asking, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -8,7 +8,8 @@ internal enum Packing { Gzip, Zlib, Deflate, Brotli }
 internal static class PackedBytes
 {
     /// <param name="level">From 0 to 9, or -1 for the usual one. Brotli has none.</param>
-    public static byte[] Pack(Packing packing, byte[] plain, int level)
+    /// <param name="staysOpen">The result has no end, so that more can follow it. Empty content always has one.</param>
+    public static byte[] Pack(Packing packing, byte[] plain, int level, bool staysOpen = false)
     {
         if (plain.Length == 0) return EmptyOf(packing);
         var options = new ZLibCompressionOptions { CompressionLevel = level };
@@ -22,6 +23,11 @@ internal static class PackedBytes
         })
         {
             packer.Write(plain);
+            if (staysOpen)
+            {
+                packer.Flush();
+                return packed.ToArray();
+            }
         }
         return packed.ToArray();
     }

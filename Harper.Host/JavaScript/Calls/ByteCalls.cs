@@ -22,7 +22,7 @@ internal sealed class ByteCalls(ScriptSettings settings) : IHostCalls
         host["pbkdf2"] = (in a) => Rfc2898DeriveBytes.Pbkdf2(
             a.Bytes(0), a.Bytes(1), AtMost(a.GetInt32(2), MaxIterations, "iterations"), Algorithm(a.GetString(4)), AtMost(a.GetInt32(3), MaxKeyBytes, "bytes of a key"));
         host["sameBytes"] = (in a) => CryptographicOperations.FixedTimeEquals(a.Bytes(0), a.Bytes(1));
-        host["pack"] = (in a) => PackedBytes.Pack(Enum.Parse<Packing>(a.GetString(0)), a.Bytes(1), a.GetInt32(2));
+        host["pack"] = (in a) => PackedBytes.Pack(Enum.Parse<Packing>(a.GetString(0)), a.Bytes(1), a.GetInt32(2), a.GetBoolean(3));
         host["unpack"] = (in a) => Unpack(Enum.Parse<Packing>(a.GetString(0)), a.Bytes(1), a.GetInt64(2), a.IsTruthy(3));
     }
 

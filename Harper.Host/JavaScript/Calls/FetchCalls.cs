@@ -59,9 +59,12 @@ internal sealed class FetchCalls(HttpClient client, ScriptSettings settings) : I
     {
         if (settings.Hosts.ProblemOf(url) is { } problem) throw Failed(url, problem);
         if (_running.Count >= MaxAtOnce) throw Failed(url, $"{MaxAtOnce} fetches are under way already");
-        using var message = new HttpRequestMessage(new HttpMethod(method), url) { Content = body is null ? null : new ByteArrayContent(body) };
+        using var message = new HttpRequestMessage(new HttpMethod(method), Unchanged(url)) { Content = body is null ? null : new ByteArrayContent(body) };
         foreach (var header in JsonSerializer.Deserialize<string[][]>(headers)!)
-            if (!message.Headers.TryAddWithoutValidation(header[0], header[1])) message.Content?.Headers.TryAddWithoutValidation(header[0], header[1]);
+        {
+            if (!message.Headers.TryAddWithoutValidation(header[0], header[1]))
+                (message.Content ??= new ByteArrayContent([])).Headers.TryAddWithoutValidation(header[0], header[1]);
+        }
         if (!message.Headers.NonValidated.Contains("Accept-Encoding")) message.Headers.TryAddWithoutValidation("Accept-Encoding", "gzip, deflate, br");
         var exchange = _running[id] = new Exchange(settings.Timeout);
         var cancellation = exchange.Token;
@@ -87,6 +90,10 @@ internal sealed class FetchCalls(HttpClient client, ScriptSettings settings) : I
             throw Failed(url, failure is OperationCanceledException ? "no answer within javascript.timeout" : (failure.InnerException ?? failure).Message);
         }
     }
+
+    /// <summary>A signature may cover the spelling of a URL. One with a character that could break the request's line is still escaped.</summary>
+    private static Uri Unchanged(string url) =>
+        new(url, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = !url.AsSpan().ContainsAnyExceptInRange('!', '~') });
 
     /// <summary>Undoes the content codings, and takes them out of the headers. The unpacking of HttpClient would take content that was cut for whole.</summary>
     private byte[] Unpack(byte[] content, HttpContentHeaders headers, Exchange exchange)

@@ -176,4 +176,13 @@ for (const name of ['IntLE', 'IntBE', 'UIntLE', 'UIntBE']) {
 	});
 }
 
-module.exports = { Buffer, Blob: require('web/blob').Blob, atob, btoa };
+/** Older packages call Buffer as a function, and copy its members by `for … in`. */
+function Callable(value, encodingOrOffset, length) {
+	return typeof value === 'number' ? sized(value) : Buffer.from(value, encodingOrOffset, length);
+}
+for (const name of Object.getOwnPropertyNames(Buffer)) if (typeof Buffer[name] === 'function') Callable[name] = Buffer[name];
+Object.setPrototypeOf(Callable, Uint8Array);
+Object.defineProperties(Callable, { name: { value: 'Buffer' }, prototype: { value: Buffer.prototype }, [Symbol.species]: { value: Buffer } });
+Buffer.prototype.constructor = Callable;
+
+module.exports = { Buffer: Callable, Blob: require('web/blob').Blob, atob, btoa };

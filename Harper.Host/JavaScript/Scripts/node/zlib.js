@@ -8,15 +8,15 @@ const constants = {
 	Z_NO_COMPRESSION: 0, Z_BEST_SPEED: 1, Z_BEST_COMPRESSION: 9, Z_DEFAULT_COMPRESSION: -1, Z_SYNC_FLUSH: 2, Z_FINISH: 4, BROTLI_OPERATION_FLUSH: 1,
 };
 const contentOf = (data) => (typeof data === 'string' ? bytesOf(data) : onlyBytes(data));
+const staysOpen = (packing, finishFlush) => finishFlush === (packing === 'Brotli' ? constants.BROTLI_OPERATION_FLUSH : constants.Z_SYNC_FLUSH);
 
-function pack(packing, bytes, { level = -1 }) {
-	return host.pack(packing, bytes, Math.trunc(check.number(level, 'options.level', -1, 9)));
+function pack(packing, bytes, { level = -1, finishFlush }) {
+	return host.pack(packing, bytes, Math.trunc(check.number(level, 'options.level', -1, 9)), staysOpen(packing, finishFlush));
 }
 
 function unpack(packing, bytes, { maxOutputLength = Number.MAX_SAFE_INTEGER, finishFlush }) {
-	const mayBeCut = finishFlush === (packing === 'Brotli' ? constants.BROTLI_OPERATION_FLUSH : constants.Z_SYNC_FLUSH);
 	try {
-		return host.unpack(packing ?? (bytes[0] === 0x1f ? 'Gzip' : 'Zlib'), bytes, Math.trunc(maxOutputLength), mayBeCut);
+		return host.unpack(packing ?? (bytes[0] === 0x1f ? 'Gzip' : 'Zlib'), bytes, Math.trunc(maxOutputLength), staysOpen(packing, finishFlush));
 	} catch (error) {
 		throw Object.assign(error, { code: error.message.includes('is cut') ? 'Z_BUF_ERROR' : 'Z_DATA_ERROR' });
 	}

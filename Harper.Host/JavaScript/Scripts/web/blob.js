@@ -17,6 +17,7 @@ class Blob {
 		return require('node/buffer').Buffer.from(contentOf(this));
 	}
 
+	get [Symbol.toStringTag]() { return 'Blob'; }
 	async arrayBuffer() { return (await this.bytes()).buffer; }
 	async text() { return host.fromUtf8(await this.bytes()); }
 	async save() { await contents.get(this); }
@@ -41,7 +42,9 @@ function readAll(source) {
 	if (source instanceof Blob) return source.bytes();
 	if (typeof source === 'string' || source instanceof ArrayBuffer || ArrayBuffer.isView(source)) return bytesOf(source);
 	if (!source?.[Symbol.asyncIterator] && !source?.[Symbol.iterator]) throw new TypeError('Content must be a text, bytes, a blob or a stream');
-	return Array.fromAsync(source, bytesOf).then(joinBytes);
+	if (Array.isArray(source) && typeof source[0] === 'number') throw new TypeError('A list of numbers is no content: give Buffer.from(list)');
+	// A stream may fill the same buffer again for its next piece.
+	return Array.fromAsync(source, (piece) => (piece instanceof Blob ? piece.bytes() : bytesOf(piece).slice())).then(joinBytes);
 }
 
 function createBlob(source, options) {

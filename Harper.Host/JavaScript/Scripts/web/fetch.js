@@ -1,10 +1,13 @@
 // fetch: see FetchCalls.cs.
-const { Request, Response } = require('web/messages');
+const { Request, Response, withOwnBytes } = require('web/messages');
+const { bytesOf } = require('web/text');
 const { URL } = require('web/url');
 
 const MAX_REDIRECTS = 20;
 const LINE_END = 10;
 let lastId = 0;
+
+const addressOf = (url) => url.href.split('#', 1)[0];
 
 async function exchange(method, url, headers, body, signal) {
 	signal?.throwIfAborted();
@@ -12,9 +15,9 @@ async function exchange(method, url, headers, body, signal) {
 	const end = () => host.endFetch(id);
 	signal?.addEventListener('abort', end);
 	try {
-		const answer = await host.fetch(id, method, url.href, JSON.stringify([...headers]), body);
+		const answer = await host.fetch(id, method, addressOf(url), JSON.stringify([...headers]), body);
 		const head = answer.indexOf(LINE_END);
-		return new Response(answer.subarray(head + 1), JSON.parse(host.fromUtf8(answer.subarray(0, head))));
+		return withOwnBytes(new Response(null, JSON.parse(host.fromUtf8(answer.subarray(0, head)))), answer.subarray(head + 1));
 	} catch (error) {
 		throw signal?.aborted ? signal.reason : error;
 	} finally {
@@ -24,20 +27,25 @@ async function exchange(method, url, headers, body, signal) {
 }
 
 async function fetch(input, options) {
-	const request = new Request(input, options);
+	// The host takes bytes before the caller can change them, so a long body is not copied here.
+	const bytes = ArrayBuffer.isView(options?.body) || options?.body instanceof ArrayBuffer ? bytesOf(options.body) : undefined;
+	const request = new Request(input, bytes ? { ...options, body: new Uint8Array() } : options);
 	const { headers, redirect, signal } = request;
 	const drop = (...names) => names.forEach((name) => headers.delete(name));
-	let [url, method, body] = [new URL(request.url), request.method, request.body && (await request.bytes())];
+	let [url, method, body] = [new URL(request.url), request.method, bytes ?? (request.body && (await request.bytes()))];
 	drop('host', 'content-length', 'transfer-encoding', 'connection', 'upgrade');
 	for (const [name, value] of [['accept', '*/*'], ['user-agent', 'harper']]) if (!headers.has(name)) headers.set(name, value);
 	for (let hops = 0; hops <= MAX_REDIRECTS; hops++) {
 		const response = await exchange(method, url, headers, body, signal);
 		const location = [301, 302, 303, 307, 308].includes(response.status) && response.headers.get('location');
-		if (!location || redirect === 'manual') return Object.assign(response, { url: url.href, redirected: hops > 0 });
+		if (!location || redirect === 'manual') return Object.assign(response, { url: addressOf(url), redirected: hops > 0 });
 		if (redirect === 'error') break;
 		const next = new URL(location, url);
 		if (next.origin !== url.origin) drop('authorization', 'cookie', 'proxy-authorization');
-		if (response.status === 303 ? method !== 'HEAD' : response.status < 303 && method === 'POST') [method, body] = ['GET', null];
+		if (response.status === 303 ? method !== 'HEAD' : response.status < 303 && method === 'POST') {
+			[method, body] = ['GET', null];
+			drop('content-type', 'content-encoding', 'content-language', 'content-location');
+		}
 		url = next;
 	}
 	throw new TypeError(`fetch failed: ${url.origin} redirects more often than is allowed`);

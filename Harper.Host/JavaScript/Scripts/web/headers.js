@@ -20,13 +20,14 @@ class Headers {
 		this.append(name, value);
 	}
 
-	get(name) { return this.#values.get(keyOf(name))?.join(', ') ?? null; }
+	get(name) { return this.#values.get(keyOf(name))?.join(keyOf(name) === 'cookie' ? '; ' : ', ') ?? null; }
 	has(name) { return this.#values.has(keyOf(name)); }
 	delete(name) { this.#values.delete(keyOf(name)); }
 	getSetCookie() { return [...(this.#values.get('set-cookie') ?? [])]; }
 	keys() { return this.entries().map(([name]) => name); }
 	values() { return this.entries().map(([, value]) => value); }
 	forEach(action, self) { for (const [name, value] of this) action.call(self, value, name, this); }
+	get [Symbol.toStringTag]() { return 'Headers'; }
 	[Symbol.iterator]() { return this.entries(); }
 
 	*entries() {

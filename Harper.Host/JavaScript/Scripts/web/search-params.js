@@ -62,6 +62,7 @@ class URLSearchParams {
 	values() { return this.entries().map(([, value]) => value); }
 	forEach(action, self) { for (const [name, value] of this) action.call(self, value, name, this); }
 	[Symbol.iterator]() { return this.entries(); }
+	get [Symbol.toStringTag]() { return 'URLSearchParams'; }
 	toString() { return this.#pairs.map((pair) => pair.map(escape).join('=')).join('&'); }
 }
 

@@ -28,15 +28,17 @@ class Timeout {
 	#run;
 	#delay;
 	#repeats;
+	#isCleared = false;
 
 	constructor(callback, values, delay, repeats) {
 		if (typeof callback !== 'function') throw new TypeError('A timer needs a function');
-		[this.#run, this.#delay, this.#repeats] = [() => callback(...values), delay, repeats];
+		[this.#run, this.#delay, this.#repeats] = [() => callback.apply(this, values), delay, repeats];
 		this.refresh();
 	}
 
 	refresh() {
-		this.close();
+		if (this.#isCleared) return this;
+		this.#leave();
 		this.due = host.now() + this.#delay;
 		waiting.splice(placeAfter(this.due), 0, this);
 		byNumber.set(this.#number, this);
@@ -45,6 +47,11 @@ class Timeout {
 	}
 
 	close() {
+		this.#isCleared = true;
+		this.#leave();
+	}
+
+	#leave() {
 		if (byNumber.delete(this.#number)) waiting.splice(waiting.lastIndexOf(this, placeAfter(this.due) - 1), 1);
 	}
 
@@ -54,7 +61,8 @@ class Timeout {
 
 	static fire() {
 		const timer = waiting[0]?.due <= host.now() ? waiting[0] : undefined;
-		timer?.[timer.#repeats ? 'refresh' : 'close']();
+		if (timer?.#repeats) timer.refresh();
+		else timer?.#leave();
 		wake();
 		if (!timer) return;
 		// A timer belongs to its request while that runs. Code that has slept may be waiting for another's write, so it gets a new snapshot.
@@ -70,7 +78,7 @@ class Timeout {
 }
 
 const delayOf = (given) => (given >= 1 ? Math.min(Number(given), MAX_DELAY) : 1);
-const clear = (timer) => byNumber.get(Number(timer))?.close();
+const clear = (timer) => (timer instanceof Timeout ? timer : byNumber.get(Number(timer)))?.close();
 
 module.exports = {
 	fire: Timeout.fire,

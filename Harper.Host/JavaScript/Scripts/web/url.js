@@ -86,6 +86,7 @@ class URL {
 
 	get origin() { return parser.serializeURLOrigin(this.#parts); }
 	get searchParams() { return this.#parameters; }
+	get [Symbol.toStringTag]() { return 'URL'; }
 	toString() { return this.href; }
 	toJSON() { return this.href; }
 }

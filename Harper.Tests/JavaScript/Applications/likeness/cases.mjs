@@ -7,6 +7,7 @@ import querystring from 'node:querystring';
 import timers from 'node:timers/promises';
 import url from 'node:url';
 import util from 'node:util';
+import { text as textOf } from 'node:stream/consumers';
 import zlib from 'node:zlib';
 
 const here = path.dirname(url.fileURLToPath(import.meta.url));
@@ -32,7 +33,37 @@ function heard(act) {
 	return [act(emitter, (mark) => (...values) => log.push([mark, ...values.filter((value) => typeof value !== 'function')])), log];
 }
 
+async function* refilled() {
+	const piece = Buffer.alloc(1);
+	for (const byte of [0xef, 0xbb, 0xbf, 97, 98]) yield piece.fill(byte);
+}
+
 const cases = [
+	() => each((...values) => new Buffer(...values), 'abc', '12', ['YQ==', 'base64'], 2, [[1, 2]], [abc()]),
+	() => [Buffer('a'), Object.keys(Buffer).includes('concat'), abc().constructor === Buffer, Buffer.isBuffer(abc().subarray(1)), Buffer.of(1)],
+	() => textOf(refilled()),
+	async () => {
+		const [bytes, response] = ((given) => [given, new Response(given)])(abc());
+		const copy = response.clone();
+		bytes.fill(0);
+		(await response.body.getReader().read()).value.fill(1);
+		return copy.text();
+	},
+	() => new Headers([['cookie', 'a=1'], ['cookie', 'b=2']]).get('cookie'),
+	() => [new URL('a:b'), new URLSearchParams(), new Headers(), new Blob([]), new Response()].map((value) => Object.prototype.toString.call(value)),
+	async () => {
+		let runs = 0;
+		setInterval(function () {
+			runs++;
+			clearInterval(this);
+		}, 1);
+		const cleared = setTimeout(() => (runs += 100), 1);
+		clearTimeout(cleared);
+		cleared.refresh();
+		await timers.setTimeout(20);
+		return runs;
+	},
+	() => [zlib.deflateRawSync('Hello', { finishFlush: zlib.constants.Z_SYNC_FLUSH }).subarray(-4)],
 	() => each((...values) => abc().lastIndexOf(...values), ',', [',', 2], [',', -3], [',', -9], 44, 300, '', ['2c', 'hex'],
 		['2c', 2, 'hex'], ['x'], [',', null], [{}]),
 	() => each((...values) => abc().indexOf(...values), ['2c', 0, 'hex'], ['2c', 'hex'], [',', -2], [',', -9], 300, 44.5, ['', 9], [',', {}],

@@ -1,9 +1,10 @@
 // node:stream/consumers.
 const { Buffer } = require('node/buffer');
 const { Blob, readAll } = require('web/blob');
+const { TextDecoder } = require('web/text');
 
 const buffer = async (stream) => Buffer.from(await readAll(stream));
-const text = async (stream) => (await buffer(stream)).toString();
+const text = async (stream) => new TextDecoder().decode(await buffer(stream));
 
 module.exports = {
 	buffer, text,
