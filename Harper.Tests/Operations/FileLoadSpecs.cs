@@ -303,6 +303,7 @@ public sealed class FileLoadSpecs : IDisposable
     [Theory]
     [InlineData("\"5\"", 1200)]
     [InlineData("\"-5\"", 1)]
+    [InlineData("\"1234567890123456\"", 1)]
     [InlineData("\"5\",6", 1)]
     public async Task A_file_should_find_each_key_among_whatever_others(string keys, int others)
     {

@@ -113,7 +113,8 @@ public static partial class CellCoercion
     internal static bool IsContainer(string cell) => cell.AsSpan().TrimEnd() is ['{', .., '}'] or ['[', .., ']'] && IsJson(cell);
 
     internal static bool IsUsualNumber(string cell) =>
-        cell.Length < 16 && long.TryParse(cell, CultureInfo.InvariantCulture, out var whole) && whole.ToString(CultureInfo.InvariantCulture) == cell;
+        cell.Length < 18 && long.TryParse(cell, CultureInfo.InvariantCulture, out var whole) && Math.Abs(whole) <= MaxExact
+        && whole.ToString(CultureInfo.InvariantCulture) == cell;
 
     internal static bool IsJsonNumber(string cell) => JsonNumber().IsMatch(cell);
 
