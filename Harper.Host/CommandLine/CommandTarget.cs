@@ -33,13 +33,16 @@ internal sealed record CommandTarget(Uri? Url, string? Username = null, string? 
     }
 
     /// <summary>Takes the arguments that are for the command itself out of those of the operation.</summary>
-    public static CommandTarget Take(string operation, Dictionary<string, JsonElement> body, string? target, Func<string, string?> variable)
+    /// <param name="hasUserOption">The option counts at the socket too, where the original passes over <c>username=</c>.</param>
+    public static CommandTarget Take(
+        string operation, Dictionary<string, JsonElement> body, string? target, Func<string, string?> variable, bool hasUserOption = false)
     {
         var given = Of(target, variable);
         if (Taken(body, "rejectUnauthorized") is "false" or "False" or "0") given = given with { VerifiesTls = false };
         if (!OfUsers.Contains(operation))
         {
             var (username, password) = (Taken(body, "username"), Taken(body, "password"));
+            if (given.Url is null) return hasUserOption ? given with { Username = username, Password = password ?? variable(PasswordVariable) } : given;
             return given with { Username = username ?? given.Username, Password = password ?? given.Password };
         }
         return given.Username is null && given.Url is not null ? given with { Username = Text(body, "username"), Password = Text(body, "password") } : given;

@@ -82,7 +82,11 @@ internal sealed record CommonOptions(string[] Rest, IReadOnlyDictionary<string, 
         // An option counts more than a variable, so a folder that is named here is not passed over for CLI_TARGET.
         if (Variables.ContainsKey(Root)) Environment.SetEnvironmentVariable(CommandTarget.UrlVariable, null);
         foreach (var (name, value) in Variables) Environment.SetEnvironmentVariable(name, value);
-        if (Variables.ContainsKey(CommandTarget.UserVariable) && Environment.GetEnvironmentVariable(CommandTarget.UrlVariable) is null or "")
-            throw new CommandFailure("--username needs --target: through the socket of ROOTPATH a command may do everything");
+        if (!Variables.TryGetValue(CommandTarget.UserVariable, out var user)) return;
+        var target = CommandTarget.Of(null, Environment.GetEnvironmentVariable);
+        if (target.Url is null) throw new CommandFailure("--username needs --target: through the socket of ROOTPATH a command may do everything");
+
+        // The user in a URL would count more than the variable that the option has become.
+        if (target.Username != user) Environment.SetEnvironmentVariable(CommandTarget.UrlVariable, $"{target.Url.Scheme}://{target.Url.Authority}");
     }
 }

@@ -31,7 +31,13 @@ internal sealed class NodeClient : IDisposable
     /// <exception cref="CommandFailure">The target is no URL, or there is no socket.</exception>
     public static NodeClient Connect(string? target) => Connect(CommandTarget.Of(target, Environment.GetEnvironmentVariable));
 
-    public static NodeClient Connect(CommandTarget target) => target.Url is { } url ? ToUrl(url, target) : ToSocket();
+    public static NodeClient Connect(CommandTarget target)
+    {
+        var client = target.Url is { } url ? ToUrl(url, target) : ToSocket();
+        if (target.Username is { Length: > 0 } user)
+            client._http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{target.Password}")));
+        return client;
+    }
 
     public async Task<JsonElement> RunAsync(object operation, CancellationToken cancellation)
     {
@@ -177,9 +183,6 @@ internal sealed class NodeClient : IDisposable
         var address = new Uri($"{url.Scheme}://{url.Authority}");
         var handler = new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(10) };
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, problems) => problems == SslPolicyErrors.None || !target.VerifiesTls;
-        var http = Patient(handler, address);
-        if (target.Username is { Length: > 0 } user)
-            http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{target.Password}")));
-        return new NodeClient(http, address.ToString(), address.ToString());
+        return new NodeClient(Patient(handler, address), address.ToString(), address.ToString());
     }
 }

@@ -56,6 +56,8 @@ internal sealed class OperationArguments
 
     public string? Target { get; private set; }
 
+    public bool HasUserOption { get; private set; }
+
     /// <summary>The folder that <c>harper deploy</c> was given.</summary>
     public string? Folder { get; private set; }
 
@@ -135,6 +137,7 @@ internal sealed class OperationArguments
         }
         var hasNext = parts.Length == 1 && (field?.Kind == "boolean" ? next is "true" or "false" : next?.StartsWith("--", StringComparison.Ordinal) == false);
         if (parts.Length == 1 && !hasNext && field?.Kind is not (null or "boolean" or "any")) throw new CommandFailure($"{argument} lacks its value");
+        HasUserOption |= name == "username";
         Set(name, hasNext ? next! : parts is [_, var value] ? value : "true");
         return hasNext ? 1 : 0;
     }
@@ -176,10 +179,16 @@ internal sealed class OperationArguments
     private void Set(string name, string text)
     {
         var kind = FieldOf(name)?.Kind;
+        if (name is "ids" or "hash_values" && text is not ['[' or '"', ..] && text.Split(',').FirstOrDefault(IsOddNumber) is { } key)
+            throw new CommandFailure($"the key {key} may be a text or a number: write '[\"{key}\"]' or '[{key}]'");
         if (name == "json") Json = text is "true" or "1";
         else if (name == "target") Target = text;
         else Body[name] = NamesFile(name, kind, text) ? FromFile(name, kind, text[1..]) : ValueOf(name, kind, text);
     }
+
+    /// <summary>As numbers, 12e3 and 1.10 would name the records 12000 and 1.1.</summary>
+    private static bool IsOddNumber(string text) =>
+        Parsed(text).ValueKind == JsonValueKind.Number && (text.AsSpan().ContainsAny('e', 'E') || (text.Contains('.') && text[^1] == '0'));
 
     /// <summary>Names of people and of npm packages begin with @ too, so in a short text it means a file only if that exists.</summary>
     private static bool NamesFile(string name, string? kind, string text) =>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Core.Operations.Manual;
+using Harper.Host.Components.Parts;
 using Harper.Host.Configuration;
 
 namespace Harper.Host.CommandLine;
@@ -18,7 +19,8 @@ internal static class OperationCommand
                 // An operation may have a field of the same name.
                 var waits = OperationManual.Find(operation)?.Find("wait") is not null || JobWait.Take(body);
                 CurrentFolder.AddTo(body, read.Folder);
-                using var client = NodeClient.Connect(CommandTarget.Take(operation, body, target ?? read.Target, Environment.GetEnvironmentVariable));
+                using var client = NodeClient.Connect(
+                    CommandTarget.Take(operation, body, target ?? read.Target, Environment.GetEnvironmentVariable, read.HasUserOption));
                 if (operation is "get_backup" or "get_deployment_payload" or "export_records")
                     return await SaveAsync(client, body, cancellation).ConfigureAwait(false);
                 var answer = await CallAsync(client, operation, body, cancellation).ConfigureAwait(false);
@@ -26,6 +28,7 @@ internal static class OperationCommand
                 await output.WriteLineAsync(read.Json ? Terminal.Json(answer) : ToYaml(ClusterOutcome.ForReader(answer, problem))).ConfigureAwait(false);
                 if (ClusterOutcome.NoteOn(body, answer) is { } note) await errors.WriteLineAsync(note).ConfigureAwait(false);
                 if (waits) await JobWait.UntilEndAsync(client, answer, errors, cancellation).ConfigureAwait(false);
+                if (operation == "alter_user" && answer.Member("skipped_hashes").Texts() is [var nobody]) problem ??= $"there is no user {nobody}";
                 return problem is null ? 0 : throw new CommandFailure(problem);
             },
             errors,

@@ -51,12 +51,15 @@ internal sealed class ConfigurationStore(HarperConfigLoader loader, HarperConfig
         var given = changes.Where(change => !OfTheCaller.Contains(change.Key)).Select(change => (change.Key, Value: Cast(ConfigJson.FromJson(change.Value)))).ToList();
         if (given.Count == 0) throw OperationError.Bad("nothing to set; give keys such as 'logging_level'");
         RefuseSecrets(given);
-        return Change(file =>
+        var done = Change(file =>
         {
             foreach (var (name, value) in given)
                 file = value is ConfigNode.Map ? ConfigSources.Overlay(file, ConfigNode.Put(null, PathOf(name), value)) : ConfigNode.Put(file, PathOf(name), value);
             return file;
-        }, given.Select(change => change.Key));
+        }, [.. given.SelectMany(change => NamesIn(change.Key, change.Value))]);
+        var emptied = changes.Where(change => !OfTheCaller.Contains(change.Key) && change.Value.ValueKind == JsonValueKind.String && change.Value.ValueEquals(""))
+            .Select(change => $"'{change.Key}' is empty, which counts as null and mostly means the default: write false for off, or [] for none");
+        return done with { Warnings = [.. done.Warnings, .. emptied] };
     }
 
     public ConfigurationChange SetRoutes(IEnumerable<JsonElement> routes)
@@ -120,6 +123,13 @@ internal sealed class ConfigurationStore(HarperConfigLoader loader, HarperConfig
         if (given.Select(change => SecretKeys.Find(change.Name, change.Value)).FirstOrDefault(found => found is not null) is { } secret)
             throw OperationError.Bad($"'{secret}' holds a secret, which is not written into the configuration file: give the path of a file that holds it, or a variable of the environment");
     }
+
+    /// <summary>A section stands for the keys in it.</summary>
+    private static IEnumerable<string> NamesIn(string name, ConfigNode value) => value is ConfigNode.Map section && KeyOf(name) is null
+        && ConfigCatalogue.IsSection(PathOf(name)) && ConfigCatalogue.Match(PathOf(name)) is null
+        ? section.Entries.Where(entry => ConfigCatalogue.Match([.. PathOf(name), entry.Key]) is not { HasWildcard: true })
+            .SelectMany(entry => NamesIn($"{name}_{entry.Key}", entry.Value))
+        : [name];
 
     private static string[] PathOf(string name) => KeyOf(name)?.Parts ?? name.Split('_', '.');
 

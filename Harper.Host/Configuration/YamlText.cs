@@ -1,11 +1,12 @@
 using System.Buffers;
+using System.Text.RegularExpressions;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
 namespace Harper.Host.Configuration;
 
 /// <summary>Converts YAML text to configuration nodes and back.</summary>
-internal static class YamlText
+internal static partial class YamlText
 {
     private static readonly SearchValues<char> Plain = SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._/-");
 
@@ -71,7 +72,7 @@ internal static class YamlText
         {
             case ConfigNode.Scalar scalar:
                 emitter.Emit(new Scalar(
-                    AnchorName.Empty, TagName.Empty, scalar.Text, scalar.Quoted && LooksTyped(scalar.Text) ? ScalarStyle.DoubleQuoted : ScalarStyle.Any,
+                    AnchorName.Empty, TagName.Empty, scalar.Text, scalar.Quoted && NeedsQuotes(scalar.Text) ? ScalarStyle.DoubleQuoted : ScalarStyle.Any,
                     isPlainImplicit: true, isQuotedImplicit: true));
                 break;
             case ConfigNode.List list:
@@ -83,7 +84,7 @@ internal static class YamlText
                 emitter.Emit(new MappingStart(AnchorName.Empty, TagName.Empty, true, map.Entries.IsEmpty ? MappingStyle.Flow : MappingStyle.Block));
                 foreach (var (key, value) in map.Entries)
                 {
-                    emitter.Emit(new Scalar(key));
+                    Emit(emitter, new ConfigNode.Scalar(key, Quoted: true));
                     Emit(emitter, value);
                 }
                 emitter.Emit(new MappingEnd());
@@ -91,6 +92,9 @@ internal static class YamlText
         }
     }
 
-    /// <summary>Whether a reader would take the text for a number, a bool or null if it had no quotes.</summary>
-    private static bool LooksTyped(string text) => text.Length == 0 || ScalarTypes.Guess(text) is not string;
+    /// <summary>Whether a reader would take the text for a number, a bool or null if it had no quotes, or would change its ends of lines.</summary>
+    private static bool NeedsQuotes(string text) => ScalarTypes.Guess(text) is not string || ChangedByOthers().IsMatch(text);
+
+    [GeneratedRegex(@"[\r\u0085\u2028\u2029]|^(0x[0-9a-fA-F]+|0o[0-7]+|[-+]?(\.(inf|Inf|INF)|[0-9]+\.)|\.(nan|NaN|NAN))$")]
+    private static partial Regex ChangedByOthers();
 }

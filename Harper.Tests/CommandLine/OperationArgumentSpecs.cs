@@ -33,11 +33,17 @@ public sealed class OperationArgumentSpecs
     [Theory]
     [InlineData("drop_table dog --replicatd", "Did you mean --replicated?")]
     [InlineData("drop_table dog cat", "'cat' is not of the form key=value")]
+    [InlineData("delete dog 7,12e3", "may be a text or a number")]
     [InlineData("drop_table --table", "--table lacks its value")]
     [InlineData("insert records=@missing.json", "there is no file 'missing.json'")]
     [InlineData("csv_data_load data=@- columns=@-", "only one argument")]
     public void A_mistake_should_be_refused_before_anything_is_sent(string line, string reason) =>
         Assert.Contains(reason, Assert.Throws<CommandFailure>(() => Read(line)).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void An_answer_in_YAML_should_quote_the_texts_that_a_reader_would_change() => Assert.Equal(
+        "\"1\":\n- \"a\\r\\nb\"\n- \"0x1F\"\n- \".inf\"\n- \"1.\"\n- plain",
+        OperationCommand.ToYaml(System.Text.Json.JsonElement.Parse("""{"1": ["a\r\nb", "0x1F", ".inf", "1.", "plain"]}""")));
 
     [Fact]
     public void A_file_should_give_a_field_and_a_misspelt_field_a_warning()

@@ -27,6 +27,12 @@ public sealed class ConfigurationStoreSpecs : IDisposable
         Assert.Contains("own: kept", File.ReadAllText(FilePath), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("""{"http": {"cors": true, "corsAccesList": ["x"]}}""", "did you mean 'http_corsAccessList'")]
+    [InlineData("""{"http_corsAccessList": ""}""", "is empty")]
+    public void A_value_that_does_not_do_what_it_seems_to_should_get_a_warning(string json, string words) =>
+        Assert.Contains(words, Assert.Single(Set(json).Warnings), StringComparison.Ordinal);
+
     [Fact]
     public void The_old_file_should_be_kept_in_the_configured_folder_for_backups()
     {

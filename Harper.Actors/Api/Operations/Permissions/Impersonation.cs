@@ -33,7 +33,7 @@ internal static class Impersonation
             return As(account.Username, users.FindRole(account.Role)?.Allows ?? RolePermission.None);
         }
         if (Text(wanted, "role_name") is { } role)
-            return As(caller.User, (users?.FindRole(role) ?? throw OperationError.NotFound($"{role} role not found")).Allows);
+            return As(caller.User, (users?.RoleCalled(role) ?? throw OperationError.NotFound($"{role} role not found")).Allows);
         if (wanted.TryGetProperty("role", out var given) && given.ValueKind == JsonValueKind.Object && given.TryGetProperty("permission", out var permission))
             return As(caller.User, RolePermissionReader.Read(permission));
         throw OperationError.Bad(Forms);

@@ -36,8 +36,8 @@ internal sealed class ApiKeyOperations(IUserStore users, UserChanges changes, IC
         var key = new ApiKey(ApiKey.HashOf(text), Now + TokenLife.Parse(call.Fields), claims);
         return await changes.RunAsync(async () =>
         {
-            var account = new UserAccount(ApiKey.UserPrefix + name, role, true, key.Stored, clock.NowMs);
-            if (users.FindRole(role) is null) throw OperationError.NotFound($"{role} role not found");
+            var given = users.RoleCalled(role) ?? throw OperationError.NotFound($"{role} role not found");
+            var account = new UserAccount(ApiKey.UserPrefix + name, given.Id, true, key.Stored, clock.NowMs);
             if (users.Find(account.Username) is not null) throw new OperationError(409, $"The key {name} exists: drop it, or choose another name");
             await users.SaveAsync(account, cancellation).ConfigureAwait(false);
             var answer = Describe(account);

@@ -85,7 +85,12 @@ public sealed class TokenOperations(IUserStore users, UserChanges changes, IToke
     {
         if (caller.Acting) throw OperationError.Forbidden("Who acts for another user cannot log in");
         var account = credentials.Text("username") is { } username ? users.Find(username) : null;
-        var right = await users.VerifyAsync(account, credentials.Text("password") ?? "", cancellation).ConfigureAwait(false);
+        var password = credentials.Text("password") ?? "";
+        var right = await users.VerifyAsync(account, password, cancellation).ConfigureAwait(false);
+
+        // The check replaces an outdated hash, and tokens and sessions must be of the new one.
+        if (right && users.Find(account!.Username) is { } now && now.PasswordHash != account.PasswordHash)
+            (account, right) = (now, await users.VerifyAsync(now, password, cancellation).ConfigureAwait(false));
         if (!right || account is null) throw new OperationError(401, refusal);
         return account.Active ? account : throw new OperationError(401, "Cannot complete request: User is inactive");
     }

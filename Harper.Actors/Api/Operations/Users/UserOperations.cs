@@ -25,17 +25,16 @@ public sealed class UserOperations(IUserStore users, UserChanges changes) : IOpe
         var hash = await users.HashPasswordAsync(arguments.Password, cancellation).ConfigureAwait(false);
         return await changes.RunAsync(async () =>
         {
-            Require(arguments);
-            await users.SaveAsync(new UserAccount(arguments.Username, arguments.Role, arguments.Active, hash), cancellation).ConfigureAwait(false);
+            await users.SaveAsync(new UserAccount(arguments.Username, Require(arguments).Id, arguments.Active, hash), cancellation).ConfigureAwait(false);
             return OperationAnswer.Message($"{arguments.Username} successfully added");
         }, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Called before the slow hashing, to refuse early, and again when no other change can come in between.</summary>
-    private void Require(AddUserArguments arguments)
+    private UserRole Require(AddUserArguments arguments)
     {
-        if (users.FindRole(arguments.Role) is null) throw OperationError.NotFound($"{arguments.Role} role not found");
-        if (users.Find(arguments.Username) is not null) throw new OperationError(409, $"User {arguments.Username} already exists");
+        var role = users.RoleCalled(arguments.Role) ?? throw OperationError.NotFound($"{arguments.Role} role not found");
+        return users.Find(arguments.Username) is null ? role : throw new OperationError(409, $"User {arguments.Username} already exists");
     }
 
     private async ValueTask<OperationAnswer> AlterAsync(AlterUserArguments arguments, OperationCall call, CancellationToken cancellation)
@@ -43,7 +42,7 @@ public sealed class UserOperations(IUserStore users, UserChanges changes) : IOpe
         var hash = arguments.Password is null ? null : await users.HashPasswordAsync(arguments.Password, cancellation).ConfigureAwait(false);
         return await changes.RunAsync(async () =>
         {
-            var role = arguments.Role is null ? null : users.FindRole(arguments.Role);
+            var role = arguments.Role is null ? null : users.RoleCalled(arguments.Role);
             if (arguments.Role is not null && role is null) throw OperationError.NotFound($"Update failed.  Requested '{arguments.Role}' role not found.");
             if (users.Find(arguments.Username) is not { } account) return Updated(arguments.Username, false);
             if (account.IsKey && hash is not null) throw OperationError.Bad("A key has no password: drop it, and create another");
@@ -51,7 +50,7 @@ public sealed class UserOperations(IUserStore users, UserChanges changes) : IOpe
                 changes.RequireAnotherSuperUser(users, other => other.Username == account.Username, $"change {account.Username}");
             await users.SaveAsync(account with
             {
-                Role = arguments.Role ?? account.Role,
+                Role = role?.Id ?? account.Role,
                 Active = arguments.Active ?? account.Active,
                 PasswordHash = hash ?? account.PasswordHash,
                 // A new password also ends the refresh token, to lock out anyone who knows the old password.

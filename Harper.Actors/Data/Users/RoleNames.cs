@@ -1,0 +1,16 @@
+using Harper.Core.Operations;
+
+namespace Harper.Actors.Users;
+
+/// <summary>Finds the role that a request means. A role that was renamed keeps its first name as its id.</summary>
+internal static class RoleNames
+{
+    /// <exception cref="OperationError">409: the word stands for several roles.</exception>
+    public static UserRole? RoleCalled(this IUserStore users, string word) => users.ListRoles().Where(role => role.Id == word || role.Name == word).ToList() switch
+    {
+        [] => null,
+        [var only] => only,
+        var several => throw new OperationError(409,
+            $"'{word}' stands for the roles {string.Join(" and ", several.Select(role => $"{role.Name} (id {role.Id})"))}: rename one with alter_role"),
+    };
+}
