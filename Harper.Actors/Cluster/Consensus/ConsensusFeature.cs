@@ -110,6 +110,9 @@ internal sealed class ConsensusFeature : IConsensus
         lead.Resign();
     }
 
+    /// <summary>Called last before the node stops, so that the end of its sockets leaves no request of another node in doubt.</summary>
+    public Task TakeLeaveAsync() => _started?.Keeper.Fellows.TakeLeaveAsync() ?? Task.CompletedTask;
+
     /// <summary>What a node whose record says that it leaves still waits for; null: it is no voter any more. The leader takes it out by that record.</summary>
     public async Task<string?> HandOverVoteAsync(CancellationToken cancellation)
     {

@@ -74,7 +74,7 @@ internal sealed class SimulatedVoters : IAsyncDisposable
     private VoterLink LinkTo(int callee, NodeName caller)
     {
         var (calls, answers) = (Channel.CreateUnbounded<ReadOnlyMemory<byte>>(), Channel.CreateUnbounded<ReadOnlyMemory<byte>>());
-        _ = VoterLine.ServeAsync(new Socket(calls, answers), async (call, from, to) =>
+        _ = new AnsweringLine(new Socket(calls, answers), async (call, from, to) =>
         {
             await _turn.WaitAsync();
             try
@@ -87,7 +87,7 @@ internal sealed class SimulatedVoters : IAsyncDisposable
             {
                 _turn.Release();
             }
-        });
+        }).ServeAsync();
         return new VoterLink(() => Task.FromResult<IPeerSocket>(new Socket(answers, calls)), _ => Task.CompletedTask);
     }
 
@@ -122,7 +122,7 @@ internal sealed class SimulatedVoters : IAsyncDisposable
         }
     }
 
-    private sealed class Socket(ChannelReader<ReadOnlyMemory<byte>> reader, ChannelWriter<ReadOnlyMemory<byte>> writer) : IPeerSocket
+    internal sealed class Socket(ChannelReader<ReadOnlyMemory<byte>> reader, ChannelWriter<ReadOnlyMemory<byte>> writer) : IPeerSocket
     {
         public string Description => "in memory";
 

@@ -27,10 +27,10 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
     private static readonly TimeSpan NewcomerPatience = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<NodeName, Member> _members = new();
-    private readonly ConcurrentDictionary<IPeerSocket, NodeName> _accepted = new();
+    private readonly ConcurrentDictionary<IPeerSocket, (NodeName Peer, AnsweringLine Line)> _accepted = new();
     private volatile object? _settled;
     private volatile Survey? _survey;
-    private volatile bool _closed;
+    private volatile bool _closed, _hasTakenLeave;
 
     public Action<OwnedSocket> Opened { get; init; } = static _ => { };
 
@@ -101,7 +101,7 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
         var names = Names.ToHashSet();
         foreach (var gone in _members.Keys.Where(name => !names.Contains(name) && !isVoter(name)))
             if (_members.TryRemove(gone, out var member)) member.Link.Close();
-        foreach (var (socket, _) in _accepted.Where(each => parts.View.Current.Plan.Find(each.Value) is null))
+        foreach (var (socket, _) in _accepted.Where(each => parts.View.Current.Plan.Find(each.Value.Peer) is null))
             _ = socket.CloseAsync(new PeerClose(PeerClose.Policy, "Unauthorized"));
         return Task.WhenAll(names.Select(Of).Select(async member => member.Trouble = await member.Link.GreetAsync(DialPatience).ConfigureAwait(false)));
     }
@@ -109,22 +109,31 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
     /// <summary>Serves a socket that a member has dialled, until it ends.</summary>
     public async Task ServeAsync(IPeerSocket socket, NodeName peer, Func<VoterCall, Unpacker, Packer, Task> answer)
     {
-        _accepted[socket] = peer;
+        var line = new AnsweringLine(socket, (call, from, to) =>
+        {
+            if (call != VoterCall.Greet) return IsSetBack(peer) ? throw new VoterLinkException("its log was set back") : answer(call, from, to);
+            Hear(peer, Standing.Read(from));
+            StandingFor(peer).Write(to);
+            return Task.CompletedTask;
+        });
+        _accepted[socket] = (peer, line);
         Opened(new OwnedSocket("accepted", peer.Value, socket));
         try
         {
-            await VoterLine.ServeAsync(socket, (call, from, to) =>
-            {
-                if (call != VoterCall.Greet) return IsSetBack(peer) ? throw new VoterLinkException("its log was set back") : answer(call, from, to);
-                Hear(peer, Standing.Read(from));
-                StandingFor(peer).Write(to);
-                return Task.CompletedTask;
-            }).ConfigureAwait(false);
+            if (_hasTakenLeave) await line.TakeLeaveAsync().ConfigureAwait(false);
+            await line.ServeAsync().ConfigureAwait(false);
         }
         finally
         {
             _accepted.TryRemove(socket, out _);
         }
+    }
+
+    /// <inheritdoc cref="AnsweringLine.TakeLeaveAsync"/>
+    public Task TakeLeaveAsync()
+    {
+        _hasTakenLeave = true;
+        return Task.WhenAll(_accepted.Values.Select(each => each.Line.TakeLeaveAsync()));
     }
 
     public void Close()

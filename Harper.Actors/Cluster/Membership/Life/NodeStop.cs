@@ -17,6 +17,7 @@ internal static class NodeStop
         await movingClients.WaitAsync(ClientsDeadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         using var late = new CancellationTokenSource(HandOverDeadline);
         await parts.Consensus.HandOverLeadAsync(late.Token).WaitAsync(late.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await parts.Consensus.TakeLeaveAsync().WaitAsync(late.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await ConfirmedAsync(OwedLog.OwnWrites(parts), isBalanced ? HandOverDeadline : Briefly, default).ConfigureAwait(false);
     }
 
