@@ -96,6 +96,51 @@ public sealed class EventStreamSpecs(LiveNode node) : IClassFixture<LiveNode>
         using (answer) return await answer.Content.ReadAsStringAsync().WaitAsync(Wait.Deadline);
     }
 
+    [Fact]
+    public async Task A_socket_that_is_cut_among_the_records_after_a_reset_should_get_another()
+    {
+        const string Top = "/Note/cut/?sort(rank)&limit(2)";
+        foreach (var id in "ab") await node.DoAsync("PUT", $"/Note/cut/{id}", new { rank = 1 });
+        var (_, last) = await ReadAsync(Top, null, 2);
+        await node.DoAsync("PUT", "/Note/cut/c", new { rank = 0 });
+        (var types, last) = await ReadAsync(Top, last, 2);
+        await node.DoAsync("DELETE", "/Note/cut/c");
+
+        Assert.Equal(("reset put", "reset put put"), (types, (await ReadAsync(Top, last, 3)).Types));
+    }
+
+    [Fact]
+    public async Task A_message_that_a_limited_query_has_missed_should_come_once()
+    {
+        const string Top = "/Note/once/?limit(2)";
+        await node.DoAsync("PUT", "/Note/once/a", new { rank = 1 });
+        var (_, last) = await ReadAsync(Top, null, 1);
+        foreach (var text in (string[])["one", "two"]) await node.DoAsync("POST", "/Note/once/a?publish()", new { text });
+        (var first, last) = await ReadAsync(Top, last, 1);
+        (var second, last) = await ReadAsync(Top, last, 1);
+
+        var third = await ReadAsync(Top, last, 1, () => node.DoAsync("DELETE", "/Note/once/a"));
+
+        Assert.Equal(("message", "message"), (first, second));
+        Assert.NotEqual("message", third.Types);
+    }
+
+    /// <summary>Reads so many events as a reader that keeps the last id which it was given.</summary>
+    private async Task<(string Types, string? Last)> ReadAsync(string path, string? last, int count, Func<Task>? meanwhile = null)
+    {
+        using var socket = await ConnectAsync(last is null ? path : $"{path}&after({Uri.EscapeDataString(last)})", "admin");
+        if (meanwhile is not null) await meanwhile();
+        var (types, buffer) = (new List<string>(), new byte[4096]);
+        while (types.Count < count)
+        {
+            var piece = await socket.ReceiveAsync(buffer, default).WaitAsync(Wait.Deadline);
+            var happened = System.Text.Json.Nodes.JsonNode.Parse(buffer.AsSpan(0, piece.Count))!;
+            types.Add($"{happened["type"]}");
+            last = (string?)happened["event"] ?? last;
+        }
+        return (string.Join(' ', types), last);
+    }
+
     private static async Task<string> RestOfAsync(ClientWebSocket socket)
     {
         var (rest, buffer) = (new StringBuilder(), new byte[4096]);

@@ -75,7 +75,7 @@ internal sealed class FollowedResult : IDisposable
         await _subscriber.RoomAsync().ConfigureAwait(false);
         var (reading, isEmpty) = (await StartAsync(null).ConfigureAwait(false), true);
         using var own = _source.BeginsWith(reading) ? null : reading;
-        await foreach (var missed in MessagesSinceAsync(heard).ConfigureAwait(false)) yield return missed;
+        await foreach (var missed in MessagesSinceAsync(heard).ConfigureAwait(false)) yield return missed with { Id = null };
         await foreach (var (record, isLast) in RunAsync(reading).ConfigureAwait(false))
         {
             isEmpty = false;
@@ -91,13 +91,17 @@ internal sealed class FollowedResult : IDisposable
         : throw OperationError.Forbidden("The log does not say whose a row was, so previousCount cannot apply the rule for the rows: subscribe without it");
 
     /// <summary>The id of a place in this log, for a reader that holds no records.</summary>
-    public EventId IdOf(LogPlace place) => place.Seen with { Marks = new(place.Log, place.Position, _source.Gaps, 0, 0, _basis), Loose = place.Loose };
+    public EventId IdOf(LogPlace place) => IdOf(place, 0, 0, _basis);
+
+    /// <summary>An id after which a reader gets the messages since the place, and all records anew.</summary>
+    public string VoidIdOf(LogPlace place) => $"{IdOf(place, 0, 0, EventMarks.Of(ulong.MaxValue))}";
 
     /// <summary>The messages between a place and the beginning of the feed, which a reader would miss whose records are read anew.</summary>
     public async IAsyncEnumerable<ResourceEvent> MessagesSinceAsync(LogPlace? heard)
     {
         if (heard is null || !_query.TakesMessages) yield break;
-        await foreach (var write in _source.MessagesSinceAsync(heard).ConfigureAwait(false)) yield return new(null, write);
+        await foreach (var (write, after) in _source.MessagesSinceAsync(heard).ConfigureAwait(false))
+            yield return new(after is null ? null : $"{IdOf(after, Held.Next?.Due ?? 0, Held.Digest, _basis)}", write);
     }
 
     /// <summary>Finds out what a reader holds that has seen the events up to a place.</summary>
@@ -334,6 +338,9 @@ internal sealed class FollowedResult : IDisposable
         (_toldAt, _toldGaps) = (Environment.TickCount64, _source.ToldGaps);
         return new ResourceEvent(Place(), write);
     }
+
+    private EventId IdOf(LogPlace place, double due, double digest, double basis) =>
+        place.Seen with { Marks = new(place.Log, place.Position, _source.Gaps, due, digest, basis), Loose = place.Loose };
 
     private string Place() => (Feed.Seen with
     {

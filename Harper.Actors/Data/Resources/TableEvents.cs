@@ -57,7 +57,8 @@ internal sealed class TableEvents(SubscribedQuery query, string? lastSeen)
             }
 
             // The feed of a table that has become routed goes on from a place in the log.
-            if ((place = EventId.Parse(after = result.GoesOnAfter ?? "")) is null) yield return RecordEvents.Reset(result.WhyAnew!);
+            if ((place = EventId.Parse(after = result.GoesOnAfter ?? "")) is null)
+                yield return RecordEvents.Reset(result.WhyAnew!) with { VoidId = heard is null ? null : result.VoidIdOf(heard) };
         }
     }
 }

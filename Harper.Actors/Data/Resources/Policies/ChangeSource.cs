@@ -66,7 +66,8 @@ internal abstract class ChangeSource : IDisposable
     public abstract Task<LogPlace> EarlierAsync(int count);
 
     /// <summary>The messages between a place and the start.</summary>
-    public abstract IAsyncEnumerable<Action<Utf8JsonWriter>> MessagesSinceAsync(LogPlace heard);
+    /// <returns>Each with the place after it, if that is known.</returns>
+    public abstract IAsyncEnumerable<(Action<Utf8JsonWriter> Write, LogPlace? After)> MessagesSinceAsync(LogPlace heard);
 
     /// <summary>Null: a reader can go on from the place.</summary>
     public abstract Task<string?> WhyNotFromAsync(EventId place);

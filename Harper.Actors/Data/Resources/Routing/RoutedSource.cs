@@ -61,9 +61,9 @@ internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber,
             .ConfigureAwait(false);
     }
 
-    public override async IAsyncEnumerable<Action<Utf8JsonWriter>> MessagesSinceAsync(LogPlace heard)
+    public override async IAsyncEnumerable<(Action<Utf8JsonWriter> Write, LogPlace? After)> MessagesSinceAsync(LogPlace heard)
     {
-        var ended = subscriber.Ended;
+        var (ended, isAhead) = (subscriber.Ended, false);
         using var missed = new RoutedChanges(query, Shared, heard) { SkipsRecords = true };
         using var reading = query.Open();
         while (!missed.Seen.Covers(_changes!.Seen) && await missed.ReadAsync(ended).ConfigureAwait(false))
@@ -71,9 +71,12 @@ internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber,
             while (missed.Next() is { } next)
             {
                 reading.Session.RenewDeadline();
+
+                // The feed gives the later messages, so no place may lie behind one of them.
+                isAhead |= !_changes.Seen.Has(next.Stamp, 0);
                 if (_changes.Seen.Has(next.Stamp, 0)
                     && await MessageEvents.OfAsync(reading, next.Change, next.Stamp.Version, next.Position, ended).ConfigureAwait(false) is { } write)
-                    yield return write;
+                    yield return (write, isAhead ? null : missed.Place);
             }
         }
 
