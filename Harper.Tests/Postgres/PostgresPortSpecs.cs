@@ -558,6 +558,14 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task A_stray_carriage_return_should_not_split_a_copied_row()
+    {
+        using var probe = await LogInAsync(_node.Address);
+        Assert.Equal("error 22P04; ready I",
+            await probe.SendAsync(Message('Q', "COPY dog (id) FROM STDIN"), Message('d', "7001\n7002\r7003\n"u8.ToArray()), Message('c')));
+    }
+
+    [Fact]
     public async Task Garbage_and_huge_messages_should_meet_their_limits()
     {
         using PgProbe stranger = await ConnectAsync(_node.Address), probe = await LogInAsync(_node.Address);

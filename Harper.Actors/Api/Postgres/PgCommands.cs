@@ -51,7 +51,8 @@ internal sealed class PgCommands(PgSession session, PgReplies replies)
             case "SAVEPOINT" or "RELEASE" or "ROLLBACK":
                 NeedBlock(_transaction, "A savepoint");
                 if (tag == "SAVEPOINT") _transaction.Save(name);
-                else _transaction.Release(name, isUndone: tag == "ROLLBACK");
+                else if (tag == "RELEASE") _transaction.Release(name, isUndone: false);
+                else await session.ClosePortalsAsync(_transaction.Release(name, isUndone: true)).ConfigureAwait(false);
                 break;
             case "DEALLOCATE":
                 _ = session.Prepared(name);

@@ -23,6 +23,9 @@ internal sealed class PgPortal(PgPrepared prepared, Func<PgContext, object?[]> v
 {
     private SqlHost? _host;
 
+    /// <summary>The number of the last savepoint before it. A rollback to that or an earlier one closes it.</summary>
+    public long Savepoint { get; set; }
+
     public PgPrepared Prepared => prepared;
 
     public Func<PgContext, object?[]> Values => values;

@@ -100,6 +100,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         if (name.Length == 0) await ClosePortalAsync(name).ConfigureAwait(false);
         else if (_portals.Count >= PgLimits.Portals) throw PgError.Of("54000", $"a connection has at most {PgLimits.Portals} cursors: close some");
         Hold(portal.Bytes + portal.Prepared.Bytes);
+        portal.Savepoint = Transaction.LastSavepoint;
         _bytes += _portals.TryAdd(name, portal) ? portal.Bytes + portal.Prepared.Bytes : throw PgError.Of("42P03", $"cursor \"{name}\" already exists");
     }
 
@@ -114,9 +115,9 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         return gone.DisposeAsync();
     }
 
-    public async ValueTask ClosePortalsAsync()
+    public async ValueTask ClosePortalsAsync(long sinceSavepoint = 0)
     {
-        foreach (var name in _portals.Keys.ToList()) await ClosePortalAsync(name).ConfigureAwait(false);
+        foreach (var (name, _) in _portals.Where(each => each.Value.Savepoint >= sinceSavepoint).ToList()) await ClosePortalAsync(name).ConfigureAwait(false);
     }
 
     /// <summary>Takes from the node's memory what the session keeps, and so many bytes more until the next <see cref="Release"/>.</summary>

@@ -15,7 +15,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 {
     private const int LongestPauseMilliseconds = 100, MostRepeated = 1000, TriesOfTakenKey = 5;
 
-    private readonly List<(string Name, State State)> _savepoints = [];
+    private readonly List<(string Name, State State, long Number)> _savepoints = [];
     private State _before = new(PendingRows.None, first, first), _now = new(PendingRows.None, first, first);
     private DateTimeOffset? _began;
     private long _repeatedBytes;
@@ -24,6 +24,9 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     private List<(PgWrite Write, PgWritten Told)>? _repeated = [];
 
     public PgSettings First { get; } = first;
+
+    /// <summary>Savepoints are numbered through the whole connection.</summary>
+    public long LastSavepoint { get; private set; }
 
     public PgSettings Settings => _now.Settings;
 
@@ -66,15 +69,18 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     }
 
     public void Save(string name) => _savepoints.Add(
-        _savepoints.Count < PgLimits.Savepoints ? (name, _now)
+        _savepoints.Count < PgLimits.Savepoints ? (name, _now, ++LastSavepoint)
             : throw PgError.Of("54000", $"a transaction has at most {PgLimits.Savepoints} savepoints: release some"));
 
-    public void Release(string name, bool isUndone)
+    /// <returns>The number of the savepoint.</returns>
+    public long Release(string name, bool isUndone)
     {
         var place = _savepoints.FindLastIndex(point => point.Name == name);
         if (place < 0) throw PgError.Of("3B001", $"savepoint \"{name}\" does not exist");
+        var number = _savepoints[place].Number;
         if (isUndone) (_now, _repeated, HasFailed) = (_savepoints[place++].State, null, false);
         _savepoints.RemoveRange(place, _savepoints.Count - place);
+        return number;
     }
 
     /// <param name="isLast">No statement follows before the transaction ends by itself.</param>

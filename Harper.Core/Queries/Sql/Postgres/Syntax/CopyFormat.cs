@@ -20,8 +20,13 @@ internal sealed record CopyFormat(string Kind, char Delimiter, string Null, bool
         while (!tokens.IsAtEnd) given.Add(Option(tokens, isEnclosed: false));
         var (kind, quote) = (Find("format") ?? "text", Letter("quote", '"'));
         if (kind is not ("text" or "csv" or "binary")) throw PgError.BadArgument($"COPY format \"{SqlText.Short(kind)}\" not recognized");
+        if (given.DistinctBy(option => option.Name).Count() < given.Count) throw PgError.Of("42601", "conflicting or redundant options");
+        if (kind != "csv" && (Find("quote") ?? Find("escape") ?? Find("force_quote")) is not null) throw PgError.NotServed("COPY with quotes outside CSV");
+        var delimiter = Letter("delimiter", kind == "csv" ? ',' : '\t');
+        if (kind == "csv" ? delimiter == quote : delimiter is '\\' or '.' or (>= 'a' and <= 'z') or (>= '0' and <= '9'))
+            throw PgError.BadArgument($"COPY delimiter cannot be \"{delimiter}\"");
         return new CopyFormat(
-            kind, Letter("delimiter", kind == "csv" ? ',' : '\t'), Find("null") ?? (kind == "csv" ? "" : "\\N"),
+            kind, delimiter, Find("null") ?? (kind == "csv" ? "" : "\\N"),
             PgText.Truth(Find("header") ?? "off") && kind != "binary", quote, Letter("escape", quote), Find("force_quote") is not null);
 
         string? Find(string name) => given.Find(option => option.Name == name).Value;

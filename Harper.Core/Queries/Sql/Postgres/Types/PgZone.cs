@@ -8,7 +8,11 @@ namespace Harper.Core.Sql.Postgres;
 /// <param name="Rules">Null: the offset never changes.</param>
 internal sealed partial record PgZone(TimeZoneInfo? Rules, long Offset)
 {
+    private const int LastListedYear = 2037;
+
     public static readonly PgZone Utc = new(null, 0);
+
+    private bool? _endsWithRule;
 
     /// <summary>An offset in a name counts westwards, as in POSIX.</summary>
     /// <param name="isSetting">An abbreviation such as CET means a place there, and elsewhere one offset.</param>
@@ -32,14 +36,27 @@ internal sealed partial record PgZone(TimeZoneInfo? Rules, long Offset)
         return (signed[0] == '-' ? -1 : 1) * parts.Zip([PgTime.Hour, PgTime.Minute, PgTime.Second], (part, unit) => int.Parse(part) * unit).Sum();
     }
 
-    public long OffsetAt(long moment) =>
-        Rules is null ? Offset : Rules.GetUtcOffset(PgTime.Calendar(Math.Clamp(moment, PgTime.Least, PgTime.Most))).Ticks / TimeSpan.TicksPerMicrosecond;
+    public long OffsetAt(long moment) => Rules is null ? Offset
+        : Rules.GetUtcOffset(Listed(PgTime.Calendar(Math.Clamp(moment, PgTime.Least, PgTime.Most)))).Ticks / TimeSpan.TicksPerMicrosecond;
 
     public long ToLocal(long moment) => moment + OffsetAt(moment);
 
     /// <summary>A time that the clock skips or shows twice is the later of the two moments that it may mean.</summary>
     public long ToMoment(long local) =>
         OffsetAt(local + PgTime.Day) is var after && OffsetAt(local - after) == after ? local - after : local - OffsetAt(local - PgTime.Day);
+
+    /// <summary>
+    /// The same day of a year for which the zone's file lists its changes. Later years follow a rule, which .NET misreads if it names an hour from 24 on.
+    /// </summary>
+    private DateTime Listed(DateTime time)
+    {
+        if (time.Year <= LastListedYear) return time;
+        _endsWithRule ??= Rules!.GetAdjustmentRules() is [.., { DateStart.Year: LastListedYear or (LastListedYear + 1), DateEnd.Year: 9999 }];
+        if (_endsWithRule == false) return time;
+        var like = time.AddYears(LastListedYear - 1 - time.Year);
+        while (like.DayOfWeek != time.DayOfWeek) like = like.AddYears(-1);
+        return like;
+    }
 
     private static int? HoursOf(string abbreviation) => abbreviation switch
     {

@@ -9,6 +9,7 @@ internal sealed class CopiedRows(ReadOnlyMemory<byte> data, CopyFormat format, L
 {
     private readonly ByteBuilder _field = new();
     private int _at;
+    private bool? _endsWithReturn;
 
     private ReadOnlySpan<byte> Rest => data.Span[_at..];
 
@@ -61,6 +62,9 @@ internal sealed class CopiedRows(ReadOnlyMemory<byte> data, CopyFormat format, L
             if (Field() is var field && fields.Count <= columns.Count) fields.Add(field);
         }
 
+        // A stray end of another kind would split a row.
+        if (!Rest.IsEmpty && (Rest[0] == '\r' && !Rest.StartsWith("\r\n"u8)) is var isReturn && (_endsWithReturn ??= isReturn) != isReturn)
+            throw Malformed($"{(format.IsCsv ? "unquoted" : "literal")} {(isReturn ? "carriage return" : "newline")} found in data");
         _at += Rest.StartsWith("\r\n"u8) ? 2 : Math.Min(1, Rest.Length);
         return fields;
     }
