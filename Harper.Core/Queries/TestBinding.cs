@@ -101,6 +101,7 @@ internal static class TestBinding
         else if (type is null or "Any" || (type, text.Type) is ("ID", "number")) WriteUntyped(name, text, writer);
         else if (IsWrong(text.Value, type)) throw Wrong(name, text.Value, type);
         else if (type == "Boolean") writer.Boolean(Spelled.Truth(text.Value)!.Value);
+        else if (type == "Float" && Number(text.Value) is { } large && Math.Abs(large) >= JsonNumber.FirstInexact) writer.Number(large);
         // Base64 has no blanks, so they were plus signs.
         else writer.Text(type == "Bytes" ? text.Value.Replace(' ', '+') : text.Value);
         var operand = SearchOperand.Of(value.Written, type);

@@ -72,6 +72,7 @@ internal static class TypedComparisons
         {
             (double or BigInteger, "String" or "ID") => SqlValue.Text(literal.Value),
             (string digits, "ID") when isEquality && SqlValue.Numeric(digits) is { } number && SqlValue.Text(number) == digits => number,
+            (BigInteger, "Float") => SqlValue.Number(literal.Value),
             (double or string, "Boolean") when Spelled.Truth(SqlValue.Text(literal.Value)!) is { } truth => SqlValue.Of(truth),
             // StoredDates compares with such a text.
             (string written, "Date") when DateFunctions.AsTime(written) is double => written,

@@ -40,8 +40,11 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
     {
         var isNumber = SqlOrder.IsNumber(value);
         if (!(isNumber || value is bool or string { Length: <= MaxTextChars })) return null;
-        var isByKey = comparator == Comparator.Equals && attribute is { IsPrimaryKey: true, Type: not ("BigInt" or "Date") } && value is double;
-        var operand = SearchOperand.Of(SqlCodec.Encode(value), type: null).Alone();
+        var isByKey = comparator == Comparator.Equals && attribute is { IsPrimaryKey: true, Type: not ("BigInt" or "Date") }
+            && value is double and > -Json.JsonNumber.FirstInexact and < Json.JsonNumber.FirstInexact;
+
+        // SQL means the exact value of a large float, where a client's search means its shortest digits.
+        var operand = SearchOperand.Exactly(SqlCodec.Encode(value).ToArray());
         // A range finds a number also where it is stored as a date or a big integer.
         return comparator == Comparator.Equals && isNumber && !isByKey
             ? new SearchCondition.Comparison([field.Name], Comparator.Between, operand, operand) { IsKey = attribute?.IsPrimaryKey == true, IsWhole = true }
@@ -104,7 +107,7 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         };
         if (!Formulas.IsConstant(value)) return null;
         var constant = formulas.Constant(value, field);
-        // A search takes such a number for its shortest digits, and SQL for its exact value.
+        // An index may have one entry for neighbouring numbers of this size.
         _isLoose |= constant is double number && Math.Abs(number) >= Json.JsonNumber.FirstInexact;
         if (table.Derived.Find(field.Name) is not { } derived) return Compare(table, field, comparator, constant);
         return table.Indexes.Any(index => index.Attributes.Contains(field.Name)) && Test(field, comparator, constant, attribute: null) is { } test
