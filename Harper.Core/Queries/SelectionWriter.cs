@@ -52,7 +52,8 @@ public sealed class SelectionWriter
         }
         _beginsWhole = _form == SelectionForm.Object && readable is null && selection.Attributes.Any(attribute => attribute.Name == "*");
         _parts = [.. selection.Attributes.SelectMany(attribute => attribute.Name != "*" ? [attribute] : _beginsWhole ? [] : All(readable, selection))
-            .Select(attribute => Part.Of(attribute, database, table, scope, shared!))
+            .Select(attribute => Part.Of(attribute, database, table, scope, shared!)
+                ?? (_form == SelectionForm.List ? new Part(attribute, table, scope) { IsWithheld = true } : null))
             .Where(part => part is not null).Select(part => part!)];
         if (_form == SelectionForm.Object && !_beginsWhole && _parts.All(part => part.IsPlain)) _plain = new JsonSelection([.. _parts.Select(part => part.Name)], absentAsNull: false);
     }
@@ -135,6 +136,9 @@ public sealed class SelectionWriter
 
         public JsonEncodedText JsonName { get; } = JsonEncodedText.Encode(selected.Name, Encoder);
 
+        /// <summary>The attribute only keeps its place in a list.</summary>
+        public bool IsWithheld { get; init; }
+
         public bool IsPlain => _derived is null && selected.Inner is null && !Name.StartsWith('$');
 
         public bool IsShownIn(in EncodedRecord record) => selected.IsShownIn(record);
@@ -165,6 +169,7 @@ public sealed class SelectionWriter
         /// <returns>False: there is no value, and nothing was written.</returns>
         public bool TryWrite(in VisibleRecord record, in EncodedRecord from, ImmutableArray<string> above, JsonEncodedText? name, Utf8JsonWriter json)
         {
+            if (IsWithheld) return false;
             if (Name == "$id" || Name == "$updatedtime")
             {
                 if (name is { } special) json.WritePropertyName(special);

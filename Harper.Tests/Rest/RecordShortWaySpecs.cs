@@ -67,6 +67,7 @@ public sealed partial class RecordShortWaySpecs(RecordShortWaySpecs.Running runn
 
         await DoAsync(Role("alter_role", "true", """{"attribute_name":"n","read":true,"insert":false,"update":false}"""));
         for (var step = 0; step < 5; step++) Assert.Equal("""{"id":"kept","n":1}""", (await client.AskAsync(read)).Body);
+        Assert.Equal("[null,1]", (await client.AskAsync(Request("GET", "/Other/kept?select([secret,n])", user: "reader"))).Body);
         await DoAsync(Role("alter_role", "false", ""));
         Assert.Equal(403, (await client.AskAsync(read)).Status);
     }
