@@ -83,10 +83,14 @@ public sealed class VectorIndexSpecs : IDisposable
         for (var round = 0; round < 9; round++)
         {
             var target = Draw();
-            object[] conditions = round % 3 == 0 ? [new { attribute = "v", comparator = "le", value = 1.9, target }] : [];
-            var near = Nearest(target, count, VectorMeasure.Cosine)
-                .FindAll(key => conditions is [] || VectorValue.Distance(_expected[key], target, VectorMeasure.Cosine) <= 1.9);
-            Assert.Equal(near, (await SearchAsync(target, round % 3 == 1 ? null : count, conditions: conditions)).Keys);
+            var near = Nearest(target, count, VectorMeasure.Cosine);
+            Assert.Equal(near, (await SearchAsync(target, round % 2 == 0 ? null : count)).Keys);
+
+            // A page of all that lie within a distance, and one of all that a condition on no index leaves.
+            var value = VectorValue.Distance(_expected[near[249]], target, VectorMeasure.Cosine);
+            Assert.Equal(near[..250], (await SearchAsync(target, 256, conditions: [new { attribute = "v", comparator = "le", value, target }])).Keys);
+            var few = await SearchAsync(target, 256, conditions: [new { attribute = "rest", comparator = "equals", value = round }]);
+            Assert.Equal(near.FindAll(key => key % 20 == round), few.Keys);
         }
 
         double[] Draw() => [.. Enumerable.Range(0, 8).Select(_ => (double)_chance.Next(-999, 1000))];
@@ -141,11 +145,11 @@ public sealed class VectorIndexSpecs : IDisposable
         Assert.StartsWith("whole table", found.Plan, StringComparison.Ordinal);
     }
 
-    private Task DeclareAsync(string index) => _node.Sql.DeclareAsync($"type Doc @table {{ id: Int @primaryKey v: [Float] {index} }}");
+    private Task DeclareAsync(string index) => _node.Sql.DeclareAsync($"type Doc @table {{ id: Int @primaryKey rest: Int v: [Float] {index} }}");
 
     private async Task PutAsync(IEnumerable<int> keys, Func<double[]> draw)
     {
-        var records = keys.Distinct().Select(id => new { id, v = _expected[id] = draw() }).ToList();
+        var records = keys.Distinct().Select(id => new { id, rest = id % 20, v = _expected[id] = draw() }).ToList();
         await _node.Sql.Node.DoAsync(JsonSerializer.Serialize(new { operation = "upsert", table = "Doc", records }));
     }
 

@@ -12,6 +12,9 @@ internal sealed record NearSearch(DistanceTo Distance, double Within, bool IsOrd
     /// <summary>A guess at how many records a threshold finds.</summary>
     private const double UsuallyWithin = 20;
 
+    /// <summary>A longer page is not measured ahead, since its reader may stop early.</summary>
+    private const int LongestPage = 256;
+
     /// <summary>No record may be missed, however many vectors there are. Searches of spread tables promise that.</summary>
     public bool IsExact { get; init; }
 
@@ -73,7 +76,7 @@ internal sealed record NearSearch(DistanceTo Distance, double Within, bool IsOrd
         var page = IsOrder ? (query.Limit + (long)query.Offset) ?? 0 : 0;
 
         // Without a page, a search in order may need every record, for itself or for a later filter.
-        var isExact = IsExact || (page == 0 && (query.Expected is not null || double.IsPositiveInfinity(Within)));
+        var isExact = IsExact || page > LongestPage || (page == 0 && (query.Expected is not null || double.IsPositiveInfinity(Within)));
         var path = new AccessPath.Nearest(this with { Page = isExact ? 0 : page, IsExact = isExact }, sketches, target);
         return new SearchPlan(ordinary.Table, path, query.Condition, false, IsOrder ? [] : query.Sort) { Watch = ordinary.Watch };
     }
