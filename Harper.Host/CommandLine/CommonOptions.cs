@@ -87,6 +87,7 @@ internal sealed record CommonOptions(string[] Rest, IReadOnlyDictionary<string, 
         if (target.Url is null) throw new CommandFailure("--username needs --target: through the socket of ROOTPATH a command may do everything");
 
         // The user in a URL would count more than the variable that the option has become.
-        if (target.Username != user) Environment.SetEnvironmentVariable(CommandTarget.UrlVariable, $"{target.Url.Scheme}://{target.Url.Authority}");
+        if (target.Username != user || Variables.ContainsKey(CommandTarget.PasswordVariable))
+            Environment.SetEnvironmentVariable(CommandTarget.UrlVariable, $"{target.Url.Scheme}://{target.Url.Authority}");
     }
 }

@@ -8,9 +8,11 @@ internal enum Packing { Gzip, Zlib, Deflate, Brotli }
 internal static class PackedBytes
 {
     /// <param name="level">From 0 to 9, or -1 for the usual one. Brotli has none.</param>
-    /// <param name="staysOpen">The result has no end, so that more can follow it. Empty content always has one.</param>
+    /// <param name="staysOpen">The result has no end, so that more can follow it.</param>
     public static byte[] Pack(Packing packing, byte[] plain, int level, bool staysOpen = false)
     {
+        if (plain.Length == 0 && staysOpen && packing != Packing.Brotli)
+            return [.. EmptyOf(packing)[..(packing switch { Packing.Gzip => 10, Packing.Zlib => 2, _ => 0 })], 0, 0, 0, 0xFF, 0xFF];
         if (plain.Length == 0) return EmptyOf(packing);
         var options = new ZLibCompressionOptions { CompressionLevel = level };
         using var packed = new MemoryStream();

@@ -178,7 +178,8 @@ for (const name of ['IntLE', 'IntBE', 'UIntLE', 'UIntBE']) {
 
 /** Older packages call Buffer as a function, and copy its members by `for … in`. */
 function Callable(value, encodingOrOffset, length) {
-	return typeof value === 'number' ? sized(value) : Buffer.from(value, encodingOrOffset, length);
+	const bytes = typeof value === 'number' || value === undefined ? sized(value ?? 0) : Buffer.from(value, encodingOrOffset, length);
+	return new.target ? Object.setPrototypeOf(bytes, new.target.prototype) : bytes;
 }
 for (const name of Object.getOwnPropertyNames(Buffer)) if (typeof Buffer[name] === 'function') Callable[name] = Buffer[name];
 Object.setPrototypeOf(Callable, Uint8Array);

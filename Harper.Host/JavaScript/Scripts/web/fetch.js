@@ -5,9 +5,11 @@ const { URL } = require('web/url');
 
 const MAX_REDIRECTS = 20;
 const LINE_END = 10;
+const LONG_BODY = 1 << 20;
 let lastId = 0;
 
 const addressOf = (url) => url.href.split('#', 1)[0];
+const withEmptyBody = ({ method, headers, redirect, signal }) => ({ method, headers, redirect, signal, body: new Uint8Array() });
 
 async function exchange(method, url, headers, body, signal) {
 	signal?.throwIfAborted();
@@ -27,9 +29,9 @@ async function exchange(method, url, headers, body, signal) {
 }
 
 async function fetch(input, options) {
-	// The host takes bytes before the caller can change them, so a long body is not copied here.
-	const bytes = ArrayBuffer.isView(options?.body) || options?.body instanceof ArrayBuffer ? bytesOf(options.body) : undefined;
-	const request = new Request(input, bytes ? { ...options, body: new Uint8Array() } : options);
+	// A request would copy a long body, for which the isolate may lack the memory. The host takes it before the caller can change it.
+	const bytes = options?.body?.byteLength > LONG_BODY ? bytesOf(options.body) : undefined;
+	const request = new Request(input, bytes ? withEmptyBody(options) : options);
 	const { headers, redirect, signal } = request;
 	const drop = (...names) => names.forEach((name) => headers.delete(name));
 	let [url, method, body] = [new URL(request.url), request.method, bytes ?? (request.body && (await request.bytes()))];

@@ -63,7 +63,7 @@ const cases = [
 		await timers.setTimeout(20);
 		return runs;
 	},
-	() => [zlib.deflateRawSync('Hello', { finishFlush: zlib.constants.Z_SYNC_FLUSH }).subarray(-4)],
+	() => ['Hello', ''].map((given) => zlib.deflateRawSync(given, { finishFlush: zlib.constants.Z_SYNC_FLUSH }).subarray(-4)),
 	() => each((...values) => abc().lastIndexOf(...values), ',', [',', 2], [',', -3], [',', -9], 44, 300, '', ['2c', 'hex'],
 		['2c', 2, 'hex'], ['x'], [',', null], [{}]),
 	() => each((...values) => abc().indexOf(...values), ['2c', 0, 'hex'], ['2c', 'hex'], [',', -2], [',', -9], 300, 44.5, ['', 9], [',', {}],
