@@ -57,7 +57,8 @@ internal sealed class ConfigurationStore(HarperConfigLoader loader, HarperConfig
                 file = value is ConfigNode.Map ? ConfigSources.Overlay(file, ConfigNode.Put(null, PathOf(name), value)) : ConfigNode.Put(file, PathOf(name), value);
             return file;
         }, [.. given.SelectMany(change => NamesIn(change.Key, change.Value))]);
-        var emptied = changes.Where(change => !OfTheCaller.Contains(change.Key) && change.Value.ValueKind == JsonValueKind.String && change.Value.ValueEquals(""))
+        var emptied = changes
+            .Where(change => !OfTheCaller.Contains(change.Key) && change.Value.ValueKind == JsonValueKind.String && change.Value.ValueEquals(""))
             .Select(change => $"'{change.Key}' is empty, which counts as null and mostly means the default: write false for off, or [] for none");
         return done with { Warnings = [.. done.Warnings, .. emptied] };
     }

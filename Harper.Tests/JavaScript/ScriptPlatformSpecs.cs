@@ -35,7 +35,8 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
     {
         var folder = Path.Combine(ScriptNode.Folder, "likeness");
         await _node.DoAsync(new { operation = "deploy_component", package = folder });
-        var expected = await Shell.RunAsync(folder, $"""node --no-deprecation --input-type=module -e "console.log(await (await import('./{script}.mjs')).run())" """);
+        var expected = await Shell.RunAsync(
+            folder, $"""node --no-deprecation --input-type=module -e "console.log(await (await import('./{script}.mjs')).run())" """);
         var seen = await _node.AskAsync($"/Likeness/{script}");
         Assert.StartsWith("200 ", seen);
         var different = expected.Split('\n').Zip(seen[4..].Split('\n')).Where(pair => pair.First != pair.Second);

@@ -6,11 +6,10 @@ namespace Harper.Actors.Users;
 internal static class RoleNames
 {
     /// <exception cref="OperationError">409: the word stands for several roles.</exception>
-    public static UserRole? RoleCalled(this IUserStore users, string word) => users.ListRoles().Where(role => role.Id == word || role.Name == word).ToList() switch
+    public static UserRole? RoleCalled(this IUserStore users, string word)
     {
-        [] => null,
-        [var only] => only,
-        var several => throw new OperationError(409,
-            $"'{word}' stands for the roles {string.Join(" and ", several.Select(role => $"{role.Name} (id {role.Id})"))}: rename one with alter_role"),
-    };
+        var found = users.ListRoles().Where(role => role.Id == word || role.Name == word).ToList();
+        return found.Count <= 1 ? found.FirstOrDefault() : throw new OperationError(409,
+            $"'{word}' stands for the roles {string.Join(" and ", found.Select(role => $"{role.Name} (id {role.Id})"))}: rename one with alter_role");
+    }
 }

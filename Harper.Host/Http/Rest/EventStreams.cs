@@ -96,7 +96,8 @@ internal static class EventStreams
         await gone.CancelAsync().ConfigureAwait(false);
         await reading.ConfigureAwait(false);
 
-        void WriteMessage(ResourceEvent happened, ArrayBufferWriter<byte> to) => Write(happened.Write!, happened.Id ?? happened.VoidId, type, to, happened.IsWhole);
+        void WriteMessage(ResourceEvent happened, ArrayBufferWriter<byte> to) =>
+            Write(happened.Write!, happened.Id ?? happened.VoidId, type, to, happened.IsWhole);
     }
 
     /// <summary>The first subprotocol that the client offers and that names no other format than these messages; null: it offers none.</summary>

@@ -171,7 +171,8 @@ internal sealed class TableUndo(
 
     /// <summary>A record that its table would have let expire by now, had later writes not kept it alive.</summary>
     private VisibleRecord? Renewed(RecordKey key) =>
-        unexpired.TryRead(_table, key, out var record) && past.ReadRow(_table, key)?.ExpirySource != ExpirySource.Field && OwnTime(record) is null ? record : null;
+        unexpired.TryRead(_table, key, out var record) && past.ReadRow(_table, key)?.ExpirySource != ExpirySource.Field && OwnTime(record) is null
+            ? record : null;
 
     private async Task<Dictionary<RecordKey, VisibleRecord?>> FindAsync(DataSession session, TableAccess access, List<KeyName> keys)
     {

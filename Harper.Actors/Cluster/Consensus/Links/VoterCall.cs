@@ -25,7 +25,7 @@ internal enum VoterAnswer : byte
     /// <summary>Nobody knows what the call has changed. The reason follows.</summary>
     Failed = 2,
 
-    /// <summary>No request on this socket that is without an answer has changed anything, or will. Earlier versions pass over it: no call has its number.</summary>
+    /// <summary>No unanswered request on this socket takes effect. Earlier versions pass over this, because no call has its number.</summary>
     Farewell = 3,
 }
 

@@ -33,7 +33,8 @@ internal sealed class VoterLine
         var (number, began) = (Interlocked.Increment(ref _numbers), Stopwatch.GetTimestamp());
         var message = write(new Packer(bytes + 128).Byte((byte)call).Int(number)).Packed;
         // What follows the answer to entries is short, and every decision waits for it, so the thread that reads the socket does it.
-        var answer = new TaskCompletionSource<Unpacker>(call == VoterCall.Append ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
+        var options = call == VoterCall.Append ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously;
+        var answer = new TaskCompletionSource<Unpacker>(options);
         _calls[number] = (call, answer);
         var others = Interlocked.Increment(ref _open) - 1;
         try
