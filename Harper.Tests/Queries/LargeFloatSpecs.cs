@@ -11,6 +11,15 @@ public sealed class LargeFloatSpecs : IDisposable
 
     public void Dispose() => _node.Dispose();
 
+    [Fact]
+    public async Task A_URL_should_find_a_long_number_from_before_its_attribute_became_a_float()
+    {
+        await _node.Sql.DeclareAsync("type T @table { id: Int @primaryKey v: BigInt }");
+        await _node.FillAsync("T", "[{'id':5,'v':1234567890123456789}]");
+        await _node.Sql.DeclareAsync("type T @table { id: Int @primaryKey v: Float }");
+        Assert.Equal("5", await _node.UrlAsync("T", "v=1234567890123456789"));
+    }
+
     [Theory]
     [InlineData("Float")]
     [InlineData("Float @indexed")]

@@ -76,7 +76,7 @@ internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber,
                 isAhead |= !_changes.Seen.Has(next.Stamp, 0);
                 if (_changes.Seen.Has(next.Stamp, 0)
                     && await MessageEvents.OfAsync(reading, next.Change, next.Stamp.Version, next.Position, ended).ConfigureAwait(false) is { } write)
-                    yield return (write, isAhead ? null : missed.Place);
+                    yield return (write, isAhead || !missed.IsWhole() ? null : missed.Place);
             }
         }
 
