@@ -101,14 +101,9 @@ internal static class TestBinding
         else if (type is null or "Any" || (type, text.Type) is ("ID", "number")) WriteUntyped(name, text, writer);
         else if (IsWrong(text.Value, type)) throw Wrong(name, text.Value, type);
         else if (type == "Boolean") writer.Boolean(Spelled.Truth(text.Value)!.Value);
-        else if (type == "Float" && Number(text.Value) is { } large && Math.Abs(large) >= JsonNumber.FirstInexact) writer.Number(large);
         // Base64 has no blanks, so they were plus signs.
         else writer.Text(type == "Bytes" ? text.Value.Replace(' ', '+') : text.Value);
         var operand = SearchOperand.Of(value.Written, type);
-
-        // A value from before the attribute became a Float has all its digits, or is a text.
-        if (type == "Float" && Math.Abs(Number(text.Value) ?? 0) >= JsonNumber.FirstInexact && SearchOperand.Of(text.Value) is var written)
-            return operand.Or(SearchOperand.Of(written.Value, type)).Or(written);
         if (type is not (null or "Any") || text.Type is not null) return operand;
 
         // Where the look of the text decides, False may be a word or Python's false, and the digits in a nested object may be a number or a postal code.

@@ -11,13 +11,22 @@ public sealed class LargeFloatSpecs : IDisposable
 
     public void Dispose() => _node.Dispose();
 
-    [Fact]
-    public async Task A_URL_should_find_a_long_number_from_before_its_attribute_became_a_float()
+    [Theory]
+    [InlineData("BigInt", "", "1234567890123456789")]
+    [InlineData("BigInt", "@indexed", "-1234567890123456789")]
+    [InlineData("String", "@indexed", "1234567890123456789")]
+    public async Task Long_digits_should_find_their_float_and_their_number_from_a_former_type(string former, string index, string digits)
     {
-        await _node.Sql.DeclareAsync("type T @table { id: Int @primaryKey v: BigInt }");
-        await _node.FillAsync("T", "[{'id':5,'v':1234567890123456789}]");
-        await _node.Sql.DeclareAsync("type T @table { id: Int @primaryKey v: Float }");
-        Assert.Equal("5", await _node.UrlAsync("T", "v=1234567890123456789"));
+        await _node.Sql.DeclareAsync($"type T @table {{ id: Int @primaryKey v: {former} {index} }}");
+        await _node.FillAsync("T", $"[{{'id':1,'v':'{digits}'}},{{'id':2,'v':'{digits[..^1]}8'}}]");
+        await _node.Sql.DeclareAsync($"type T @table {{ id: Int @primaryKey v: Float {index} }}");
+        await _node.FillAsync("T", $"[{{'id':3,'v':{digits}}},{{'id':4,'v':7}}]");
+
+        foreach (var (condition, found) in ((string, string)[])[("v = #", "1;3"), ("'#' = v", "1;3"), ("v IN (#, '7')", "1;3;4"), ("v <> #", "2;4")])
+            Assert.Equal((condition, found), (condition, await _node.Sql.RunAsync($"SELECT id FROM T WHERE {condition.Replace("#", digits)} ORDER BY id")));
+        Assert.Equal("1 3", await _node.UrlAsync("T", $"v={digits}&sort(id)"));
+        foreach (var value in (string[])[digits, $"'{digits}'"])
+            Assert.Equal("1 3", await _node.QueryAsync("T", $"{{'conditions':[{{'attribute':'v','value':{value}}}],'sort':{{'attribute':'id'}}}}"));
     }
 
     [Theory]

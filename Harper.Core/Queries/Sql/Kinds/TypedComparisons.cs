@@ -17,6 +17,7 @@ internal static class TypedComparisons
     public static Call Compared(Call call, ColumnBinder binder)
     {
         var run = binder.Scope.Run;
+        call = FormerColumns.WithLongDigits(call, run);
         var hasDigits = Array.Exists(call.Arguments, side => side.Time == TimeKind.Digits);
         var value = Array.Find(call.Arguments, side => side.Declared is { Fields: null, Values: null, Element: null });
         if (call is { Name: "IN", Arguments: [var id, .. var items] } && FormerColumns.IsIdOfBothForms(id) && !Array.TrueForAll(items, Formulas.IsConstant))

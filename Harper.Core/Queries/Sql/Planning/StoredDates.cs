@@ -49,6 +49,6 @@ internal static class StoredDates
         using var records = SearchCursor.Open(run.Host.Scope.View(table.Source.Database), plan);
         return records.MoveNext();
 
-        static SearchOperand Operand(double number) => SearchOperand.Of(SqlCodec.Encode(number), type: null).Alone();
+        static SearchOperand Operand(double number) => SearchOperand.Exactly(SqlCodec.Encode(number).ToArray());
     }
 }
