@@ -105,7 +105,8 @@ SELECT 1
 ROLLBACK TO s; INSERT INTO dog VALUES (41); DELETE FROM dog WHERE id = 41; UPDATE dog SET name = 'twice' WHERE id = 20; COMMIT
 BEGIN; DECLARE early CURSOR FOR SELECT id FROM dog ORDER BY id; SAVEPOINT a; DECLARE late CURSOR FOR SELECT id FROM dog; ROLLBACK TO a; FETCH 1 FROM early; FETCH ALL FROM late
 ROLLBACK
-SELECT '2045-10-26 12:00'::timestamp AT TIME ZONE 'Africa/Cairo', '2045-09-02 12:00'::timestamp AT TIME ZONE 'America/Santiago', '2245-03-23 12:00'::timestamp AT TIME ZONE 'Asia/Jerusalem', '2045-10-10 12:00'::timestamp AT TIME ZONE 'Africa/Casablanca'
+SELECT '2045-10-26 12:00'::timestamp AT TIME ZONE 'Africa/Cairo', '2045-09-02 12:00'::timestamp AT TIME ZONE 'America/Santiago', '2245-03-23 12:00'::timestamp AT TIME ZONE 'Asia/Jerusalem'
+SELECT '2090-03-24 12:00'::timestamp AT TIME ZONE 'Asia/Gaza', '2090-03-25 12:00'::timestamp AT TIME ZONE 'asia/gaza', '1970-06-01 12:00'::timestamp AT TIME ZONE 'Africa/Monrovia', '1880-06-01 12:00+00'::timestamptz AT TIME ZONE 'US/Eastern'
 COPY dog TO STDOUT (QUOTE '|')
 COPY dog TO STDOUT (DELIMITER 'n')
 BEGIN; DELETE FROM dog; SET application_name = 'gone'; ROLLBACK; SHOW application_name

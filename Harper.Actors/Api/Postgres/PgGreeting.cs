@@ -35,8 +35,6 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
         }
     }
 
-    private static TimeZoneInfo? FindZone(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) ? zone : null;
-
     private Dictionary<string, string> Parameters(PgMessage first, int version)
     {
         var given = version >> 16 == 3 ? first.Parameters() : throw PgError.NotServed($"the protocol {version >>> 16}.{version & 0xFFFF}", "use 3.0");
@@ -59,7 +57,7 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
         var caller = await logIn().ConfigureAwait(false);
         SqlOperation.CheckListed(caller, "sql");
         given.Remove("database", out var database);
-        var settings = new PgSettings(caller.User ?? user, DatabaseOf(database ?? "", caller)) { ProcessId = process, FindZone = FindZone };
+        var settings = new PgSettings(caller.User ?? user, DatabaseOf(database ?? "", caller)) { ProcessId = process, FindZone = NamedZones.Find };
         channel.MaxBytes = PgLimits.MessageBytes;
         return new PgSession(_parts, logIn, caller, given.Aggregate(settings, (all, one) => all.With(one.Key, one.Value)), socket.Closed);
     }

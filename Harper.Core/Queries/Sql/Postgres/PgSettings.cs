@@ -56,7 +56,7 @@ internal sealed record PgSettings(string User, string Database)
     public int ProcessId { get; init; }
 
     /// <summary>Reads the rules of a zone by its name; null: there is none.</summary>
-    public Func<string, TimeZoneInfo?> FindZone { get; init; } = _ => null;
+    public Func<string, Func<long, long>?> FindZone { get; init; } = _ => null;
 
     public PgZone Zone { get; private init; } = PgZone.Utc;
 

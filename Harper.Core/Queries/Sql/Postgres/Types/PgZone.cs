@@ -5,14 +5,10 @@ using Harper.Core.Sql.Syntax;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>Converts between moments and the clock of a place, both in microseconds since 1970.</summary>
-/// <param name="Rules">Null: the offset never changes.</param>
-internal sealed partial record PgZone(TimeZoneInfo? Rules, long Offset)
+/// <param name="Rules">Gives the offset at a moment; null: it never changes.</param>
+internal sealed partial record PgZone(Func<long, long>? Rules, long Offset)
 {
-    private const int LastListedYear = 2037;
-
     public static readonly PgZone Utc = new(null, 0);
-
-    private bool? _endsWithRule;
 
     /// <summary>An offset in a name counts westwards, as in POSIX.</summary>
     /// <param name="isSetting">An abbreviation such as CET means a place there, and elsewhere one offset.</param>
@@ -22,7 +18,7 @@ internal sealed partial record PgZone(TimeZoneInfo? Rules, long Offset)
         if (name.ToUpperInvariant() is "UTC" or "GMT" or "Z" or "ETC/UTC") return Utc;
         if (Posix().Match(name) is { Success: true } match) return new PgZone(null, -OffsetOf(match.Groups[1].Value));
         return Place().IsMatch(name) && settings.FindZone(name) is { } rules ? new PgZone(rules, 0)
-            : throw PgError.NotServed($"the time zone \"{SqlText.Short(name)}\"", "name one of the node's machine, such as Europe/Paris");
+            : throw PgError.NotServed($"the time zone \"{SqlText.Short(name)}\"", "name one of the IANA database, such as Europe/Paris");
     }
 
     public static PgZone OfSetting(string value, PgSettings settings) =>
@@ -36,27 +32,13 @@ internal sealed partial record PgZone(TimeZoneInfo? Rules, long Offset)
         return (signed[0] == '-' ? -1 : 1) * parts.Zip([PgTime.Hour, PgTime.Minute, PgTime.Second], (part, unit) => int.Parse(part) * unit).Sum();
     }
 
-    public long OffsetAt(long moment) => Rules is null ? Offset
-        : Rules.GetUtcOffset(Listed(PgTime.Calendar(Math.Clamp(moment, PgTime.Least, PgTime.Most)))).Ticks / TimeSpan.TicksPerMicrosecond;
+    public long OffsetAt(long moment) => Rules?.Invoke(Math.Clamp(moment, PgTime.Least, PgTime.Most)) ?? Offset;
 
     public long ToLocal(long moment) => moment + OffsetAt(moment);
 
     /// <summary>A time that the clock skips or shows twice is the later of the two moments that it may mean.</summary>
     public long ToMoment(long local) =>
         OffsetAt(local + PgTime.Day) is var after && OffsetAt(local - after) == after ? local - after : local - OffsetAt(local - PgTime.Day);
-
-    /// <summary>
-    /// The same day of a year for which the zone's file lists its changes. Later years follow a rule, which .NET misreads if it names an hour from 24 on.
-    /// </summary>
-    private DateTime Listed(DateTime time)
-    {
-        if (time.Year <= LastListedYear) return time;
-        _endsWithRule ??= Rules!.GetAdjustmentRules() is [.., { DateStart.Year: LastListedYear or (LastListedYear + 1), DateEnd.Year: 9999 }];
-        if (_endsWithRule == false) return time;
-        var like = time.AddYears(LastListedYear - 1 - time.Year);
-        while (like.DayOfWeek != time.DayOfWeek) like = like.AddYears(-1);
-        return like;
-    }
 
     private static int? HoursOf(string abbreviation) => abbreviation switch
     {
