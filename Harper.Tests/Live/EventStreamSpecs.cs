@@ -125,6 +125,24 @@ public sealed class EventStreamSpecs(LiveNode node) : IClassFixture<LiveNode>
         Assert.NotEqual("message", third.Types);
     }
 
+    [Fact]
+    public async Task A_message_should_come_once_to_a_reader_that_is_cut_among_those_after_a_reset()
+    {
+        const string Top = "/Note/again/?limit(2)";
+        await node.DoAsync("PUT", "/Note/again/a", new { rank = 1 });
+        var (_, last) = await ReadAsync(Top, null, 1);
+        foreach (var text in (string[])["one", "two"]) await node.DoAsync("POST", "/Note/again/a?publish()", new { text });
+        await node.DoAsync("PUT", "/Note/again/a", new { rank = 2 });
+        using var stream = await node.SubscribeAsync(Top, last);
+        using var lines = new StreamReader(await stream.Content.ReadAsStreamAsync());
+        var line = "";
+        while (!line.Contains("\"one\"", StringComparison.Ordinal)) line = (await lines.ReadLineAsync().WaitAsync(Wait.Deadline))!;
+        var (types, after) = await ReadAsync(Top, last, 2);
+
+        Assert.Equal(("reset message", "reset message put"), (types, (await ReadAsync(Top, after, 3)).Types));
+        Assert.Contains($"\"event\":\"{after}\"", line, StringComparison.Ordinal);
+    }
+
     /// <summary>Reads so many events as a reader that keeps the last id which it was given.</summary>
     private async Task<(string Types, string? Last)> ReadAsync(string path, string? last, int count, Func<Task>? meanwhile = null)
     {

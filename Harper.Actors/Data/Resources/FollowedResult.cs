@@ -75,7 +75,7 @@ internal sealed class FollowedResult : IDisposable
         await _subscriber.RoomAsync().ConfigureAwait(false);
         var (reading, isEmpty) = (await StartAsync(null).ConfigureAwait(false), true);
         using var own = _source.BeginsWith(reading) ? null : reading;
-        await foreach (var missed in MessagesSinceAsync(heard).ConfigureAwait(false)) yield return missed with { Id = null };
+        await foreach (var missed in MessagesSinceAsync(heard, isAnew: true).ConfigureAwait(false)) yield return missed;
         await foreach (var (record, isLast) in RunAsync(reading).ConfigureAwait(false))
         {
             isEmpty = false;
@@ -97,11 +97,16 @@ internal sealed class FollowedResult : IDisposable
     public string VoidIdOf(LogPlace place) => $"{IdOf(place, 0, 0, EventMarks.Of(ulong.MaxValue))}";
 
     /// <summary>The messages between a place and the beginning of the feed, which a reader would miss whose records are read anew.</summary>
-    public async IAsyncEnumerable<ResourceEvent> MessagesSinceAsync(LogPlace? heard)
+    /// <param name="isAnew">The reader has dropped its records.</param>
+    public async IAsyncEnumerable<ResourceEvent> MessagesSinceAsync(LogPlace? heard, bool isAnew)
     {
         if (heard is null || !_query.TakesMessages) yield break;
         await foreach (var (write, after) in _source.MessagesSinceAsync(heard).ConfigureAwait(false))
-            yield return new(after is null ? null : $"{IdOf(after, Held.Next?.Due ?? 0, Held.Digest, _basis)}", write);
+        {
+            yield return isAnew || _source.LacksMessages
+                ? new(null, write) { VoidId = VoidIdOf(after) }
+                : new($"{IdOf(after, Held.Next?.Due ?? 0, Held.Digest, _basis)}", write);
+        }
     }
 
     /// <summary>Finds out what a reader holds that has seen the events up to a place.</summary>

@@ -13,7 +13,7 @@ public sealed record ResourceEvent(string? Id, Action<Utf8JsonWriter>? Write)
     /// <summary>The reader drops its records, so it must not go on after an earlier event.</summary>
     internal bool VoidsPlace { get; init; }
 
-    /// <summary>Takes the place of the reader's last id where a carrier cannot make the reader forget that.</summary>
+    /// <summary>An id after which the reader begins anew and misses no message. It stands apart, because an <see cref="Id"/> ends the first records.</summary>
     internal string? VoidId { get; init; }
 
     /// <summary>A mark among the events of code. False: its first records follow, and another mark ends them. True: they have ended.</summary>

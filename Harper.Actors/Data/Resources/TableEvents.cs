@@ -46,7 +46,7 @@ internal sealed class TableEvents(SubscribedQuery query, string? lastSeen)
                 yield return new ResourceEvent(after, null);
                 if (await result.ResumeAsync(place).ConfigureAwait(false) && result.WhyAnew is null)
                 {
-                    await foreach (var missed in result.MessagesSinceAsync(heard).ConfigureAwait(false)) yield return missed;
+                    await foreach (var missed in result.MessagesSinceAsync(heard, isAnew: false).ConfigureAwait(false)) yield return missed;
                 }
             }
 
@@ -58,7 +58,7 @@ internal sealed class TableEvents(SubscribedQuery query, string? lastSeen)
 
             // The feed of a table that has become routed goes on from a place in the log.
             if ((place = EventId.Parse(after = result.GoesOnAfter ?? "")) is null)
-                yield return RecordEvents.Reset(result.WhyAnew!) with { VoidId = heard is null ? null : result.VoidIdOf(heard) };
+                yield return RecordEvents.Reset(result.WhyAnew!) with { VoidId = heard is null || !query.TakesMessages ? null : result.VoidIdOf(heard) };
         }
     }
 }

@@ -44,6 +44,10 @@ public sealed record EventId(ImmutableDictionary<NodeName, double> Seen)
         return both;
     }
 
+    /// <summary>The id without the whole transactions that another has not seen.</summary>
+    internal EventId UpTo(EventId other) =>
+        this with { Seen = Seen.ToImmutableDictionary(seen => seen.Key, seen => Math.Min(seen.Value, other.Seen.GetValueOrDefault(seen.Key))) };
+
     /// <summary>The id after the subscriber has seen a transaction up to one of its changes.</summary>
     public EventId Within(Stamp transaction, int index) => this with { Parts = Parts.SetItem(transaction, index) };
 

@@ -27,7 +27,7 @@ internal static class EventBlock
         else if (happened.Write is { } write)
         {
             to.Write("data: "u8);
-            EventStreams.Write(write, null, RestType.Json, to);
+            EventStreams.Write(write, happened.VoidId, RestType.Json, to);
             to.Write("\n"u8);
         }
 

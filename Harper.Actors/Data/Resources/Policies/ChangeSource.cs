@@ -67,7 +67,7 @@ internal abstract class ChangeSource : IDisposable
 
     /// <summary>The messages between a place and the start.</summary>
     /// <returns>Each with the place after it, if that is known.</returns>
-    public abstract IAsyncEnumerable<(Action<Utf8JsonWriter> Write, LogPlace? After)> MessagesSinceAsync(LogPlace heard);
+    public abstract IAsyncEnumerable<(Action<Utf8JsonWriter> Write, LogPlace After)> MessagesSinceAsync(LogPlace heard);
 
     /// <summary>Null: a reader can go on from the place.</summary>
     public abstract Task<string?> WhyNotFromAsync(EventId place);

@@ -53,7 +53,7 @@ internal sealed class LogSource(SubscribedQuery query, Subscriber subscriber) : 
 
     public override Task<LogPlace> EarlierAsync(int count) => EarlierEvents.PlaceAsync(query, count, withChanges: true, subscriber.Ended);
 
-    public override async IAsyncEnumerable<(Action<Utf8JsonWriter> Write, LogPlace? After)> MessagesSinceAsync(LogPlace heard)
+    public override async IAsyncEnumerable<(Action<Utf8JsonWriter> Write, LogPlace After)> MessagesSinceAsync(LogPlace heard)
     {
         if (LacksMessages = !heard.IsWithin(Positions)) yield break;
         for (var missed = new MessageFeed(query, heard); !missed.IsDrained; await subscriber.RoomAsync().ConfigureAwait(false))

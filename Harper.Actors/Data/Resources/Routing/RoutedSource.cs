@@ -61,26 +61,23 @@ internal sealed class RoutedSource(SubscribedQuery query, Subscriber subscriber,
             .ConfigureAwait(false);
     }
 
-    public override async IAsyncEnumerable<(Action<Utf8JsonWriter> Write, LogPlace? After)> MessagesSinceAsync(LogPlace heard)
+    public override async IAsyncEnumerable<(Action<Utf8JsonWriter> Write, LogPlace After)> MessagesSinceAsync(LogPlace heard)
     {
-        var (ended, isAhead) = (subscriber.Ended, false);
+        // The feed gives the later messages, so no place may lie behind one of them.
+        var (ended, until) = (subscriber.Ended, _changes!.Seen.With(heard.Seen));
         using var missed = new RoutedChanges(query, Shared, heard) { SkipsRecords = true };
         using var reading = query.Open();
-        while (!missed.Seen.Covers(_changes!.Seen) && await missed.ReadAsync(ended).ConfigureAwait(false))
+        while (!missed.Seen.Covers(_changes.Seen) && await missed.ReadAsync(ended).ConfigureAwait(false))
         {
+            LacksMessages = !missed.IsWhole();
             while (missed.Next() is { } next)
             {
                 reading.Session.RenewDeadline();
-
-                // The feed gives the later messages, so no place may lie behind one of them.
-                isAhead |= !_changes.Seen.Has(next.Stamp, 0);
                 if (_changes.Seen.Has(next.Stamp, 0)
                     && await MessageEvents.OfAsync(reading, next.Change, next.Stamp.Version, next.Position, ended).ConfigureAwait(false) is { } write)
-                    yield return (write, isAhead || !missed.IsWhole() ? null : missed.Place);
+                    yield return (write, missed.Place with { Seen = missed.Seen.UpTo(until) });
             }
         }
-
-        LacksMessages = !missed.IsWhole();
     }
 
     /// <summary>A reader that may lack changes of a silent node goes on only in a feed that will tell it to begin anew if it does.</summary>
