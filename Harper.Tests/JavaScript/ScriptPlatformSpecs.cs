@@ -44,6 +44,25 @@ public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<O
     }
 
     [Fact]
+    public async Task A_fetch_should_send_a_long_body_unchanged_after_a_redirect()
+    {
+        await DeployAsync("redirecting", $$"""
+            server.http((request, next) => request.pathname === '/moved' ? Response.redirect('http://{{_node.Address}}:9926/Last', 307) : next(request));
+            export class Last extends Resource { allowCreate() { return true; } post(text) { return text.slice(-2); } }
+            export class Redirected extends Resource {
+                async get() {
+                    const body = Buffer.alloc(2 << 20, 'a'), headers = { 'content-type': 'text/plain' };
+                    const sent = fetch('http://{{_node.Address}}:9926/moved', { method: 'POST', body, headers });
+                    body.fill('b');
+                    return (await sent).json();
+                }
+            }
+            """);
+
+        Assert.Equal("200 \"aa\"", await _node.AskAsync("/Redirected"));
+    }
+
+    [Fact]
     public async Task A_fetch_should_send_the_URL_and_the_headers_that_it_was_given()
     {
         using var server = new TcpListener(IPAddress.Parse(_node.Address), 0);

@@ -25,7 +25,8 @@ internal sealed class FetchCalls(HttpClient client, ScriptSettings settings) : I
 
     public void AddTo(Dictionary<string, HostCall> host)
     {
-        host["fetch"] = (in a) => FetchAsync(a.GetInt64(0), a.GetString(1), a.GetString(2), a.GetString(3), a.IsAbsent(4) ? null : a.Bytes(4));
+        host["fetch"] = (in a) => FetchAsync(
+            a.GetInt64(0), a.GetString(1), a.GetString(2), a.GetString(3), a.GetBoolean(5) ? _running[a.GetInt64(0)].Body : a.IsAbsent(4) ? null : a.Bytes(4));
         host["endFetch"] = (in a) => End(a.GetInt64(0));
     }
 
@@ -54,9 +55,10 @@ internal sealed class FetchCalls(HttpClient client, ScriptSettings settings) : I
         }
     }
 
-    /// <summary>Returns a line of JSON with status and headers, followed by the body.</summary>
+    /// <summary>Returns a line of JSON with status and headers, followed by the body. After a redirect the same id comes again.</summary>
     private async Task<object?> FetchAsync(long id, string method, string url, string headers, byte[]? body)
     {
+        End(id);
         if (settings.Hosts.ProblemOf(url) is { } problem) throw Failed(url, problem);
         if (_running.Count >= MaxAtOnce) throw Failed(url, $"{MaxAtOnce} fetches are under way already");
         using var message = new HttpRequestMessage(new HttpMethod(method), Unchanged(url)) { Content = body is null ? null : new ByteArrayContent(body) };
@@ -66,7 +68,7 @@ internal sealed class FetchCalls(HttpClient client, ScriptSettings settings) : I
                 (message.Content ??= new ByteArrayContent([])).Headers.TryAddWithoutValidation(header[0], header[1]);
         }
         if (!message.Headers.NonValidated.Contains("Accept-Encoding")) message.Headers.TryAddWithoutValidation("Accept-Encoding", "gzip, deflate, br");
-        var exchange = _running[id] = new Exchange(settings.Timeout);
+        var exchange = _running[id] = new Exchange(settings.Timeout) { Body = body };
         var cancellation = exchange.Token;
         try
         {
@@ -127,5 +129,7 @@ internal sealed class FetchCalls(HttpClient client, ScriptSettings settings) : I
     private sealed class Exchange(TimeSpan timeout) : CancellationTokenSource(timeout)
     {
         public long Bytes { get; set; }
+
+        public byte[]? Body { get; init; }
     }
 }
