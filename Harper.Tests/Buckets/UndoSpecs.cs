@@ -105,6 +105,23 @@ public sealed class UndoSpecs : BucketNodes
     }
 
     [Fact]
+    public async Task A_preview_should_name_the_unique_attributes_that_it_cannot_check()
+    {
+        var node = await StartAsync();
+        const string Schema = """type Cat @table(consistency: "cluster") { id: ID @primaryKey chip: Int @unique }""";
+        await node.CallAsync(new Application { ["schema.graphql"] = Schema }.Deployment("cats", replicated: false));
+        await WriteAsync(node, "INSERT INTO data.Cat (id, chip) VALUES ('a', 3)");
+        var until = await FollowedAsync(node);
+        await WriteAsync(node, "DELETE FROM data.Cat");
+        await WriteAsync(node, "INSERT INTO data.Cat (id, chip) VALUES ('b', 3)");
+
+        var preview = await JobAsync(node, new { operation = "undo_table", table = "Cat", until, preview = true }, "COMPLETE");
+        var undo = await JobAsync(node, new { operation = "undo_table", table = "Cat", until }, "ERROR");
+
+        Assert.All([preview.Member("result").Member("notes"), undo.Member("message")], said => Assert.Contains("chip", $"{said}", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task An_undo_should_revert_a_record_that_later_writes_have_kept_alive_or_made_anew()
     {
         var node = await StartAsync();

@@ -40,6 +40,18 @@ internal sealed class TableUndo(
 
     public UndoTally Tally { get; } = new(undo);
 
+    /// <summary>What a preview could not check.</summary>
+    public IEnumerable<string> Notes()
+    {
+        if (!undo.IsPreview || _target is null) yield break;
+        if (Tally.Attributes.Count > 0) yield return "The records were not checked against the schema, because it lacks attributes that the undo makes again";
+        if (_target.HasUnique)
+        {
+            yield return "Only the undo itself finds out whether another record has taken a unique value of "
+                + string.Join(", ", _target.Attributes.Where(attribute => attribute.IsUnique).Select(attribute => attribute.Name));
+        }
+    }
+
     public async Task RunAsync(IDatabaseDirectory databases, RestoreWish here)
     {
         _target = databases.Find(undo.Database)?.Engine.Catalog.Find(undo.Target);

@@ -111,7 +111,7 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
             using var unexpired = replica.Engine.OpenView(undo.Until);
             var work = new TableUndo(undo, past, unexpired, data, call.Caller, reading.Progress, ends);
             await work.RunAsync(Parts.Node.Databases, reading.Wish).ConfigureAwait(false);
-            reading.Progress.Keep(work.Tally.ToJson(plan.Notes));
+            reading.Progress.Keep(work.Tally.ToJson([.. plan.Notes, .. work.Notes()]));
             return work.Tally.Message;
         });
     }
