@@ -25,7 +25,8 @@ internal sealed class NearestCursor(IReadView view, SearchPlan plan, NearSearch 
     /// <summary>The distances of the nearest matches, the farthest first, until the page is known.</summary>
     private PriorityQueue<double, double>? _page = search.Page > 0 ? new() : null;
 
-    private bool _isExact = search.IsExact;
+    /// <summary>The bits had left the page short, so all vectors are candidates now.</summary>
+    private bool _isWidened;
 
     public VisibleRecord Current { get; private set; }
 
@@ -73,11 +74,11 @@ internal sealed class NearestCursor(IReadView view, SearchPlan plan, NearSearch 
         {
             var isFull = _page.Count == search.Page;
             if (_candidates.TakeWithin(isFull ? _page.Peek() : search.Within) is { } key) return key;
-            if (isFull || _isExact || double.IsPositiveInfinity(search.Within)) _page = null;
+            if (isFull || _isWidened || double.IsPositiveInfinity(search.Within)) _page = null;
             else
             {
                 _candidates.Dispose();
-                _candidates = new Candidates(sketches, target, _isExact = true);
+                (_candidates, _isWidened) = (new Candidates(sketches, target, true), true);
             }
         }
         return _candidates.TakeWithin(_measured.TryPeek(out _, out var nearest) ? nearest.Distance : search.Within);
