@@ -29,13 +29,5 @@ public sealed record SelectedAttribute(string Name, Selection? Inner = null)
     /// <summary>The derived attribute is shown only in the place of a value that a record has from before it became one.</summary>
     internal bool IsInPlace { get; init; }
 
-    /// <summary>A name may have dots, so only one that leads into a relationship or an attribute which may hold objects is taken for a path.</summary>
-    internal void RefusePath(Schema.TableDefinition table)
-    {
-        if (!Name.Contains('.') || table.Find(Name) is not null || Name.Split('.') is not [var first, .. var rest]) return;
-        if (table.Derived.Find(first) is null && (table.Find(first) is not { } outer || Schema.DeclaredForm.Converts(outer.Type ?? "Any"))) return;
-        throw Operations.OperationError.Bad($"A selection has no paths with dots: write {Name.Replace('.', '{')}{new string('}', rest.Length)} for {Name}");
-    }
-
     internal bool IsShownIn(in Values.EncodedRecord record) => !IsInPlace || record.Shape.IndexOf(Name) >= 0;
 }

@@ -153,7 +153,6 @@ public sealed class SelectionWriter
                 return new Part(selected, table, scope) { _distance = new QueryBinding(database, table, scope).Bind(from.Path, from.Near!) };
             }
             if (!scope.MayRead(database, table, selected.Name)) return null;
-            selected.RefusePath(table);
             var part = new Part(selected, table, scope) { _derived = table.Derived.Find(selected.Name) };
             if (part._derived?.Relationship is not { } relationship) return part;
             if (scope.Find(relationship.Database, relationship.Table) is not { } other) return null;
