@@ -59,8 +59,7 @@ internal static class OtherForms
 
     private static ImmutableArray<OtherForm> Rounded(BigInteger whole)
     {
-        // Parses the digits, like the numbers of clients: a cast would cut the number instead of rounding it.
-        var nearest = double.Parse(whole.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
+        var nearest = JsonNumber.Nearest(whole);
         return double.IsFinite(nearest) ? [new OtherForm(Encode(writer => writer.Number(nearest)), JsonNumber.WholeOf(nearest) != whole)] : [];
     }
 

@@ -15,6 +15,9 @@ public sealed class LargeFloatSpecs : IDisposable
     [InlineData("BigInt", "", "1234567890123456789")]
     [InlineData("BigInt", "@indexed", "-1234567890123456789")]
     [InlineData("String", "@indexed", "1234567890123456789")]
+    [InlineData("BigInt", "", "1234567890123457000")]
+    [InlineData("BigInt", "@indexed", "10000000000000000000000001")]
+    [InlineData("String", "", "12345678901234567890123456789")]
     public async Task Long_digits_should_find_their_float_and_their_number_from_a_former_type(string former, string index, string digits)
     {
         await _node.Sql.DeclareAsync($"type T @table {{ id: Int @primaryKey v: {former} {index} }}");
@@ -27,6 +30,16 @@ public sealed class LargeFloatSpecs : IDisposable
         Assert.Equal("1 3", await _node.UrlAsync("T", $"v={digits}&sort(id)"));
         foreach (var value in (string[])[digits, $"'{digits}'"])
             Assert.Equal("1 3", await _node.QueryAsync("T", $"{{'conditions':[{{'attribute':'v','value':{value}}}],'sort':{{'attribute':'id'}}}}"));
+    }
+
+    [Fact]
+    public async Task A_number_that_no_float_holds_should_find_nothing()
+    {
+        await _node.Sql.DeclareAsync("type T @table { id: Int @primaryKey v: Float }");
+        await _node.FillAsync("T", "[{'id':1,'v':1e308}]");
+        var digits = new string('9', 400);
+        foreach (var value in (string[])["1e400", digits, $"'{digits}'"])
+            Assert.Equal("", await _node.SearchAsync("T", $"'conditions':[{{'attribute':'v','comparator':'equals','value':{value}}}]"));
     }
 
     [Theory]

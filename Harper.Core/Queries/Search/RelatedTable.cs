@@ -85,7 +85,7 @@ public sealed record RelatedTable(Relationship Relationship, TableDefinition Own
         var type = attribute?.Elements ?? attribute?.Type;
         var sought = SearchOperand.Of(value.Span, type);
         // The other table's type makes a number and its digits the same, so an owner without a type may hold either.
-        if (ofOwner && type is null or "Any" && SearchOperand.Of(value.Span, sought.Class == ValueClass.Text ? "Float" : "ID") is var spelled
+        if (ofOwner && type is null or "Any" && SearchOperand.Of(value.Span, sought.Class == ValueClass.Text ? "BigInt" : "ID") is var spelled
             && spelled.Class != sought.Class)
             sought = sought.Or(spelled);
         if (sought.Class != ValueClass.Text && FormerValues.TypeOf(table, name) is not null) sought = sought.Or(sought.ToText());

@@ -85,8 +85,8 @@ public sealed class SearchOperand
         var isConverted = KeyName.TryConvert(sent, type, converted, out var isRetyped);
         var value = isConverted ? converted.Written.ToArray() : sent.ToArray();
 
-        // Long digits have become a whole number, as a former type may have stored them. A Float also seeks its nearest float.
-        if (type == "Float" && new ValueReader(value).Kind == ValueKind.BigInteger) return Of(value, type).Or(new SearchOperand(sent.ToArray()));
+        // Long digits have become a whole number, as a former type may have stored them. A Float also seeks their float.
+        if (isRetyped && type == "Float" && new ValueReader(value).Kind == ValueKind.BigInteger) return Of(value, type).Or(new SearchOperand(sent.ToArray()));
 
         // A rounded form with few digits is left out: such a float64 is that very number, not a longer one that was rounded.
         var others = OtherForms.Of(value, type).Where(other => !other.IsRounded || !JsonNumber.IsTold(new ValueReader(other.Value).ReadNumber())).Select(other => new SearchOperand(other.Value));

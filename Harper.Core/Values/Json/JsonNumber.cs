@@ -75,6 +75,9 @@ internal static class JsonNumber
         return text.Contains((byte)'e') || IsTold(text);
     }
 
+    /// <summary>Parses the digits, like the numbers of clients: a cast would cut the number instead of rounding it.</summary>
+    public static double Nearest(BigInteger whole) => double.Parse(whole.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
+
     /// <summary>The whole number beyond 2^53 that a float64 is shown as.</summary>
     public static BigInteger WholeOf(double number)
     {

@@ -73,21 +73,19 @@ internal static class TypedComparisons
         {
             (double or BigInteger, "String" or "ID") => SqlValue.Text(literal.Value),
             (string digits, "ID") when isEquality && SqlValue.Numeric(digits) is { } number && SqlValue.Text(number) == digits => number,
-            (BigInteger, "Float") => SqlValue.Number(literal.Value),
+            (BigInteger whole, "Float") => Typed(whole) ?? whole,
             (double or string, "Boolean") when Spelled.Truth(SqlValue.Text(literal.Value)!) is { } truth => SqlValue.Of(truth),
             // StoredDates compares with such a text.
             (string written, "Date") when DateFunctions.AsTime(written) is double => written,
-            (string written, "Int" or "Long" or "Float" or "BigInt" or "Date" or "Boolean") => Checked(written),
+            (string written, "Int" or "Long" or "Float" or "BigInt" or "Date" or "Boolean") => Typed(written) ?? Checked(written),
             _ => literal.Value,
         };
 
-        object? Checked(string written)
-        {
-            var converted = new ArrayBufferWriter<byte>();
-            if (TypedValue.TryConvert(SqlCodec.Encode(written), type, converted)) return SqlCodec.Decode(converted.WrittenSpan);
-            return sign is "=" or "IN" || (sign == "<>" && (written.Length == 0 || compared is not Call { Name: "->" })) ? written
-                : throw text.Invalid(literal.At, $"'{SqlText.Short(written)}' cannot be compared with {NameOf(compared)}, which has the type {type}");
-        }
+        object? Typed(object written) => new ArrayBufferWriter<byte>() is var converted && TypedValue.TryConvert(SqlCodec.Encode(written), type, converted)
+            ? SqlCodec.Decode(converted.WrittenSpan) : null;
+
+        string Checked(string written) => sign is "=" or "IN" || (sign == "<>" && (written.Length == 0 || compared is not Call { Name: "->" })) ? written
+            : throw text.Invalid(literal.At, $"'{SqlText.Short(written)}' cannot be compared with {NameOf(compared)}, which has the type {type}");
     }
 
     private static string NameOf(Expression value) => value switch
