@@ -45,6 +45,8 @@ internal static class TestBinding
             _ when test.Value is QueryValue.Text text => (Checked(name, OfText(name, text, type, isNested: path.Length > 1), test.Comparator, type), null),
             _ => (Checked(name, OfJson(((QueryValue.Json)test.Value).Value, type), test.Comparator, type), (SearchOperand?)null),
         };
+        if (type == "Float" && test.Comparator is (>= Comparator.LessThan and <= Comparator.GreaterThanEqual) or Comparator.Between)
+            (operand, high) = (operand.Outermost(test.Comparator is Comparator.LessThanEqual or Comparator.GreaterThan), high?.Outermost(isGreatest: true));
         var isKey = path is [var only] && only == table.PrimaryKey;
         if (isKey && test.Comparator is Comparator.Equals or Comparator.NotEqual && operand is { Class: ValueClass.Number, Others.IsEmpty: true }
             && TypedValue.IsNumber(type) && table.MayHaveTextKeys)

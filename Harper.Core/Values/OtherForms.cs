@@ -43,6 +43,17 @@ internal static class OtherForms
         }
     }
 
+    /// <summary>
+    /// What a Float may hold for a whole number from 2^53 on, in ascending order: all its digits from a former type, the nearest float64, and beyond 64 bits
+    /// the float64 that a conversion cuts it to. A search takes all of them, and what lies between them, as equal to the number.
+    /// </summary>
+    public static ImmutableArray<byte[]> OfFloat(BigInteger whole) =>
+    [
+        .. ((double[])[JsonNumber.Nearest(whole), (double)whole]).Distinct().Where(double.IsFinite)
+            .Take(whole >= long.MinValue && whole <= ulong.MaxValue ? 1 : 2).Select(number => Encode(writer => writer.Number(number)))
+            .Append(Encode(writer => writer.BigInteger(whole))).Order(Comparer<byte[]>.Create((left, right) => ValueComparison.Compare(left, right))),
+    ];
+
     public static bool SpellsNoNumber(ReadOnlySpan<byte> text) => text.ContainsAnyExcept(OfNumbers);
 
     private static ImmutableArray<OtherForm> OfText(ReadOnlySpan<byte> text, bool isTyped)

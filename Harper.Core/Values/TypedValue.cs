@@ -29,7 +29,7 @@ public static partial class TypedValue
             ("ID" or "String", ValueKind.Number or ValueKind.BigInteger) => Text(ref reader, into),
             ("ID", ValueKind.Array) => Elements(value, type, into),
             ("Int" or "Long" or "Float" or "BigInt", ValueKind.Text) => Number(reader.ReadText(), into),
-            ("Float", ValueKind.BigInteger) => Float(JsonNumber.Nearest(reader.ReadBigInteger()), into),
+            ("Float", ValueKind.BigInteger) => Float(reader.ReadNumber(), into),
             ("Date", ValueKind.Text) => Date(reader.ReadText(), into),
             ("Date", ValueKind.Number) => Date(reader.ReadNumber(), into),
             ("Boolean", ValueKind.Text) => Boolean(reader.ReadText(), into),

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Numerics;
 using Xunit;
 
 namespace Harper.Tests.Queries;
@@ -16,20 +18,47 @@ public sealed class LargeFloatSpecs : IDisposable
     [InlineData("BigInt", "@indexed", "-1234567890123456789")]
     [InlineData("String", "@indexed", "1234567890123456789")]
     [InlineData("BigInt", "", "1234567890123457000")]
+    [InlineData("BigInt", "@indexed", "1234567890123450000")]
     [InlineData("BigInt", "@indexed", "10000000000000000000000001")]
     [InlineData("String", "", "12345678901234567890123456789")]
     public async Task Long_digits_should_find_their_float_and_their_number_from_a_former_type(string former, string index, string digits)
     {
+        var number = BigInteger.Parse(digits, CultureInfo.InvariantCulture);
         await _node.Sql.DeclareAsync($"type T @table {{ id: Int @primaryKey v: {former} {index} }}");
-        await _node.FillAsync("T", $"[{{'id':1,'v':'{digits}'}},{{'id':2,'v':'{digits[..^1]}8'}}]");
+        await _node.FillAsync("T", $"[{{'id':1,'v':'{digits}'}},{{'id':2,'v':'{number + BigInteger.Abs(number / 1000)}'}}]");
         await _node.Sql.DeclareAsync($"type T @table {{ id: Int @primaryKey v: Float {index} }}");
-        await _node.FillAsync("T", $"[{{'id':3,'v':{digits}}},{{'id':4,'v':7}}]");
+        await _node.FillAsync("T", $"[{{'id':3,'v':{digits}}},{{'id':4,'v':-7e40}}]");
 
-        foreach (var (condition, found) in ((string, string)[])[("v = #", "1;3"), ("'#' = v", "1;3"), ("v IN (#, '7')", "1;3;4"), ("v <> #", "2;4")])
-            Assert.Equal((condition, found), (condition, await _node.Sql.RunAsync($"SELECT id FROM T WHERE {condition.Replace("#", digits)} ORDER BY id")));
-        Assert.Equal("1 3", await _node.UrlAsync("T", $"v={digits}&sort(id)"));
-        foreach (var value in (string[])[digits, $"'{digits}'"])
-            Assert.Equal("1 3", await _node.QueryAsync("T", $"{{'conditions':[{{'attribute':'v','value':{value}}}],'sort':{{'attribute':'id'}}}}"));
+        foreach (var (condition, found) in ((string, string)[])[("v IN (#, '-7e40')", "1;3;4"), ("v <> #", "2;4"), ("v BETWEEN # AND #", "1;3")])
+            Assert.Equal((condition, found), (condition, await SqlAsync(condition)));
+        foreach (var (sign, mirrored, word, found) in ((string, string, string, string)[])
+            [("=", "=", "eq", "1;3"), ("<", ">", "lt", "4"), ("<=", ">=", "le", "1;3;4"), (">", "<", "gt", "2"), (">=", "<=", "ge", "1;2;3")])
+        {
+            string[] answers =
+            [
+                await SqlAsync($"v {sign} #"), await SqlAsync($"'#' {mirrored} v"), await _node.UrlAsync("T", $"v={word}={digits}&sort(id)"),
+                await QueryAsync(word, digits), await QueryAsync(word, $"'{digits}'"),
+            ];
+            Assert.All(answers, answer => Assert.Equal((sign, found), (sign, answer.Replace(' ', ';'))));
+        }
+
+        Task<string> SqlAsync(string condition) => _node.Sql.RunAsync($"SELECT id FROM T WHERE {condition.Replace("#", digits)} ORDER BY id");
+        Task<string> QueryAsync(string word, string value) =>
+            _node.QueryAsync("T", $"{{'conditions':[{{'attribute':'v','comparator':'{word}','value':{value}}}],'sort':{{'attribute':'id'}}}}");
+    }
+
+    [Theory]
+    [InlineData("1234567890123457000")]
+    [InlineData("12345678901234567890123456789")]
+    public async Task Long_digits_should_find_the_record_that_was_written_under_them(string digits)
+    {
+        await _node.Sql.DeclareAsync("type T @table { id: Float @primaryKey n: Int v: Float }");
+        await _node.Sql.RunAsync($"INSERT INTO T (id, n, v) VALUES ({digits}, 1, {digits})");
+        foreach (var name in (string[])["id", "v"])
+        {
+            Assert.Equal("1", await _node.Sql.RunAsync($"SELECT n FROM T WHERE {name} = {digits}"));
+            Assert.Equal("1", await _node.UrlAsync("T", $"{name}={digits}&select(n)"));
+        }
     }
 
     [Fact]

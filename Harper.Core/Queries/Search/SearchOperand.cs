@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Numerics;
 using System.Text.Json;
 using Harper.Core.Json;
 using Harper.Core.Keys;
@@ -84,13 +85,15 @@ public sealed class SearchOperand
         var converted = new RecordBuffer(64);
         var isConverted = KeyName.TryConvert(sent, type, converted, out var isRetyped);
         var value = isConverted ? converted.Written.ToArray() : sent.ToArray();
-
-        // Long digits have become a whole number, as a former type may have stored them. A Float also seeks their float.
-        if (isRetyped && type == "Float" && new ValueReader(value).Kind == ValueKind.BigInteger) return Of(value, type).Or(new SearchOperand(sent.ToArray()));
-
         // A rounded form with few digits is left out: such a float64 is that very number, not a longer one that was rounded.
         var others = OtherForms.Of(value, type).Where(other => !other.IsRounded || !JsonNumber.IsTold(new ValueReader(other.Value).ReadNumber())).Select(other => new SearchOperand(other.Value));
         var written = isRetyped ? new SearchOperand(sent.ToArray()) : null;
+        if (type == "Float" && (LongDigitsOf(sent) ?? LongDigitsOf(value)) is { } whole)
+        {
+            others = OtherForms.OfFloat(whole).Select(form => new SearchOperand(form))
+                .Where(form => !form.Value.SequenceEqual(value) && written?.Value.SequenceEqual(form.Value) != true);
+        }
+
         return new SearchOperand(value) { Others = [.. written is null ? others : others.Prepend(written)], Sent = written };
     }
 
@@ -102,6 +105,10 @@ public sealed class SearchOperand
         new ValueWriter(value).Text(ValueText.Of(_value, stackalloc byte[ValueText.MaxBytes]));
         return new SearchOperand(value.Written.ToArray());
     }
+
+    /// <summary>The least or the greatest of the forms that are numbers, so that a range has all of them or none.</summary>
+    internal SearchOperand Outermost(bool isGreatest) => Class != ValueClass.Number ? this : Others.Where(form => form.Class == Class)
+        .Aggregate(this, (outer, form) => ValueComparison.Compare(form.Value, outer.Value) * (isGreatest ? 1 : -1) > 0 ? form : outer);
 
     /// <summary>The operand with one more form.</summary>
     internal SearchOperand Or(SearchOperand other) => new(_value) { Others = [.. Others, other.Alone()] };
@@ -135,4 +142,13 @@ public sealed class SearchOperand
         ValueKind.Text => ValueClass.Text,
         _ => ValueClass.Other,
     };
+
+    /// <summary>JSON reads digits that end in enough zeros as a float64, which is shown with these digits below 1e21.</summary>
+    private static BigInteger? LongDigitsOf(ReadOnlySpan<byte> value)
+    {
+        var reader = new ValueReader(value);
+        if (reader.Kind == ValueKind.BigInteger) return reader.ReadBigInteger();
+        return reader.Kind == ValueKind.Number && reader.ReadNumber() is var number && Math.Abs(number) is >= JsonNumber.FirstInexact and < 1e21
+            ? JsonNumber.WholeOf(number) : null;
+    }
 }

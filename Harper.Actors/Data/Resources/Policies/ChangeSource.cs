@@ -66,7 +66,7 @@ internal abstract class ChangeSource : IDisposable
     public abstract Task<LogPlace> EarlierAsync(int count);
 
     /// <summary>The messages between a place and the start.</summary>
-    /// <returns>Each with the place after it, if that is known.</returns>
+    /// <returns>Each with the place after it.</returns>
     public abstract IAsyncEnumerable<(Action<Utf8JsonWriter> Write, LogPlace After)> MessagesSinceAsync(LogPlace heard);
 
     /// <summary>Null: a reader can go on from the place.</summary>

@@ -1,7 +1,5 @@
-using System.Numerics;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Functions;
-using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Kinds;
@@ -27,24 +25,6 @@ internal static class FormerColumns
 
     /// <summary>An ID with the type that <see cref="Converted(Field, TableDefinition)"/> has taken from it.</summary>
     public static Expression WithIdType(Expression value) => IsIdOfBothForms(value) ? (Field)value with { Type = "ID" } : value;
-
-    /// <summary>
-    /// A Float may hold a whole number from 2^53 on that a former type has stored. So in an equality with such digits it loses its <see cref="Field.Type"/>,
-    /// and <see cref="TypedComparisons"/> seeks both the digits and their float.
-    /// </summary>
-    public static Call WithLongDigits(Call call, SqlRun run)
-    {
-        var value = Formulas.IsConstant(call.Arguments[0]) && call.Name != "IN" ? call.Arguments[^1] : call.Arguments[0];
-        if (call.Name is not ("=" or "<>" or "IN") || Stored(value) is not Field { Type: "Float" } field
-            || !Array.TrueForAll(call.Arguments, side => side == value || (Formulas.IsConstant(side) && !Formulas.HasLatePart(side)))) return call;
-        var sides = Array.ConvertAll(
-            call.Arguments, side => side == value ? value.Replace(part => part == field ? field with { Type = null } : null) : WholeOr(side));
-        return Array.Exists(sides, side => side is Literal { Value: BigInteger }) ? call with { Arguments = sides } : call;
-
-        Expression WholeOr(Expression constant) =>
-            new Formulas(run).Of(constant)([]) is var given && (given is string text ? SqlValue.Numeric(text) : given) is BigInteger whole
-                ? new Literal(constant.At, whole) : constant;
-    }
 
     public static bool IsIdOfBothForms(Expression value) => value is Field { Type: null, Declared.Name: "ID" };
 

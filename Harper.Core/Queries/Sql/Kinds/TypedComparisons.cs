@@ -17,8 +17,8 @@ internal static class TypedComparisons
     public static Call Compared(Call call, ColumnBinder binder)
     {
         var run = binder.Scope.Run;
-        call = FormerColumns.WithLongDigits(call, run);
         var hasDigits = Array.Exists(call.Arguments, side => side.Time == TimeKind.Digits);
+        if (!hasDigits && LongDigits.Compared(call, run) is { } ofFloat) return ofFloat;
         var value = Array.Find(call.Arguments, side => side.Declared is { Fields: null, Values: null, Element: null });
         if (call is { Name: "IN", Arguments: [var id, .. var items] } && FormerColumns.IsIdOfBothForms(id) && !Array.TrueForAll(items, Formulas.IsConstant))
         {
@@ -73,19 +73,21 @@ internal static class TypedComparisons
         {
             (double or BigInteger, "String" or "ID") => SqlValue.Text(literal.Value),
             (string digits, "ID") when isEquality && SqlValue.Numeric(digits) is { } number && SqlValue.Text(number) == digits => number,
-            (BigInteger whole, "Float") => Typed(whole) ?? whole,
+            (BigInteger whole, "Float") => Json.JsonNumber.Nearest(whole),
             (double or string, "Boolean") when Spelled.Truth(SqlValue.Text(literal.Value)!) is { } truth => SqlValue.Of(truth),
             // StoredDates compares with such a text.
             (string written, "Date") when DateFunctions.AsTime(written) is double => written,
-            (string written, "Int" or "Long" or "Float" or "BigInt" or "Date" or "Boolean") => Typed(written) ?? Checked(written),
+            (string written, "Int" or "Long" or "Float" or "BigInt" or "Date" or "Boolean") => Checked(written),
             _ => literal.Value,
         };
 
-        object? Typed(object written) => new ArrayBufferWriter<byte>() is var converted && TypedValue.TryConvert(SqlCodec.Encode(written), type, converted)
-            ? SqlCodec.Decode(converted.WrittenSpan) : null;
-
-        string Checked(string written) => sign is "=" or "IN" || (sign == "<>" && (written.Length == 0 || compared is not Call { Name: "->" })) ? written
-            : throw text.Invalid(literal.At, $"'{SqlText.Short(written)}' cannot be compared with {NameOf(compared)}, which has the type {type}");
+        object? Checked(string written)
+        {
+            var converted = new ArrayBufferWriter<byte>();
+            if (TypedValue.TryConvert(SqlCodec.Encode(written), type, converted)) return SqlCodec.Decode(converted.WrittenSpan);
+            return sign is "=" or "IN" || (sign == "<>" && (written.Length == 0 || compared is not Call { Name: "->" })) ? written
+                : throw text.Invalid(literal.At, $"'{SqlText.Short(written)}' cannot be compared with {NameOf(compared)}, which has the type {type}");
+        }
     }
 
     private static string NameOf(Expression value) => value switch

@@ -56,7 +56,7 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         ("AND", var parts) => All(parts),
         ("OR", { Length: <= MaxBranches } parts) => Any(Array.ConvertAll(parts, Of)),
         ("IN", [Field field, .. var items])
-            when items.Length <= (field.Name == table.PrimaryKey ? MaxKeys : MaxBranches) * (FormerColumns.IsIdOfBothForms(field) ? 2 : 1) =>
+            when items.Length <= (field.Name == table.PrimaryKey ? MaxKeys : MaxBranches) * FormsOfConstant(field) =>
             Any(Array.ConvertAll(items, item => Compare(field, "=", item))),
         ("BETWEEN", [Field field, var low, var high]) => All([new Call(call.At, ">=", [field, low]), new Call(call.At, "<=", [field, high])]),
         ("LIKE", [Field field, var pattern, .. var escape]) => Loose(Beginning(field, pattern, escape)),
@@ -78,6 +78,9 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         (">" or ">=", [var value, Field field]) => Compare(field, call.Name.Replace('>', '<'), value),
         _ => null,
     };
+
+    /// <summary>A column without its type is compared with several forms of each constant: see <see cref="LongDigits"/>.</summary>
+    private static int FormsOfConstant(Field field) => FormerColumns.IsIdOfBothForms(field) ? 2 : field is { Type: null, Declared.Name: "Float" } ? 3 : 1;
 
     private bool IsComputed(Field field) => table.Derived.Find(field.Name) is not null;
 
