@@ -48,9 +48,9 @@ internal static class TestBinding
         if (type == "Float" && test.Comparator is (>= Comparator.LessThan and <= Comparator.GreaterThanEqual) or Comparator.Between)
             (operand, high) = (operand.Outermost(test.Comparator is Comparator.LessThanEqual or Comparator.GreaterThan), high?.Outermost(isGreatest: true));
         var isKey = path is [var only] && only == table.PrimaryKey;
-        if (isKey && test.Comparator is Comparator.Equals or Comparator.NotEqual && operand is { Class: ValueClass.Number, Others.IsEmpty: true }
-            && TypedValue.IsNumber(type) && table.MayHaveTextKeys)
-            operand = operand.Or(operand.ToText());
+        if (isKey && test.Comparator is Comparator.Equals or Comparator.NotEqual && operand.Class == ValueClass.Number
+            && TypedValue.IsNumber(type) && table.MayHaveTextKeys && !operand.Others.Any(form => form.Class == ValueClass.Text))
+            operand = operand.Or((operand.Sent ?? operand).ToText());
         return new SearchCondition.Comparison(path, test.Comparator, operand, high)
         {
             IsKey = isKey,

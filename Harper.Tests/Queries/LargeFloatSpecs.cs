@@ -61,6 +61,35 @@ public sealed class LargeFloatSpecs : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("doc->p = 1234567890123456789", "1;2")]
+    [InlineData("doc->p <= '1234567890123456789'", "1;2;3")]
+    [InlineData("doc->p <> 1234567890123456789", "3")]
+    [InlineData("v IN (1234567890123456789, '', id)", "1;2;3")]
+    [InlineData("COALESCE(none, b) = 9007199254740993", "2")]
+    [InlineData("id IN (SELECT id FROM (SELECT id, none FROM T UNION SELECT id, b FROM T) AS u WHERE none < 9007199254740993)", "1")]
+    [InlineData("id IN (SELECT a.id FROM T a JOIN T c ON c.id = (SELECT MAX(id) FROM T WHERE id = a.id) WHERE a.v = 1234567890123456789)", "1;2")]
+    public async Task Long_digits_should_be_compared_so_wherever_a_float_stands(string condition, string found)
+    {
+        const string Schema = "type D { p: # } type T @table { id: Int @primaryKey v: # doc: D none: Float b: BigInt }";
+        await _node.Sql.DeclareAsync(Schema.Replace("#", "BigInt"));
+        await _node.FillAsync("T", "[{'id':1,'v':1234567890123456789,'doc':{'p':1234567890123456789},'b':9007199254740992}]");
+        await _node.Sql.DeclareAsync(Schema.Replace("#", "Float"));
+        await _node.FillAsync("T", "[{'id':2,'v':1234567890123456789,'doc':{'p':1234567890123456789},'b':9007199254740993},{'id':3,'v':3,'doc':{'p':3}}]");
+        Assert.Equal(found, await _node.Sql.RunAsync($"SELECT id FROM T WHERE {condition} ORDER BY id"));
+    }
+
+    [Theory]
+    [InlineData("10000000000000000")]
+    [InlineData("1234567890123456789")]
+    public async Task Long_digits_should_find_the_text_that_was_their_key(string digits)
+    {
+        await _node.Sql.DeclareAsync("type T @table { id: String @primaryKey }");
+        await _node.FillAsync("T", $"[{{'id':'{digits}'}}]");
+        await _node.Sql.DeclareAsync("type T @table { id: Float @primaryKey }");
+        Assert.Equal(digits, await _node.QueryAsync("T", $"{{'conditions':[{{'attribute':'id','value':{digits}}}]}}"));
+    }
+
     [Fact]
     public async Task A_number_that_no_float_holds_should_find_nothing()
     {

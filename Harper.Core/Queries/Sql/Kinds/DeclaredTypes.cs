@@ -45,7 +45,10 @@ internal static class DeclaredTypes
 
     /// <summary>The type of a value that is one of these; null: they have no common one.</summary>
     public static FieldType? Merged(Expression[] values) => Array.Find(values, value => value.Declared is not null)?.Declared is { } type
-        && Array.TrueForAll(values, value => Fits(type, value.Kind(), value.Declared)) ? type : null;
+        && Array.TrueForAll(values, value => Fits(type, value.Kind(), value.Declared)) ? values.Select(value => value.Declared).Aggregate(type, Common) : null;
+
+    /// <summary>The type of values that fit each other. Long whole numbers among floats are still compared with all their digits.</summary>
+    public static FieldType Common(FieldType first, FieldType? other) => first.Name == "Float" && other?.Name is "BigInt" or "Long" ? other : first;
 
     /// <summary>Whether a value of some kind and type can stand among those of a declared type.</summary>
     public static bool Fits(FieldType type, TimeKind kind, FieldType? own) => own is not null ? AreSame(type, own) || (IsNumber(type) && IsNumber(own))

@@ -13,19 +13,15 @@ internal static class LongDigits
     {
         var place = Array.FindIndex(call.Arguments, side => !Formulas.IsConstant(side));
         if (place < 0 || call.Arguments[place] is not { Declared.Name: "Float" } value || (place > 0 && call.Name is "IN" or "BETWEEN")) return null;
-        var constants = call.Arguments.Where((_, index) => index != place).ToList();
-        if (!constants.TrueForAll(side => Formulas.IsConstant(side) && !Formulas.HasLatePart(side))) return null;
-        var given = constants.ConvertAll(side => side is Literal literal ? literal.Value : new Formulas(run).Of(side)([]));
-        if (!given.Exists(one => SqlValue.Numeric(one) is BigInteger) || given.Exists(one => one is string && SqlValue.Numeric(one) is null)) return null;
+        var forms = call.Arguments.Where((_, index) => index != place).Select(side => FormsOf(side, run)).ToList();
+        if (!forms.Exists(all => all.Count > 1) || (call.Name == "BETWEEN" && forms.Exists(all => all is [Literal { Value: string }]))) return null;
 
         // A column with its type would convert each form to the same float.
-        var untyped = FormerColumns.Stored(value) is Field column ? value.Replace(part => part == column ? column with { Type = null } : null) : value;
-        var forms = given.ConvertAll(one => NumbersOf(one).ConvertAll(form => new Literal(call.At, form)));
+        var untyped = Forms.AsNumber(
+            FormerColumns.Stored(value) is Field column ? value.Replace(part => part == column ? column with { Type = null } : null) : value);
         if (call.Name is "=" or "<>" or "IN")
         {
-            // A field of a nested type may still be the text that it was.
-            var texts = FormerColumns.Stored(value) is Field ? [] : given.OfType<string>().Select(text => new Literal(call.At, text));
-            var among = new Call(call.At, "IN", [untyped, .. forms.SelectMany(all => all), .. texts]);
+            var among = new Call(call.At, "IN", [untyped, .. forms.SelectMany(all => all)]);
             return call.Name == "<>" ? new Call(call.At, "NOT", [among]) : among;
         }
 
@@ -34,9 +30,13 @@ internal static class LongDigits
         return call with { Arguments = place == 0 ? [untyped, bound] : [bound, untyped] };
     }
 
-    private static List<object?> NumbersOf(object? constant) => (constant is string ? SqlValue.Numeric(constant) : constant) switch
+    private static List<Expression> FormsOf(Expression side, SqlRun run)
     {
-        BigInteger whole => [.. OtherForms.OfFloat(whole).Select(form => SqlCodec.Decode(form))],
-        var other => [other],
-    };
+        if (!Formulas.IsConstant(side) || Formulas.HasLatePart(side)) return [Forms.AsNumber(side)];
+        var given = side is Literal literal ? literal.Value : new Formulas(run).Of(side)([]);
+        var number = given is string ? SqlValue.Numeric(given) ?? given : given;
+        return number is BigInteger whole
+            ? [.. OtherForms.OfFloat(whole).Select(form => new Literal(side.At, SqlCodec.Decode(form)))]
+            : [new Literal(side.At, number)];
+    }
 }

@@ -17,8 +17,8 @@ internal static class TypedComparisons
     public static Call Compared(Call call, ColumnBinder binder)
     {
         var run = binder.Scope.Run;
+        if (LongDigits.Compared(call, run) is { } ofFloat) return ofFloat;
         var hasDigits = Array.Exists(call.Arguments, side => side.Time == TimeKind.Digits);
-        if (!hasDigits && LongDigits.Compared(call, run) is { } ofFloat) return ofFloat;
         var value = Array.Find(call.Arguments, side => side.Declared is { Fields: null, Values: null, Element: null });
         if (call is { Name: "IN", Arguments: [var id, .. var items] } && FormerColumns.IsIdOfBothForms(id) && !Array.TrueForAll(items, Formulas.IsConstant))
         {

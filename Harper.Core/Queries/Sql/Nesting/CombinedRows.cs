@@ -39,7 +39,7 @@ internal sealed class CombinedRows(List<(CompoundPart Part, RowSource Rows)> par
     /// <summary>What is known of a column that has the values of two others. It has the name of the first.</summary>
     public static SourceColumn Merged(SourceColumn one, SourceColumn other) => new(
         one.Name, one.Type == other.Type ? one.Type : null, TimeKinds.Merged(one.Time, other.Time, ofRows: true),
-        one.Declared is { } type ? DeclaredTypes.Fits(type, other.Time, other.Declared) ? type : null
+        one.Declared is { } type ? DeclaredTypes.Fits(type, other.Time, other.Declared) ? DeclaredTypes.Common(type, other.Declared) : null
         : other.Declared is { } later && DeclaredTypes.Fits(later, one.Time, null) ? later : null)
     { Elements = one.Elements == other.Elements ? one.Elements : TimeKind.None };
 

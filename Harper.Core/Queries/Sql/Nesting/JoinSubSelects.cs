@@ -60,6 +60,8 @@ internal static class JoinSubSelects
         var rows = new SelectSource(new SelectPlanner(select with { Names = [.. items.Select(item => item.Name)] }, run).Plan(), columns, run);
         return table with { Rows = rows, Definition = FromTables.DefinitionOf(source, columns) };
 
-        Expression Own(Expression value) => value.Replace(part => part is Field field ? alone.FieldOf(field.At, 0, field.Name) : null);
+        // A comparison that seeks several forms of a constant has taken the type from its column.
+        Expression Own(Expression value) =>
+            value.Replace(part => part is Field field ? alone.FieldOf(field.At, 0, field.Name) with { Type = field.Type } : null);
     }
 }
