@@ -15,7 +15,7 @@ public sealed partial class SourceShapeSpecs
         ["Harper.Embedded"] = ["Harper.Client", "Harper.Host"],
         ["Harper.Aspire.Hosting"] = ["Aspire.Hosting", "Harper.Embedded"],
         ["Harper.Storage.Rocks"] = ["Harper.Core", "RocksDB"],
-        ["Harper.Actors"] = ["Harper.Core", "Akka.Cluster", "Akka.Streams", "DotNext.Net.Cluster", "Hyperion", "MQTTnet"],
+        ["Harper.Actors"] = ["Harper.Core", "Akka.Cluster", "Akka.Streams", "DotNext.Net.Cluster", "Hyperion", "MQTTnet", "NodaTime"],
     };
 
     [Fact]
