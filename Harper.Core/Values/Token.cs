@@ -10,7 +10,7 @@ internal static class Token
     public const byte LastRecord = 0x7F;
 
     public const byte FixMap = 0x80, FixArray = 0x90, FixText = 0xA0;
-    public const byte Null = 0xC0, False = 0xC2, True = 0xC3;
+    public const byte Null = 0xC0, Unused = 0xC1, False = 0xC2, True = 0xC3;
     public const byte Binary8 = 0xC4, Binary16 = 0xC5, Binary32 = 0xC6;
     public const byte Extension8 = 0xC7, Extension16 = 0xC8, Extension32 = 0xC9;
     public const byte Float32 = 0xCA, Float64 = 0xCB;

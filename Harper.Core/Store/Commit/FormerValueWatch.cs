@@ -147,8 +147,7 @@ internal sealed class FormerValueWatch(TableState table)
         try
         {
             if (watched.IsFormer(key)) names = [_definition.PrimaryKey];
-            for (var reader = new RecordReader(row.Value); reader.MoveNext();)
-                if (watched.IsFormer(reader.Index, reader.Value)) (names ??= []).Add(reader.Name);
+            watched.AddFormer(row.Value.Values.Span, ref names);
         }
         catch (Exception failure) when (failure is ValueFormatException or KeyFormatException)
         {

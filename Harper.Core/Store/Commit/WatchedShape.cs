@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Harper.Core.Keys;
 using Harper.Core.Schema;
 using Harper.Core.Values;
@@ -9,6 +8,13 @@ namespace Harper.Core.Commit;
 internal sealed class WatchedShape
 {
     private static readonly FieldType Text = new("String", false);
+
+    /// <summary>A bit for each kind that a value with this first byte may have. A reader for each value would cost more than all the rest of the watch.</summary>
+    private static readonly int[] KindsByFirstByte = [.. Enumerable.Range(0, 256).Select(first => first switch
+    {
+        Token.Unused or (>= Token.Extension8 and <= Token.Extension32) or (>= Token.FixExtension1 and <= Token.FixExtension16) => ~0,
+        _ => 1 << (int)new ValueReader([(byte)first]).Kind,
+    })];
 
     private readonly FieldType? _key;
     private readonly bool _isKeyText;
@@ -30,9 +36,17 @@ internal sealed class WatchedShape
 
     public Shape Shape { get; }
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public bool IsFormer(int index, ReadOnlySpan<byte> value) =>
-        _types[index] is { } type && (_kindsInDoubt[index] & (1 << (int)new ValueReader(value).Kind)) != 0 && DeclaredForm.Differs(value, type);
+    /// <summary>Adds the attributes of a record of this shape that have a value of a former type.</summary>
+    public void AddFormer(ReadOnlySpan<byte> values, ref List<string>? names)
+    {
+        for (var index = 0; index < _kindsInDoubt.Length; index++)
+        {
+            var length = ValueLength.Of(values);
+            if ((_kindsInDoubt[index] & KindsByFirstByte[values[0]]) != 0 && DeclaredForm.Differs(values[..length], _types[index]!))
+                (names ??= []).Add(Shape.Names[index]);
+            values = values[length..];
+        }
+    }
 
     public bool IsFormer(RecordKey key)
     {
