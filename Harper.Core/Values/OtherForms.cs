@@ -44,15 +44,19 @@ internal static class OtherForms
     }
 
     /// <summary>
-    /// What a Float may hold for a whole number from 2^53 on, in ascending order: all its digits from a former type, the nearest float64, and beyond 64 bits
-    /// the float64 that a conversion cuts it to. A search takes all of them, and what lies between them, as equal to the number.
+    /// What a Float may hold for a number from 2^53 on, in ascending order; empty for other values. Equality seeks each form, and a range has all or none.
+    /// A float64 may be there as the digits with which it is shown, from a former type. Digits may be there as they are, as the nearest float64, and beyond
+    /// 64 bits as the float64 that a conversion cuts them to.
     /// </summary>
-    public static ImmutableArray<byte[]> OfFloat(BigInteger whole) =>
-    [
-        .. ((double[])[JsonNumber.Nearest(whole), (double)whole]).Distinct().Where(double.IsFinite)
-            .Take(whole >= long.MinValue && whole <= ulong.MaxValue ? 1 : 2).Select(number => Encode(writer => writer.Number(number)))
-            .Append(Encode(writer => writer.BigInteger(whole))).Order(Comparer<byte[]>.Create((left, right) => ValueComparison.Compare(left, right))),
-    ];
+    public static ImmutableArray<byte[]> OfFloat(ReadOnlySpan<byte> value)
+    {
+        var reader = new ValueReader(value);
+        if (reader.Kind == ValueKind.BigInteger && reader.ReadBigInteger() is var whole)
+            return whole >= long.MinValue && whole <= ulong.MaxValue
+                ? InOrder(whole, JsonNumber.Nearest(whole)) : InOrder(whole, JsonNumber.Nearest(whole), (double)whole);
+        return reader.Kind == ValueKind.Number && reader.ReadNumber() is var number && Math.Abs(number) is >= JsonNumber.FirstInexact and <= double.MaxValue
+            ? InOrder(BigInteger.Parse(number.ToString(CultureInfo.InvariantCulture), NumberStyles.Float, CultureInfo.InvariantCulture), number) : [];
+    }
 
     public static bool SpellsNoNumber(ReadOnlySpan<byte> text) => text.ContainsAnyExcept(OfNumbers);
 
@@ -67,6 +71,12 @@ internal static class OtherForms
         Span<byte> shown = stackalloc byte[JsonNumber.MaxChars];
         return isTyped && shown[..JsonNumber.Write(shown, number)].SequenceEqual(text) ? [new OtherForm(Encode(writer => writer.Number(number)))] : [];
     }
+
+    private static ImmutableArray<byte[]> InOrder(BigInteger digits, params double[] floats) =>
+    [
+        .. floats.Distinct().Where(double.IsFinite).Select(number => Encode(writer => writer.Number(number)))
+            .Append(Encode(writer => writer.BigInteger(digits))).Order(Comparer<byte[]>.Create((left, right) => ValueComparison.Compare(left, right))),
+    ];
 
     private static ImmutableArray<OtherForm> Rounded(BigInteger whole)
     {

@@ -20,6 +20,9 @@ public sealed class LargeFloatSpecs : IDisposable
     [InlineData("BigInt", "", "1234567890123457000")]
     [InlineData("BigInt", "@indexed", "1234567890123450000")]
     [InlineData("BigInt", "@indexed", "10000000000000000000000001")]
+    [InlineData("BigInt", "@indexed", "10000000000000000000000")]
+    [InlineData("BigInt", "", "602200000000000000000000")]
+    [InlineData("BigInt", "@indexed", "-100000000000000000000000")]
     [InlineData("String", "", "12345678901234567890123456789")]
     public async Task Long_digits_should_find_their_float_and_their_number_from_a_former_type(string former, string index, string digits)
     {
@@ -45,6 +48,33 @@ public sealed class LargeFloatSpecs : IDisposable
         Task<string> SqlAsync(string condition) => _node.Sql.RunAsync($"SELECT id FROM T WHERE {condition.Replace("#", digits)} ORDER BY id");
         Task<string> QueryAsync(string word, string value) =>
             _node.QueryAsync("T", $"{{'conditions':[{{'attribute':'v','comparator':'{word}','value':{value}}}],'sort':{{'attribute':'id'}}}}");
+    }
+
+    [Theory]
+    [InlineData("", "1234567000000000000")]
+    [InlineData("@indexed", "123456700000000000000")]
+    [InlineData("", "602200000000000000000000")]
+    [InlineData("@indexed", "100000000000000000000000")]
+    public async Task A_float_should_find_the_digits_that_it_is_shown_with_and_no_neighbour(string index, string digits)
+    {
+        var number = double.Parse(digits, CultureInfo.InvariantCulture);
+        var floats = Array.ConvertAll([number, Math.BitDecrement(number), Math.BitIncrement(number)], each => each.ToString("e16", CultureInfo.InvariantCulture));
+        await _node.Sql.DeclareAsync($"type T @table {{ id: Int @primaryKey v: BigInt {index} list: [BigInt] }}");
+        await _node.FillAsync("T", $"[{{'id':1,'v':'{digits}','list':['{digits}']}}]");
+        await _node.Sql.DeclareAsync($"type T @table {{ id: Int @primaryKey v: Float {index} list: [Float] }}");
+        await _node.FillAsync("T", $"[{string.Join(',', floats.Select((each, at) => $"{{'id':{at + 2},'v':{each},'list':[{each}]}}"))}]");
+
+        Assert.Equal("1;2", await _node.Sql.RunAsync("SELECT id FROM T WHERE ? = ANY(list) ORDER BY id", $"[{digits}]"));
+        foreach (var (sign, word, found) in ((string, string, string)[])
+            [("=", "eq", "1;2"), ("<", "lt", "3"), ("<=", "le", "1;2;3"), (">", "gt", "4"), (">=", "ge", "1;2;4")])
+        {
+            string[] answers =
+            [
+                await _node.Sql.RunAsync($"SELECT id FROM T WHERE v {sign} ? ORDER BY id", $"[{digits}]"),
+                await _node.QueryAsync("T", $"{{'conditions':[{{'attribute':'v','comparator':'{word}','value':{digits}}}],'sort':{{'attribute':'id'}}}}"),
+            ];
+            Assert.All(answers, answer => Assert.Equal((sign, found), (sign, answer.Replace(' ', ';'))));
+        }
     }
 
     [Theory]

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Numerics;
 using System.Text.Json;
 using Harper.Core.Json;
 using Harper.Core.Keys;
@@ -85,15 +84,9 @@ public sealed class SearchOperand
         var converted = new RecordBuffer(64);
         var isConverted = KeyName.TryConvert(sent, type, converted, out var isRetyped);
         var value = isConverted ? converted.Written.ToArray() : sent.ToArray();
-        // A rounded form with few digits is left out: such a float64 is that very number, not a longer one that was rounded.
-        var others = OtherForms.Of(value, type).Where(other => !other.IsRounded || !JsonNumber.IsTold(new ValueReader(other.Value).ReadNumber())).Select(other => new SearchOperand(other.Value));
         var written = isRetyped ? new SearchOperand(sent.ToArray()) : null;
-        if (type == "Float" && (LongDigitsOf(sent) ?? LongDigitsOf(value)) is { } whole)
-        {
-            others = OtherForms.OfFloat(whole).Select(form => new SearchOperand(form))
-                .Where(form => !form.Value.SequenceEqual(value) && written?.Value.SequenceEqual(form.Value) != true);
-        }
-
+        var others = (type == "Float" ? FormsOfFloat(sent, value) : FormsOf(value, type))
+            .Where(form => !form.AsSpan().SequenceEqual(value) && written?.Value.SequenceEqual(form) != true).Select(Exactly);
         return new SearchOperand(value) { Others = [.. written is null ? others : others.Prepend(written)], Sent = written };
     }
 
@@ -143,12 +136,11 @@ public sealed class SearchOperand
         _ => ValueClass.Other,
     };
 
-    /// <summary>JSON reads digits that end in enough zeros as a float64, which is shown with these digits below 1e21.</summary>
-    private static BigInteger? LongDigitsOf(ReadOnlySpan<byte> value)
-    {
-        var reader = new ValueReader(value);
-        if (reader.Kind == ValueKind.BigInteger) return reader.ReadBigInteger();
-        return reader.Kind == ValueKind.Number && reader.ReadNumber() is var number && Math.Abs(number) is >= JsonNumber.FirstInexact and < 1e21
-            ? JsonNumber.WholeOf(number) : null;
-    }
+    /// <summary>A rounded form with few digits is left out: such a float64 is that very number, not a longer one that was rounded.</summary>
+    private static IEnumerable<byte[]> FormsOf(byte[] value, string? type) => OtherForms.Of(value, type)
+        .Where(other => !other.IsRounded || !JsonNumber.IsTold(new ValueReader(other.Value).ReadNumber())).Select(other => other.Value);
+
+    /// <summary>The conversion takes the digits from a number, and gives them to a text.</summary>
+    private static ImmutableArray<byte[]> FormsOfFloat(ReadOnlySpan<byte> sent, byte[] converted) =>
+        OtherForms.OfFloat(ClassOf(sent) == ValueClass.Number ? sent : converted);
 }
