@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.ServerSentEvents;
 using System.Net.WebSockets;
 using System.Text;
 using Harper.Tests.Support;
@@ -133,14 +134,42 @@ public sealed class EventStreamSpecs(LiveNode node) : IClassFixture<LiveNode>
         var (_, last) = await ReadAsync(Top, null, 1);
         foreach (var text in (string[])["one", "two"]) await node.DoAsync("POST", "/Note/again/a?publish()", new { text });
         await node.DoAsync("PUT", "/Note/again/a", new { rank = 2 });
-        using var stream = await node.SubscribeAsync(Top, last);
-        using var lines = new StreamReader(await stream.Content.ReadAsStreamAsync());
-        var line = "";
-        while (!line.Contains("\"one\"", StringComparison.Ordinal)) line = (await lines.ReadLineAsync().WaitAsync(Wait.Deadline))!;
         var (types, after) = await ReadAsync(Top, last, 2);
 
         Assert.Equal(("reset message", "reset message put"), (types, (await ReadAsync(Top, after, 3)).Types));
-        Assert.Contains($"\"event\":\"{after}\"", line, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(1, "reset message message message put put")]
+    [InlineData(2, "reset message message put put")]
+    [InlineData(4, "reset message put put")]
+    public async Task A_browser_that_is_cut_after_a_reset_should_get_each_message_once(int cutAfter, string rest)
+    {
+        var notes = $"/Note/browser{cutAfter}";
+        var top = $"{notes}/?limit(2)";
+        foreach (var id in "ab") await node.DoAsync("PUT", $"{notes}/{id}", new { rank = 1 });
+        var (_, last) = await ReadAsBrowserAsync(top, null, 2);
+        foreach (var text in (string[])["one", "two"]) await node.DoAsync("POST", $"{notes}/a?publish()", new { text });
+        await node.DoAsync("PUT", $"{notes}/a", new { rank = 2 });
+        (_, last) = await ReadAsBrowserAsync(top, last, cutAfter);
+        await node.DoAsync("POST", $"{notes}/a?publish()", new { text = "three" });
+
+        Assert.NotNull(last);
+        Assert.Equal(rest, (await ReadAsBrowserAsync(top, last, rest.Split(' ').Length)).Types);
+    }
+
+    private async Task<(string Types, string? Last)> ReadAsBrowserAsync(string path, string? last, int count)
+    {
+        using var answer = await node.SubscribeAsync(path, last);
+        var types = new List<string>();
+        using var patience = new CancellationTokenSource(Wait.Deadline);
+        await foreach (var happened in SseParser.Create(await answer.Content.ReadAsStreamAsync()).EnumerateAsync(patience.Token))
+        {
+            types.Add($"{System.Text.Json.Nodes.JsonNode.Parse(happened.Data)!["type"]}");
+            last = happened.EventId is "" ? null : happened.EventId ?? last;
+            if (types.Count == count) break;
+        }
+        return (string.Join(' ', types), last);
     }
 
     /// <summary>Reads so many events as a reader that keeps the last id which it was given.</summary>

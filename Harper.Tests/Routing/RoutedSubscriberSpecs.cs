@@ -202,6 +202,28 @@ public sealed class RoutedSubscriberSpecs
         }
     }
 
+    [Fact]
+    public async Task A_subscriber_that_is_cut_among_the_messages_after_a_reset_should_get_the_rest_at_another_node()
+    {
+        await using var cluster = await StreamingAsync(new { copies = 1 }, nodes: 2);
+        string? place;
+        await using (var first = await Reader.BeginAsync(cluster[0], limit: 1)) place = first.Place;
+        for (var id = 0; id < 4; id++)
+            await cluster[id % 2].CallAsync(new { operation = "publish", table = "dog", messages = new[] { new { id, value = new { name = "away" } } } });
+        await cluster[0].CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 9, name = "new" } } });
+        await using var whole = await Reader.BeginAsync(cluster[0], place, limit: 1);
+        await whole.UntilAsync(6, resets: 1);
+        var events = whole.Events.ToArray();
+
+        Assert.Equal(5, whole.VoidIds.Count);
+        foreach (var (cut, after) in whole.VoidIds.Index())
+        {
+            await using var rest = await Reader.BeginAsync(cluster[1], after, limit: 1);
+            await rest.UntilAsync(() => rest.Of(9).Length > 0);
+            Assert.Equal(events[(cut + 1)..].Prepend(events[0]).Order(), rest.Events.Order());
+        }
+    }
+
     /// <summary>While first copies run, a holder may get its row late, and a subscriber then begins anew. These specs count events, so they wait.</summary>
     private static async Task<RoutedCluster> StreamingAsync(object? residency, int nodes = 3)
     {
@@ -232,6 +254,8 @@ public sealed class RoutedSubscriberSpecs
         public string? Place { get; private set; }
 
         public string? Warning { get; private set; }
+
+        public ConcurrentQueue<string> VoidIds { get; } = new();
 
         /// <summary>The reasons of the resets.</summary>
         public ConcurrentQueue<string> Resets { get; } = new();
@@ -274,6 +298,7 @@ public sealed class RoutedSubscriberSpecs
             await foreach (var happened in new TableEvents(query, after) { PreviousCount = previous }.ReadAsync(_closing.Token))
             {
                 Place = happened.Id ?? Place;
+                if (happened.VoidId is { } voidId) VoidIds.Enqueue(voidId);
                 if (happened.Write is null) continue;
                 var bytes = new ArrayBufferWriter<byte>();
                 using (var json = new Utf8JsonWriter(bytes))

@@ -14,8 +14,8 @@ internal static class EventBlock
     /// <summary>Writes an event of a table as its place and one line of JSON, and a value of code as that value says.</summary>
     public static void Write(ResourceEvent happened, ArrayBufferWriter<byte> to)
     {
-        // An empty id makes a browser forget its place. It has no space, so that readers which look for "id: " take it for no place.
-        if (happened.VoidsPlace) to.Write("id:\n"u8);
+        // This id replaces the place of a browser. It has no space, so that readers which look for "id: " do not take it for the end of the first records.
+        if (happened.VoidsPlace || happened.VoidId is not null) Encoding.UTF8.GetBytes($"id:{happened.VoidId}\n", to);
         if (happened.Id is { } id) WriteLine("id", id, to);
         if (happened is { IsWhole: true, Write: { } value })
         {
@@ -27,7 +27,7 @@ internal static class EventBlock
         else if (happened.Write is { } write)
         {
             to.Write("data: "u8);
-            EventStreams.Write(write, happened.VoidId, RestType.Json, to);
+            EventStreams.Write(write, null, RestType.Json, to);
             to.Write("\n"u8);
         }
 
