@@ -58,13 +58,17 @@ public sealed class LargeFloatSpecs : IDisposable
     public async Task A_float_should_find_the_digits_that_it_is_shown_with_and_no_neighbour(string index, string digits)
     {
         var number = double.Parse(digits, CultureInfo.InvariantCulture);
-        var floats = Array.ConvertAll([number, Math.BitDecrement(number), Math.BitIncrement(number)], each => each.ToString("e16", CultureInfo.InvariantCulture));
+        double[] around = [number, Math.BitDecrement(number), Math.BitIncrement(number)];
+        var floats = around.Select(each => each.ToString("e16", CultureInfo.InvariantCulture));
         await _node.Sql.DeclareAsync($"type T @table {{ id: Int @primaryKey v: BigInt {index} list: [BigInt] }}");
         await _node.FillAsync("T", $"[{{'id':1,'v':'{digits}','list':['{digits}']}}]");
         await _node.Sql.DeclareAsync($"type T @table {{ id: Int @primaryKey v: Float {index} list: [Float] }}");
         await _node.FillAsync("T", $"[{string.Join(',', floats.Select((each, at) => $"{{'id':{at + 2},'v':{each},'list':[{each}]}}"))}]");
 
         Assert.Equal("1;2", await _node.Sql.RunAsync("SELECT id FROM T WHERE ? = ANY(list) ORDER BY id", $"[{digits}]"));
+        Assert.Equal("3;4", await _node.Sql.RunAsync("SELECT id FROM T WHERE ? <> ALL(list) ORDER BY id", $"[{digits}]"));
+        Assert.Equal("1;2;3", await _node.Sql.RunAsync("SELECT id FROM T WHERE ? >= ANY(list) ORDER BY id", $"[{digits}]"));
+        Assert.Equal("3;4", await _node.Sql.RunAsync("SELECT id FROM T WHERE ? <> ANY(list) ORDER BY id", $"[{digits}]"));
         foreach (var (sign, word, found) in ((string, string, string)[])
             [("=", "eq", "1;2"), ("<", "lt", "3"), ("<=", "le", "1;2;3"), (">", "gt", "4"), (">=", "ge", "1;2;4")])
         {

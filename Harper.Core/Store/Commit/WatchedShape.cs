@@ -9,7 +9,7 @@ internal sealed class WatchedShape
 {
     private static readonly FieldType Text = new("String", false);
 
-    /// <summary>A bit for each kind that a value with this first byte may have. A reader for each value would cost more than all the rest of the watch.</summary>
+    /// <summary>A bit for each kind that a value with this first byte may have. A reader for each value would cost more than the rest of the watch.</summary>
     private static readonly int[] KindsByFirstByte = [.. Enumerable.Range(0, 256).Select(first => first switch
     {
         Token.Unused or (>= Token.Extension8 and <= Token.Extension32) or (>= Token.FixExtension1 and <= Token.FixExtension16) => ~0,
