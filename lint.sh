@@ -14,7 +14,7 @@ case ${1:-} in
 esac
 
 new_files() {
-  find .config Harper.* deploy docs \( -name bin -o -name obj -o -name node_modules -o -name bundle \) -prune -o -type f -print \
+  find .config Harper.* Modules deploy docs \( -name bin -o -name obj -o -name node_modules -o -name bundle \) -prune -o -type f -print \
     | grep -E "\.($1)\$" | grep -vxFf .config/older-files.txt | sort
 }
 mapfile -t csharp < <(new_files cs)

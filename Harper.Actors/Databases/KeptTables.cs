@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Harper.Core.Buckets;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
@@ -30,7 +29,7 @@ internal static class KeptTables
             while (rows.MoveNext())
             {
                 foreach (var piece in BlobValue.Files(rows.Row.Value)?.SelectMany(view.ReadPieces) ?? [])
-                    to.Commit([Replica.Keeping(piece)], now);
+                    to.Commit([CommitRequest.LooseBlob.Restored(piece)], now);
 
                 // Copy the bytes: the cursor uses its memory again for the next row.
                 changes.AddRange(RowChanges.Of(table.Name, new RecordKey(rows.Key.Bytes.ToArray()), rows.Row).Select(Owned));

@@ -96,6 +96,7 @@ public sealed class ClusterFeature
     private readonly PeerAcceptor _acceptor;
     private readonly PeerClocks _clocks = new();
     private volatile Func<IEnumerable<string>>[] _alarms = [];
+    private Action<Utf8JsonWriter>? _sections;
     private DatabaseComparison? _comparison;
 
     public ClusterFeature(ClusterParts parts)
@@ -222,11 +223,10 @@ public sealed class ClusterFeature
         ReportOf(databases).AddTo(reading, View.Current);
         foreach (var table in Spread.All) ResidencyReport.AddTo(reading, table);
         Consensus.AddMetrics(reading);
-        Bucket()?.AddTo(reading);
     }
 
-    /// <summary>Gives null while the node has no bucket. Set while the node starts.</summary>
-    internal Func<Buckets.BucketReport?> Bucket { get; set; } = () => null;
+    /// <summary>Lets another part of the node write its own members into <c>cluster_status</c>. Called while the node starts.</summary>
+    internal void AddStatus(Action<Utf8JsonWriter> section) => _sections += section;
 
     /// <summary>Lets another part of the node raise alarms in <c>cluster_status</c>. Called while the node starts.</summary>
     public void AddAlarms(Func<IEnumerable<string>> source) => _alarms = [.. _alarms, source];
@@ -235,7 +235,7 @@ public sealed class ClusterFeature
         new(View, Board, databases, new SocketStatusWriter(_parts.Membership.Self, new OutgoingBacklog(), _parts.Clock), ComparisonOf(databases))
         {
             Life = Life,
-            Bucket = () => Bucket(),
+            WriteSections = writer => _sections?.Invoke(writer),
             WriteConsensus = Consensus.WriteStatus,
             Clocks = _clocks, OtherAlarms = () => _alarms.SelectMany(source => source()),
         };

@@ -22,7 +22,7 @@ namespace Harper.Host.Buckets;
 internal sealed class BucketRestore(HarperConfig config, RebuildTools tools, IReadOnlyList<string> urls, RestoreWish wish, bool joins, TextWriter output)
 {
     private readonly DatabaseFolders _folders = RepairCommand.FoldersOf(config);
-    private readonly string _work = BucketComposition.RestoreFolderOf(config);
+    private readonly string _work = BucketModule.RestoreFolderOf(config);
 
     private static double Now => (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds;
 
@@ -62,7 +62,7 @@ internal sealed class BucketRestore(HarperConfig config, RebuildTools tools, IRe
 
     private async Task WithBucketsAsync(IBucket? cache, Func<List<SealedBucket>, Task> work)
     {
-        var buckets = urls.Select(url => BucketComposition.Open(BucketKeys.NamingOf(config.Values!, url, 0), cache)).ToList();
+        var buckets = urls.Select(url => BucketModule.Open(BucketKeys.NamingOf(config.Values!, url, 0), cache)).ToList();
         try
         {
             await work(buckets).ConfigureAwait(false);
@@ -123,7 +123,7 @@ internal sealed class BucketRestore(HarperConfig config, RebuildTools tools, IRe
         ConsensusFolder.SetAside(ConsensusFolder.In(config.RootPath), tools.Stores);
 
         // With the last segment of a former node, this one would go on with the chain of the former cluster.
-        tools.Stores.Remove(BucketComposition.FolderOf(config));
+        tools.Stores.Remove(BucketModule.FolderOf(config));
         if (plan.Applications?.Bundle is not { Bytes: > 0 } bundle) return;
         await BundleStream.UnpackAsync(
             cluster[ObjectNames.ChainOf(bundle.Name)].Bucket,

@@ -5,7 +5,6 @@ using Harper.Core.Backups;
 using Harper.Core.Buckets;
 using Harper.Core.Identity;
 using Harper.Host.Buckets;
-using Harper.Host.Composition;
 
 namespace Harper.Host.CommandLine;
 
@@ -79,7 +78,7 @@ internal sealed class RestoreOptions
             AcceptsLoss = parsed.GetValue(_acceptsLoss),
         };
         using var line = ProgressLine.OnStandardError();
-        var tools = new RebuildTools(stores, BucketComposition.OpenReplica, Shown(line));
+        var tools = new RebuildTools(stores, BucketModule.OpenReplica, Shown(line));
         var restore = new BucketRestore(config, tools, parsed.GetValue(_from)!, wish, parsed.GetValue(_joins), Console.Out);
         try
         {

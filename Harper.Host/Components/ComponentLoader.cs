@@ -79,9 +79,10 @@ internal sealed class ComponentLoader(
         var manifest = loaded.Manifest;
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         late.CancelAfter(CodeDeadline);
-        foreach (var (part, runtime) in runtimes)
+        foreach (var part in (string[])[ComponentManifest.JavaScript, ComponentManifest.DotNet])
         {
             if (manifest.Files(part) is not [_, ..] files) continue;
+            if (!runtimes.TryGetValue(part, out var runtime)) throw OperationError.Bad($"{files[0].Path}: this node was built without the module for {part}");
             try
             {
                 var source = new ApplicationSource(name, manifest.Folder, [.. files.Select(file => file.Path)], manifest.ReadVariables()) { Tables = loaded.Tables };

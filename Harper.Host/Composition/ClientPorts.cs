@@ -1,11 +1,12 @@
 using Harper.Actors.Membership;
 using Harper.Host.Http;
+using Harper.Host.Modules;
 using Microsoft.AspNetCore.Http;
 
 namespace Harper.Host.Composition;
 
-/// <summary>Makes the clients of HTTP, MQTT and PostgreSQL's protocol follow the state of the node.</summary>
-internal sealed class ClientPorts(NodeLife life, MqttComposition mqtt, PostgresComposition postgres, IReadOnlyList<HttpListener> listeners) : IClientPorts
+/// <summary>Makes the clients of HTTP and of the modules follow the state of the node.</summary>
+internal sealed class ClientPorts(NodeLife life, IReadOnlyList<INodeModule> modules, IReadOnlyList<HttpListener> listeners) : IClientPorts
 {
     /// <summary>How long the last requests that a load balancer has sent may take.</summary>
     private const long LastRequestsMs = 3000;
@@ -33,7 +34,7 @@ internal sealed class ClientPorts(NodeLife life, MqttComposition mqtt, PostgresC
 
     public async Task MoveClientsAsync(bool isBalanced, bool isLeaving)
     {
-        var (until, sessions) = (Environment.TickCount64 + LastRequestsMs, Task.WhenAll(mqtt.MoveClientsAsync(isLeaving), postgres.MoveClientsAsync()));
+        var (until, sessions) = (Environment.TickCount64 + LastRequestsMs, Task.WhenAll(modules.Select(module => module.MoveClientsAsync(isLeaving))));
         if (isBalanced)
         {
             foreach (var listener in listeners) listener.EndClientConnections();

@@ -17,7 +17,6 @@ using Harper.Host.Components.Packages;
 using Harper.Host.Components.Parts;
 using Harper.Host.Configuration;
 using Harper.Host.Embedding;
-using Harper.Host.JavaScript;
 using Harper.Host.Logging;
 using Harper.Host.Restarts;
 using Harper.Host.Schema;
@@ -48,10 +47,6 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         var (databases, others, time) = (node.Running.Databases, node.Cluster.Others, TimeProvider.System);
         _runtimes = new()
         {
-            [ComponentManifest.JavaScript] = new(() => new JavaScriptRuntime(
-                new ScriptServices(
-                    config.NodeName, ScriptSettings.Of(config), data, databases, users, operations(), node.Running.Services.Analytics, () => Running!.Code),
-                new ApplicationLoggers(loggers))),
             [ComponentManifest.DotNet] = new(() => new DotNetRuntime(
                 caller => new LocalConnection(operations(), caller, RootFolder.SpoolOf(config), _stopping.Token), config.Http.Timeout,
                 new ApplicationLoggers(loggers))),
@@ -106,6 +101,10 @@ internal sealed class ComponentsComposition : IAsyncDisposable
     public OwnRestart Restart { get; }
 
     public IReadOnlyList<IOperationFamily> Families { get; }
+
+    /// <param name="part">The name of the language's files in config.yaml.</param>
+    /// <param name="create">Called when a component first needs it.</param>
+    public void AddRuntime(string part, Func<IApplicationRuntime> create) => _runtimes.Add(part, new(create));
 
     /// <summary>Loads the components, and returns what their operator should be told.</summary>
     public async Task<List<string>> StartAsync(CancellationToken cancellation)

@@ -17,6 +17,7 @@ using Harper.Host.Http;
 using Harper.Host.Http.Rest;
 using Harper.Host.Http.ShortWay;
 using Harper.Host.Logging;
+using Harper.Host.Modules;
 using Harper.Host.Monitoring;
 using Harper.Host.Security;
 using Harper.Storage.Rocks;
@@ -51,15 +52,14 @@ internal sealed partial class HarperHost : IAsyncDisposable
     private readonly LateHandler _replication = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource<string> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly MqttComposition _mqtt;
-    private readonly PostgresComposition _postgres;
+    private readonly INodeModule[] _modules;
+    private readonly HashSet<string> _openKeys = [];
     private ComponentsComposition? _components;
     private SessionComposition? _sessions;
-    private Actors.Buckets.BucketFeature? _bucket;
     private ClientPorts? _ports;
     private Func<SeedState>? _asSeed;
 
-    private HarperHost(HarperConfig config) => (Config, _mqtt, _postgres) = (config, new MqttComposition(config), new PostgresComposition(config));
+    private HarperHost(HarperConfig config) => (Config, _modules) = (config, NodeModules.Create(config));
 
     public HarperConfig Config { get; }
 
@@ -78,8 +78,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
     /// <summary>The resources that answer on the data port; null until the node serves. Applications add their own.</summary>
     public ResourceDirectory? Resources => _components?.Resources;
 
-    /// <summary>The bucket, once the node serves.</summary>
-    public Actors.Buckets.BucketFeature Bucket => _bucket!;
+    public IReadOnlyList<INodeModule> Modules => _modules;
 
     /// <summary>The state of the started node in its cluster.</summary>
     public Actors.Membership.NodeLife Life => _started!.Cluster.Life;
@@ -109,7 +108,6 @@ internal sealed partial class HarperHost : IAsyncDisposable
         }
         // Refused before the root folder is made, so that a start that was only tried leaves nothing behind.
         if (LacksAdministrator(loader, config)) throw UserStore.NoAdministrator();
-        BucketComposition.DemandReady(config);
         var host = new HarperHost(config);
         try
         {
@@ -180,11 +178,10 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var starting = NodeComposition.StartAsync(
             Config, root.NodeId, stores, security, credentials, loggers, loader.Clock, reason => _lost.TrySetResult(reason), cancellation);
         _undo.Push(() => StopNodeAsync(starting, log));
-        _undo.Push(() => _bucket?.StopAsync() ?? ValueTask.CompletedTask);
+        foreach (var module in _modules) _undo.Push(module.StopAsync);
         _undo.Push(() => _components?.DisposeAsync() ?? ValueTask.CompletedTask);
         _undo.Push(() => StopListeningAsync(listening));
-        _undo.Push(_mqtt.StopAsync);
-        _undo.Push(_postgres.StopAsync);
+        foreach (var module in _modules) _undo.Push(module.DisconnectAsync);
         await listening.ConfigureAwait(false);
         var node = await starting.ConfigureAwait(false);
         LogPhase(log, "databases open");
@@ -204,16 +201,25 @@ internal sealed partial class HarperHost : IAsyncDisposable
 
         // A removed node must know that it is one before an application or a client can write.
         await security.Membership.WaitUntilReadyAsync(DrainDeadline, cancellation).ConfigureAwait(false);
-        node.Cluster.Life.Ports = _ports = new ClientPorts(node.Cluster.Life, _mqtt, _postgres, _listeners);
+        node.Cluster.Life.Ports = _ports = new ClientPorts(node.Cluster.Life, _modules, _listeners);
         _sessions = new SessionComposition(Config, node, isFirstStart: hashing is not null);
-        var (operations, data) = OperationsComposition.Create(
-            Config, loader, node, security, users, tokens, sessions, _sessions, loggers, authentication,
-            out var resumable, out var components, out var accounts, out _bucket);
-        Data = data;
-        _components = components;
+        var composed = new OperationsComposition(Config, loader, node, security, users, tokens, sessions, _sessions, loggers, authentication);
+        var components = _components = composed.Components;
+        Data = composed.Data;
+        var context = new ModuleContext(node, composed)
+        {
+            Users = users,
+            Authentication = authentication,
+            Security = security,
+            DataPort = new RequestFront(Config.Http.Cors, authentication, security.RestClients) { Sessions = _sessions.Tokens },
+            Loggers = loggers,
+        };
+        foreach (var module in _modules) module.Register(context);
+        composed.Complete(context.Operations);
+        var operations = composed.Dispatcher;
         node.Cluster.AttachConsensus(node.Running, ConsensusFolder.In(Config.RootPath));
         var problems = await components.StartAsync(cancellation).ConfigureAwait(false);
-        await resumable.ResumeAsync().ConfigureAwait(false);
+        await composed.Resumable.ResumeAsync().ConfigureAwait(false);
         Operations = operations;
         var leader = Leader.Of(loader, Config, []);
         // Joining would set aside what only this node has, unless it has drained.
@@ -224,12 +230,12 @@ internal sealed partial class HarperHost : IAsyncDisposable
         if (leader is not null) await security.Membership.Ready.WaitAsync(cancellation).ConfigureAwait(false);
         if (leader?.IsKnownTo(security.Membership) is false) await availability.BeginAsync().ConfigureAwait(false);
         if (leader is { Seeds: not null } && !leader.IsKnownTo(security.Membership)) _ports.OnSeeking();
-        Serve(node, operations, authentication, users, security, loggers);
+        Serve(node, context);
         LogPhase(log, "serving");
         var hasJoined = leader is not null
             && await JoinAsync(leader, loader, operations, security.Membership, hashing is null ? null : users, username!, log, output, cancellation).ConfigureAwait(false);
-        await accounts.FetchAsync(hasJoined, cancellation).ConfigureAwait(false);
-        await _bucket.StartAsync().ConfigureAwait(false);
+        await composed.Accounts.FetchAsync(hasJoined, cancellation).ConfigureAwait(false);
+        foreach (var module in _modules) await module.StartAsync().ConfigureAwait(false);
         var watching = availability.WatchAsync(_stopping.Token);
         _undo.Push(() => new ValueTask(WhetherOrNotAsync(watching)));
         if (loader.Embedding is null) root.WritePid();
@@ -288,13 +294,11 @@ internal sealed partial class HarperHost : IAsyncDisposable
             await ListenAsync(
                 Operations("operationsApi.network.securePort", secureOperations) with { Tls = Secure("operations", security.OperationsClients, ConfigCatalogue.OperationsHttp2) }, _operations)
                 .ConfigureAwait(false);
-        foreach (var options in _mqtt.Listeners(new TlsListenerOptions(tls, "mqtt", DemandOf(security.MqttClients))).Concat(_postgres.Listeners(tls, loggers)))
+        foreach (var options in _modules.SelectMany(module => module.Listeners(security, loggers)))
             await ListenAsync(options, _rest).ConfigureAwait(false);
 
-        static ClientCertificateDemand DemandOf(ClientCertificates? clients) => clients?.Demand ?? ClientCertificateDemand.None;
-
         TlsListenerOptions Secure(string use, ClientCertificates? clients, ConfigKey http2) =>
-            new(tls, use, DemandOf(clients)) { OffersHttp2 = Config.Get<bool>(http2) };
+            new(tls, use, clients?.Demand ?? ClientCertificateDemand.None) { OffersHttp2 = Config.Get<bool>(http2) };
 
         // A peer upgrades its connection at once; a caller that takes longer is not a peer.
         HttpListenerOptions Peers(string key, ListenAddress address) => new(key, address)
@@ -314,14 +318,17 @@ internal sealed partial class HarperHost : IAsyncDisposable
             Packing = packing,
         };
 
-        async Task ListenAsync(HttpListenerOptions options, LateHandler handler) =>
+        async Task ListenAsync(HttpListenerOptions options, LateHandler handler)
+        {
             _listeners.Add(await HttpListener.StartAsync(options, handler.HandleAsync, loggers, cancellation).ConfigureAwait(false));
+            _openKeys.Add(options.Key);
+        }
     }
 
     /// <summary>Opens replication first, so that a node that answers operations already takes part in its cluster.</summary>
-    private void Serve(
-        NodeComposition node, OperationDispatcher operations, Authentication authentication, UserStore users, SecurityComposition security, ILoggerFactory loggers)
+    private void Serve(NodeComposition node, ModuleContext context)
     {
+        var (operations, authentication, front, loggers) = (context.Dispatcher, context.Authentication, context.DataPort, context.Loggers);
         var replication = new ReplicationEndpoint(node.Cluster.Acceptor, node.Control, NodeComposition.SocketsOf(Config.Replication), _stopping.Token)
         {
             Voters = node.Cluster.Consensus.Acceptor,
@@ -329,27 +336,26 @@ internal sealed partial class HarperHost : IAsyncDisposable
             Authority = node.Cluster.JoinTokens.AuthorityPem,
             Seed = _asSeed!,
             Proof = new SeedProof(
-                users, Config.Authentication.HashWithArgon2 ? PasswordAlgorithm.Argon2id : PasswordAlgorithm.Pbkdf2, node.Cluster.JoinTokens.FingerprintAsync),
+                context.Users, Config.Authentication.HashWithArgon2 ? PasswordAlgorithm.Argon2id : PasswordAlgorithm.Pbkdf2,
+                node.Cluster.JoinTokens.FingerprintAsync),
         };
         _replication.Use(replication.HandleAsync);
-        var front = new RequestFront(Config.Http.Cors, authentication, security.RestClients) { Sessions = _sessions!.Tokens };
         var rest = new RestEndpoint(
             front, Resources!, Data!, RootFolder.SpoolOf(Config), Config.Http.Timeout,
             loggers.CreateLogger<RestEndpoint>(), _stopping.Token)
         {
             AdmitSubscriber = node.Cluster.Life.AdmitSubscriber,
-            Repeats = _sessions.Writes,
-            GraphQl = new GraphQl.GraphQlEndpoint(front, _components!.Running, Resources!, Data!, RootFolder.SpoolOf(Config)),
+            Repeats = _sessions!.Writes,
+            Paths = [.. context.Paths],
         };
-        _postgres.Start(node, Data!, authentication, loggers);
-        _mqtt.Start(node, Data!, Resources!, authentication, users, security.MqttClients, front, loggers);
+        foreach (var module in _modules) module.Serve(context);
         var meters = node.Monitoring.Meters;
-        var data = _ports!.Around(_mqtt.WithWebSockets(
-            node.Monitoring.Measure(RequestApi.Rest, new StaticEndpoint(front, _components!.Running, Resources!, rest.HandleAsync).HandleAsync)));
+        var files = new StaticEndpoint(front, _components!.Running, Resources!, rest.Paths, rest.HandleAsync);
+        var data = _ports!.Around(context.Middleware.Aggregate(node.Monitoring.Measure(RequestApi.Rest, files.HandleAsync), (next, before) => before(next)));
         _rest.Use(SignInDocument.Before(front, Config.Authentication.Oidc, meters.Traces is not null ? data
             : new RecordPreparation(front, Resources!, _components.Running, Data!, new RequestCounts(RequestApi.Rest, meters), rest.ErrorOf, data).HandleAsync));
         var admin = new AdminEndpoint(node.Running.Admin, _stopping.Token);
-        var operationsFront = new RequestFront(Config.OperationsApi.Cors, authentication, security.OperationsClients) { Sessions = _sessions.Tokens };
+        var operationsFront = new RequestFront(Config.OperationsApi.Cors, authentication, context.Security.OperationsClients) { Sessions = _sessions.Tokens };
         var measured = node.Monitoring.Measure(RequestApi.Operations, _ports.Around(new OperationsEndpoint(
             operationsFront, Config.Authentication, operations, admin, RootFolder.SpoolOf(Config), node.Running.Databases,
             request => OpenApi.Describe(Resources!.All, Config.Http.UrlFor(request.Host.Host)), loggers.CreateLogger<OperationsEndpoint>())
@@ -429,7 +435,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
             JitInfo.GetCompiledMethodCount(), JitInfo.GetCompilationTime().TotalMilliseconds);
     }
 
-    private string Addresses() => string.Join(", ", Config.Listeners.Select(listener => $"{listener.Name} {listener.Address}"));
+    private string Addresses() =>
+        string.Join(", ", Config.Listeners.Where(listener => _openKeys.Contains(listener.Key)).Select(listener => $"{listener.Name} {listener.Address}"));
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Configuration: {Warning}")]
     private static partial void LogConfigurationWarning(ILogger log, string warning);

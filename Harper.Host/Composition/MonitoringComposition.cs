@@ -3,7 +3,6 @@ using Harper.Actors.Backups;
 using Harper.Actors.Certificates;
 using Harper.Actors.Cluster;
 using Harper.Actors.Metrics;
-using Harper.Actors.Mqtt;
 using Harper.Actors.Node;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Monitoring;
@@ -32,6 +31,7 @@ internal sealed class MonitoringComposition : IDisposable
     private readonly long _startedAt = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
     private Func<MetricReading>? _read;
+    private Action<MetricReading>? _ofModules;
 
     public MonitoringComposition(HarperConfig config, CertificateView certificates, ILoggerFactory loggers)
     {
@@ -49,12 +49,6 @@ internal sealed class MonitoringComposition : IDisposable
 
     public NodeMeters Meters { get; }
 
-    /// <summary>Null until the first client of MQTT.</summary>
-    public MqttMeter? Mqtt { get; set; }
-
-    /// <summary>Null: the node has no port for it.</summary>
-    public Actors.Postgres.PgServer? Postgres { get; set; }
-
     public IAnalyticsRecorder Recorder => (IAnalyticsRecorder?)_analytics ?? NoAnalytics.Instance;
 
     public NodeChildren AddActors(NodeChildren children, ClusterFeature cluster) => children with
@@ -71,6 +65,9 @@ internal sealed class MonitoringComposition : IDisposable
         _read = () => ReadAll(node, parts);
         _export?.ExportMetrics(Meters, _read);
     }
+
+    /// <summary>Lets a module add its metrics to each reading. Called while the node starts.</summary>
+    public void AddMetrics(Action<MetricReading> source) => _ofModules += source;
 
     public MetricReading Read() => _read!();
 
@@ -103,8 +100,7 @@ internal sealed class MonitoringComposition : IDisposable
         node.Cluster.AddMetrics(node.Running.Databases, reading);
         if (_certificates.Current is { } snapshot) AddCertificates(reading, snapshot);
         _backups?.AddTo(reading);
-        Mqtt?.AddTo(reading);
-        Postgres?.AddTo(reading);
+        _ofModules?.Invoke(reading);
         return reading;
     }
 

@@ -5,7 +5,6 @@ using Harper.Actors.Cluster;
 using Harper.Actors.ControlPlane;
 using Harper.Actors.Databases;
 using Harper.Actors.Membership;
-using Harper.Actors.Mqtt.Stored;
 using Harper.Actors.Node;
 using Harper.Actors.Peers;
 using Harper.Actors.Residency;
@@ -84,7 +83,7 @@ internal sealed class NodeComposition
                 Synced = config.Storage.Synced,
                 Residency = new ResidencySettings
                 {
-                    ReplicateTo = database => database == MqttTables.Name ? 0
+                    ReplicateTo = database => database == DatabaseName.Mqtt ? 0
                         : config.Replication.Databases?.FirstOrDefault(each => each.Name == database.Value)?.ReplicateTo ?? config.Replication.ReplicateTo ?? 0,
                     RepairAfter = config.Get<TimeSpan>(ConfigCatalogue.RepairAfter),
                     BackupFolder = config.Storage.BackupPath,

@@ -1,4 +1,4 @@
-using Harper.Actors.Buckets;
+using Harper.Actors.Agreement;
 using Harper.Actors.Cluster;
 using Harper.Actors.Commit;
 using Harper.Actors.Data;
@@ -14,6 +14,7 @@ using Harper.Actors.Operations.Permissions;
 using Harper.Actors.Operations.Search;
 using Harper.Actors.Operations.Sql;
 using Harper.Actors.Operations.Ssh;
+using Harper.Actors.Operations.Status;
 using Harper.Actors.Operations.Users;
 using Harper.Actors.Users;
 using Harper.Core.Configuration;
@@ -32,16 +33,23 @@ using Microsoft.Extensions.Logging;
 namespace Harper.Host.Composition;
 
 /// <summary>Builds the catalogue of operations from its families, and the dispatcher through which every operation is called.</summary>
-internal static class OperationsComposition
+internal sealed class OperationsComposition
 {
     /// <summary>An export runs as a job and reads one snapshot to its end, so it gets more time than an operation whose caller waits.</summary>
     private static readonly TimeSpan LongestExport = TimeSpan.FromHours(24);
 
-    public static (OperationDispatcher Operations, DataAccess Data) Create(
+    private readonly NodeComposition _node;
+    private readonly List<IOperationFamily> _families;
+    private readonly Func<OperationCatalog, OperationDispatcher> _dispatcherOf;
+    private readonly AgreedTables _agreed;
+    private readonly string _columns;
+    private OperationDispatcher? _dispatcher;
+
+    public OperationsComposition(
         HarperConfig config, HarperConfigLoader loader, NodeComposition node, SecurityComposition security, UserStore users, ITokenIssuer tokens,
-        ISessions sessions, SessionComposition moving, ILoggerFactory loggers, Authentication authentication, out ResumableJobs resumable,
-        out ComponentsComposition components, out AccountSharing sharing, out BucketFeature bucket)
+        ISessions sessions, SessionComposition moving, ILoggerFactory loggers, Authentication authentication)
     {
+        _node = node;
         var databases = node.Running.Databases;
         var self = new NodeName(config.NodeName);
         var settings = SettingsOf(config.OperationsApi, node.Running.Services.Settings.Commit, ProcessMemory.Plan) with
@@ -51,7 +59,7 @@ internal static class OperationsComposition
         var configuration = new ConfigurationStore(loader, config, TimeProvider.System);
         var agreement = AgreementComposition.Create(node, loggers);
         var writes = new TableWrites(databases, self, settings, node.Cluster.Confirmations) { Agreed = agreement.Tables, Spread = node.Cluster.Spread };
-        var data = new DataAccess(databases, settings, writes, new ComputedExpressions(), node.Cluster.Spread)
+        var data = Data = new DataAccess(databases, settings, writes, new ComputedExpressions(), node.Cluster.Spread)
         {
             Subscribers = new(settings.Memory)
             {
@@ -59,38 +67,35 @@ internal static class OperationsComposition
                 RightsOf = caller => LastingRights.Of(users, sessions, caller),
             },
         };
-        OperationCatalog? composed = null;
-        var parts = new UserParts(users, new UserChanges(), tokens, sessions, name => composed!.Has(name));
-        resumable = new ResumableJobs(node.Running.Jobs, Path.Combine(RootFolder.KeysOf(config), "jobs")) { Users = users };
-        var sql = new SqlSettings(settings, RootFolder.SpoolOf(config), new PlaneShapes(), TimeProvider.System);
-        var exporting = data.With(settings with { ReadDeadline = LongestExport });
-        var exported = new OperationCatalog([new SearchOperations(exporting), new SqlOperation(exporting, sql)]);
-        var transfers = new TransferParts(resumable, new S3ObjectStore(), new ExportWriter(), exported.Find) { Spool = RootFolder.SpoolOf(config) };
-        var nodeParts = PartsOfNode.Of(config, node);
-        OperationDispatcher? dispatcher = null;
-        components = new ComponentsComposition(config, loader, node, data, users, nodeParts, () => dispatcher!, loggers);
-        sharing = new AccountSharing(node, parts, config.Get<bool>(ConfigCatalogue.UsersFromPeers), loggers)
+        var parts = new UserParts(users, new UserChanges(), tokens, sessions, name => Dispatcher.Catalog.Has(name));
+        Resumable = new ResumableJobs(node.Running.Jobs, Path.Combine(RootFolder.KeysOf(config), "jobs")) { Users = users };
+        Sql = new SqlSettings(settings, RootFolder.SpoolOf(config), new PlaneShapes(), TimeProvider.System);
+        JobData = data.With(settings with { ReadDeadline = LongestExport });
+        var exported = new OperationCatalog([new SearchOperations(JobData), new SqlOperation(JobData, Sql)]);
+        var transfers = new TransferParts(Resumable, new S3ObjectStore(), new ExportWriter(), exported.Find) { Spool = RootFolder.SpoolOf(config) };
+        Status = PartsOfNode.Of(config, node);
+        Components = new ComponentsComposition(config, loader, node, data, users, Status, () => Dispatcher, loggers);
+        var sharing = Accounts = new AccountSharing(node, parts, config.Get<bool>(ConfigCatalogue.UsersFromPeers), loggers)
         {
             IsDefault = config.Get<bool>(ConfigCatalogue.ReplicateUsers),
         };
-        bucket = BucketComposition.Create(config, node, components.Store, nodeParts, loggers);
         var signIn = new SignInOperations(authentication, users);
         node.Cluster.AddAlarms(signIn.Alarms);
-        var catalog = composed = new OperationCatalog(
+        _families =
         [
             .. DataFamilies.Create(databases, data),
             .. NodeFamilies.Create(databases, writes, node.Running.Jobs, parts, configuration, new CsvHelperReader(),
                 new OutboundPolicy(config.LoadNetworks, ConfigCatalogue.LoadNetworks.Path), config.RootPath, RootFolder.KeysOf(config), config.Logging.File ? config.Logging.Path : null,
-                writer => node.Cluster.WriteStatus(databases, writer), transfers, nodeParts, config.Get<bool>(ConfigCatalogue.OriginalSysInfo))
+                writer => node.Cluster.WriteStatus(databases, writer), transfers, Status, config.Get<bool>(ConfigCatalogue.OriginalSysInfo))
                 .Select(sharing.Around),
             sharing,
             sharing.Around(new ApiKeyOperations(users, parts.Changes, node.Running.Services.Clock)),
             signIn,
             new UploadOperations(new Uploads(RootFolder.SpoolOf(config), TimeProvider.System), new Workbooks(), new CsvHelperReader(),
                 databases, writes, node.Running.Jobs),
-            new SqlOperation(data, sql),
+            new SqlOperation(data, Sql),
             new RegistrationOperations(Version.Text),
-            new ManualOperation(() => composed!),
+            new ManualOperation(() => Dispatcher.Catalog),
             new FormerOperations(databases),
             new SshKeyOperations(new KeyFolder(RootFolder.SshOf(config), "*.key"), RootFolder.SshOf(config), SshKeys.Generate),
             node.Cluster.CreateOperations(databases, configuration),
@@ -100,23 +105,36 @@ internal static class OperationsComposition
             new ConsensusOperations(node.Cluster.Consensus, agreement.Positions),
             node.Monitoring.CreateOperations(settings, node.Cluster.Forwarding, loggers),
             new BackupOperations(databases, node.Running.Jobs, node.Running.Services.Clock, self, config.Storage.BackupPath),
-            new BucketOperations(bucket, node.Running.Jobs, exporting),
             security.Certificates.CreateOperations(),
             .. moving.Families,
-            .. components.Families,
-        ]);
+            .. Components.Families,
+        ];
         var permissions = new RolePermissions(databases, users) { TrustsPeers = config.Get<string>(ConfigCatalogue.OperationsFromPeers) == "all" };
-        dispatcher = new OperationDispatcher(catalog, permissions, node.Cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>())
+        _dispatcherOf = catalog => new OperationDispatcher(catalog, permissions, node.Cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>())
         {
             CatchUpAsync = data.CatchUpAsync,
             IsAlone = () => node.Cluster.View.Ready.IsCompleted && node.Cluster.View.Current.Plan.Peers.Count == 0,
             Tables = new NamedTables(databases, settings.Memory),
         };
-        node.Cluster.Attach(dispatcher);
-        agreement.Tables.Watch();
-        _ = data.Scans.RecallAsync(RootFolder.ColumnsOf(config), databases);
-        return (dispatcher, data);
+        (_agreed, _columns) = (agreement.Tables, RootFolder.ColumnsOf(config));
     }
+
+    public DataAccess Data { get; }
+
+    /// <summary>For jobs, whose reads have a long deadline.</summary>
+    public DataAccess JobData { get; }
+
+    public SqlSettings Sql { get; }
+
+    public NodeParts Status { get; }
+
+    public ComponentsComposition Components { get; }
+
+    public ResumableJobs Resumable { get; }
+
+    public AccountSharing Accounts { get; }
+
+    public OperationDispatcher Dispatcher => _dispatcher ?? throw new InvalidOperationException("The catalogue of operations is not complete yet.");
 
     public static OperationSettings SettingsOf(OperationsApiConfig config, CommitSettings commit, MemoryPlan memory) => new()
     {
@@ -125,4 +143,13 @@ internal static class OperationsComposition
         MaxTransactionBytes = commit.MaxTransactionBytes,
         Memory = new MemoryBudget(memory.RequestBytes),
     };
+
+    /// <summary>Closes the catalogue with the families of the modules. From then on peers may call operations.</summary>
+    public void Complete(IEnumerable<IOperationFamily> ofModules)
+    {
+        _dispatcher = _dispatcherOf(new OperationCatalog([.. _families, .. ofModules]));
+        _node.Cluster.Attach(_dispatcher);
+        _agreed.Watch();
+        _ = Data.Scans.RecallAsync(_columns, _node.Running.Databases);
+    }
 }

@@ -19,8 +19,6 @@ internal static class PartsOfNode
     private static IEnumerable<PartStatus> Listeners(HarperConfig config)
     {
         if (config.Http.Port is not null || config.Http.SecurePort is not null) yield return new PartStatus("http");
-        if (config.Mqtt.Port is not null || config.Mqtt.SecurePort is not null) yield return new PartStatus("mqtt");
-        if (config.Postgres is not (null, null)) yield return new PartStatus("postgres");
         yield return new PartStatus("operationsApi");
         yield return new PartStatus("authentication");
     }

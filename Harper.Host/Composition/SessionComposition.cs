@@ -1,7 +1,7 @@
 using System.Net;
 using Harper.Actors.Callers;
-using Harper.Actors.Mqtt.Stored;
 using Harper.Actors.Operations;
+using Harper.Core.Identity;
 using Harper.Host.Configuration;
 
 namespace Harper.Host.Composition;
@@ -19,7 +19,7 @@ internal sealed class SessionComposition
         Tokens = new SessionTokens(databases, cluster.View, node.Running.Services.Clock, marks.Issuer)
         {
             Spread = cluster.Spread,
-            Hidden = MqttTables.Name,
+            Hidden = DatabaseName.Mqtt,
             GatherAsync = marks.GatherAsync,
         };
 

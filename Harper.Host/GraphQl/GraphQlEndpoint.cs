@@ -6,6 +6,7 @@ using Harper.Actors.Resources;
 using Harper.Core.Operations;
 using Harper.Host.Components;
 using Harper.Host.Http;
+using Harper.Host.Http.Rest;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
@@ -15,18 +16,16 @@ namespace Harper.Host.GraphQl;
 /// <c>/graphql</c> on the data port, as "GraphQL over HTTP" describes it. The library is loaded with the first request, so nothing here names its types.
 /// </summary>
 internal sealed class GraphQlEndpoint(RequestFront front, RunningComponents components, ResourceDirectory resources, DataAccess data, string spoolFolder)
+    : IDataPath
 {
     private const string Plain = "application/json", Strict = "application/graphql-response+json";
 
     private readonly Lazy<GraphQlRuns> _runs = new(() => new GraphQlRuns(resources, data.Memory));
 
     /// <summary>A resource that has the same path keeps it.</summary>
-    public static bool Serves(ReadOnlySpan<char> path, RunningComponents components, ResourceDirectory resources) =>
+    public bool Serves(ReadOnlySpan<char> path) =>
         path is "/graphql" && components.ServesGraphQl && resources.Find(path) is null or { Path: "" } or { HasParameters: true };
 
-    public bool Serves(ReadOnlySpan<char> path) => Serves(path, components, resources);
-
-    /// <param name="requestOf">Makes the request with which the resources are asked, for a session of the caller.</param>
     public async ValueTask AnswerAsync(HttpContext context, long started, Func<DataSession, ResourceRequest> requestOf)
     {
         var (response, type, written) = (context.Response, TypeFor(context.Request), new ArrayBufferWriter<byte>());

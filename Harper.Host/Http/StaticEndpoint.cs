@@ -9,7 +9,7 @@ using Microsoft.Net.Http.Headers;
 namespace Harper.Host.Http;
 
 /// <summary>Answers with the static files of components, before the resources and without a log-in.</summary>
-internal sealed class StaticEndpoint(RequestFront front, RunningComponents components, ResourceDirectory resources, RequestDelegate next)
+internal sealed class StaticEndpoint(RequestFront front, RunningComponents components, ResourceDirectory resources, Rest.IDataPath[] paths, RequestDelegate next)
 {
     /// <summary>A shorter file fits into one packet as it is.</summary>
     private const int CompressedFrom = 1200;
@@ -38,11 +38,13 @@ internal sealed class StaticEndpoint(RequestFront front, RunningComponents compo
         foreach (var site in sites)
         {
             if (site.NotFound is var (page, status) && path.StartsWith(site.Prefix, StringComparison.Ordinal) && path != Rest.OpenApi.Path && resources.Find(path) is null or { Path: "" }
-                && !GraphQl.GraphQlEndpoint.Serves(path, components, resources))
+                && !IsOfModule(path))
                 return AnswerAsync(context, sites, page, status);
         }
         return next(context);
     }
+
+    private bool IsOfModule(string path) => Array.Exists(paths, endpoint => endpoint.Serves(path));
 
     private async Task AnswerAsync(HttpContext context, StaticSite[] sites, StaticFile? file, int status)
     {

@@ -9,7 +9,7 @@ namespace Harper.Tests.Architecture;
 /// </summary>
 public sealed partial class RuledRoadShapeSpecs
 {
-    private static readonly string[] Layers = ["Harper.Core/Queries/", "Harper.Actors/Data/", "Harper.Actors/Api/", "Harper.Host/"];
+    private static readonly string[] Layers = ["Harper.Core/Queries/", "Harper.Actors/Data/", "Harper.Actors/Api/", "Harper.Host/", "Modules/"];
 
     /// <summary>Folders and files.</summary>
     private static readonly string[] Known =
@@ -29,7 +29,7 @@ public sealed partial class RuledRoadShapeSpecs
         "SqlHost", "PgTable",
 
         // No caller with a rule reaches them.
-        "Api/Buckets", "BucketOperations", "Operations/Cluster", "Operations/Comparison", "DeleteBeforeOperation", "ExportOperations", "LogWalk",
+        "Modules/Harper/Bucket", "Operations/Cluster", "Operations/Comparison", "DeleteBeforeOperation", "ExportOperations", "LogWalk",
         "QuarantineOperations", "Revival",
 
         // They work for the node or its operator.
@@ -39,10 +39,10 @@ public sealed partial class RuledRoadShapeSpecs
 
     [Fact]
     public void A_new_road_should_read_and_write_through_a_session() => Assert.Empty(
-        from path in Repository.Sources()
+        from path in Repository.ServerSources()
         let name = Repository.Relative(path)
         where Layers.Any(layer => name.StartsWith(layer, StringComparison.Ordinal))
-        where !Known.Any(known => name.Replace('.', '/').Contains($"/{known}/", StringComparison.Ordinal))
+        where !Known.Any(known => $"/{name}".Replace('.', '/').Contains($"/{known}/", StringComparison.Ordinal))
         where WayAround().IsMatch(File.ReadAllText(path))
         select name);
 

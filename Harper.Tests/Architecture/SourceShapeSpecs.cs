@@ -15,7 +15,10 @@ public sealed partial class SourceShapeSpecs
         ["Harper.Embedded"] = ["Harper.Client", "Harper.Host"],
         ["Harper.Aspire.Hosting"] = ["Aspire.Hosting", "Harper.Embedded"],
         ["Harper.Storage.Rocks"] = ["Harper.Core", "RocksDB"],
-        ["Harper.Actors"] = ["Harper.Core", "Akka.Cluster", "Akka.Streams", "DotNext.Net.Cluster", "Hyperion", "MQTTnet", "NodaTime"],
+        ["Harper.Actors"] = ["Harper.Core", "Akka.Cluster", "Akka.Streams", "DotNext.Net.Cluster", "Hyperion"],
+        ["Modules/Harper.Bucket"] = [],
+        ["Modules/Harper.Mqtt"] = ["MQTTnet"],
+        ["Modules/Harper.Postgres"] = ["NodaTime"],
     };
 
     [Fact]
@@ -23,7 +26,7 @@ public sealed partial class SourceShapeSpecs
     {
         foreach (var (project, allowed) in AllowedReferences)
         {
-            var document = XDocument.Load(Path.Combine(Repository.Root, project, project + ".csproj"));
+            var document = XDocument.Load(Path.Combine(Repository.Root, project, Path.GetFileName(project) + ".csproj"));
             var references = document.Descendants("ProjectReference")
                 .Select(reference => Path.GetFileNameWithoutExtension(reference.Attribute("Include")!.Value))
                 .Concat(document.Descendants("PackageReference").Select(reference => reference.Attribute("Include")!.Value));
@@ -35,7 +38,7 @@ public sealed partial class SourceShapeSpecs
     public void The_core_should_not_read_clocks_or_roll_dice()
     {
         var impure = Repository.Sources()
-            .Where(file => Repository.Relative(file).StartsWith("Harper.Core/", StringComparison.Ordinal))
+            .Where(file => Repository.Relative(file).Split('/') is ["Harper.Core", ..] or ["Modules", _, "Rules", ..])
             .Where(file => Impure().IsMatch(File.ReadAllText(file)))
             .Select(Repository.Relative);
         Assert.Empty(impure);
@@ -44,8 +47,7 @@ public sealed partial class SourceShapeSpecs
     [Fact]
     public void A_spec_should_start_a_process_only_through_the_class_Processes() => Assert.Equal(
         ["Harper.Tests/Support/Processes.cs"],
-        Repository.Sources().Where(file => ProcessStart().IsMatch(File.ReadAllText(file))).Select(Repository.Relative)
-            .Where(file => file.StartsWith("Harper.Tests/", StringComparison.Ordinal)));
+        Repository.Sources().Where(file => ProcessStart().IsMatch(File.ReadAllText(file))).Where(Repository.IsSpec).Select(Repository.Relative));
 
     [Fact]
     public void A_document_should_name_only_paths_that_exist()
@@ -99,6 +101,6 @@ public sealed partial class SourceShapeSpecs
     [GeneratedRegex(@"DateTime(Offset)?\.(Utc)?Now|Stopwatch\.|Environment\.TickCount|Random\.Shared|new Random\(\)|Guid\.NewGuid|File\.(Open|Read|Write)")]
     private static partial Regex Impure();
 
-    [GeneratedRegex(@"`((?:Harper\.[A-Za-z.]+|docs)/[A-Za-z0-9_./-]+\.(?:cs|md|json|csv))`")]
+    [GeneratedRegex(@"`((?:Harper\.[A-Za-z.]+|Modules|docs)/[A-Za-z0-9_./-]+\.(?:cs|md|json|csv))`")]
     private static partial Regex MentionedPath();
 }

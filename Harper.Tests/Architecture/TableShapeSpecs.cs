@@ -21,9 +21,9 @@ public sealed partial class TableShapeSpecs
     public void General_code_should_ask_the_policy_instead_of_testing_the_kind_of_a_table()
     {
         var tests = (
-            from path in Repository.Sources()
+            from path in Repository.ServerSources()
             let parts = Repository.Relative(path).Split('/')
-            where parts[0] is "Harper.Core" or "Harper.Actors" or "Harper.Host" && !parts.Intersect(Folders).Any()
+            where !parts.Intersect(Folders).Any()
             from line in File.ReadLines(path)
             where KindTest().IsMatch(line)
             select (File: parts[^1], Line: line.Trim())).ToList();

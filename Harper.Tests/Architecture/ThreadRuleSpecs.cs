@@ -12,8 +12,6 @@ namespace Harper.Tests.Architecture;
 /// <summary>Only the classes that the table of threads in ARCHITECTURE.md names may block their thread.</summary>
 public sealed class ThreadRuleSpecs
 {
-    private static readonly string[] Server = ["Harper.Core/", "Harper.Actors/", "Harper.Host/", "Harper.Storage.Rocks/"];
-
     private static readonly string[] Waits = ["Wait", "WaitOne", "WaitAll", "WaitAny", "WaitForPendingFinalizers", "Sleep", "SpinUntil", "RunSynchronously"];
 
     [Fact]
@@ -22,8 +20,7 @@ public sealed class ThreadRuleSpecs
         var named = File.ReadLines(Path.Combine(Repository.Root, "ARCHITECTURE.md"))
             .SkipWhile(line => line != "### Threads").Skip(1).TakeWhile(line => !line.StartsWith('#'))
             .Where(line => line.StartsWith('|')).SelectMany(row => row.Split('|')[^2].Split('`').Where((_, index) => index % 2 == 1));
-        var blocking = Repository.Sources()
-            .Where(file => Server.Any(project => Repository.Relative(file).StartsWith(project, StringComparison.Ordinal)) && Blocks(File.ReadAllText(file)))
+        var blocking = Repository.ServerSources().Where(file => Blocks(File.ReadAllText(file)))
             .Select(file => Path.GetFileNameWithoutExtension(file));
         Assert.Equal(string.Join(' ', named.Distinct().Order(StringComparer.Ordinal)), string.Join(' ', blocking.Order(StringComparer.Ordinal)));
     }

@@ -11,7 +11,7 @@ public sealed partial class WriteShapeSpecs
     public void Of_the_code_that_knows_the_cases_of_a_write_only_one_class_should_read_words() => Assert.Equal(
         ["EarlierAnswers.cs"],
         from file in Repository.Sources()
-        where !Repository.Relative(file).StartsWith("Harper.Tests/", StringComparison.Ordinal)
+        where !Repository.IsSpec(file)
         let text = File.ReadAllText(file)
         where KnowsCases().IsMatch(text) && ReadsWords().IsMatch(text)
         select Path.GetFileName(file));

@@ -23,6 +23,7 @@ internal static class Processes
     }
 
     /// <summary>The folder into which <c>Harper.Tests/NAME/install.sh</c> installs. There is no run without it, because a skipped spec proves nothing.</summary>
+    /// <param name="name">A folder of Harper.Tests, or a full path.</param>
     public static string InstallationOf(string name)
     {
         var script = Path.Combine(Repository.Root, "Harper.Tests", name, "install.sh");
@@ -30,7 +31,7 @@ internal static class Processes
         var said = install.StandardError.ReadToEndAsync();
         var folder = install.StandardOutput.ReadToEnd().Trim();
         install.WaitForExit();
-        if (install.ExitCode != 0) Assert.Fail($"Harper.Tests/{name}/install.sh says: {said.Result}");
+        if (install.ExitCode != 0) Assert.Fail($"{Repository.Relative(script)} says: {said.Result}");
         return folder;
     }
 }

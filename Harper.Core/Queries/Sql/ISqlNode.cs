@@ -15,6 +15,9 @@ internal interface ISqlNode
     /// <summary>All of them, also those that the caller does not see.</summary>
     IEnumerable<DatabaseCatalog> Databases { get; }
 
+    /// <summary>The rows of a table of <c>information_schema</c>. Null: the source is a table of the users, or unknown.</summary>
+    Planning.RowSource? InformationSchema(Syntax.TableSource source);
+
     /// <summary>Searches with the node's own rights, since a column has the same type for a role that may only write it.</summary>
     IAsyncEnumerable<VisibleRecord> SampleAsync(DatabaseName database, TableName table, SearchQuery query);
 

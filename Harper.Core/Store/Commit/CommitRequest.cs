@@ -164,6 +164,9 @@ public abstract record CommitRequest
     /// <summary>Content of a blob. It is kept under the sender's name for it until the record that refers to it is here.</summary>
     public sealed record LooseBlob(NodeName Via, BlobPiece Piece) : CommitRequest
     {
+        /// <summary>Content that no peer has sent: it comes from a bucket, or from a database that was set aside.</summary>
+        internal static LooseBlob Restored(BlobPiece piece) => new(new NodeName("bucket"), piece) { IsAwaited = true, Bytes = piece.Content.Length };
+
         /// <summary>
         /// True when the content belongs to rows that a comparison brings. It is kept apart from that of the peer's stream, because both may send the same blob
         /// at once.

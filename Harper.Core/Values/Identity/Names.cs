@@ -20,6 +20,9 @@ public readonly record struct DatabaseName(string Value)
     public static readonly DatabaseName System = new("system");
     public static readonly DatabaseName Data = new("data");
 
+    /// <summary>Holds the sessions of MQTT. A node without a broker replicates it too.</summary>
+    internal static readonly DatabaseName Mqtt = new("hdb_mqtt");
+
     public bool IsSystem => Value == "system";
 
     public override string ToString() => Value;

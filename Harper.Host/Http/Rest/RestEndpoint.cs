@@ -22,8 +22,8 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "QUERY", "COPY", "MOVE",
     };
 
-    /// <summary>Null: the port has no <c>/graphql</c>.</summary>
-    public GraphQl.GraphQlEndpoint? GraphQl { get; init; }
+    /// <summary>The paths that modules answer.</summary>
+    public IDataPath[] Paths { get; init; } = [];
 
     public async Task HandleAsync(HttpContext context)
     {
@@ -91,9 +91,10 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
             await SendMessagesAsync(context, form, query).ConfigureAwait(false);
             return;
         }
-        if (GraphQl?.Serves(path.Span) == true)
+        foreach (var endpoint in Paths)
         {
-            await AnswerGraphQlAsync(GraphQl, context, started).ConfigureAwait(false);
+            if (!endpoint.Serves(path.Span)) continue;
+            await AnswerByModuleAsync(endpoint, context, started).ConfigureAwait(false);
             return;
         }
         if (resources.Find(path.Span) is not { } resource || BaseOf(resource).Length == 0 && path.Span is OpenApi.Path)
@@ -153,7 +154,7 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         : caller.IsNobody ? default
         : front.EnterSessionAsync(context, front.Sessions.ScopeOf(database, table));
 
-    private ValueTask AnswerGraphQlAsync(GraphQl.GraphQlEndpoint endpoint, HttpContext context, long started)
+    private ValueTask AnswerByModuleAsync(IDataPath endpoint, HttpContext context, long started)
     {
         RequestMeter.Of(context)?.Route = context.Request.Path.Value;
         return endpoint.AnswerAsync(context, started, session => RequestOf(context, "", session, "/".AsMemory(), default));

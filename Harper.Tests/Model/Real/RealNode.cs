@@ -8,6 +8,7 @@ using Harper.Client;
 using Harper.Core.Identity;
 using Harper.Host.Composition;
 using Harper.Host.Configuration;
+using Harper.Tests.Buckets;
 using Harper.Tests.Model.Expected;
 using Harper.Tests.Support;
 

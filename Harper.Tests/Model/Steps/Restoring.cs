@@ -7,7 +7,7 @@ using Harper.Core.Identity;
 using Harper.Core.Json;
 using Harper.Core.Reading;
 using Harper.Core.Values;
-using Harper.Host.Composition;
+using Harper.Host.Buckets;
 using Harper.Storage.Rocks;
 using Harper.Tests.Buckets;
 using Harper.Tests.Model.Expected;
@@ -51,7 +51,7 @@ internal sealed class KeptMoments(World world) : IAsyncDisposable
         foreach (var node in Nodes) await node.Bucket.ReachAsync(_moments[^1].Time, default).WaitAsync(Wait.Deadline);
         using var stores = new RocksStoreFactory(RocksSettings.Default);
         using var bucket = new SealedBucket(new FolderBucket(_folder.Path), TestBucket.Passphrase);
-        var tools = new RebuildTools(stores, BucketComposition.OpenReplica, (_, _, _) => { });
+        var tools = new RebuildTools(stores, BucketModule.OpenReplica, (_, _, _) => { });
         try
         {
             foreach (var (time, tables) in _moments)

@@ -33,7 +33,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
 
     public Func<IEnumerable<string>> OtherAlarms { get; init; } = () => [];
 
-    internal Func<Buckets.BucketReport?> Bucket { get; init; } = () => null;
+    internal Action<Utf8JsonWriter>? WriteSections { get; init; }
 
     /// <summary>Answers with the connections to all peers, or only to the one that is named.</summary>
     public async ValueTask<OperationAnswer> AnswerAsync(string? only, CancellationToken cancellation)
@@ -62,7 +62,7 @@ internal sealed class ClusterStatusReport(MembershipView view, PeerBoard board, 
         WriteStatus(writer);
         WriteAlarms(writer, snapshot);
         WriteConsensus?.Invoke(writer);
-        Bucket()?.WriteTo(writer);
+        WriteSections?.Invoke(writer);
         WriteCopying(writer);
         WriteWaiting(writer);
         WriteRefusals(writer);

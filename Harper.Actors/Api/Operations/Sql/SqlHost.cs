@@ -31,6 +31,8 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
 
     public IEnumerable<Core.Schema.DatabaseCatalog> Databases => Data?.Databases.All.Select(database => database.Engine.Catalog) ?? [];
 
+    public Core.Sql.Planning.RowSource? InformationSchema(Core.Sql.Syntax.TableSource source) => settings.InformationSchema?.Invoke(source, this);
+
     private DataAccess? Data { get; init; }
 
     public IQueryScope Scope => session;

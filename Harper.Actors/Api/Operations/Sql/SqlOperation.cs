@@ -15,6 +15,9 @@ public sealed record SqlSettings(OperationSettings Operations, string ScratchFol
 {
     /// <summary>See <see cref="ISqlHost.StepBytes"/>.</summary>
     public long StepBytes { get; init; } = Math.Min(Math.Clamp(Operations.Memory.Limit / 64, 16L << 20, 64L << 20), Operations.Memory.Limit / 8);
+
+    /// <summary>Gives the tables of <c>information_schema</c>. The PostgreSQL module sets it while the node starts.</summary>
+    internal Func<Core.Sql.Syntax.TableSource, ISqlHost, Core.Sql.Planning.RowSource?>? InformationSchema { get; set; }
 }
 
 /// <summary><c>sql</c> (R-SQL-01, R-SQL-02). A statement reads and writes through a <see cref="DataSession"/>, which asks the role for each table and attribute.</summary>

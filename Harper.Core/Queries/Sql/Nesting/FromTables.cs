@@ -63,7 +63,7 @@ internal static class FromTables
             ValuesList values => new ListedRows(values, inner),
             Provided provided => provided.Bind(inner),
             Series series => new SeriesRows(source.At, series, inner),
-            _ when source.Database.Value is "information_schema" or "INFORMATION_SCHEMA" => Postgres.CatalogTable.Standard(source, scope.Run.Host),
+            _ when source.Database.Value is "information_schema" or "INFORMATION_SCHEMA" => scope.Run.Host.Node.InformationSchema(source),
             _ => null,
         };
         return rows is null || scope.Outer?.Uses != uses ? rows : new KeptRows(rows, scope.State);

@@ -61,4 +61,11 @@ internal static class PgError
         ? $"column \"{before.Split(": ", 2)[^1]}\" must appear in the GROUP BY clause or be used in an aggregate function" : error.Message;
 
     private static bool Says(OperationError error, string words) => error.Message.Contains(words, StringComparison.Ordinal);
+
+    public static void RefuseEndless(string text)
+    {
+        if (text.Length < 12 && text.Trim().TrimStart('+', '-').ToLowerInvariant() is "nan" or "inf" or "infinity") throw Endless();
+    }
+
+    public static OperationError Endless() => PgError.NotServed("NaN or Infinity", "use NULL");
 }

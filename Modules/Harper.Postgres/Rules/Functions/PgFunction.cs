@@ -1,0 +1,142 @@
+using System.Text.Json;
+using Harper.Core.Sql.Functions;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>One form of a function or an operator.</summary>
+/// <param name="Parameters">Names of types. <c>any</c> takes each, all <c>T</c> and <c>_T</c> share one, and <c>...</c> takes the rest.</param>
+/// <param name="Apply">May give any .NET integer for a whole number or a time, and any sequence for an array.</param>
+internal sealed record PgFunction(string Names, string[] Parameters, string Result, Func<PgArguments, object?> Apply)
+{
+    private static readonly ILookup<string, PgFunction> ByName = (
+        from function in PgNumberFunctions.All.Concat(PgTextFunctions.All).Concat(PgPatterns.All).Concat(PgTimeFunctions.All).Concat(PgFormats.All)
+            .Concat(PgNumberFormats.All).Concat(PgListFunctions.All).Concat(PgJsonFunctions.All).Concat(PgCatalogFunctions.All)
+        from name in function.Names.Split(' ')
+        select (name, function)).ToLookup(pair => pair.name, pair => pair.function);
+
+    public bool TakesNull { get; init; }
+
+    /// <summary>It gives another value each time.</summary>
+    public bool IsVolatile { get; init; }
+
+    /// <summary>It gives a list, each item of which is a row.</summary>
+    public bool GivesRows { get; init; }
+
+    /// <inheritdoc cref="SqlFunction.OfNumbers"/>
+    public Func<double, double, double>? OfNumbers { get; init; }
+
+    /// <param name="signature">Such as <c>text int4? > text</c>, where the second argument may be left out. Rows are <c>name:type name:type</c>.</param>
+    public static PgFunction Strict(string names, string signature, Func<PgArguments, object?> apply) =>
+        new(names, signature.Split('>')[0].Split(' ', StringSplitOptions.RemoveEmptyEntries), signature.Split('>')[1].Trim(), apply);
+
+    public static PgFunction Lax(string names, string signature, Func<PgArguments, object?> apply) => Strict(names, signature, apply) with { TakesNull = true };
+
+    public static PgFunction Rows(string names, string signature, Func<PgArguments, object?> apply) =>
+        Strict(names, signature, apply) with { GivesRows = true };
+
+    public static IEnumerable<PgFunction> Named(string name) => ByName[name];
+
+    /// <summary>Chooses the form that needs the fewest conversions, and then the one that leads to preferred types; null: none fits.</summary>
+    public static PgChoice? Choose(string name, PgType[] given)
+    {
+        // Beside a known type, an operator first takes an unknown one for the same.
+        if (!char.IsLetter(name[0]) && given is [var left, var right] && (left == PgType.Unknown) != (right == PgType.Unknown)
+            && (left == PgType.Unknown ? right : left) is var known && Choose(name, [known, known]) is { Cost: 0 } same)
+            return same;
+        return ByName[name].Select(function => function.For(given)).OfType<PgChoice>().MinBy(choice => choice.Cost);
+    }
+
+    private static int CostOf(PgType from, PgType to) =>
+        from == to ? 0 : from == PgType.Unknown ? to == PgType.Text ? 1 : to.IsPreferred ? 2 : 3 : to.IsPreferred ? 80 : 100 + PgCasts.RankOf(to);
+
+    private PgChoice? For(PgType[] given)
+    {
+        if (given.Length < Parameters.Count(name => name[^1] is not ('?' or '.')) || (given.Length > Parameters.Length && Parameters is not [.., "..."]))
+            return null;
+        var names = given.Select((_, place) => Parameters[Math.Min(place, Parameters.Length - 1)].TrimEnd('?')).ToArray();
+        if (PgCasts.Common(names.Zip(given, (name, type) => name == "T" ? type : name == "_T" ? type.Element : null).OfType<PgType>()) is not { } shared)
+            return null;
+        if (names.Contains("_T") && Array.TrueForAll(given, type => type.Element is null)) return null;
+        var (types, cost) = (new PgType[given.Length], 0);
+        foreach (var (place, from) in given.Index())
+        {
+            var isAny = names[place] is "any" or "...";
+            var to = isAny ? from == PgType.Unknown ? PgType.Text : from : names[place] == "_T" && from.Element == shared ? from : TypeOf(names[place]);
+            if (to is null || PgCasts.PlaceOf(from, to) != CastPlace.Implicit) return null;
+            (types[place], cost) = (to, cost + (isAny ? 120 : names[place][^1] == 'T' ? 20 : CostOf(from, to)));
+        }
+
+        var result = Result.Contains(':') ? PgType.RecordOf([.. Result.Split(' ').Select(field => (field.Split(':')[0], TypeOf(field.Split(':')[1])!))])
+            : TypeOf(Result);
+        return result is null ? null : new PgChoice(this, types, result, cost);
+
+        PgType? TypeOf(string name) => name == "T" ? shared : name == "_T" ? shared.ArrayOrNone : PgType.Find(name);
+    }
+}
+
+/// <summary>A function with the types that it takes and gives in one call.</summary>
+internal sealed record PgChoice(PgFunction Function, PgType[] Types, PgType Result, int Cost)
+{
+    public object? Apply(object?[] values, PgContext context, SqlRun run)
+    {
+        try
+        {
+            var result = Function.Apply(new PgArguments(values, Types, context, run));
+            return Function.GivesRows && result is not null ? Listed(result, Result, run) : Held(result, Result, run);
+        }
+        catch (OverflowException)
+        {
+            throw PgError.OutOfRange(Result);
+        }
+    }
+
+    private static object? Held(object? result, PgType type, SqlRun run) => (result, type.Form) switch
+    {
+        (long micros, PgForm.Time) => PgTime.Value(micros),
+        (int whole, _) => (double)whole,
+        (long whole, _) => PgValue.Whole(whole, type),
+        (Int128 whole, _) => PgValue.Whole(whole, type),
+        (double number, PgForm.Float) => PgValue.Narrowed(number, type),
+        (not null, PgForm.List) => Listed(result, type.Element!, run),
+        _ => result,
+    };
+
+    private static object?[] Listed(object items, PgType type, SqlRun run) => [.. ((System.Collections.IEnumerable)items).Cast<object?>().Select(item =>
+    {
+        run.Make(SqlValue.Size(item));
+        return Held(item, type, run);
+    })];
+}
+
+/// <summary>The arguments of one call.</summary>
+internal readonly record struct PgArguments(object?[] Values, PgType[] Types, PgContext Context, SqlRun Run)
+{
+    public int Count => Types.Length;
+
+    public object? this[int place] => place < Count ? Values[place] : null;
+
+    public string Text(int place, string otherwise = "") => this[place] is { } value ? PgValue.Text(value) : otherwise;
+
+    public long Whole(int place, long otherwise = 0) => this[place] is { } value ? PgValue.Long(value) : otherwise;
+
+    public double Float(int place) => PgValue.Float(Values[place]!);
+
+    public PgNumeric Exact(int place) => (PgNumeric)Values[place]!;
+
+    public long Time(int place) => PgTime.Of(Values[place]!);
+
+    /// <summary>The zone in which an argument is shown.</summary>
+    public PgZone Zone(int place) => Types[place] == PgType.Timestamptz ? Context.Zone : PgZone.Utc;
+
+    public long Local(int place) => Zone(place).ToLocal(Time(place));
+
+    public PgInterval Span(int place) => (PgInterval)Values[place]!;
+
+    public object?[] List(int place) => (object?[]?)Values[place] ?? [];
+
+    public JsonElement Json(int place) => PgJson.Parse(Text(place));
+
+    public string? Shown(int place) => Values[place] is { } value ? PgText.Of(value, Types[place], Context) : null;
+
+    public IEnumerable<int> From(int first) => Enumerable.Range(first, Count - first);
+}

@@ -1,0 +1,101 @@
+using System.Globalization;
+using System.Numerics;
+using Harper.Core.Sql.Syntax;
+using static Harper.Core.Sql.Postgres.PgType;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Where a conversion may happen, from everywhere to nowhere.</summary>
+internal enum CastPlace : byte { Implicit, Assignment, Explicit, Never }
+
+/// <summary>Which type becomes which other, and how.</summary>
+internal static class PgCasts
+{
+    /// <summary>Each becomes a later one of its category by itself.</summary>
+    private static readonly PgType[] Widening = [Int2, Int4, Int8, Numeric, Float4, Float8, Date, Timestamp, Timestamptz];
+
+    public static int RankOf(PgType type) => System.Array.IndexOf(Widening, type);
+
+    public static CastPlace PlaceOf(PgType from, PgType to)
+    {
+        if (from == to || from == Unknown) return CastPlace.Implicit;
+        if (from.Element is { } one && to.Element is { } other) return PlaceOf(one, other);
+
+        // No attribute can be declared as a uuid, so one stands for its text.
+        if (to.Category == 'S') return (from.Category == 'S' && to != Letter) || from == Uuid ? CastPlace.Implicit : CastPlace.Assignment;
+        if (from.Category == 'S') return to == Regclass ? CastPlace.Implicit : CastPlace.Explicit;
+        if (from.Category == to.Category && RankOf(from) >= 0 && RankOf(to) >= 0) return RankOf(from) < RankOf(to) ? CastPlace.Implicit : CastPlace.Assignment;
+        return (from.Form, to.Form) switch
+        {
+            (PgForm.Whole, PgForm.Whole) => to.IsOid ? CastPlace.Implicit : CastPlace.Assignment,
+            (PgForm.Json, PgForm.Json) => CastPlace.Assignment,
+            (PgForm.Time, PgForm.Interval) when from == PgType.Time => CastPlace.Implicit,
+            (PgForm.Time or PgForm.Interval, PgForm.Time) when to == PgType.Time && from != Date => CastPlace.Assignment,
+            _ when (from, to) == (Bool, Int4) || (from, to) == (Int4, Bool) || (from == Jsonb && to.Category is 'N' or 'B') => CastPlace.Explicit,
+            _ => CastPlace.Never,
+        };
+    }
+
+    /// <summary>The type that values of all these can take; null: there is none.</summary>
+    public static PgType? Common(IEnumerable<PgType> types)
+    {
+        var common = Unknown;
+        foreach (var type in types)
+        {
+            if (PlaceOf(type, common) == CastPlace.Implicit) continue;
+            if (PlaceOf(common, type) != CastPlace.Implicit) return null;
+            common = type;
+        }
+
+        return common == Unknown ? Text : common;
+    }
+
+    /// <summary>Null: the engine holds the values of both types alike, so indexes still serve.</summary>
+    public static Func<object, object?>? Conversion(PgType from, PgType to, PgContext context) => (from.Form, to.Form) switch
+    {
+        _ when from == to => null,
+        (PgForm.Text or PgForm.Uuid or PgForm.Json, PgForm.Text) when to != Letter => null,
+        (PgForm.Truth, PgForm.Text) => value => value is true ? "true" : "false",
+        (PgForm.List, PgForm.List) => Conversion(from.Element!, to.Element!, context) is not { } each ? null
+            : value => System.Array.ConvertAll((object?[])value, item => item is null ? null : each(item)),
+        (PgForm.Whole, PgForm.Whole) => from.IsInteger && to.Length > from.Length ? null : value => PgValue.Whole(PgValue.Long(value), to),
+        (PgForm.Whole or PgForm.Float, PgForm.Float) => to == Float8 && from != Int8 ? null : value => PgValue.Narrowed(PgValue.Float(value), to),
+        (PgForm.Whole, PgForm.Numeric) => value => PgNumeric.Of(PgValue.Long(value)),
+        (PgForm.Whole, PgForm.Truth) => value => PgValue.Long(value) != 0,
+        (PgForm.Truth, PgForm.Whole) => value => value is true ? 1d : 0d,
+        (PgForm.Float, PgForm.Whole) => value => PgValue.Whole((Int128)Math.Round(PgValue.Float(value)), to),
+        (PgForm.Float, PgForm.Numeric) => value =>
+            PgNumeric.Parse(PgValue.Float(value).ToString(from == Float4 ? "E5" : "E14", CultureInfo.InvariantCulture)).Trimmed(),
+        (PgForm.Numeric, PgForm.Whole) => value => PgValue.Whole(Int128.CreateSaturating(((PgNumeric)value).Rounded(0).Digits), to),
+        (PgForm.Time, PgForm.Time) when RankOf(from) < RankOf(to) && (to == Timestamp || context.Zone == PgZone.Utc) => null,
+        (PgForm.Time, PgForm.Time) => value => OfLocal(from == Timestamptz ? context.Zone.ToLocal(PgTime.Of(value)) : PgTime.Of(value), to, context.Zone),
+        (PgForm.Interval, PgForm.Time) => value => OfLocal(((PgInterval)value).Micros, to, context.Zone),
+        (PgForm.Json, _) when to.Category is 'N' or 'B' => value => OfJson((string)value, to, context),
+        _ => value => PgText.Parse(PgText.Of(value, from, context), to, context),
+    };
+
+    /// <summary>Cuts or rounds a value to the sizes that follow the name of its type.</summary>
+    public static Func<object, object?> Sizing(PgType type, int[] sizes) => (type.Name, sizes) switch
+    {
+        ("numeric", [> 0 and <= PgNumeric.MaxDigits and var most, ..]) => value =>
+            ((PgNumeric)value).Rounded(sizes.ElementAtOrDefault(1)) is var rounded && BigInteger.Abs(rounded.Digits) < BigInteger.Pow(10, most)
+                ? rounded : throw PgError.Of("22003", "numeric field overflow"),
+        ("bpchar", [1]) => value => PgValue.Text(value) is [not ' ', ..] text
+            ? PgTextFunctions.Part(text, 0, 1) : throw PgError.NotServed("a blank of the type character"),
+        ("varchar", [> 0 and var most]) => value => PgTextFunctions.Part(PgValue.Text(value), 0, most),
+        ("timestamp" or "timestamptz" or "time", [<= 6 and var digits]) when (long)Math.Pow(10, 6 - digits) is var unit =>
+            value => PgTime.Value(PgTime.Floor(PgTime.Of(value) + (unit / 2), unit)),
+        _ => throw PgError.NotServed($"the type {type}({string.Join(',', sizes)})"),
+    };
+
+    private static object OfLocal(long local, PgType to, PgZone zone) => PgTime.Value(
+        to == Timestamptz ? zone.ToMoment(local) : to == Timestamp ? local : to == Date ? PgTime.Floor(local, TimeUnits.Day)
+            : local - PgTime.Floor(local, TimeUnits.Day));
+
+    private static object? OfJson(string text, PgType to, PgContext context) => text[0] switch
+    {
+        't' or 'f' when to == Bool => text[0] == 't',
+        '-' or (>= '0' and <= '9') when to != Bool && PgNumeric.Parse(text) is var number => Conversion(Numeric, to, context)?.Invoke(number) ?? number,
+        _ => throw PgError.BadArgument($"cannot cast jsonb {SqlText.Short(text)} to type {to}"),
+    };
+}

@@ -1,0 +1,105 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Harper.Core.Operations;
+using Harper.Core.Sql.Syntax;
+using static Harper.Core.Sql.Postgres.TimeUnits;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Dates and times as microseconds since 1970, and their texts.</summary>
+internal static partial class PgTime
+{
+    /// <summary>The years 1 to 9999.</summary>
+    public const long Least = -719_162 * Day, Most = (2_932_897 * Day) - 1;
+
+    /// <summary>So far from 1970, a double of milliseconds still holds each microsecond.</summary>
+    private const long Exact = (1L << 43) * 1000;
+
+    public static long Of(object value)
+    {
+        var milliseconds = value switch { SqlDate date => date.Milliseconds, double number => number, _ => throw PgValue.Misfit(value, "a time") };
+        return (checked((long)milliseconds) * 1000) + (long)Math.Round(milliseconds % 1 * 1000);
+    }
+
+    public static long Of(DateTime time) => (time - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+
+    /// <summary>A time as the engine holds it.</summary>
+    public static object Value(long micros) => Math.Abs(Checked(micros)) < Exact ? micros / 1000d : Floor(micros, 1000) / 1000;
+
+    public static DateTime Calendar(long micros) => DateTime.UnixEpoch.AddTicks(Checked(micros) * TimeSpan.TicksPerMicrosecond);
+
+    public static long Floor(long micros, long unit) => micros - (((micros % unit) + unit) % unit);
+
+    public static long DayOf(long year, long month, long day) =>
+        year > 9999 ? throw TooFar()
+        : year >= 1 && month is >= 1 and <= 12 && day >= 1 && day <= DateTime.DaysInMonth((int)year, (int)month)
+            ? Of(new DateTime((int)year, (int)month, (int)day))
+        : throw PgError.Of("22008", $"date field value out of range: {year}-{month:00}-{day:00}");
+
+    public static long ClockOf(long hour, long minute, double second) =>
+        hour >= 0 && minute is >= 0 and < 60 && second is >= 0 and <= 60
+            && (hour * Hour) + (minute * Minute) + (long)Math.Round(second * Second) is <= Day and var all
+            ? all : throw PgError.Of("22008", $"time field value out of range: {hour}:{minute:00}:{second:00}");
+
+    public static long Shifted(long moment, PgInterval by, PgZone zone)
+    {
+        if (by.Months != 0)
+        {
+            var local = Calendar(zone.ToLocal(moment));
+            moment = (12L * local.Year) + local.Month + by.Months is > 12 and <= 120_000 ? zone.ToMoment(Of(local.AddMonths(by.Months))) : throw TooFar();
+        }
+
+        return checked((by.Days == 0 ? moment : zone.ToMoment(zone.ToLocal(moment) + (by.Days * Day))) + by.Micros);
+    }
+
+    public static string Offset(long offset, bool hasMinutes) =>
+        (offset < 0 ? "-" : "+") + Clock(Math.Abs(offset))[..(offset % Minute != 0 ? 8 : hasMinutes || offset % Hour != 0 ? 5 : 2)];
+
+    public static string Text(long micros, PgType type, PgZone zone, bool isJson = false)
+    {
+        if (type == PgType.Time) return Clock(micros);
+        var local = type == PgType.Timestamptz ? zone.ToLocal(micros) : micros;
+        var day = DateOnly.FromDateTime(Calendar(local)).ToString("O", CultureInfo.InvariantCulture);
+        if (type == PgType.Date) return day;
+        return $"{day}{(isJson ? 'T' : ' ')}{Clock(local - Floor(local, Day))}{(type == PgType.Timestamptz ? Offset(local - micros, isJson) : "")}";
+    }
+
+    public static long Parse(string text, PgType type, PgContext context)
+    {
+        PgError.RefuseEndless(text);
+        var now = context.Zone.ToLocal(context.Now);
+        var (day, clock, zone) = text.Trim().ToLowerInvariant() switch
+        {
+            "now" => (Floor(now, Day), now - Floor(now, Day), new PgZone(null, now - context.Now)),
+            "epoch" => (0, 0, PgZone.Utc),
+            "today" => (Floor(now, Day), 0, context.Zone),
+            "tomorrow" => (Floor(now, Day) + Day, 0, context.Zone),
+            "yesterday" => (Floor(now, Day) - Day, 0, context.Zone),
+            _ => Spelled(text.Trim(), type, context),
+        };
+        return type == PgType.Date ? day : type == PgType.Time ? clock : type == PgType.Timestamp ? day + clock : zone.ToMoment(day + clock);
+    }
+
+    private static (long Day, long Clock, PgZone Zone) Spelled(string text, PgType type, PgContext context)
+    {
+        if (text.Length > 100 || Iso().Match(text) is not { Success: true, Groups: var parts } || !parts[type == PgType.Time ? "h" : "y"].Success)
+            throw text.Count(char.IsAsciiDigit) < 5 ? PgError.BadText(type, text)
+                : PgError.NotServed($"the time \"{SqlText.Short(text)}\"", "write it in ISO 8601");
+        return (
+            parts["y"].Success ? DayOf((long)Number("y"), (long)Number("m"), (long)Number("d")) : 0,
+            ClockOf((long)Number("h"), (long)Number("n"), Number("s")),
+            parts["o"].Success ? new PgZone(null, PgZone.OffsetOf(parts["o"].Value)) : parts["z"].Success ? PgZone.Of(parts["z"].Value, context.Settings)
+                : context.Zone);
+
+        double Number(string name) => parts[name].Success ? double.Parse(parts[name].ValueSpan, CultureInfo.InvariantCulture) : 0;
+    }
+
+    private static long Checked(long micros) => micros is >= Least and <= Most ? micros : throw TooFar();
+
+    private static OperationError TooFar() => PgError.NotServed("a time outside the years 1 to 9999");
+
+    [GeneratedRegex(@"\A((?<y>[0-9]{4})([-/](?<m>[0-9]{1,2})[-/](?<d>[0-9]{1,2})|(?<m>[0-9]{2})(?<d>[0-9]{2})))?"
+        + @"((\A|T|\s+)(?<h>[0-9]{1,2}):(?<n>[0-9]{1,2})(:(?<s>[0-9]{1,2}(\.[0-9]+)?))?)?"
+        + @"\s*((?<o>[-+][01]?[0-9]([0-5][0-9]|(:[0-5][0-9]){0,2}))|(?<z>[A-Za-z][-+\w/]*))?\z")]
+    private static partial Regex Iso();
+}
