@@ -50,6 +50,10 @@ internal sealed class PgProbe(Socket socket) : IDisposable
 
     public Task<string> AskAsync(string sql) => SendAsync(Message('Q', sql));
 
+    /// <summary>The rows of one statement, which must succeed.</summary>
+    public async Task<string> RowsAsync(string sql) =>
+        (await AskAsync(sql)).Split("; ") is [_, .. var rows, _, _] ? string.Join("; ", rows) : throw new InvalidOperationException($"{sql}: {Complaint}");
+
     /// <summary>As an extended query with binary values.</summary>
     public Task<string> AskInStepsAsync(string sql) =>
         SendAsync(Message('P', "", sql, (short)0), Message('B', "", "", 0, (short)1, (short)1), Message('D', "P"), Message('E', "", 0), Message('S'));

@@ -537,6 +537,15 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
 
     [Theory]
     [InlineData("CREATE TABLE t (id int)", "CREATE TABLE")]
+    [InlineData("CREATE OR REPLACE TEMP VIEW v AS SELECT 1", "CREATE OR REPLACE TEMP VIEW is")]
+    [InlineData("CREATE UNIQUE INDEX ON dog (name)", "CREATE UNIQUE INDEX is")]
+    [InlineData("REFRESH MATERIALIZED VIEW v", "REFRESH MATERIALIZED VIEW")]
+    [InlineData("SET CONSTRAINTS ALL DEFERRED", "SET CONSTRAINTS")]
+    [InlineData("SELECT 1 INTO t", "SELECT INTO")]
+    [InlineData("SET client_encoding = 'LATIN1'", "PGCLIENTENCODING=UTF8")]
+    [InlineData("SELECT ctid FROM dog", "system column ctid")]
+    [InlineData("SELECT d.tableoid FROM dog d", "system column tableoid")]
+    [InlineData("DELETE FROM dog WHERE xmin = 1", "system column xmin")]
     [InlineData("SELECT * FROM dog FOR UPDATE", "FOR UPDATE")]
     [InlineData("SELECT age FROM dog GROUP BY ROLLUP (age)", "ROLLUP")]
     [InlineData("SELECT to_tsvector(name) FROM dog", "to_tsvector")]
@@ -595,9 +604,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         await draining;
     }
 
-    private static async Task<string> RowsAsync(PgProbe probe, string sql) =>
-        (await probe.AskAsync(sql)).Split("; ") is [_, .. var rows, _, _] ? string.Join("; ", rows)
-            : throw new InvalidOperationException($"{sql}: {probe.Complaint}");
+    private static Task<string> RowsAsync(PgProbe probe, string sql) => probe.RowsAsync(sql);
 
     private Task<string> OverHttpAsync(string sql) => OverHttpAsync(_node, sql);
 

@@ -130,3 +130,29 @@ SELECT to_char(n, f), to_char(n::float8, f), to_char(n::int, f) FROM unnest(ARRA
 BEGIN; SELECT set_config('app.who', 'a', true), pg_catalog.set_config('TimeZone', 'Asia/Tokyo', true); SELECT current_setting('app.who'), born FROM dog WHERE id = 1; COMMIT; SHOW timezone
 SELECT set_config('application_name', 'kept', false)
 SHOW application_name; SELECT set_config('application_name', NULL, false)
+-- What drivers, mappers and dumps send when they connect.
+SELECT * FROM current_schema()
+SELECT * FROM current_user, current_catalog c, left('abc', 2) WITH ORDINALITY, upper('a') u(big)
+SET TIME ZONE INTERVAL '+05:30' HOUR TO MINUTE; SHOW timezone; SELECT born FROM dog WHERE id = 1; SET TIME ZONE INTERVAL '-8' HOUR; SHOW timezone; SELECT born FROM dog WHERE id = 1
+SET client_min_messages TO warning; SET TIME ZONE INTERVAL '+00:00' HOUR TO MINUTE; SHOW timezone; RESET timezone
+SET TIME ZONE INTERVAL '1 day'
+SET intervalstyle = iso_8601; SHOW intervalstyle; SELECT i, i::text::interval = i, to_json(i) FROM unnest('{0,1 year 2 mons,-14 mons,-3 days 4:05:06,1 day 0.5 s,-0.5 s,1 mon -1 day 1:00,-1 day -1:00:01.25,100:00}'::interval[]) i
+SET intervalstyle = sql_standard; SELECT i, i::text::interval = i FROM unnest('{0,1 year 2 mons,-14 mons,-3 4:05:06,-3 days +4:05:06,1 day 0.5 s,-0.5 s,1 mon -1 day 1:00,1 year 1 day 1:01:01,100:00}'::interval[]) i
+SET intervalstyle = postgres_verbose; SELECT i, i::text::interval = i FROM unnest('{0,1 year 2 mons,-14 mons,-3 days 4:05:06,1 day 0.5 s,-0.5 s,1 mon -1 day 1:00,-1 mon 1 s,100:00}'::interval[]) i
+RESET intervalstyle; SELECT interval '1-2 3 4:05:06', interval '-1-2', interval '-1 2:00'
+SET intervalstyle = german
+SELECT oid, typname, typinput, typoutput::oid, typreceive, typsend::text FROM pg_type WHERE (typreceive != 0 OR typsend != 0) AND oid IN (16, 17, 20, 23, 25, 701, 1007, 1184, 1700, 3802) ORDER BY 1
+SELECT typname FROM pg_type WHERE typinput = 'array_in(cstring, oid, integer)'::regprocedure AND typelem = 23
+SELECT p.oid::regprocedure, proname, pronargs, prorettype FROM pg_type t JOIN pg_proc p ON p.oid IN (typinput, typoutput, typreceive, typsend) WHERE t.oid IN (23, 1007, 1043, 1184) ORDER BY p.oid
+SET DateStyle = ISO; SELECT set_config('bytea_output', 'hex', false) FROM pg_show_all_settings() WHERE name = 'bytea_output'; SET client_encoding = 'utf-8'
+SELECT set_config(name, 'seen', false) FROM pg_settings WHERE name IN ('application_name', 'unknown'); SHOW application_name; RESET application_name
+SELECT gss_authenticated, encrypted, (SELECT count(*) FROM pg_replication_slots), CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() END FROM pg_stat_gssapi WHERE pid = pg_backend_pid()
+SET check_function_bodies = false; SET xmloption = content; SET row_security = off; SET synchronize_seqscans TO off; SET default_tablespace = ''; SET default_table_access_method = heap; SHOW row_security; RESET ALL
+-- Cursors that outlast their transaction.
+DECLARE kept NO SCROLL CURSOR WITH HOLD FOR SELECT id FROM breed ORDER BY id
+FETCH 1 FROM kept; BEGIN; SAVEPOINT s; ROLLBACK TO s; DECLARE undone CURSOR WITH HOLD FOR SELECT 1; ROLLBACK; FETCH 1 FROM kept
+FETCH undone
+BEGIN; INSERT INTO breed VALUES (8, 'late'); DECLARE later CURSOR WITH HOLD FOR SELECT id FROM breed ORDER BY id; COMMIT; DELETE FROM breed WHERE id = 8
+FETCH ALL FROM later; FETCH ALL FROM kept; CLOSE ALL
+DECLARE failed CURSOR WITH HOLD FOR SELECT 1; SELECT 1 / 0
+FETCH failed

@@ -38,7 +38,7 @@ internal sealed class PgCommands(PgSession session, PgReplies replies)
     private async ValueTask<string> EndAsync(bool commits)
     {
         if (!_transaction.IsInBlock) replies.Warning("25P01", "there is no transaction in progress");
-        await session.ClosePortalsAsync().ConfigureAwait(false);
+        await session.ClosePortalsAsync(portal => commits ? !portal.IsWithHold : !portal.IsHeld).ConfigureAwait(false);
         if (commits) await session.CommitAsync().ConfigureAwait(false);
         else _transaction.RollBack();
         return commits ? "COMMIT" : "ROLLBACK";
@@ -52,7 +52,7 @@ internal sealed class PgCommands(PgSession session, PgReplies replies)
                 NeedBlock(_transaction, "A savepoint");
                 if (tag == "SAVEPOINT") _transaction.Save(name);
                 else if (tag == "RELEASE") _transaction.Release(name, isUndone: false);
-                else await session.ClosePortalsAsync(_transaction.Release(name, isUndone: true)).ConfigureAwait(false);
+                else await RollBackToAsync(name).ConfigureAwait(false);
                 break;
             case "DEALLOCATE":
                 _ = session.Prepared(name);
@@ -68,7 +68,13 @@ internal sealed class PgCommands(PgSession session, PgReplies replies)
 
         if (tag is "DISCARD ALL" or "RESET") _transaction.Set(_ => _transaction.First, isLocal: false);
         if (tag is "DISCARD ALL" or "DEALLOCATE ALL") session.ForgetAll();
-        if (tag is "DISCARD ALL" or "CLOSE CURSOR ALL") await session.ClosePortalsAsync().ConfigureAwait(false);
+        if (tag is "DISCARD ALL" or "CLOSE CURSOR ALL") await session.ClosePortalsAsync(static _ => true).ConfigureAwait(false);
         return tag;
+    }
+
+    private ValueTask RollBackToAsync(string savepoint)
+    {
+        var number = _transaction.Release(savepoint, isUndone: true);
+        return session.ClosePortalsAsync(portal => portal.Savepoint >= number);
     }
 }

@@ -76,6 +76,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
             if (failure is OperationCanceledException && _ending.IsCancellationRequested) throw SentAway();
             _replies.Error(server.ErrorOf(failure), _text, isFatal: false);
             _transaction.Fail();
+            if (!_transaction.IsInBlock) await session.ClosePortalsOfTransactionAsync().ConfigureAwait(false);
             _skipsToSync = !isWhole;
         }
 
@@ -104,7 +105,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
 
     private async ValueTask ReadyAsync()
     {
-        if (!_transaction.IsInBlock) await session.ClosePortalsAsync().ConfigureAwait(false);
+        if (!_transaction.IsInBlock) await session.ClosePortalsOfTransactionAsync().ConfigureAwait(false);
         foreach (var name in ReferenceEquals(_reported, _transaction.Settings) ? [] : PgSettings.Reported)
             if (_transaction.Settings[name] != _reported?[name]) _replies.Parameter(name, _transaction.Settings[name]);
         (_reported, _isReady, _text) = (_transaction.Settings, true, "");

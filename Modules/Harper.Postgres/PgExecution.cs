@@ -36,8 +36,8 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
                 await PrepareAsync(prepare.Name, prepare.Inner, [.. prepare.Types]).ConfigureAwait(false);
                 return "PREPARE";
             case Declare declare:
-                PgCommands.NeedBlock(_transaction, "DECLARE CURSOR");
-                var declared = new PgPortal(portal.Prepared, portal.Values, []) { Bytes = portal.Bytes };
+                if (!declare.IsWithHold) PgCommands.NeedBlock(_transaction, "DECLARE CURSOR");
+                var declared = new PgPortal(portal.Prepared, portal.Values, []) { Bytes = portal.Bytes, IsWithHold = declare.IsWithHold };
                 await session.AddAsync(declare.Name, declared).ConfigureAwait(false);
                 await session.WatchAsync(declared, () => SendAsync(declared, null, 0, isLast)).ConfigureAwait(false);
                 return "DECLARE CURSOR";

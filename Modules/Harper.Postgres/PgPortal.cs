@@ -52,6 +52,11 @@ internal sealed class PgPortal(PgPrepared prepared, Func<PgContext, object?[]> v
 
     public bool HasFailed { get; set; }
 
+    public bool IsWithHold { get; init; }
+
+    /// <summary>It is a cursor WITH HOLD whose transaction has committed, so no end of another closes it.</summary>
+    public bool IsHeld { get; set; }
+
     public PgContext Open(PgSession session) => Context = session.Transaction.ContextOf(_host = session.HostOf(prepared.Statement, Cancelling.Token));
 
     public async ValueTask DisposeAsync()

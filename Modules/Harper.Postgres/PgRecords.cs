@@ -25,6 +25,14 @@ internal sealed class PgRecords(
     private readonly string _key = plan.Table.Definition.PrimaryKey;
     private readonly ShapeCache _shapes = new();
 
+    /// <summary>The attributes that a new record needs, each with its place among the inserted columns, or -1.</summary>
+    private readonly (string Name, int Place)[] _required =
+    [
+        .. from attribute in plan.Table.Definition.Attributes
+           where attribute is { Nullable: false, IsPrimaryKey: false, Assigned: AssignedTime.None }
+           select (attribute.Name, plan.Inserted?.FindIndex(column => column.Name == attribute.Name) ?? -1),
+    ];
+
     /// <summary>The keys that this statement has inserted or found in its way, each with its turn.</summary>
     private readonly Dictionary<object, int> _met = new(SqlOrder.Equality);
 
@@ -48,10 +56,15 @@ internal sealed class PgRecords(
                 var key = KeyOf(write.Value);
                 var same = Current(key, stored);
                 var obstacle = plan.Arbiters.Exists(column => column.Name == _key) ? same : null;
-                if ((obstacle ?? await OwnerAsync(write.Value, plan.Arbiters).ConfigureAwait(false)) is { } met) Meet(met, row);
-                else if (same is not null) throw Taken(key);
-                else if (!isBlind && await OwnerAsync(write.Value, plan.Inserted!).ConfigureAwait(false) is not null) throw NotUnique();
-                else Add(key, null, write, sent, row);
+                if ((obstacle ?? await OwnerAsync(write.Value, plan.Arbiters).ConfigureAwait(false)) is { } met)
+                {
+                    Meet(met, row);
+                    continue;
+                }
+
+                if (same is not null) throw Violations.Taken(_table, _key, key, lowering.Context);
+                if (!isBlind) await RefuseTakenAsync(key, write.Value, plan.Inserted!).ConfigureAwait(false);
+                Add(key, null, write, sent, row);
             }
         }
     }
@@ -71,11 +84,10 @@ internal sealed class PgRecords(
                 if (Current(row[0]!, stored) is not { } before || !IsAsRead(before, change.Read, row[(1 + change.Columns.Count)..]))
                     throw new OperationError(412, "A record has changed while the statement read it");
                 var condition = new WriteCondition { Match = seen is [] ? [] : [RecordTag.Of(before, seen)], Seen = seen };
+                RefuseNulls(change.Columns, row, before);
                 if (change.Columns is []) data.Delete(access, NameOf(row[0]!), condition);
                 else data.Write(access, WriteMode.Update, NameOf(row[0]!), Changes(change, row, before), condition);
-                if (await OwnerAsync(data.LastWrite(access).Value, change.Columns).ConfigureAwait(false) is { } owner
-                    && SqlOrder.Compare(KeyOf(owner), row[0]) != 0)
-                    throw NotUnique();
+                await RefuseTakenAsync(row[0]!, data.LastWrite(access).Value, change.Columns).ConfigureAwait(false);
                 Add(row[0]!, before, data.LastWrite(access), NameOf(row[0]!).Sent, row);
             }
         }
@@ -103,23 +115,39 @@ internal sealed class PgRecords(
         return row;
     }
 
-    private OperationError Taken(object key) => PgError.Of(
-        "23505", $"duplicate key value violates unique constraint \"{_table.Name}_pkey\": key ({_key})=({SqlText.Short(PgValue.Text(key))}) already exists");
+    private OperationError NullIn(object?[] inserted, string required) =>
+        Violations.Null(_table, required, column => inserted.ElementAtOrDefault(plan.Inserted!.IndexOf(column)), lowering.Context);
+
+    /// <param name="row">The key, and then the new values of these columns.</param>
+    private void RefuseNulls(List<PgColumn> columns, object?[] row, EncodedRecord before)
+    {
+        for (var place = 0; place < columns.Count; place++)
+            if (row[1 + place] is null && columns[place].IsRequired) throw Violations.Null(_table, columns[place].Name, ValueAfter, lowering.Context);
+
+        object? ValueAfter(PgColumn column) => columns.IndexOf(column) is >= 0 and var changed ? row[1 + changed] : _table.ValueOf(before, column.Name);
+    }
 
     private (LocalWrite Write, RecordKey Sent, object?[] Row) Encoded(object?[] row)
     {
+        foreach (var (name, place) in _required)
+            if (place < 0 || row[place] is null) throw NullIn(row, name);
         data.Write(access, WriteMode.Insert, null, JsonOf(plan.Inserted!.Zip(row).Where(pair => pair.Second is not null || pair.First.Name != _key)),
             WriteCondition.New);
         var writes = data.WritesTo(access);
 
         // Without a checked type a generated key is a large number, which would not fit these columns.
         if (writes[^1].KeyOrigin != KeyOrigin.Given
-            && _table.Find(_key) is { Attribute.Unchecked: UncheckedType.String or UncheckedType.Int or UncheckedType.Boolean or UncheckedType.Date } key)
-            throw key.Missing();
+            && _table.Find(_key) is { Attribute.Unchecked: UncheckedType.String or UncheckedType.Int or UncheckedType.Boolean or UncheckedType.Date })
+            throw NullIn(row, _key);
         return (writes[^1], writes.NameOf(writes.Count - 1).Sent, plan.Change is null ? [] : Held(row));
     }
 
-    private OperationError NotUnique() => PgError.Of("23505", $"duplicate key value violates a unique constraint of \"{_table.Name}\"");
+    private async ValueTask RefuseTakenAsync(object key, EncodedRecord record, List<PgColumn> columns)
+    {
+        foreach (var column in columns.Where(column => column.Attribute.IsUnique))
+            if (await OwnerAsync(record, [column]).ConfigureAwait(false) is { } owner && SqlOrder.Compare(KeyOf(owner), key) != 0)
+                throw Violations.Taken(_table, column.Name, _table.ValueOf(record, column.Name), lowering.Context);
+    }
 
     private ReadOnlyMemory<byte> Changes(ChangePlan change, object?[] row, EncodedRecord before) => JsonOf(change.Columns.Zip(row.Skip(1), (column, value) =>
         column.Name == _key && SqlOrder.Compare(row[0], value) != 0
@@ -176,7 +204,7 @@ internal sealed class PgRecords(
     {
         if (write.HasAdds) throw PgError.NotServed("a JSON object with __op__");
         if (Pending.Count >= limits.MaxTransactionRecords)
-            throw PgError.Of("54000", $"a transaction has at most {limits.MaxTransactionRecords} writes: commit in parts, or load a file with harper import");
+            throw PgError.Of("54000", $"a transaction has at most {limits.MaxTransactionRecords} writes: {PgError.AdviceForLargeWrites}");
         Pending.Admit(_table);
         var (after, bytes) = (write.Mode == WriteMode.Delete ? default(EncodedRecord?) : After(before, write.Value), Pending.Bytes);
         Pending = Pending.With(_table, key, after, write, sent);

@@ -74,6 +74,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     {
         if (Transaction.Pending.Count > 0) await CheckRightsAsync().ConfigureAwait(false);
         await Transaction.CommitAsync(Caller).ConfigureAwait(false);
+        foreach (var portal in _portals.Values) portal.IsHeld = portal.IsWithHold;
     }
 
     public SqlHost HostOf(PgStatement statement, CancellationToken cancellation)
@@ -115,10 +116,12 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         return gone.DisposeAsync();
     }
 
-    public async ValueTask ClosePortalsAsync(long sinceSavepoint = 0)
+    public async ValueTask ClosePortalsAsync(Func<PgPortal, bool> isClosed)
     {
-        foreach (var (name, _) in _portals.Where(each => each.Value.Savepoint >= sinceSavepoint).ToList()) await ClosePortalAsync(name).ConfigureAwait(false);
+        foreach (var (name, _) in _portals.Where(each => isClosed(each.Value)).ToList()) await ClosePortalAsync(name).ConfigureAwait(false);
     }
+
+    public ValueTask ClosePortalsOfTransactionAsync() => ClosePortalsAsync(static portal => !portal.IsHeld);
 
     /// <summary>Takes from the node's memory what the session keeps, and so many bytes more until the next <see cref="Release"/>.</summary>
     public void Hold(long more)
@@ -137,6 +140,6 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public async ValueTask DisposeAsync()
     {
-        using (_lease) await ClosePortalsAsync().ConfigureAwait(false);
+        using (_lease) await ClosePortalsAsync(static _ => true).ConfigureAwait(false);
     }
 }

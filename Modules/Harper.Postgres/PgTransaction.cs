@@ -123,6 +123,10 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         {
             return (await parts.Data.CommitAsync(caller, database, writes, default, deadline.Token).ConfigureAwait(false)).Stamp;
         }
+        catch (OperationError taken) when (taken is { Status: 409, Case: WriteCase.Refused })
+        {
+            throw Violations.OfCommit(taken, name.Value, pending);
+        }
         catch (Exception failure) when (failure is OperationCanceledException or OperationError { Case: not (WriteCase.Refused or WriteCase.Unavailable) })
         {
             throw PgError.Of("40003", $"the transaction may have been committed, so read before you repeat it: {failure.Message}");

@@ -94,6 +94,6 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     }
 
     private IAsyncEnumerable<object?[]> NewRows(WriteLowering plan, List<PgColumn> columns, PgLowering lowering) =>
-        _statement is PgStatement.CopyIn copy ? new CopiedRows(copied, copy.Format, columns, lowering.Context).Read().ToAsyncEnumerable()
+        _statement is PgStatement.CopyIn copy ? new CopiedRows(copied, copy.Format, plan.Table, columns, lowering.Context).Read().ToAsyncEnumerable()
             : lowering.Rows(plan.NewRows!);
 }

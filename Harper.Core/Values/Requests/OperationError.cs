@@ -43,6 +43,8 @@ public sealed class OperationError(int status, string message) : Exception(messa
     /// <summary>The SQLSTATE, and the offset in the statement; null: the state follows from the status.</summary>
     internal (string State, int? At)? Sql { get; init; }
 
+    internal Violation? Violation { get; init; }
+
     public static OperationError Bad(string message) => new(400, message);
 
     public static OperationError NotFound(string message) => new(404, message);

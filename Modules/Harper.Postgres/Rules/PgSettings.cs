@@ -25,8 +25,8 @@ internal sealed record PgSettings(string User, string Database)
         ["server_version_num"] = ("150000", []),
         ["server_encoding"] = ("UTF8", []),
         ["client_encoding"] = ("UTF8", ["utf-8", "'utf-8'", "unicode", "sql_ascii"]),
-        ["DateStyle"] = ("ISO, MDY", ["iso", "iso,mdy"]),
-        ["IntervalStyle"] = ("postgres", []),
+        ["DateStyle"] = ("ISO, MDY", ["iso", "iso,mdy", "iso, dmy", "iso,dmy", "iso, ymd", "iso,ymd"]),
+        ["IntervalStyle"] = ("postgres", null),
         ["integer_datetimes"] = ("on", []),
         ["standard_conforming_strings"] = ("on", ["true"]),
         ["bytea_output"] = ("hex", []),
@@ -50,7 +50,37 @@ internal sealed record PgSettings(string User, string Database)
         ["statement_timeout"] = ("0", null),
         ["idle_in_transaction_session_timeout"] = ("0", null),
         ["lock_timeout"] = ("0", null),
+        ["row_security"] = ("on", null),
+        ["lc_monetary"] = ("C", []),
+        ["lc_numeric"] = ("C", []),
+        ["lc_time"] = ("C", []),
+        ["array_nulls"] = ("on", ["true"]),
+        ["default_with_oids"] = ("off", ["false"]),
+        ["transaction_timeout"] = ("0", []),
+        ["idle_session_timeout"] = ("0", []),
+
+        // These steer what a node does not have, so every value is obeyed.
+        ["check_function_bodies"] = ("on", null),
+        ["default_table_access_method"] = ("heap", null),
+        ["default_tablespace"] = ("", null),
+        ["default_toast_compression"] = ("pglz", null),
+        ["enable_bitmapscan"] = ("on", null),
+        ["enable_hashjoin"] = ("on", null),
+        ["enable_indexscan"] = ("on", null),
+        ["enable_mergejoin"] = ("on", null),
+        ["enable_nestloop"] = ("on", null),
+        ["enable_seqscan"] = ("on", null),
+        ["escape_string_warning"] = ("on", null),
         ["jit"] = ("off", null),
+        ["lc_messages"] = ("C", null),
+        ["maintenance_work_mem"] = ("64MB", null),
+        ["max_parallel_workers_per_gather"] = ("2", null),
+        ["plan_cache_mode"] = ("auto", null),
+        ["random_page_cost"] = ("4", null),
+        ["session_replication_role"] = ("origin", null),
+        ["synchronize_seqscans"] = ("on", null),
+        ["work_mem"] = ("4MB", null),
+        ["xmloption"] = ("content", null),
     };
 
     public int ProcessId { get; init; }
@@ -92,10 +122,11 @@ internal sealed record PgSettings(string User, string Database)
         if (known.Same is { } same)
         {
             return same.Append(this[name]).Contains(value, StringComparer.OrdinalIgnoreCase) ? this
-                : throw PgError.NotServed($"{name} = {SqlText.Short(value)}", $"it is always {this[name]}");
+                : throw PgError.NotServed($"{name} = {SqlText.Short(value)}", RemedyFor(name));
         }
 
-        if (name.EndsWith("read_only", StringComparison.Ordinal)) value = PgText.Truth(value) ? "on" : "off";
+        if (known.Value is "on" or "off") value = PgText.Truth(value) ? "on" : "off";
+        if (name == "IntervalStyle") value = IntervalStyles.Named(value);
         if (known.Value == "0" && Milliseconds(value) is < 0 or > int.MaxValue) throw PgError.BadArgument($"{value} is outside the valid range of {name}");
         return this with
         {
@@ -108,4 +139,8 @@ internal sealed record PgSettings(string User, string Database)
     private static long Milliseconds(string value) => long.TryParse(value, out var count) ? count : (long)(PgInterval.Parse(value).Length / 1000);
 
     private static OperationError Unknown(string name) => PgError.NotServed($"the parameter \"{SqlText.Short(name)}\"", "SHOW ALL lists those that are");
+
+    /// <summary>libpq takes the encoding from the terminal or the locale, so its user has never chosen one.</summary>
+    private string RemedyFor(string name) =>
+        name == "client_encoding" ? "texts travel in UTF8, so set PGCLIENTENCODING=UTF8 and let the terminal use UTF-8" : $"it is always {this[name]}";
 }

@@ -1,5 +1,6 @@
 using Harper.Core.Operations;
 using Harper.Core.Sql.Syntax;
+using Harper.Core.Transactions;
 
 namespace Harper.Core.Sql.Postgres;
 
@@ -7,6 +8,7 @@ namespace Harper.Core.Sql.Postgres;
 internal static class PgError
 {
     public const string NotServedState = "0A000";
+    public const string AdviceForLargeWrites = "commit in parts, split the rows of a COPY over several, or load the file with harper import";
 
     private const string Ungrouped = " has many values in a group";
 
@@ -39,7 +41,6 @@ internal static class PgError
         400 when Says(error, "gives several rows") => "21000",
         400 when Says(error, Ungrouped) => "42803",
         400 when Says(error, "needs a whole number") => "22023",
-        400 when Says(error, "is required (") => "23502",
         400 when Says(error, "Invalid SQL") || Says(error, "One transaction cannot") => NotServedState,
         400 => "22000",
         401 => "28P01",
@@ -58,7 +59,8 @@ internal static class PgError
 
     /// <summary>The words of any error, without the advice that only the other dialect can follow.</summary>
     public static string MessageOf(OperationError error) => error.Sql is null && error.Message.Split(Ungrouped) is [var before, _]
-        ? $"column \"{before.Split(": ", 2)[^1]}\" must appear in the GROUP BY clause or be used in an aggregate function" : error.Message;
+        ? $"column \"{before.Split(": ", 2)[^1]}\" must appear in the GROUP BY clause or be used in an aggregate function"
+        : error.Message.Replace(TransactionBounds.Advice, AdviceForLargeWrites, StringComparison.Ordinal);
 
     private static bool Says(OperationError error, string words) => error.Message.Contains(words, StringComparison.Ordinal);
 

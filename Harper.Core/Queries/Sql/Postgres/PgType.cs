@@ -53,6 +53,7 @@ internal sealed class PgType
     public static readonly PgType Timestamptz = Add(1184, 1185, "timestamptz", "timestamp with time zone", 8, 'D', PgForm.Time);
     public static readonly PgType Interval = Add(1186, 1187, "interval", null, 16, 'T', PgForm.Interval);
     public static readonly PgType Numeric = Add(1700, 1231, "numeric", null, -1, 'N', PgForm.Numeric);
+    public static readonly PgType Regprocedure = Add(2202, 2207, "regprocedure", null, 4, 'N', PgForm.Whole);
     public static readonly PgType Regclass = Add(2205, 2210, "regclass", null, 4, 'N', PgForm.Whole);
     public static readonly PgType Regtype = Add(2206, 2211, "regtype", null, 4, 'N', PgForm.Whole);
     public static readonly PgType Record = Add(2249, 2287, "record", null, -1, 'P', PgForm.Record);

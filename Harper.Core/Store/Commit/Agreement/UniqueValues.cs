@@ -20,6 +20,9 @@ internal sealed class UniqueValues(CommitGroup group)
     /// <summary>The rows that have had a value within this group, of which the index knows nothing yet.</summary>
     private Dictionary<(int Table, int Attribute, RecordKey Value), List<PendingRow>>? _unindexed;
 
+    /// <summary>A leader sends its refusal as words, so only these tell another node which attribute it was.</summary>
+    public static string WordsOfTaken(string table, string attribute) => $"Another record of '{table}' has this value of the unique attribute '{attribute}'";
+
     /// <summary>Judges a transaction after all its changes were applied, so that two records can swap their values.</summary>
     public CommitResult.Rejected? Refuse(TransactionChanges changes)
     {
@@ -75,7 +78,7 @@ internal sealed class UniqueValues(CommitGroup group)
         {
             // The other record's key is not told, because the caller may have no right to read it.
             if (Twin(row, attribute, value) is not null)
-                return new(CommitRejection.RecordExists, $"Another record of '{row.Table.Name}' has this value of the unique attribute '{attribute.Name}'");
+                return new(CommitRejection.RecordExists, WordsOfTaken(row.Table.Name.Value, attribute.Name));
         }
 
         return null;

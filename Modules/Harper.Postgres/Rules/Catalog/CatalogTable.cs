@@ -26,6 +26,8 @@ internal sealed class CatalogTable(string name, string columns, Func<PgCatalog, 
 
     public static CatalogTable? Find(string schema, string name) => Array.Find(All, table => table.Name == name && table.Schema == schema);
 
+    public static bool NamesSchema(string? column) => column is "nspname" or "schemaname" or "schema_name" or "table_schema" or "constraint_schema";
+
     /// <summary>A table of <c>information_schema</c> for the dialect of the other APIs; null: the source is none.</summary>
     public static RowSource? Standard(TableSource source, ISqlHost host) =>
         host.Scope.Find(source.Database, source.Table) is not null ? null
@@ -66,10 +68,18 @@ internal sealed class CatalogTable(string name, string columns, Func<PgCatalog, 
             }
         }
 
+        var schemas = Enumerable.Range(0, Columns.Length).Where(place => NamesSchema(Columns[place].Name)).ToList();
         foreach (var given in rows?.Invoke(catalog) ?? [])
         {
             var next = 0;
-            yield return Array.ConvertAll(Columns, column => column.IsGiven ? Held(given[next++]) : column.Value);
+            var row = Array.ConvertAll(Columns, column => column.IsGiven ? Held(given[next++]) : column.Value);
+            if (schemas is [] || !catalog.Settings.Database.Equals(row[schemas[0]]))
+            {
+                yield return row;
+                continue;
+            }
+
+            foreach (var listed in catalog.ListedAs) yield return [.. row.Select((value, place) => schemas.Contains(place) ? listed : value)];
         }
     }
 }

@@ -11,13 +11,10 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>What exists for one caller during one statement. Each database is a schema.</summary>
 internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 {
-    public const string Own = "pg_catalog", Standard = "information_schema";
+    public const string Own = "pg_catalog", Standard = "information_schema", PublicName = "public";
     public const int OwnOid = 11, UserOid = 10;
 
     private const int FirstOid = 16_384;
-
-    /// <summary>Drivers tell arrays by these functions.</summary>
-    public static readonly (int Oid, string Name)[] Procedures = [(750, "array_in"), (2400, "array_recv")];
 
     private readonly ConcurrentDictionary<(DatabaseName, TableName), PgTable> _tables = [];
 
@@ -35,7 +32,19 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     public IEnumerable<string> Path => settings.Path.Select(name => SchemaOf(new PgName(name))).OfType<string>();
 
     /// <summary>The schema that the name <c>public</c> means.</summary>
-    public string Public => SchemaOf(new PgName("public"))!;
+    public string Public => SchemaOf(new PgName(PublicName))!;
+
+    /// <summary>The database of the connection is also called <c>public</c>, since no other has that name.</summary>
+    public bool HasTwoNames => Public != PublicName;
+
+    /// <summary>The one of these two names that the search path has first.</summary>
+    public string UsualName =>
+        Array.Find(settings.Path, name => name == PublicName || name == settings.Database) == PublicName && HasTwoNames ? PublicName : settings.Database;
+
+    /// <summary>The names that the database of the connection has in the rows of this statement. <see cref="SchemaNaming"/> chooses them.</summary>
+    public string[] ListedAs { get => field ??= [UsualName]; set; }
+
+    public IEnumerable<string> NamesOfPath => Path.Select(schema => schema == settings.Database ? UsualName : schema).Distinct();
 
     public IEnumerable<PgRelation> Relations => ByOid.Values;
 
@@ -63,7 +72,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     public bool IsVisible(PgRelation relation) => relation is PgIndex index ? IsVisible(index.Table) : Find([new PgName(relation.Name)]) == relation;
 
     public string NameOf(PgRelation relation, bool isShort) =>
-        (isShort && IsVisible(relation) ? "" : PgNames.Quoted(relation.Schema) + ".") + PgNames.Quoted(relation.Name);
+        (isShort && IsVisible(relation) ? "" : ShownName(relation.Schema) + ".") + PgNames.Quoted(relation.Name);
 
     public string NameOf(long oid, PgType type) => type.Name switch
     {
@@ -71,8 +80,9 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         _ when oid == 0 => "-",
         "regclass" => Find(oid) is { } relation ? NameOf(relation, isShort: true) : null,
         "regtype" => PgType.Find(oid)?.ToString(),
-        "regproc" => Array.Find(Procedures, known => known.Oid == oid).Name,
-        _ => Schemas.Where(schema => OidOf(schema) == oid).Select(PgNames.Quoted).FirstOrDefault(),
+        "regproc" => PgProcedure.Find(oid)?.Name,
+        "regprocedure" => PgProcedure.Find(oid)?.Signature,
+        _ => Schemas.Where(schema => OidOf(schema) == oid).Select(ShownName).FirstOrDefault(),
     } ?? oid.ToString();
 
     public long OidOf(string text, PgType type) =>
@@ -88,12 +98,17 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
             "regclass" => (Indexes.FirstOrDefault(index => index.Name == path[^1].Value && SchemasOf(path).Contains(index.Schema)) is var other ? Find(path)
                 ?? other : null)?.Oid,
             "regtype" => PgType.Find(path[^1].Value switch { "int" => "int4", "float" => "float8", "decimal" => "numeric", var name => name })?.Oid,
-            "regproc" => Array.Find(Procedures, known => known.Name == path[^1].Value) is (var oid, not null) ? oid : null,
+            "regproc" => PgProcedure.All.FirstOrDefault(known => known.Name == path[^1].Value)?.Oid,
+            "regprocedure" => PgProcedure.All.FirstOrDefault(known => Unspaced(known.Signature) == Unspaced(path[^1].Value))?.Oid,
             _ => SchemaOf(path[^1]) is { } schema ? OidOf(schema) : null,
         };
     }
 
     private static PgName[] PathOf(string text) => Array.ConvertAll(PgNames.Split(text, '.'), name => new PgName(name, text.Contains('"')));
+
+    private static string Unspaced(string text) => text.Replace(" ", "", StringComparison.Ordinal);
+
+    private string ShownName(string schema) => PgNames.Quoted(schema == settings.Database ? ListedAs[0] : schema);
 
     private IEnumerable<string> SchemasOf(PgName[] path) => path.Length == 1 ? Path.Prepend(Own)
         : path.Length > 3 || (path.Length == 3 && path[0].Value != settings.Database)
@@ -102,7 +117,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     /// <summary>Programs take <c>public</c> for granted, so it stands for the database of the connection.</summary>
     private string? SchemaOf(PgName name) => name.Value is Own or Standard ? name.Value
-        : name.Among(Seen, catalog => catalog.Database.Value) is [var only] ? only.Database.Value : name.Value == "public" ? settings.Database : null;
+        : name.Among(Seen, catalog => catalog.Database.Value) is [var only] ? only.Database.Value : name.Value == PublicName ? settings.Database : null;
 
     private PgRelation? Find(string schema, PgName name) => schema is Own or Standard ? CatalogTable.Find(schema, name.Value)
         : name.Among(DefinitionsOf(schema), table => table.Name.Value) is [var only] ? TableOf(schema, only) : null;

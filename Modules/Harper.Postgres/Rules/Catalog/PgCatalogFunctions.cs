@@ -13,12 +13,13 @@ internal static class PgCatalogFunctions
         Strict("version", "> text", _ => $"PostgreSQL {PgSettings.Version} (Harper for .NET)"),
         Strict("current_user session_user current_role user", "> name", a => a.Context.Settings.User),
         Strict("current_database current_catalog", "> name", a => a.Context.Settings.Database),
-        Strict("current_schema", "> name", a => a.Context.Catalog.Path.FirstOrDefault()),
-        Strict("current_schemas", "bool > _name", a => a[0] is true ? a.Context.Catalog.Path.Prepend(PgCatalog.Own).Distinct() : a.Context.Catalog.Path),
+        Strict("current_schema", "> name", a => a.Context.Catalog.NamesOfPath.FirstOrDefault()),
+        Strict("current_schemas", "bool > _name", a =>
+            a[0] is true ? a.Context.Catalog.NamesOfPath.Prepend(PgCatalog.Own).Distinct() : a.Context.Catalog.NamesOfPath),
         Strict("current_setting", "text bool? > text", a => a[1] is true ? a.Context.Settings.Find(a.Text(0)) : a.Context.Settings[a.Text(0)]),
         Lax("set_config", "text text bool > text", a => a.Context.Set!(a.Text(0), a[1] as string, a[2] is true)) with { IsVolatile = true },
         Strict("pg_backend_pid", "> int4", a => a.Context.Settings.ProcessId),
-        Strict("pg_is_in_recovery", "> bool", _ => false),
+        Strict("pg_is_in_recovery pg_is_wal_replay_paused", "> bool", _ => false),
         Strict("pg_my_temp_schema", "> oid", _ => 0),
         Strict("pg_is_other_temp_schema pg_relation_is_publishable", "oid > bool", _ => false),
         Strict("pg_advisory_unlock_all", "> void", _ => ""),
@@ -64,7 +65,7 @@ internal static class PgCatalogFunctions
         place == 0 || a.Text(0) == a.Context.Settings.User ? place : throw PgError.NotServed("asking for the privileges of another user");
 
     private static bool Names(PgArguments a, int place, string schema) =>
-        a[place] is string name ? (name == "public" ? a.Context.Catalog.Public : name) == schema : a.Whole(place) == PgCatalog.OidOf(schema);
+        a[place] is string name ? (name == PgCatalog.PublicName ? a.Context.Catalog.Public : name) == schema : a.Whole(place) == PgCatalog.OidOf(schema);
 
     private static string[] Wanted(PgArguments a) => PgNames.Split(a.Text(a.Count - 1), ',');
 

@@ -117,7 +117,7 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
         _ => throw Misfit(stored),
     };
 
-    public object? Stored(object? value, PgType type, PgContext context) => value is null ? IsRequired ? throw Missing() : null : type.Form switch
+    public object? Stored(object? value, PgType type, PgContext context) => value is null ? null : type.Form switch
     {
         PgForm.Whole when value is BigInteger && attribute.Type == "Long" => throw PgError.NotServed("a Long beyond 2^53", $"declare {Name} as BigInt"),
         PgForm.Truth or PgForm.Whole or PgForm.Float or PgForm.Text => value,
@@ -147,8 +147,6 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
     };
 
     public OperationError Misfit(object stored) => PgValue.Misfit(stored, $"of type {Type}, as the column \"{Name}\" is");
-
-    public OperationError Missing() => PgError.Of("23502", $"null value in column \"{Name}\" violates not-null constraint");
 
     private static SqlOpaque Binary(byte[] content)
     {

@@ -5,6 +5,8 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>The tables of <c>pg_catalog</c> that drivers and tools read.</summary>
 internal static class SystemTables
 {
+    public const string Settings = "pg_settings";
+
     private const int Heap = 2, Tree = 403, Collation = 100, OperatorClass = 10_000;
 
     public static IEnumerable<CatalogTable> All => [.. OfRelations, .. OfTypes, .. OfNode, .. Empty];
@@ -46,6 +48,8 @@ internal static class SystemTables
             all => all.Indexes.Select(one => Row(one.Schema, one.Table.Name, one.Name, one.Definition(all.NameOf(one.Table, isShort: false))))),
         new("pg_stat_user_tables", "*relid *schemaname:name *relname:name *n_live_tup:int8",
             all => all.Tables.Select(one => Row(one.Oid, one.Schema, one.Name, one.Records))),
+        new("pg_statio_all_tables", "*relid *schemaname:name *relname:name heap_blks_read:int8? heap_blks_hit:int8? idx_blks_read:int8? idx_blks_hit:int8?",
+            all => all.Tables.Select(one => Row(one.Oid, one.Schema, one.Name))),
         new("pg_am", "*oid *amname:name amhandler:regproc *amtype:char", _ => [[Heap, "heap", "t"], [Tree, "btree", "i"]]),
         new("pg_opclass", "*oid *opcmethod opcname:name=any_ops opcnamespace:oid=11 opcintype opcdefault:bool=t", _ => [[OperatorClass, Tree]]),
     ];
@@ -53,18 +57,19 @@ internal static class SystemTables
     private static CatalogTable[] OfTypes =>
     [
         new("pg_type", "*oid *typname:name typnamespace:oid=11 typowner:oid=10 *typlen:int2 *typbyval:bool *typtype:char *typcategory:char "
-            + "*typispreferred:bool typisdefined:bool=t typdelim:char=, typrelid typsubscript:regproc *typelem *typarray *typinput:regproc typoutput:regproc "
-            + "*typreceive:regproc typsend:regproc typmodin:regproc typmodout:regproc typanalyze:regproc typalign:char=i *typstorage:char typnotnull:bool "
+            + "*typispreferred:bool typisdefined:bool=t typdelim:char=, typrelid typsubscript:regproc *typelem *typarray *typinput:regproc *typoutput:regproc "
+            + "*typreceive:regproc *typsend:regproc typmodin:regproc typmodout:regproc typanalyze:regproc typalign:char=i *typstorage:char typnotnull:bool "
             + "typbasetype typtypmod:int4=-1 typndims:int4 *typcollation typdefaultbin:text typdefault:text typacl:_text",
             _ => PgType.All.Select(type => Row(
+            [
                 type.Oid, type.Name, type.Length, IsByValue(type), type.Category is 'P' or 'X' ? "p" : "b", $"{type.Category}", type.IsPreferred,
-                type.Element?.Oid ?? 0, type.ArrayOrNone?.Oid ?? 0, type.Name[0] == '_' ? Procedures[0].Oid : 0, type.Name[0] == '_' ? Procedures[1].Oid : 0,
-                StorageOf(type), CollationOf(type))))
+                type.Element?.Oid ?? 0, type.ArrayOrNone?.Oid ?? 0, .. PgProcedure.Of(type).Select(one => (object)one.Oid), StorageOf(type), CollationOf(type),
+            ])))
         { Oid = 1247 },
         new("pg_proc", "*oid *proname:name pronamespace:oid=11 proowner:oid=10 prolang provariadic prokind:char=f prosecdef:bool proisstrict:bool=t "
-            + "proretset:bool provolatile:char=s pronargs:int2 prorettype proargtypes:oidvector proallargtypes:_oid proargmodes:_char proargnames:_text "
-            + "proargdefaults:text prosrc:text proacl:_text",
-            _ => Procedures.Select(known => Row(known.Oid, known.Name)))
+            + "proretset:bool provolatile:char=s *pronargs:int2 *prorettype proargtypes:oidvector proallargtypes:_oid proargmodes:_char proargnames:_text "
+            + "proargdefaults:text *prosrc:text proacl:_text",
+            _ => PgProcedure.All.Select(known => Row(known.Oid, known.Name, known.Arguments.Split(',').Length, known.Result, known.Name)))
         { Oid = 1255 },
         new("pg_collation", "*oid collname:name=default collnamespace:oid=11 collowner:oid=10 collprovider:char=d collisdeterministic:bool=t "
             + "collencoding:int4=-1 collcollate:text collctype:text", _ => [[Collation]]),
@@ -81,8 +86,10 @@ internal static class SystemTables
             all => [[all.Settings.User, all.Sight.SuperUser]]),
         new("pg_user", "*usename:name usesysid:oid=10 usecreatedb:bool *usesuper:bool userepl:bool usebypassrls:bool passwd:text valuntil:timestamptz",
             all => [[all.Settings.User, all.Sight.SuperUser]]),
-        new("pg_settings", "*name:text *setting:text unit:text category:text short_desc:text extra_desc:text context:text vartype:text source:text",
+        new(Settings, "*name:text *setting:text unit:text category:text short_desc:text extra_desc:text context:text vartype:text source:text "
+            + "min_val:text max_val:text enumvals:_text boot_val:text reset_val:text sourcefile:text sourceline:int4? pending_restart:bool",
             all => all.Settings.All.Select(one => Row(one.Name, one.Value))),
+        new("pg_stat_gssapi", "*pid:int4 gss_authenticated:bool principal:text encrypted:bool", all => [[all.Settings.ProcessId]]),
     ];
 
     private static CatalogTable[] Empty =>
@@ -100,13 +107,17 @@ internal static class SystemTables
         new("pg_inherits", "inhrelid inhparent inhseqno:int4 inhdetachpending:bool"),
         new("pg_matviews", "schemaname:name matviewname:name matviewowner:name tablespace:name hasindexes:bool ispopulated:bool definition:text"),
         new("pg_partitioned_table", "partrelid partstrat:char partnatts:int2 partattrs:int2vector"),
+        new("pg_policies", "schemaname:name tablename:name policyname:name permissive:text roles:_name cmd:text qual:text with_check:text"),
         new("pg_policy", "oid polname:name polrelid polcmd:char polpermissive:bool polroles:_oid polqual:text polwithcheck:text"),
         new("pg_publication", "oid pubname:name pubowner puballtables:bool"),
         new("pg_publication_namespace", "oid pnpubid pnnspid"),
         new("pg_publication_rel", "oid prpubid prrelid prqual:text prattrs:int2vector"),
         new("pg_range", "rngtypid rngsubtype rngmultitypid rngcollation"),
+        new("pg_replication_slots", "slot_name:name plugin:name slot_type:text datoid database:name temporary:bool active:bool active_pid:int4"),
         new("pg_rewrite", "oid rulename:name ev_class ev_type:char ev_enabled:char is_instead:bool"),
         new("pg_sequence", "seqrelid seqtypid seqstart:int8 seqincrement:int8 seqmax:int8 seqmin:int8 seqcache:int8 seqcycle:bool"),
+        new("pg_sequences", "schemaname:name sequencename:name sequenceowner:name data_type:regtype start_value:int8 min_value:int8 max_value:int8 "
+            + "increment_by:int8 cycle:bool cache_size:int8 last_value:int8"),
         new("pg_statistic_ext", "oid stxrelid stxname:name stxnamespace stxowner stxstattarget:int4 stxkeys:int2vector stxkind:_char"),
         new("pg_trigger", "oid tgrelid tgparentid tgname:name tgfoid tgtype:int2 tgenabled:char tgisinternal:bool tgconstraint"),
         new("pg_views", "schemaname:name viewname:name viewowner:name definition:text"),

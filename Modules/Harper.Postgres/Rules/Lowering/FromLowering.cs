@@ -71,6 +71,7 @@ internal sealed class FromLowering(PgScope outer)
 
         var found = catalog.Find(written.Path) ?? throw catalog.Missing(written.Path, written.At);
         if (found is not CatalogTable own) return Stored(written, new TableUse((PgTable)found, _statement), where);
+        _statement.Naming?.AddCatalogTable(alias);
         var columns = own.Shape.Select(column => new ScopeColumn(column.Name, at => new Typed(new Column(at, [alias], column.Name), column.Type)));
         return new Joined([Lowered.SourceOf(new Provided(_ => own.RowsFor(catalog)), alias)], PgNamespace.Of(written, own.Name, columns, own.Schema));
     }

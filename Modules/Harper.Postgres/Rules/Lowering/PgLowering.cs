@@ -36,12 +36,19 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     public bool IsDescribed => values is null;
 
+    /// <summary>Only a statement that reads the catalog has one.</summary>
+    public SchemaNaming? Naming { get; private set; }
+
     public GuardLowering Guards => field ??= new(this);
 
     public static async ValueTask<PgLowering> OfAsync(PgStatement statement, PgContext context, PgType[] types, object?[]? values)
     {
-        foreach (var table in statement.Tables.Select(context.Catalog.Find).OfType<PgTable>().Distinct())
+        var relations = statement.Tables.ConvertAll(context.Catalog.Find);
+        foreach (var table in relations.OfType<PgTable>().Distinct())
         {
+            // A dump turns this off, so that it fails and does not miss rows.
+            if (context.Settings["row_security"] == "off" && table.HidesRows)
+                throw PgError.Of("42501", $"query would be affected by row-level security policy for table \"{table.Name}\"");
             await table.SampleAsync(context.Pending).ConfigureAwait(false);
             if (values is not null && table.IsReadable && (!table.IsWhollySampled || table.Columns.Exists(column => column.IsComputed)))
                 await new ColumnFit(table, new PgLowering(context, NewRun(null), [], [])).JudgeAsync(statement).ConfigureAwait(false);
@@ -49,7 +56,10 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
         var run = NewRun(statement is PgStatement.Explain { IsAnalyzed: true } ? new StepNotes() : null);
         run.Hold(statement.Bytes);
-        return new PgLowering(context, run, types, values) { OnlySets = SetsAlone(statement) };
+        var lowering = new PgLowering(context, run, types, values) { OnlySets = SetsAlone(statement) };
+        if (values is not null && relations.Exists(one => one is CatalogTable) && context.Catalog.HasTwoNames)
+            lowering.Naming = new SchemaNaming(lowering, readsStored: relations.Exists(one => one is PgTable));
+        return lowering;
 
         SqlRun NewRun(StepNotes? notes) => new(context.Host, new SqlText(statement.Text), 0) { IsTyped = true, Notes = notes };
     }
@@ -174,7 +184,8 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
     public Typed List(int at, PgType type, params Typed[] items) => Array.TrueForAll(items, item => item.Value is Literal)
         ? Typed.Of(at, Array.ConvertAll(items, item => ((Literal)item.Value).Value), type) : Typed.Native(at, "[]", type, items);
 
-    private static bool SetsAlone(PgStatement statement) => statement is PgStatement.Read { Query: PgQuery.Select { From: null, Order: [] } select }
+    private static bool SetsAlone(PgStatement statement) => statement is PgStatement.Read { Query: PgQuery.Select { Order: [] } select }
+        && select.From is null or PgFrom.Table { Path: [.., { Value: SystemTables.Settings }] }
         && select.Items.TrueForAll(item => item.Value is PgTerm.Function { Name: "set_config" } call
             && (select.Items.Count == 1 || Array.TrueForAll(call.Arguments, argument => argument is PgTerm.Constant or PgTerm.Parameter)));
 

@@ -77,7 +77,8 @@ internal sealed record PgScope(PgLowering Statement)
 
     public PgScope In(string? clause) => this with { Clause = clause, Expand = null };
 
-    public Typed Lower(PgTerm term) => Statement.Nested(() => new TermLowering(this).Lower(term));
+    public Typed Lower(PgTerm term) => Statement.Nested(() =>
+        Statement.Naming is { } naming ? naming.Watch(term, () => new TermLowering(this).Lower(term)) : new TermLowering(this).Lower(term));
 
     public Typed Condition(PgTerm term, string clause) => Statement.Truth(Lower(term), clause);
 

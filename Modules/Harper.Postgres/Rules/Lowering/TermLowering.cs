@@ -1,4 +1,4 @@
-using System.Text.RegularExpressions;
+using Harper.Core.Operations;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
@@ -32,7 +32,7 @@ internal sealed class TermLowering(PgScope scope)
         PgTerm.Constant constant => Of(term.At, constant.Value, constant.Type),
         PgTerm.Parameter parameter => _statement.Parameter(term.At, parameter.Number),
         PgTerm.Named named => scope.Find(named.Path, term.At) ?? WholeRow(term.At, (_statement.IsNarrowing ? null : scope.FindTable(named.Path, term.At))
-            ?? throw PgError.Of("42703", $"column \"{string.Join('.', named.Path)}\" does not exist", term.At)),
+            ?? throw Missing(named)),
         PgTerm.Star { Table: [_, ..] } star => WholeRow(term.At, scope.ColumnsOf(star.Table, term.At)),
         PgTerm.Cast cast => Cast(cast),
         PgTerm.Member member =>
@@ -42,11 +42,17 @@ internal sealed class TermLowering(PgScope scope)
         PgTerm.Quantified quantified => new Comparisons(scope).Quantified(quantified),
         PgTerm.Operator { Sign: "and" or "or" or "not" } logic when logic.Sign.ToUpperInvariant() is var word =>
             Test(term.At, word, logic.Sides.Select(side => scope.Condition(side, word))),
-        PgTerm.Operator applied => Operator(term.At, applied.Sign, WithPublic(applied.Sign, Array.ConvertAll(applied.Sides, scope.Lower))),
+        PgTerm.Operator applied => Operator(term.At, applied.Sign, Array.ConvertAll(applied.Sides, scope.Lower)),
         PgTerm.Function call =>
             AggregateLowering.Takes(call) ? new AggregateLowering(scope, call).Lower() : Function(call, Array.ConvertAll(call.Arguments, scope.Lower)),
         _ => throw PgError.Syntax($"{(term is PgTerm.Default ? "DEFAULT" : "*")} is not allowed in this context", term.At),
     };
+
+    /// <summary>While a name is tried on some tables alone, <c>xmin</c> may still be a column of another.</summary>
+    private OperationError Missing(PgTerm.Named named) =>
+        named.Path[^1].Value is "ctid" or "xmin" or "xmax" or "cmin" or "cmax" or "tableoid" && scope.Names.Tables is not [] && !_statement.IsNarrowing
+            ? PgError.NotServed($"the system column {named.Path[^1]}", "name a record by its key", named.At)
+            : PgError.Of("42703", $"column \"{string.Join('.', named.Path)}\" does not exist", named.At);
 
     /// <summary>A row that an outer join has not found is null, which only a column that is never null can tell.</summary>
     private Typed WholeRow(int at, List<ScopeColumn> columns)
@@ -91,23 +97,6 @@ internal sealed class TermLowering(PgScope scope)
         "~~" => Like(at, sides),
         _ => Comparisons.Has(sign) ? new Comparisons(scope).Compare(at, sign, sides[0], sides[1]) : _statement.Apply(at, sign, sides),
     };
-
-    /// <summary>The catalog lists a database once, under its own name. A condition that asks it for the schema <c>public</c> gets that name.</summary>
-    private Typed[] WithPublic(string sign, Typed[] sides)
-    {
-        if (!Array.Exists(sides, NamesSchema)) return sides;
-        var schema = _statement.Context.Catalog.Public;
-        return Array.ConvertAll(sides, side => (sign, (side.Value as Literal)?.Value) switch
-        {
-            ("=" or "<>" or "in", "public") => Of(side.At, schema, side.Type),
-            ("~~", "public") => Of(side.At, schema.Replace(@"\", @"\\").Replace("_", @"\_").Replace("%", @"\%"), side.Type),
-            ("~", "^(public)$") => Of(side.At, $"^({Regex.Escape(schema)})$", side.Type),
-            _ => side,
-        });
-
-        static bool NamesSchema(Typed side) =>
-            side is { Type.Name: "name", Value: Column { Name: "nspname" or "schemaname" or "schema_name" or "table_schema" or "constraint_schema" } };
-    }
 
     private Typed Case(int at, Typed[] parts)
     {

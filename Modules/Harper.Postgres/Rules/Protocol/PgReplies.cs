@@ -51,6 +51,13 @@ internal sealed class PgReplies
         var to = Notice('E', isFatal ? "FATAL" : "ERROR", PgError.StateOf(error), PgError.MessageOf(error));
         if (error.Sql?.At is { } at && at <= text.Length) Text(to, $"P{text[..at].EnumerateRunes().Count() + 1}");
 
+        if (error.Violation is { } broken)
+        {
+            (char, string?)[] fields = [('D', broken.Detail), ('s', broken.Database), ('t', broken.Table), ('c', broken.Column), ('n', broken.Constraint)];
+            foreach (var (letter, value) in fields)
+                if (value is not null) Text(to, letter + value);
+        }
+
         // By this routine JDBC and others know that they must prepare the statement again.
         if (error.Kind is { } routine) Text(to, "R" + routine);
         End(to.Byte(0));

@@ -31,7 +31,7 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
     public List<PgOrder> Order() => !tokens.Take("order", "by") ? [] : tokens.List(() =>
     {
         var (value, isDescending) = (terms.Parse(), tokens.TakeAny("asc", "desc") == "desc");
-        tokens.Refuse("using");
+        tokens.Refuse("using", "write ASC or DESC", "ORDER BY with USING");
         return new PgOrder(value, new Direction(isDescending, tokens.Take("nulls", "last") || (!tokens.Take("nulls", "first") && !isDescending)));
     });
 
@@ -42,7 +42,7 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
         var window = new PgWindow(name, tokens.Take("partition", "by") ? tokens.List(terms.Parse) : [], Order(), null);
         if (tokens.TakeAny("rows", "range", "groups") is { } word && Enum.Parse<FrameUnit>(word, ignoreCase: true) is var unit)
             window = window with { Frame = tokens.Take("between") ? (unit, tokens.Before("and", Edge()), Edge()) : (unit, Edge(), new PgEdge(0, null)) };
-        tokens.Refuse("exclude");
+        tokens.Refuse("exclude", name: "a window frame with EXCLUDE");
         return tokens.Before(")", window);
     }
 

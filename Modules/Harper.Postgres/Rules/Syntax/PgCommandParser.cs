@@ -6,6 +6,18 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Parses the statements about a session and its transaction.</summary>
 internal sealed class PgCommandParser(PgTokens tokens)
 {
+    private static readonly string[] Refused =
+    [
+        "grant", "revoke", "comment on", "vacuum", "analyze", "analyse", "listen", "notify", "lock table", "lock", "do", "call", "refresh materialized view",
+        "reindex", "cluster", "checkpoint", "load", "import foreign schema", "reassign owned", "security label",
+    ];
+
+    private static readonly string[] Qualifiers =
+    [
+        "or", "replace", "global", "local", "temp", "temporary", "unlogged", "unique", "materialized", "recursive", "foreign", "data", "default", "event",
+        "constraint", "text", "search", "access", "large", "trusted", "procedural",
+    ];
+
     /// <summary>Null: the statement is none of these.</summary>
     public PgStatement? Parse()
     {
@@ -14,8 +26,8 @@ internal sealed class PgCommandParser(PgTokens tokens)
             "begin", "start", "commit", "end", "rollback", "abort", "savepoint", "release", "set", "reset", "show", "discard", "deallocate", "close", "fetch",
             "move", "unlisten");
         if (word is "begin" or "start" or "commit" or "end" or "rollback" or "abort") tokens.TakeAny("work", "transaction");
-        tokens.Refuse("and chain");
-        tokens.Refuse("prepared");
+        tokens.Refuse("and chain", "send BEGIN again");
+        tokens.Refuse("prepared", name: "COMMIT PREPARED or ROLLBACK PREPARED");
         return word switch
         {
             "begin" or "start" => new Set(word == "begin" ? "BEGIN" : "START TRANSACTION", IsLocal: true, Modes("")),
@@ -38,14 +50,18 @@ internal sealed class PgCommandParser(PgTokens tokens)
     private void RefuseOthers()
     {
         if (tokens.IsAny("create", "alter", "drop"))
-            throw PgError.NotServed(
-                $"{tokens.Current.Value} {tokens[1].Value}".ToUpperInvariant(), "use a schema file, or operations such as create_table", tokens.At);
+            throw PgError.NotServed(NameOfDefinition(), "use a schema file, or operations such as create_table", tokens.At);
         tokens.Refuse("truncate", "use DELETE");
         tokens.Refuse("merge", "use INSERT with ON CONFLICT");
-        if (tokens.IsAny(
-            "grant", "revoke", "comment", "vacuum", "analyze", "analyse", "listen", "notify", "lock", "do", "call", "refresh", "reindex", "cluster")
-            || tokens.IsAny("checkpoint", "load", "import", "reassign", "security"))
-            tokens.Refuse(tokens.Current.Value);
+        foreach (var command in Refused) tokens.Refuse(command);
+    }
+
+    /// <summary>The words up to the kind of object, such as CREATE OR REPLACE VIEW.</summary>
+    private string NameOfDefinition()
+    {
+        var last = 1;
+        while (last < 5 && Qualifiers.Contains(tokens[last].Value)) last++;
+        return string.Join(' ', Enumerable.Range(0, last + 1).Select(ahead => SqlText.Short(tokens[ahead].Value))).TrimEnd().ToUpperInvariant();
     }
 
     private string NameAfter(string optional)
@@ -62,7 +78,7 @@ internal sealed class PgCommandParser(PgTokens tokens)
     {
         if (tokens.Take("all"))
             return new Show(
-                new PgQuery.Select(at, [Item("name"), Item("setting"), Item("short_desc", "description")], new PgFrom.Table(at, [new("pg_settings")])));
+                new PgQuery.Select(at, [Item("name"), Item("setting"), Item("short_desc", "description")], new PgFrom.Table(at, [new(SystemTables.Settings)])));
         var name = PgSettings.Spelled(Parameter());
         return new Show(
             new PgQuery.Select(at, [new PgItem(new PgTerm.Function(at, "current_setting", new PgTerm.Constant(at, name, PgType.Text)), name)], null));
@@ -74,15 +90,24 @@ internal sealed class PgCommandParser(PgTokens tokens)
     {
         if (tokens.Take("session", "characteristics", "as", "transaction")) return new Set("SET", IsLocal: false, Modes("default_"));
         if (tokens.Take("transaction")) return new Set("SET", IsLocal: true, Modes(""));
-        tokens.Refuse("constraints");
+        tokens.Refuse("constraints", "no constraint is deferrable", "SET CONSTRAINTS");
         var (isLocal, name) = (!tokens.Is("session", "authorization") && tokens.TakeAny("session", "local") == "local", Parameter());
         tokens.TakeAny("to", "=");
-        tokens.Refuse("interval");
+        if (name == "timezone" && tokens.Take("interval")) return new Set("SET", isLocal, [(name, PgZone.NameOf(Offset()))]);
         var value = tokens.TakeAny("default", "local") is not null ? null : string.Join(", ", tokens.List(Value));
         return new Set("SET", isLocal || name == "transaction_read_only", [(name, value)]);
 
         string Value() => tokens.IsAtEnd ? throw tokens.Unexpected() : name == "search_path" ? PgNames.Quoted(tokens.Take().Value)
             : tokens.TakeAny("-", "+") + tokens.Take().Value;
+    }
+
+    /// <summary>What follows INTERVAL in SET TIME ZONE. Its last field is the unit of a bare number, and cuts off what is finer.</summary>
+    private PgInterval Offset()
+    {
+        var text = tokens.Text();
+        var unit = tokens.Take("hour", "to", "minute") ? "minute" : tokens.TakeAny("hour") ?? "second";
+        var span = PgInterval.Parse(text.Any(letter => letter == ':' || char.IsLetter(letter)) ? text : $"{text} {unit}");
+        return new PgInterval(span.Months, span.Days, span.Micros - (span.Micros % PgInterval.OfUnit(unit)!.Micros));
     }
 
     private List<(string, string?)> Modes(string prefix)

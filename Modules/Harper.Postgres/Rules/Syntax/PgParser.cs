@@ -76,12 +76,12 @@ internal sealed class PgParser(PgTokens tokens, string text)
     private Insert Insertion()
     {
         var (table, columns) = (Target(), _queries.IsAtEnclosed() ? [] : tokens.Names());
-        tokens.Refuse("overriding");
+        tokens.Refuse("overriding", "no column is an identity", "INSERT with OVERRIDING");
         var rows = tokens.Take("default", "values") ? new PgQuery.Values(table.At, [[]]) : _queries.Parse();
         if (!tokens.Take("on", "conflict")) return new Insert(table, columns, rows, null);
         var conflict = new PgConflict(tokens.Names(), tokens.Take("on", "constraint") ? tokens.Name().Value : null, [], null);
         if (tokens.Take("do", "nothing")) return new Insert(table, columns, rows, conflict);
-        tokens.Refuse("where", "no index is partial");
+        tokens.Refuse("where", "no index is partial", "WHERE in the target of ON CONFLICT");
         tokens.Expect("do", "update");
         if (conflict is { Columns: [], Constraint: null })
             throw PgError.Syntax("ON CONFLICT DO UPDATE requires inference specification or constraint name", tokens.At);
@@ -103,12 +103,12 @@ internal sealed class PgParser(PgTokens tokens, string text)
     private Declare Cursor(string name)
     {
         tokens.Take("no", "scroll");
-        tokens.Refuse("scroll");
-        tokens.Refuse("binary");
-        tokens.Expect("cursor").Refuse("with hold");
-        tokens.Take("without", "hold");
+        tokens.Refuse("scroll", "cursors move forward", "a SCROLL cursor");
+        tokens.Refuse("binary", name: "a BINARY cursor");
+        var isWithHold = tokens.Expect("cursor").Take("with", "hold");
+        if (!isWithHold) tokens.Take("without", "hold");
         tokens.Expect("for");
-        return new Declare(name, _queries.Parse());
+        return new Declare(name, _queries.Parse(), isWithHold);
     }
 
     private PgStatement Copy()

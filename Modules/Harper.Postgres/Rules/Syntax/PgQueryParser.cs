@@ -107,7 +107,7 @@ internal sealed class PgQueryParser
         if (_tokens.Take("table")) return PgQuery.Select.AllOf(Table());
         var distinct = _tokens.Expect("select").TakeAny("distinct", "all") != "distinct" ? null : _tokens.Take("on") ? _tokens.Enclosed(Terms.Parse) : [];
         var items = _tokens.Is("from") || _tokens.IsAtEnd ? [] : Items();
-        _tokens.Refuse("into", "use INSERT with a SELECT");
+        _tokens.Refuse("into", "use INSERT with a SELECT", "SELECT INTO");
         return new PgQuery.Select(at, items, _tokens.Take("from") ? From() : null, Terms.After("where"))
         {
             Distinct = distinct,
@@ -139,13 +139,26 @@ internal sealed class PgQueryParser
         bool IsAtJoin() => _tokens.IsAny("join", "natural", "cross", "inner", "left", "right", "full");
     }
 
+    /// <summary>A table or a function.</summary>
+    private PgFrom Named(int at)
+    {
+        _tokens.Refuse("cast (", "write FROM (SELECT CAST(...)) t", "CAST in FROM");
+        if (Terms.ReservedCall() is { } reserved) return Called(reserved);
+        var table = Table();
+        return _tokens.Is("(") ? Called(_calls.Parse(at, table.Path)) : table;
+
+        // In PostgreSQL, pg_settings is a view of this function.
+        PgFrom Called(PgTerm.Function call) => call is { Name: "pg_show_all_settings", Arguments: [] }
+            ? new PgFrom.Table(at, [new(PgCatalog.Own), new(SystemTables.Settings)]) { Alias = call.Name }
+            : new PgFrom.Function(at, call, _tokens.Take("with", "ordinality"));
+    }
+
     private PgFrom Source()
     {
         _tokens.Refuse("rows from");
         var (at, isLateral) = (_tokens.At, _tokens.Take("lateral"));
-        var source = IsAtEnclosed() ? new PgFrom.Nested(at, Enclosed(), isLateral) : _tokens.Take("(") ? _tokens.Before(")", _tokens.Nested(Joined)) : Table();
-        if (source is PgFrom.Table { Path: var path } && _tokens.Is("("))
-            source = new PgFrom.Function(at, _calls.Parse(at, path), _tokens.Take("with", "ordinality"));
+        var source = IsAtEnclosed() ? new PgFrom.Nested(at, Enclosed(), isLateral)
+            : _tokens.Take("(") ? _tokens.Before(")", _tokens.Nested(Joined)) : Named(at);
         if (_tokens.Take("as") || _tokens.IsAtName)
         {
             if (_tokens[1].Is("(") && _tokens[3].Kind == TokenKind.Word) throw PgError.NotServed("a column definition list", at: at);

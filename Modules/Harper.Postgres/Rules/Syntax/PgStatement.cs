@@ -43,7 +43,7 @@ internal abstract record PgStatement
     /// <summary>SET, RESET, or BEGIN with its modes. A null stands for the value that the session began with.</summary>
     public sealed record Set(string Tag, bool IsLocal, List<(string Name, string? Value)> Values) : PgStatement;
 
-    public sealed record Declare(string Name, PgQuery Query) : PgStatement;
+    public sealed record Declare(string Name, PgQuery Query, bool IsWithHold) : PgStatement;
 
     public sealed record Fetch(string Name, long Count, bool IsMove) : PgStatement;
 

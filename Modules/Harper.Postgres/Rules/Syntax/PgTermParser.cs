@@ -17,6 +17,17 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
 
     public PgTerm[] Until(string end) => [.. tokens.Before(end, tokens.Is(end) ? [] : tokens.List(Parse))];
 
+    /// <summary>A function whose name is a reserved word, such as <c>current_schema</c> or <c>left(...)</c>; null: something else comes next.</summary>
+    public Function? ReservedCall()
+    {
+        var needsNoArguments = tokens.IsAny(
+            "user", "session_user", "localtime", "localtimestamp", "current_catalog", "current_date", "current_role", "current_schema", "current_time",
+            "current_timestamp", "current_user");
+        if (!needsNoArguments && !tokens.Is("left", "(") && !tokens.Is("right", "(")) return null;
+        var (at, name) = (tokens.At, tokens.Label());
+        return tokens.Is("(") ? new PgCallParser(tokens, this).Parse(at, [name]) : new Function(at, name.Value);
+    }
+
     private static Constant Number(int at, string digits) => !long.TryParse(digits, out var whole) ? new(at, PgNumeric.Parse(digits), PgType.Numeric)
         : new(at, PgValue.Whole(whole, PgType.Int8), whole == (int)whole ? PgType.Int4 : PgType.Int8);
 
@@ -165,13 +176,11 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
 
     private PgTerm Name(int at)
     {
-        var isCall = !tokens.IsAtName
-            && (tokens.IsAny("user", "session_user", "localtime", "localtimestamp") || tokens.Current.Value.StartsWith("current_", StringComparison.Ordinal));
-        if (!tokens.IsAtName && !isCall && !tokens.Is("left", "(") && !tokens.Is("right", "(")) throw tokens.Unexpected();
-        var path = tokens.Path();
+        if (ReservedCall() is { } call) return call;
+        var path = tokens.IsAtName ? tokens.Path() : throw tokens.Unexpected();
         if (tokens.Is("(")) return new PgCallParser(tokens, this).Parse(at, path);
         tokens.Mention(at, path[^1]);
-        return isCall ? new Function(at, path[0].Value) : tokens.Take(".", "*") ? new Star(at, path) : new Named(at, path);
+        return tokens.Take(".", "*") ? new Star(at, path) : new Named(at, path);
     }
 
     /// <summary>Its sides are pairs of a condition and a result, and then the result of ELSE.</summary>

@@ -67,9 +67,11 @@ internal sealed class PgTokens
     public T Before<T>(string word, T parsed) => Take(word) ? parsed : throw Unexpected();
 
     /// <summary>Refuses these words by their name, if they come next.</summary>
-    public void Refuse(string words, string? remedy = null)
+    /// <param name="name">Of the whole form, where the words alone do not tell it.</param>
+    public void Refuse(string words, string? remedy = null, string? name = null)
     {
-        if (words.StartsWith(Current.Value, StringComparison.Ordinal) && Is(words.Split(' '))) throw PgError.NotServed(words.ToUpperInvariant(), remedy, At);
+        if (words.StartsWith(Current.Value, StringComparison.Ordinal) && Is(words.Split(' ')))
+            throw PgError.NotServed(name ?? words.ToUpperInvariant(), remedy, At);
     }
 
     public PgName Name() => IsAtName ? Label() : throw Unexpected();

@@ -25,6 +25,11 @@ internal sealed partial record PgZone(Func<long, long>? Rules, long Offset)
         double.TryParse(value, CultureInfo.InvariantCulture, out var hours) && Math.Abs(hours) < 16 ? new(null, (long)(hours * TimeUnits.Hour))
             : Of(value, settings, true);
 
+    /// <summary>The name of a zone that is so far east of Greenwich, such as <c>&lt;+05:30&gt;-05:30</c>.</summary>
+    public static string NameOf(PgInterval east) => east is { Months: 0, Days: 0, Micros: > -16 * TimeUnits.Hour and < 16 * TimeUnits.Hour and var offset }
+        ? $"<{PgTime.Offset(offset, hasMinutes: false)}>{(offset < 0 ? '+' : '-')}{PgTime.Offset(offset, hasMinutes: false)[1..]}"
+        : throw PgError.BadArgument($"invalid value for parameter \"TimeZone\": INTERVAL '{east}'");
+
     /// <param name="signed">Such as +02, -0530 or +05:30.</param>
     public static long OffsetOf(string signed)
     {
@@ -54,7 +59,7 @@ internal sealed partial record PgZone(Func<long, long>? Rules, long Offset)
         _ => null,
     };
 
-    [GeneratedRegex(@"\A(?i:UTC|GMT)?([-+][01]?[0-9](:[0-5][0-9])?)\z")]
+    [GeneratedRegex(@"\A(?i:UTC|GMT|<[-+0-9:]{1,9}>)?([-+][01]?[0-9](:[0-5][0-9])?)\z")]
     private static partial Regex Posix();
 
     [GeneratedRegex(@"\A[-A-Za-z0-9]{1,20}(/[-+A-Za-z0-9_]{1,30}){0,2}\z")]

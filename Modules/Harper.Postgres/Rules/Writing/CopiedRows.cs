@@ -5,7 +5,7 @@ using Harper.Core.Storage.Layout;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>Reads the data of COPY FROM as the values that its columns store.</summary>
-internal sealed class CopiedRows(ReadOnlyMemory<byte> data, CopyFormat format, List<PgColumn> columns, PgContext context)
+internal sealed class CopiedRows(ReadOnlyMemory<byte> data, CopyFormat format, PgTable table, List<PgColumn> columns, PgContext context)
 {
     private readonly ByteBuilder _field = new();
     private int _at;
@@ -33,14 +33,20 @@ internal sealed class CopiedRows(ReadOnlyMemory<byte> data, CopyFormat format, L
             var count = fields?.Count ?? BinaryPrimitives.ReadUInt16BigEndian(Take(2));
             if (count != columns.Count)
                 throw Malformed(count > columns.Count ? "extra data after last expected column" : $"missing data for column \"{columns[count].Name}\"");
-            return [.. columns.Select((column, place) => column.Stored(
+            object?[] row = [.. columns.Select((column, place) => column.Stored(
                 fields is null ? Binary(column.Type) : fields[place] is { } text ? Parsed(text, column) : null, column.Type, context))];
+            for (var place = 0; place < row.Length; place++)
+                if (row[place] is null && columns[place].IsRequired) throw NullIn(row, columns[place]);
+            return row;
         }
         catch (OperationError error) when (error.Sql is { State: var state })
         {
-            throw PgError.Of(state, $"{error.Message} (COPY, line {line})");
+            throw new OperationError(400, $"{error.Message} (COPY, line {line})") { Sql = (state, null), Violation = error.Violation };
         }
     }
+
+    private OperationError NullIn(object?[] row, PgColumn required) =>
+        Violations.Null(table, required.Name, column => row.ElementAtOrDefault(columns.IndexOf(column)), context);
 
     private object Parsed(string text, PgColumn column)
     {

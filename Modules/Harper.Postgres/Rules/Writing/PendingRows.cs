@@ -17,6 +17,8 @@ internal sealed record PendingTable(ImmutableSortedDictionary<object, EncodedRec
 
     /// <summary>For a list of a unique attribute's name and a value, the key of the record that got this value last.</summary>
     public ImmutableDictionary<object, object> Owners { get; init; } = ImmutableDictionary.Create<object, object>(SqlOrder.Equality);
+
+    public IEnumerable<string> UniqueColumns => Owners.Keys.Select(pair => (string)((object?[])pair)[0]!).Distinct();
 }
 
 /// <summary>The writes of a transaction before its commit. It is immutable, so a savepoint or a cursor simply keeps one.</summary>

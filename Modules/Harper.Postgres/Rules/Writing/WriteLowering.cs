@@ -148,7 +148,11 @@ internal sealed class WriteLowering
         var converted = _statement.TryConvert(value, type, CastPlace.Assignment)
             ?? throw PgError.Mismatch($"column \"{column.Name}\" is of type {type} but expression is of type {value.Type}", value.At);
         if (column.IsBlank && !isOpenNull && (value.Parameter > 0 || value.Value is not Literal { Value: null })) column.Expect(SortOf(type));
-        return _statement.Compute(value.At, $"store {column.Name}", type, given => column.Stored(given[0], type, _statement.Context), converted);
+        return _statement.Compute(value.At, $"store {column.Name}", type, Stored, converted);
+
+        // Later a null key could not be told from DEFAULT, which gets a generated one.
+        object? Stored(object?[] given) =>
+            given[0] is null && column.Attribute.IsPrimaryKey ? throw Violations.Null(Table, column.Name) : column.Stored(given[0], type, _statement.Context);
     }
 
     private static bool IsLocalTime(PgType? type) => type == PgType.Date || type == PgType.Timestamp;
