@@ -309,7 +309,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         HttpListenerOptions Rest(string key, ListenAddress address) => new(key, address)
         {
             HeadersTimeout = Config.Http.HeadersTimeout, KeepAliveTimeout = Config.Http.KeepAliveTimeout, MaxHeaderBytes = Config.Http.MaxHeaderBytes,
-            Packing = packing, HasShortWay = true,
+            Packing = packing, HasShortWay = true, MaxConnections = Config.Get<long>(ConfigCatalogue.HttpConnections),
         };
 
         HttpListenerOptions Operations(string key, ListenAddress? address) => new(key, address)
@@ -352,7 +352,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var meters = node.Monitoring.Meters;
         var files = new StaticEndpoint(front, _components!.Running, Resources!, rest.Paths, rest.HandleAsync);
         var data = _ports!.Around(context.Middleware.Aggregate(node.Monitoring.Measure(RequestApi.Rest, files.HandleAsync), (next, before) => before(next)));
-        _rest.Use(SignInDocument.Before(front, Config.Authentication.Oidc, meters.Traces is not null ? data
+        _rest.Use(SignInDocument.Before(front, authentication.Passes.Provider, meters.Traces is not null ? data
             : new RecordPreparation(front, Resources!, _components.Running, Data!, new RequestCounts(RequestApi.Rest, meters), rest.ErrorOf, data).HandleAsync));
         var admin = new AdminEndpoint(node.Running.Admin, _stopping.Token);
         var operationsFront = new RequestFront(Config.OperationsApi.Cors, authentication, context.Security.OperationsClients) { Sessions = _sessions.Tokens };
@@ -372,7 +372,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
                 ? new RequestPreparation(operationsFront, operations, new RequestCounts(RequestApi.Operations, meters), _sessions.Writes.Ledger)
                 : null,
         }.HandleAsync));
-        _operations.Use(SignInDocument.Before(operationsFront, Config.Authentication.Oidc, measured));
+        _operations.Use(SignInDocument.Before(operationsFront, authentication.Passes.Provider, measured));
     }
 
     /// <summary>A first start hashes the administrator's password, which is slow by design, while the databases open.</summary>

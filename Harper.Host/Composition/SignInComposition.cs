@@ -16,7 +16,7 @@ internal static class SignInComposition
         var clock = node.Running.Services.Clock;
         if (config.Authentication.Oidc is not { } oidc) return new Passes(users, null, clock);
         var keys = new ProviderKeys(
-            oidc.Issuer, Path.Combine(RootFolder.KeysOf(config), "provider-keys.json"),
+            oidc.Issuer, oidc.KeysUrl, Path.Combine(RootFolder.KeysOf(config), "provider-keys.json"),
             new OutboundPolicy(config.LoadNetworks, ConfigCatalogue.LoadNetworks.Path), loggers.CreateLogger<ProviderKeys>(), stopping);
         await node.Running.AdoptAsync(SignInActor.Props(keys, oidc.RefreshInterval), NodePaths.SignIn).ConfigureAwait(false);
         return new Passes(users, new ProviderTokens(oidc, keys, clock), clock);

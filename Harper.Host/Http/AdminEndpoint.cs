@@ -55,8 +55,7 @@ internal sealed class AdminEndpoint(IAdminView view, CancellationToken stopping)
 
         // The start of the reader's own actor is an event, so the first one comes at once. A refusal comes instead of it, in time for the status.
         var hasNext = await events.MoveNextAsync().ConfigureAwait(false);
-        context.Response.ContentType = "text/event-stream";
-        context.Response.Headers.CacheControl = "no-store";
+        Rest.EventStreams.Begin(context.Response);
         var output = context.Response.Body;
         var writing = new SemaphoreSlim(1);
         await output.WriteAsync(": events of this node\n\n"u8.ToArray(), ended.Token).ConfigureAwait(false);

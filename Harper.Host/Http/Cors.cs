@@ -30,6 +30,8 @@ internal static class Cors
         }
         headers.AccessControlAllowMethods = With(Methods, context.Request.Headers.AccessControlRequestMethod.ToString());
         headers.AccessControlAllowHeaders = With(Headers, context.Request.Headers.AccessControlRequestHeaders.ToString());
+        // Without this a browser asks again after five seconds.
+        headers.AccessControlMaxAge = "600";
         context.Response.StatusCode = StatusCodes.Status200OK;
         context.Response.ContentLength = 0;
         return true;

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using Harper.Actors.Operations;
+using Harper.Core.SignIn;
 using Harper.Host.Configuration;
+using Harper.Host.Security.SignIn;
 using Microsoft.AspNetCore.Http;
 
 namespace Harper.Host.Http;
@@ -10,16 +12,23 @@ internal static class SignInDocument
 {
     private const string Path = "/.well-known/harper-sign-in";
 
-    public static RequestDelegate Before(RequestFront front, OidcConfig? config, RequestDelegate others) => context =>
-        context.Request.Path.Value == Path && HttpMethods.IsGet(context.Request.Method) ? AnswerAsync(context, front, config) : others(context);
+    public static RequestDelegate Before(RequestFront front, ProviderTokens? provider, RequestDelegate others) => context =>
+        context.Request.Path.Value == Path && HttpMethods.IsGet(context.Request.Method) ? AnswerAsync(context, front, provider) : others(context);
 
-    private static async Task AnswerAsync(HttpContext context, RequestFront front, OidcConfig? config)
+    private static async Task AnswerAsync(HttpContext context, RequestFront front, ProviderTokens? provider)
     {
         front.Begin(context, out var started);
         context.Response.Headers.CacheControl = "no-cache";
-        object document = config is null ? new { }
-            : new { config.Issuer, config.Audience, config.ClientId, config.Scope, config.Parameters, config.Rules.UserClaim };
+        object document = provider is null ? new { } : await DocumentOfAsync(provider.Config, provider.Keys, context.RequestAborted).ConfigureAwait(false);
         var answer = new OperationAnswer(200, writer => JsonSerializer.Serialize(writer, document, JsonSerializerOptions.Web));
         await AnswerWriter.WriteAsync(context, answer, started, context.RequestAborted).ConfigureAwait(false);
+    }
+
+    private static async Task<object> DocumentOfAsync(OidcConfig config, ProviderKeys keys, CancellationToken cancellation)
+    {
+        // The default scope depends on the provider's first answer.
+        if (config is { Scope: null, ClientId: not null }) await keys.Tried.WaitAsync(cancellation).ConfigureAwait(false);
+        var scope = config.Scope ?? DefaultScope.Of(config.Issuer, keys.Scopes);
+        return new { config.Issuer, config.Audience, config.ClientId, scope, config.Parameters, config.Rules.UserClaim };
     }
 }

@@ -76,6 +76,19 @@ public sealed class AddressCountSpecs
         }
     }
 
+    [Fact]
+    public async Task The_operator_should_set_how_many_connections_an_address_gets_on_the_data_port()
+    {
+        var address = $"{Loopback.TakePrefix()}.1";
+        await using var node = await SecuredNode.StartAsync(address, ("HTTP_PORT", $"{address}:9926"), ("HTTP_MAXCONNECTIONS", "4"));
+        using HttpClient first = new(), second = new(), third = new();
+        foreach (var client in new[] { first, second }) Assert.Equal("{}", await AskAsync(client));
+        await Assert.ThrowsAsync<HttpRequestException>(() => AskAsync(third));
+
+        Task<string> AskAsync(HttpClient client) =>
+            client.GetStringAsync($"http://{address}:9926/.well-known/harper-sign-in", TestContext.Current.CancellationToken);
+    }
+
     private static Socket Open(string from)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

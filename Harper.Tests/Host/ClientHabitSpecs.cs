@@ -36,6 +36,7 @@ public sealed class ClientHabitSpecs(KennelNode kennel) : IClassFixture<KennelNo
         request.Headers.Add("Accept", "text/event-stream; charset=utf-8");
         using var answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, TestContext.Current.CancellationToken);
         Assert.Equal("text/event-stream", answer.Content.Headers.ContentType?.MediaType);
+        Assert.True(answer.Headers.CacheControl is { NoStore: true, NoTransform: true });
     }
 
     [Theory]
@@ -59,6 +60,7 @@ public sealed class ClientHabitSpecs(KennelNode kennel) : IClassFixture<KennelNo
         var allowed = (await kennel.AskAsync("OPTIONS /Dog/", null, Origin + asked)).Head;
         Assert.Matches("Access-Control-Allow-Methods: .*QUERY", allowed);
         Assert.Matches("Access-Control-Allow-Headers: .*Authorization, if-match, x-mine", allowed);
+        Assert.Contains("Access-Control-Max-Age: 600", allowed, StringComparison.Ordinal);
         Assert.Matches("Access-Control-Expose-Headers: ETag, Location", (await kennel.AskAsync("GET /Dog/rex@home", headers: Origin)).Head);
     }
 

@@ -14,6 +14,8 @@ public sealed class ProviderSettingSpecs
     [InlineData("issuer", "null"), InlineData("issuer", "http://id.example"), InlineData("issuer", "https://id.example/.well-known/openid-configuration")]
     [InlineData("audience", "null"), InlineData("roles", "null"), InlineData("roles", "{staff: reader}"), InlineData("roles", "[{value: staff}]")]
     [InlineData("algorithms", "[RS256, HS256]"), InlineData("algorithms", "[]"), InlineData("roleClaim", "[]"), InlineData("parameters", "text")]
+    [InlineData("keysUrl", "http://id.example/keys"), InlineData("keysUrl", "http://8.8.8.8/keys"), InlineData("keysUrl", "keycloak")]
+    [InlineData("audienceClaim", "iss")]
     public void A_section_that_is_incomplete_or_unsafe_should_stop_the_start(string key, string value) =>
         Assert.Contains($"authentication.oidc.{key} is ", Load(key, value).ErrorMessage);
 
@@ -25,11 +27,47 @@ public sealed class ProviderSettingSpecs
     [InlineData("scope", """{"scope": "openid staff"}""", "reader")]
     [InlineData("roles", """{"roles": "former staff"}""", null)]
     [InlineData("realm_access.roles", """{"realm_access": ["staff"], "roles": "staff"}""", null)]
+    [InlineData("urn:zitadel:iam:org:project:1:roles", """{"urn:zitadel:iam:org:project:1:roles": {"staff": {"2": "shop.example"}}}""", "reader")]
+    [InlineData("roles", """{"roles": {"007": false, "staff": true}}""", "reader")]
+    [InlineData("roles", """{"roles": {"guest": {"staff": "staff"}, "staff": null, "007": "no"}}""", null)]
     public void The_first_listed_value_of_the_claim_should_give_the_role(string claim, string claims, string? role)
     {
         var rules = Load("roleClaim", claim).Config!.Authentication.Oidc!.Rules;
         if (role is null) Assert.Throws<TokenRefusal>(() => rules.RoleOf(JsonElement.Parse(claims)));
         else Assert.Equal(role, rules.RoleOf(JsonElement.Parse(claims)));
+    }
+
+    [Theory]
+    [InlineData("""{"_claim_names": {"groups": "src1"}}""", "too many groups"), InlineData("""{"hasgroups": true}""", "too many groups")]
+    [InlineData("""{"_claim_names": {"address": "src1"}}""", "let the provider add it")]
+    public void Groups_that_the_provider_has_left_out_should_be_named_as_the_cause(string claims, string reason)
+    {
+        var rules = Load("roleClaim", "groups").Config!.Authentication.Oidc!.Rules;
+        Assert.Contains(reason, Assert.Throws<TokenRefusal>(() => rules.RoleOf(JsonElement.Parse(claims))).Message);
+    }
+
+    [Theory]
+    [InlineData("7", "7"), InlineData("12345678901234567891", "12345678901234567891")]
+    [InlineData("7.0", null), InlineData("7e0", null), InlineData("[7]", null)]
+    public void A_whole_number_should_name_a_user_with_all_its_digits(string sub, string? user)
+    {
+        var (rules, claims) = (Load("userClaim", "sub").Config!.Authentication.Oidc!.Rules, JsonElement.Parse($$"""{"sub": {{sub}}}"""));
+        if (user is null) Assert.Throws<TokenRefusal>(() => rules.UserOf(claims));
+        else Assert.Equal(user, rules.UserOf(claims));
+    }
+
+    [Theory]
+    [InlineData("https://id.example/keys"), InlineData("http://keycloak:8080/certs"), InlineData("http://10.0.0.7/keys"), InlineData("http://id.auth.svc/keys")]
+    public void Keys_should_come_by_https_or_from_a_private_host(string url) => Assert.Equal(url, Load("keysUrl", url).Config!.Authentication.Oidc!.KeysUrl);
+
+    [Theory]
+    [InlineData("https://id.example/realms/shop", "openid offline_access", false), InlineData("https://id.example/auth/realms/shop/", "", false)]
+    [InlineData("https://id.example/pool", "openid email phone profile", false)]
+    [InlineData("https://id.example/tenant/v2.0", "openid offline_access", true), InlineData("https://id.example", "", true)]
+    public void Pages_should_ask_for_offline_access_only_where_renewals_need_it(string issuer, string listed, bool asks)
+    {
+        var scope = DefaultScope.Of(issuer, listed.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Equal(asks ? "openid profile offline_access" : "openid profile", scope);
     }
 
     [Fact]

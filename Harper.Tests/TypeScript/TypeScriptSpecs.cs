@@ -29,6 +29,11 @@ public sealed class TypeScriptSpecs
         Assert.Matches(@"pass [1-9]\d+\s", await ConsoleBrowserSpecs.RunAsync("client-test", ("PREFIX", prefix)));
     }
 
+    [Fact]
+    [StartsProcesses]
+    public async Task Tabs_should_share_connections_and_renewals_and_a_sign_out_should_end_what_the_sign_in_began() =>
+        Assert.Matches(@"pass [1-9]", await ConsoleBrowserSpecs.RunAsync("tabs-test", ("PREFIX", Loopback.TakePrefix())));
+
     /// <summary>The balancer is haproxy. With a folder in SCREENSHOTS, the pages are saved there.</summary>
     [LongRunFact]
     [StartsProcesses]

@@ -14,6 +14,8 @@ export class HarperError extends Error {
 /** Whether another node, or the same one later, may answer differently. */
 export const isPassing = (status: number): boolean => [0, 408, 429, 502, 503, 504, 507].includes(status);
 
+export const signedOutError = (): HarperError => new HarperError(401, 'The person has signed out');
+
 export function errorOf(failure: unknown): HarperError {
   if (failure instanceof HarperError) return failure;
   return Object.assign(new HarperError(0, `No answer: ${failure instanceof Error ? failure.message : failure}`), { cause: failure });

@@ -1,4 +1,4 @@
-import { parse } from './json.js';
+import { contentOf } from './content.js';
 import { Nodes, type Options } from './nodes.js';
 import { Requests } from './requests.js';
 import { LiveStream } from './stream.js';
@@ -15,7 +15,7 @@ export type * from './types.js';
 export interface Harper<Tables extends Record<keyof Tables, TableType> = Record<string, Untyped>> {
   /** The table that is exported under this path. */
   table<Path extends keyof Tables & string>(path: Path): Table<Tables[Path]>;
-  /** Calls a class of the application, such as `call('GET', '/Summary')`. */
+  /** Calls a class of the application, such as `call('GET', '/Summary')`. JSON comes as its value, a text as a string, and all else as a Blob. */
   call<Result = any>(method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE' | 'QUERY', path: `/${string}`, body?: unknown): Promise<Result>;
   /** Ends all live queries. */
   close(): void;
@@ -30,8 +30,8 @@ export function connect<Tables extends Record<keyof Tables, TableType> = Record<
     async call(method, path, body): Promise<any> {
       // Anything else would become a part of the host's name, and the token would go there.
       if (!path.startsWith('/')) throw new TypeError(`The path '${path}' must begin with a slash`);
-      const { text, headers } = await requests.send(method, path, body);
-      return !text ? undefined : headers.get('content-type')?.includes('json') ? parse(text) : text;
+      const { bytes, headers } = await requests.send(method, path, body);
+      return contentOf(bytes, headers);
     },
     close: () => stream.close(),
   };

@@ -14,6 +14,7 @@ export interface Options {
 /** The addresses of a cluster, and which of them is in use. */
 export class Nodes {
   readonly #urls: string[];
+  readonly #auth?: Auth;
   readonly #authorize: Authorize;
   readonly #fetch: typeof fetch;
 
@@ -21,12 +22,18 @@ export class Nodes {
     this.#urls = [url].flat().map(one => one.replace(/\/$/, ''));
     if (this.#urls.length === 0 || !this.#urls.every(one => /^https?:\/\/[^@?#]+$/.test(one)))
       throw new TypeError("url must name the data port of a node, such as 'http://localhost:9926'");
+    this.#auth = auth;
     this.#authorize = authorizeBy(auth);
     this.#fetch = (address, request) => own(address, request);
   }
 
   get current(): string {
     return this.#urls[0]!;
+  }
+
+  /** Ends what begins now. Undefined: this kind of `auth` has no sign-out. */
+  get signedOut(): AbortSignal | undefined {
+    return typeof this.#auth === 'object' && 'signedOut' in this.#auth ? this.#auth.signedOut : undefined;
   }
 
   /** Requests that fail together move on only once. */
@@ -50,6 +57,7 @@ export class Nodes {
 
 function until<T>(stop: AbortSignal, coming: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
+    if (stop.aborted) reject(stop.reason);
     stop.addEventListener('abort', () => reject(stop.reason));
     coming.then(resolve, reject);
   });

@@ -1,5 +1,7 @@
 // Signs people in at an OpenID provider, with the authorization code and PKCE. The browser keeps all of it, so the way back may lead to any node.
 import * as oauth from 'oauth4webapi';
+import { type Change, Copies } from './copies.js';
+import { parse } from './json.js';
 
 /** What a node answers at `/.well-known/harper-sign-in`. */
 export interface ProviderSettings {
@@ -14,14 +16,24 @@ export interface ProviderSettings {
 }
 
 interface Begun { verifier: string; state: string; nonce: string; redirectUri: string; page: string }
-interface Tokens { access: string; refresh?: string; identity?: string; renewAt: number; endsAt: number }
+interface Tokens {
+  access: string; refresh?: string; identity?: string; renewAt: number; endsAt: number;
+  /** What the provider has granted. */
+  scope?: string;
+  /** Where the refresh token is revoked. A page that reloads after its sign-out has no time to look that up. */
+  revokeUrl?: string;
+}
 
 const deadlineMs = 10_000, pauseAfterFailureMs = 5000;
+
+/** By the key of the tokens, because a page may make several logins for one sign-in. */
+const signOuts = new Map<string, AbortController>();
 
 /** The sign-in of one tab. Its tokens lie in `sessionStorage`. Pass it to `connect` as `auth`. */
 export class ProviderLogin {
   readonly #settings: ProviderSettings;
   readonly #client: oauth.Client;
+  readonly #copies: Copies<Tokens>;
   #server?: oauth.AuthorizationServer;
   #renewal?: Promise<void>;
 
@@ -29,6 +41,7 @@ export class ProviderLogin {
     this.#settings = settings;
     // The nodes judge the age of a token. The clock of a person's device may be hours off.
     this.#client = { client_id: settings.clientId, [oauth.clockTolerance]: 86_400 };
+    this.#copies = new Copies(this.#keyOf('copies'), change => this.#follow(change));
   }
 
   /** Asks a node for its provider. Undefined: it has none at which people sign in. */
@@ -42,13 +55,20 @@ export class ProviderLogin {
 
   /** What the provider says of the person. It is for showing: only the nodes check it. */
   get claims(): Record<string, unknown> | undefined {
-    const tokens = this.#read<Tokens>('tokens');
-    return tokens && { ...claimsOf(tokens.identity), ...claimsOf(tokens.access) };
+    return this.#claims(JSON.parse);
   }
 
   /** The name that rules know as `$user`. */
   get user(): string | undefined {
-    return this.claims?.[this.#settings.userClaim ?? 'sub']?.toString();
+    // The name may be a number with more digits than `JSON.parse` keeps.
+    return this.#claims(parse)?.[this.#settings.userClaim ?? 'sub']?.toString();
+  }
+
+  /** Is aborted at the next sign-out. */
+  get signedOut(): AbortSignal {
+    const key = this.#keyOf('tokens');
+    if (!signOuts.has(key)) signOuts.set(key, new AbortController());
+    return signOuts.get(key)!.signal;
   }
 
   /** Leaves this page for that of the provider. */
@@ -88,44 +108,101 @@ export class ProviderLogin {
     const isSpent = tokens.access === refused || Date.now() >= tokens.endsAt;
     if (tokens.refresh && (isSpent || Date.now() >= tokens.renewAt)) {
       // All callers share one renewal, because a provider may take each refresh token only once.
-      this.#renewal ??= this.#renew(tokens).finally(() => this.#renewal = undefined);
+      this.#renewal ??= this.#renewAlone(tokens).finally(() => this.#renewal = undefined);
       if (isSpent) await this.#renewal;
       else this.#renewal.catch(() => undefined);
-    } else if (isSpent) {
-      this.#write('tokens', undefined);
     }
+    const now = this.#read<Tokens>('tokens');
+    if (isSpent && now?.access === tokens.access && !now.refresh) this.#write('tokens', undefined);
     return this.#read<Tokens>('tokens')?.access;
   }
 
-  /** Forgets the tokens of this tab. The next sign-in asks who is there. */
+  /** Ends the live queries and calls of this sign-in, forgets its tokens, and revokes the refresh token. The next sign-in asks who is there. */
   signOut(): void {
-    this.#write('tokens', undefined);
+    const tokens = this.#read<Tokens>('tokens');
     localStorage.setItem(this.#keyOf('left'), 'true');
+    this.#end();
+    if (!tokens) return;
+    this.#copies.tell({ secret: secretOf(tokens) });
+    this.#revoke(tokens);
+  }
+
+  #end(): void {
+    const key = this.#keyOf('tokens'), ending = signOuts.get(key);
+    this.#write('tokens', undefined);
+    signOuts.delete(key);
+    ending?.abort();
+  }
+
+  /** The sign-out holds also if the provider does not hear of it. */
+  #revoke({ refresh, revokeUrl }: Tokens): void {
+    if (!refresh || !revokeUrl) return;
+    const body = new URLSearchParams({ token: refresh, token_type_hint: 'refresh_token', client_id: this.#settings.clientId });
+    fetch(revokeUrl, { method: 'POST', body, credentials: 'omit', redirect: 'error', keepalive: true }).catch(() => undefined);
+  }
+
+  #follow({ secret, next }: Change<Tokens>): void {
+    const tokens = this.#read<Tokens>('tokens');
+    if (!tokens || secretOf(tokens) !== secret) return;
+    if (next) this.#write('tokens', next);
+    else this.#end();
+  }
+
+  #claims(read: (json: string) => object): Record<string, unknown> | undefined {
+    const tokens = this.#read<Tokens>('tokens');
+    return tokens && { ...claimsOf(tokens.identity, read), ...claimsOf(tokens.access, read) };
   }
 
   async #redeem({ state, nonce, redirectUri, verifier }: Begun, address: URL): Promise<void> {
-    const server = await this.#discover();
+    const [signedOut, server] = [this.signedOut, await this.#discover()];
     const code = oauth.validateAuthResponse(server, this.#client, address, state);
     const answer = await oauth.authorizationCodeGrantRequest(server, this.#client, oauth.None(), code, redirectUri, verifier, this.#options());
-    this.#write('tokens', tokensOf(await oauth.processAuthorizationCodeResponse(server, this.#client, answer, { expectedNonce: nonce })));
+    const granted = await oauth.processAuthorizationCodeResponse(server, this.#client, answer, { expectedNonce: nonce });
+    const tokens = { ...tokensOf(granted, server), scope: granted.scope ?? this.#settings.scope };
+    if (signedOut.aborted) return this.#revoke(tokens);
+    this.#write('tokens', tokens);
     localStorage.removeItem(this.#keyOf('left'));
   }
 
-  async #renew(before: Tokens): Promise<void> {
-    let next: Tokens | undefined;
+  async #renewAlone(before: Tokens): Promise<void> {
+    const hash = (await oauth.calculatePKCECodeChallenge(before.refresh!)).slice(0, 16);
+    await this.#copies.alone(hash, async () => {
+      // Meanwhile another tab may have renewed, or the person may have signed out.
+      if (!this.#holds(before)) return;
+      const { signedOut } = this;
+      const next = this.#copies.isReplaced(hash) ? undefined : await this.#renew(before).catch(failure => this.#postpone(before, failure));
+      if (next && signedOut.aborted) return this.#revoke(next);
+      // Without a renewal the access token is still good until its end.
+      if (this.#holds(before)) this.#write('tokens', next ?? { ...before, refresh: undefined });
+      if (!next) return;
+      this.#copies.tell({ secret: secretOf(before), next });
+      if (next.refresh !== before.refresh) this.#copies.noteReplaced(hash);
+    });
+  }
+
+  /** Undefined: the provider refuses. */
+  async #renew(before: Tokens): Promise<Tokens | undefined> {
     try {
       const server = await this.#discover();
-      const answer = await oauth.refreshTokenGrantRequest(server, this.#client, oauth.None(), before.refresh!, this.#options());
-      next = tokensOf(await oauth.processRefreshTokenResponse(server, this.#client, answer), before);
+      const answer = await oauth.refreshTokenGrantRequest(server, this.#client, oauth.None(), before.refresh!, this.#options(before.scope));
+      return tokensOf(await oauth.processRefreshTokenResponse(server, this.#client, answer), server, before);
     } catch (failure) {
-      // Only the provider's refusal ends a sign-in. Its absence does not.
-      if (failure instanceof oauth.ResponseBodyError && failure.status !== 429) return;
-      next = { ...before, renewAt: Date.now() + pauseAfterFailureMs };
-      throw failure;
-    } finally {
-      // The person may have signed out meanwhile.
-      if (this.#read<Tokens>('tokens')?.access === before.access) this.#write('tokens', next);
+      if (!(failure instanceof oauth.ResponseBodyError) || failure.status === 429) throw failure;
+      // Entra ID demands the scope in a renewal. Another provider may take none.
+      const mindsScope = before.scope && (failure.error === 'invalid_scope' || failure.error === 'invalid_request');
+      return mindsScope ? this.#renew({ ...before, scope: undefined }) : undefined;
     }
+  }
+
+  /** Only the provider's refusal ends the renewals. Its absence does not. */
+  #postpone(before: Tokens, failure: unknown): never {
+    if (this.#holds(before)) this.#write('tokens', { ...before, renewAt: Date.now() + pauseAfterFailureMs });
+    throw failure;
+  }
+
+  #holds({ access, refresh }: Tokens): boolean {
+    const now = this.#read<Tokens>('tokens');
+    return now?.access === access && now.refresh === refresh;
   }
 
   async #discover(): Promise<oauth.AuthorizationServer> {
@@ -133,10 +210,12 @@ export class ProviderLogin {
     return this.#server ??= await oauth.processDiscoveryResponse(issuer, await oauth.discoveryRequest(issuer, this.#options()));
   }
 
-  #options(): oauth.TokenEndpointRequestOptions & oauth.DiscoveryRequestOptions {
+  #options(scope?: string): oauth.TokenEndpointRequestOptions & oauth.DiscoveryRequestOptions {
     const { issuer, parameters: { resource } = {} } = this.#settings;
     return {
-      signal: AbortSignal.timeout(deadlineMs), additionalParameters: resource ? { resource } : {}, [oauth.allowInsecureRequests]: issuer.startsWith('http:'),
+      signal: AbortSignal.timeout(deadlineMs),
+      additionalParameters: { ...(resource && { resource }), ...(scope && { scope }) },
+      [oauth.allowInsecureRequests]: issuer.startsWith('http:'),
     };
   }
 
@@ -165,18 +244,22 @@ async function fetchPatiently(address: string): Promise<Response> {
   return ask();
 }
 
-function tokensOf(answer: oauth.TokenEndpointResponse, before?: Tokens): Tokens {
+/** What a tab and its copies have in common. */
+const secretOf = ({ refresh, access }: Tokens): string => refresh ?? access;
+
+function tokensOf(answer: oauth.TokenEndpointResponse, { issuer, revocation_endpoint: url }: oauth.AuthorizationServer, before?: Tokens): Tokens {
   const lifeMs = (answer.expires_in ?? 3600) * 1000;
   return {
     access: answer.access_token, refresh: answer.refresh_token ?? before?.refresh, identity: answer.id_token ?? before?.identity,
     renewAt: Date.now() + lifeMs * 0.75, endsAt: Date.now() + lifeMs,
+    scope: before?.scope, revokeUrl: url?.startsWith('https:') || issuer.startsWith('http:') ? url : undefined,
   };
 }
 
-function claimsOf(token: string | undefined): object {
+function claimsOf(token: string | undefined, read: (json: string) => object): object {
   try {
     const bytes = atob(token!.split('.')[1]!.replaceAll('-', '+').replaceAll('_', '/'));
-    return JSON.parse(new TextDecoder().decode(Uint8Array.from(bytes, letter => letter.charCodeAt(0))));
+    return read(new TextDecoder().decode(Uint8Array.from(bytes, letter => letter.charCodeAt(0))));
   } catch {
     return {};
   }

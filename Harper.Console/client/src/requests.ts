@@ -1,11 +1,11 @@
 import { Attempts } from './attempts.js';
-import { errorOf, HarperError, isPassing, refusalOf } from './error.js';
+import { errorOf, HarperError, isPassing, refusalOf, signedOutError } from './error.js';
 import { apart, pause, pauseMsAfter } from './events.js';
 import { stringify } from './json.js';
 import type { Nodes } from './nodes.js';
 import { Session } from './session.js';
 
-export interface Answer { headers: Headers; text: string; isMissing: boolean }
+export interface Answer { headers: Headers; bytes: ArrayBuffer; readonly text: string; isMissing: boolean }
 interface Call { method: string; path: string; body?: string; headers: Record<string, string>; attempts?: Attempts }
 interface Failure { error: HarperError; outcome: string | null }
 
@@ -19,10 +19,15 @@ export class Requests {
 
   constructor(private readonly nodes: Nodes, readonly timeoutMs: number, private readonly onSessionLost: () => void = warnOfLoss) {}
 
+  get signedOut(): AbortSignal | undefined {
+    return this.nodes.signedOut;
+  }
+
   async send(method: string, path: string, value?: unknown, headers: Record<string, string> = {}): Promise<Answer> {
     const attempts = method === 'GET' || method === 'HEAD' || method === 'QUERY' ? undefined : new Attempts(this.#clock);
     const call = { method, path, headers, attempts, body: value === undefined ? undefined : stringify(value) };
-    const late = AbortSignal.timeout(this.timeoutMs);
+    const { signedOut } = this, deadline = AbortSignal.timeout(this.timeoutMs);
+    const late = signedOut ? AbortSignal.any([deadline, signedOut]) : deadline;
     for (let failures = 0; ; failures++) {
       const url = this.nodes.current;
       const result = await this.#attempt(url, call, late, failures);
@@ -35,7 +40,9 @@ export class Requests {
       attempts?.failed(outcome);
       this.nodes.leave(url);
       await pause(pauseMsAfter(Math.min(failures, 4)), late);
-      if (late.aborted) throw attempts?.inDoubt ? doubtful(error) : error;
+      // Reading `deadline` keeps it alive: Node.js 20 collects a timeout that only `AbortSignal.any` refers to.
+      const last = signedOut?.aborted ? signedOutError() : deadline.aborted && error;
+      if (last) throw attempts?.inDoubt ? doubtful(last) : last;
     }
   }
 
@@ -49,12 +56,13 @@ export class Requests {
         ...(session && { 'x-harper-session': session }), ...attempts?.headers(), ...headers,
       }));
       clearTimeout(timer);
-      const [text, outcome, seen] = [await answer.text(), answer.headers.get('x-harper-outcome'), answer.headers.get('x-harper-session')];
+      const [bytes, outcome, seen] = [await answer.arrayBuffer(), answer.headers.get('x-harper-outcome'), answer.headers.get('x-harper-session')];
       if (outcome === 'behind' && this.#session.lack(askedAt)) apart(this.onSessionLost);
       if (outcome !== 'behind' && seen) this.#session.take(session, seen);
       // A missing record is a 404 without words. A missing table or attribute has some.
-      const isMissing = method === 'GET' && answer.status === 404 && !text;
-      return answer.ok || isMissing ? { headers: answer.headers, text, isMissing } : { error: refusalOf(answer, text), outcome };
+      const isMissing = method === 'GET' && answer.status === 404 && bytes.byteLength === 0;
+      const whole = { headers: answer.headers, bytes, isMissing, get text() { return new TextDecoder().decode(bytes); } };
+      return answer.ok || isMissing ? whole : { error: refusalOf(answer, whole.text), outcome };
     } catch (failure) {
       // Only Node.js says that no connection came about.
       const code = (failure as { cause?: { code?: string } } | undefined)?.cause?.code;

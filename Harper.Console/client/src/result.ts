@@ -1,10 +1,10 @@
-import { type HarperError, isPassing } from './error.js';
+import { type HarperError, isPassing, signedOutError } from './error.js';
 import { apart } from './events.js';
 import { stringify } from './json.js';
 import { type Entry, orderBy } from './order.js';
 
 export interface LiveOptions {
-  /** The query has ended, because it was refused or its person must sign in again. Without this the error is thrown as an uncaught one. */
+  /** The query has ended, because it was refused or its person must sign in again. Without this a refusal is thrown as an uncaught error. */
   onError?(error: HarperError): void;
   /** The records have not been followed for two seconds (true), or are followed again (false). */
   onStale?(isStale: boolean): void;
@@ -37,6 +37,11 @@ export class LiveResult {
     readonly path: string, private readonly terms: string[], private readonly limit: number | undefined,
     private readonly listener: (records: any[], mayBePartial: boolean) => void, private readonly options: LiveOptions,
   ) {}
+
+  /** All first records have come on the present connection. */
+  get isWhole(): boolean {
+    return this.#isWhole;
+  }
 
   apply(happened: LiveEvent): void {
     if (happened.own !== undefined) {
@@ -87,6 +92,11 @@ export class LiveResult {
       if (!this.options.onError) throw error;
       this.options.onError(error);
     });
+  }
+
+  /** The page has asked for this end, so without `onError` it is no uncaught error. */
+  tellSignedOut(): void {
+    apart(() => this.options.onError?.(signedOutError()));
   }
 
   #change({ type, id, value }: LiveEvent): void {

@@ -3,10 +3,11 @@ import { linesOf, pause, pauseMsAfter } from './events.js';
 import { parse } from './json.js';
 import type { Nodes } from './nodes.js';
 import type { LiveEvent, LiveResult } from './result.js';
+import { rest, Turn } from './turns.js';
 
 const path = '/.well-known/harper-live';
 const headers = { 'content-type': 'application/vnd.harper.live', accept: 'text/event-stream, application/problem+json' };
-const mostQueries = 100;
+const mostQueries = 100, mostRests = 16;
 
 /** A node sends a line every five seconds. */
 const silenceMs = 15_000;
@@ -16,16 +17,20 @@ const soundMs = 10_000;
 
 /** The one connection of all live queries. It is opened anew whenever they change or it ends, and each query goes on from its place. */
 export class LiveStream {
-  readonly #results = new Set<LiveResult>();
+  /** Each query, with what ends its wait for a sign-out. */
+  readonly #results = new Map<LiveResult, AbortController>();
   #running?: AbortController;
   #failures = 0;
+  #rests = 1;
 
   constructor(private readonly nodes: Nodes) {}
 
   /** Returns the function that ends the query. */
   add(result: LiveResult): () => void {
     if (this.#results.size >= mostQueries) throw new RangeError(`A client has at most ${mostQueries} live queries: end some, or join them with 'in'`);
-    this.#results.add(result);
+    const removed = new AbortController();
+    this.#results.set(result, removed);
+    this.nodes.signedOut?.addEventListener('abort', () => this.#remove(result) && result.tellSignedOut(), { signal: removed.signal });
     this.#restart();
     return () => {
       if (this.#remove(result)) this.#restart();
@@ -33,10 +38,11 @@ export class LiveStream {
   }
 
   close(): void {
-    for (const result of this.#results) this.#remove(result);
+    for (const result of this.#results.keys()) this.#remove(result);
   }
 
   #remove(result: LiveResult, error?: HarperError): boolean {
+    this.#results.get(result)?.abort();
     if (!this.#results.delete(result)) return false;
     if (this.#results.size === 0) this.#running?.abort();
     result.end(error);
@@ -50,13 +56,20 @@ export class LiveStream {
 
   async #run(stop: AbortSignal): Promise<void> {
     for (let pauseMs = 0; this.#results.size > 0 && !stop.aborted; this.#failures++) {
-      for (const result of this.#results) result.interrupt();
-      // Queries that are made together share a request, so even the first one waits for a turn.
+      this.#interrupt();
+      // Queries that are made together share a request, so even the first one waits a moment.
       await pause(pauseMs, stop);
       if (stop.aborted) return;
-      const [url, began, asked] = [this.nodes.current, performance.now(), [...this.#results]];
-      const error = await this.#read(url, asked, stop).catch(errorOf);
+      const [url, began, asked] = [this.nodes.current, performance.now(), [...this.#results.keys()]];
+      const turn = new Turn(url, stop);
+      const error = await this.#read(url, asked, turn.signal).catch(errorOf);
+      turn.end();
       if (stop.aborted) return;
+      if (turn.isLost) {
+        await this.#rest(asked, stop);
+        [pauseMs, this.#failures] = [0, 0];
+        continue;
+      }
       const lastedMs = performance.now() - began;
       if (lastedMs > soundMs) this.#failures = 0;
       // These pauses grow slowly, because a balancer hands out a lost node for some seconds, between the sound ones.
@@ -64,6 +77,17 @@ export class LiveStream {
       if (error?.status !== 401) this.nodes.leave(url);
       for (const result of asked) if (error && !result.outlasts(error)) this.#remove(result, error);
     }
+  }
+
+  #interrupt(): void {
+    for (const result of this.#results.keys()) result.interrupt();
+  }
+
+  /** Where a turn was too short for the first records, the rests grow. That makes the turns of all tabs longer. */
+  #rest(asked: LiveResult[], stop: AbortSignal): Promise<void> {
+    this.#rests = asked.every(result => result.isWhole || !this.#results.has(result)) ? 1 : Math.min(mostRests, this.#rests * 2);
+    this.#interrupt();
+    return rest(stop, this.#rests);
   }
 
   async #read(url: string, asked: LiveResult[], stop: AbortSignal): Promise<undefined> {

@@ -1,4 +1,4 @@
-import { HarperError } from './error.js';
+import { HarperError, signedOutError } from './error.js';
 import { pause, pauseMsAfter } from './events.js';
 import { parse } from './json.js';
 import { conditionOf, keyText, type PlainQuery, queryText, termsOf } from './query.js';
@@ -76,11 +76,13 @@ export class Table<T extends TableType> {
 
   /** Reads a record and patches it, and begins again if somebody has changed it in between. Fails with 404 if there is none. */
   async modify(key: Key<T>, change: (record: T['record']) => Patch<T> | Promise<Patch<T>>): Promise<void> {
-    const late = AbortSignal.timeout(this.requests.timeoutMs);
+    const { signedOut } = this.requests, late = AbortSignal.timeout(this.requests.timeoutMs);
     for (let failures = 0; ; await pause(pauseMsAfter(Math.min(failures++, 3)), late)) {
+      if (signedOut?.aborted) throw signedOutError();
       const found = await this.getVersioned(key);
       if (!found) throw new HarperError(404, `There is no record ${this.path}${key}`);
       const changes = await change(found.record);
+      if (signedOut?.aborted) throw signedOutError();
       try {
         return await this.patch(key, changes, { ifVersion: found.version });
       } catch (failure) {

@@ -25,7 +25,7 @@ export function BucketPage() {
     {mayCall(access, 'set_bucket') && <Naming url={url} onDone={own.refresh} />}
   </>;
   return (
-    <Page title="Bucket" about="It has every transaction of the cluster, so that any moment can be brought back" actions={actions}>
+    <Page title="Bucket" about="With a bucket, the cluster can be brought back to an earlier moment" actions={actions}>
       <Answer of={own}>{report => <>
         {check.shown}
         {check.done && <Notice tone="good">{check.done.message}</Notice>}

@@ -98,7 +98,7 @@ export function ImportForm({ name, upload, paused, onStart }: { name: string; up
               ...columnOf(column.name, found.preview), head: <><strong>{column.name}</strong>{typeChoice(column)}</>,
             }))} />
           </div>
-          {found.notes.map(note => <Notice tone="neutral">{capital(note)}</Notice>)}
+          {found.notes.length > 0 && <Notice tone="neutral">{found.notes.map(note => <span>{capital(note)}</span>)}</Notice>}
           {found.refused > 0 && <>
             <Notice tone="warning">
               {found.refused_lines.slice(0, mostProblems).map(({ line, problem }) => <span>Line {count(line)} {problem}</span>)}

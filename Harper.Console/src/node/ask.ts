@@ -22,6 +22,9 @@ const notLetIn = 'The provider knows you, but this node does not let you in. An 
 /** The node has accepted this tab's sign-in. That of a provider can end between two calls, and then leaves no token behind. */
 let isInside = false;
 
+/** Ends the requests and streams of the present sign-in. */
+let session = new AbortController();
+
 export const hasToken = () => sessionStorage.getItem(tokenKey) !== null || isSignedInByProvider();
 
 export async function signIn(username: string, password: string) {
@@ -63,6 +66,8 @@ export function signOut(reason?: string) {
   wantsToken = isInside = false;
   sessionStorage.removeItem(tokenKey);
   forgetProvider();
+  session.abort(new Refusal(401, sessionEnded));
+  session = new AbortController();
   dispatchEvent(new CustomEvent(signedOutEvent, { detail: reason }));
 }
 
@@ -109,7 +114,8 @@ async function* partsOf(response: Response) {
   }
 }
 
-export async function send(question: Question, signal: AbortSignal, accept = 'application/json') {
+export async function send(question: Question, stop: AbortSignal, accept = 'application/json') {
+  const signal = AbortSignal.any([stop, session.signal]);
   function sendWith(bearer?: string | null) {
     const headers = { accept, 'content-type': 'application/json', ...(bearer && { authorization: `Bearer ${bearer}` }) };
     return typeof question === 'string'
@@ -117,7 +123,7 @@ export async function send(question: Question, signal: AbortSignal, accept = 'ap
       : fetch('./', { headers, signal, method: 'POST', body: stringify(question) });
   }
   const token = sessionStorage.getItem(tokenKey);
-  const response = await (isSignedInByProvider() ? sendRenewing(sendWith) : sendWith(token));
+  const response = await (isSignedInByProvider() ? sendRenewing(sendWith, signal) : sendWith(token));
   isInside ||= response.ok && hasToken();
   if (response.ok) return response;
   const reason = await reasonOf(response);
@@ -126,10 +132,11 @@ export async function send(question: Question, signal: AbortSignal, accept = 'ap
 }
 
 /** A new token helps if the old one has expired, or the provider has withdrawn its key. */
-async function sendRenewing(sendWith: (token?: string) => Promise<Response>) {
+async function sendRenewing(sendWith: (token?: string) => Promise<Response>, signal: AbortSignal) {
   const [wasInside, token] = [isInside, await tokenOfProvider()];
   let response = await sendWith(token);
   const renewed = response.status === 401 && await tokenOfProvider(token);
+  signal.throwIfAborted();
   if (renewed) response = await sendWith(renewed);
   if (response.status === 401 && token && (renewed || !wasInside)) signOut(notLetIn);
   return response;

@@ -1,4 +1,4 @@
-// The sign-in at the node's provider. Each tab has its own, because a provider may take each refresh token only once.
+// The sign-in at the node's provider. Each tab but a duplicated one has its own, because a provider may take each refresh token only once.
 import { ProviderLogin } from '../../client/src/provider';
 
 /** Undefined: the node has no provider at which people sign in. */

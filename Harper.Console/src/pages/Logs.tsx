@@ -1,6 +1,7 @@
 import { Radio, ScrollText } from 'lucide-preact';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { Turn } from '../../client/src/turns';
 import { matches, moment } from '../format';
 import { useAccess } from '../node/access';
 import { listen } from '../node/ask';
@@ -71,12 +72,15 @@ function useEvents() {
     openQuestions.add(entry);
     void (async () => {
       for (; !stop.signal.aborted; await pause(3000)) {
+        const turn = new Turn(location.href, stop.signal);
         try {
-          for await (const events of listen<ActorEvent>(entry.question, stop.signal)) state = { data: [...events.map(asLine).reverse(), ...(state.data ?? [])].slice(0, limit) };
+          for await (const events of listen<ActorEvent>(entry.question, turn.signal)) state = { data: [...events.map(asLine).reverse(), ...(state.data ?? [])].slice(0, limit) };
           state = { ...state, error: 'The node has ended the events. Trying again…' };
         } catch (failure) {
-          state = { ...state, error: `No events are coming (${(failure as Error).message}). Trying again…` };
+          const reason = turn.isLost ? 'other tabs need the connection' : (failure as Error).message;
+          state = { ...state, error: `No events are coming (${reason}). Trying again…` };
         }
+        turn.end();
       }
     })();
     return () => {

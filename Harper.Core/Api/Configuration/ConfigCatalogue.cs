@@ -107,6 +107,13 @@ public static class ConfigCatalogue
     public static readonly ConfigKey HttpCorsList = Add(new("http.corsAccessList", Texts) { Default = "['*']", Says = "Those that may: `https://host`, or `*` for all" });
     public static readonly ConfigKey HttpHeadersTimeout = Add(new("http.headersTimeout", Milliseconds) { Default = "60000", Min = 1, Max = Day, SetByNodes = true, Says = "How long a request's headers may take" });
     public static readonly ConfigKey HttpKeepAlive = Add(new("http.keepAliveTimeout", Milliseconds) { Default = "30000", Min = 1, Max = Day, SetByNodes = true, Says = "How long an idle connection stays open" });
+    internal static readonly ConfigKey HttpConnections = Add(new("http.maxConnections", Whole)
+    {
+        Default = "10000",
+        Min = 2,
+        Max = 1_000_000,
+        Says = "Connections of each data port; one address may have half of them. Not in the original",
+    });
     public static readonly ConfigKey HttpTimeout = Add(new("http.timeout", Milliseconds) { Default = "120000", Min = 1, Max = Day, SetByNodes = true, Says = "How long a request may take" });
     public static readonly ConfigKey MaxHeaderSize = Add(new("http.maxHeaderSize", Whole) { Default = "16394", Min = 1024, Max = 1_048_576, SetByNodes = true, Says = "Bytes that the headers of a request may have" });
     public static readonly ConfigKey HttpMtls = Add(new("http.mtls", Anything) { Below = ClientCertificates, Says = "As `operationsApi.network.mtls`, for REST" });
@@ -145,6 +152,14 @@ public static class ConfigCatalogue
     {
         Says = "What the provider's tokens must have as `aud`",
     });
+    internal static readonly ConfigKey OidcAudienceClaim = Add(new("authentication.oidc.audienceClaim", Text)
+    {
+        Says = "The claim that has the audience in tokens without `aud`, such as Cognito's `client_id`",
+    });
+    internal static readonly ConfigKey OidcKeysUrl = Add(new("authentication.oidc.keysUrl", Text)
+    {
+        Says = "Where this node fetches the provider's keys, if it cannot reach the issuer's URL",
+    });
     internal static readonly ConfigKey OidcRoles = Add(new("authentication.oidc.roles", Anything)
     {
         Says = "A list of `{value, role}`. The first value that the claim has gives the role, and a token without any is refused",
@@ -176,8 +191,7 @@ public static class ConfigCatalogue
     });
     internal static readonly ConfigKey OidcScope = Add(new("authentication.oidc.scope", Text)
     {
-        Default = "openid profile offline_access",
-        Says = "The scopes that such pages ask for",
+        Says = "The scopes that such pages ask for. Without it: `openid profile`, and `offline_access` where renewals need it",
     });
     internal static readonly ConfigKey OidcParameters = Add(new("authentication.oidc.parameters", Anything)
     {

@@ -11,11 +11,16 @@ internal sealed record ClaimRules(string UserClaim, ImmutableArray<string> RoleC
 {
     private const int MaxNameLength = 255;
 
+    /// <summary>The user's claim, if it is a text or a whole number. The number 7 and the text "7" name the same user.</summary>
+    public string? NameIn(JsonElement claims) => Find(claims, UserClaim) is { ValueKind: JsonValueKind.Number } number
+        && number.GetRawText() is var digits && digits.All(char.IsAsciiDigit) ? digits : Text(claims, UserClaim);
+
     /// <exception cref="TokenRefusal">The claims name nobody.</exception>
     public string UserOf(JsonElement claims)
     {
-        if (Text(claims, UserClaim) is not { Length: > 0 and <= MaxNameLength } user || user.Any(char.IsControl))
-            throw new TokenRefusal($"its claim '{UserClaim}' is no name of 1 to {MaxNameLength} characters: see authentication.oidc.userClaim");
+        if (NameIn(claims) is not { Length: > 0 and <= MaxNameLength } user || user.Any(char.IsControl))
+            throw new TokenRefusal(
+                $"its claim '{UserClaim}' is no name of 1 to {MaxNameLength} characters and no whole number: see authentication.oidc.userClaim");
         if (UserClaim == "email" && !Flag(claims, "email_verified")) throw new TokenRefusal($"the provider has not verified the address '{user}'");
         return user.StartsWith(ApiKey.UserPrefix, StringComparison.Ordinal) ? throw new TokenRefusal($"names like '{user}' belong to API keys") : user;
     }
@@ -25,11 +30,27 @@ internal sealed record ClaimRules(string UserClaim, ImmutableArray<string> RoleC
     {
         var name = string.Join('.', RoleClaim);
         var claim = Follow(claims, RoleClaim) ?? (RoleClaim is [var dotted] ? Follow(claims, dotted.Split('.')) : null)
-            ?? throw new TokenRefusal($"it has no claim '{name}': let the provider add it, or change authentication.oidc.roleClaim");
-        List<string> values = claim.ValueKind == JsonValueKind.Array ? [.. claim.EnumerateArray().Select(TextOf)]
-            : name is "scope" or "scp" ? [.. TextOf(claim).Split(' ')] : [TextOf(claim)];
+            ?? throw Missing(claims, name);
+        List<string> values = claim.ValueKind switch
+        {
+            JsonValueKind.Array => [.. claim.EnumerateArray().Select(TextOf)],
+            JsonValueKind.Object => [.. claim.EnumerateObject().Where(IsGranted).Select(role => role.Name)],
+            _ => name is "scope" or "scp" ? [.. TextOf(claim).Split(' ')] : [TextOf(claim)],
+        };
         return Roles.FirstOrDefault(role => values.Contains(role.Value)).Role
             ?? throw new TokenRefusal($"authentication.oidc.roles has no role for its claim '{name}', which is {claim.GetRawText()}");
+    }
+
+    /// <summary>Zitadel writes <c>{"staff": {"ORGANIZATION": "DOMAIN"}}</c>. A key such as that of <c>{"admin": false}</c> grants nothing.</summary>
+    private static bool IsGranted(JsonProperty role) => role.Value.ValueKind is JsonValueKind.Object or JsonValueKind.True;
+
+    private static TokenRefusal Missing(JsonElement claims, string name)
+    {
+        // Above 200 groups, Entra ID sends only a pointer to them.
+        var isLeftOut = Follow(claims, ["_claim_names", name]) is not null || (name == "groups" && Flag(claims, "hasgroups"));
+        return new TokenRefusal(isLeftOut
+            ? $"the provider has left out its claim '{name}', as it does for a person with too many groups: use application roles, with the claim 'roles'"
+            : $"it has no claim '{name}': let the provider add it, or change authentication.oidc.roleClaim");
     }
 
     private static JsonElement? Follow(JsonElement claims, IEnumerable<string> path) =>

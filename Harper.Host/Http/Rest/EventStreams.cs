@@ -41,7 +41,8 @@ internal static class EventStreams
     public static void Begin(HttpResponse response)
     {
         response.ContentType = RestType.Events.Name;
-        response.Headers.CacheControl = "no-store";
+        // A proxy that compresses would hold events back until its buffer is full.
+        response.Headers.CacheControl = "no-store, no-transform";
         response.Headers["X-Accel-Buffering"] = "no";
     }
 

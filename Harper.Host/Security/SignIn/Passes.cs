@@ -42,7 +42,9 @@ internal sealed class Passes(UserStore users, ProviderTokens? provider, IClock c
 
     /// <summary>Whose a token says that it is, which proves nothing.</summary>
     public string? NameIn(string token) =>
-        ApiKey.UserOf(token) ?? (ClaimJson.OfToken(token) is var (_, claims) ? JsonMembers.Text(claims, provider?.Config.Rules.UserClaim ?? "sub") : null);
+        ApiKey.UserOf(token) ?? (ClaimJson.OfToken(token) is var (_, claims) ? NameIn(claims) : null);
+
+    private string? NameIn(JsonElement claims) => provider is null ? JsonMembers.Text(claims, "sub") : provider.Config.Rules.NameIn(claims);
 
     /// <summary>One who was let in earlier, with the role that it would get now; null: it would get none. The token may have ended since.</summary>
     public Caller? FindAgain(string user, string claims)

@@ -13,8 +13,10 @@ namespace Harper.Host.Security.SignIn;
 /// Fetches the keys of the provider, and keeps the last ones in a file for a start without it. All who want new keys share one fetch, and there is a pause
 /// after each, so that strangers cannot make this node flood the provider. Safe for any thread.
 /// </summary>
-/// <param name="elsewhere">Where the keys may lie, if not on the issuer's host.</param>
-internal sealed partial class ProviderKeys(string issuer, string file, OutboundPolicy elsewhere, ILogger log, CancellationToken stopping) : IProviderKeys
+/// <param name="keysUrl">Null: the issuer says where its keys are.</param>
+/// <param name="elsewhere">Where the keys may lie, if not on a host that the configuration names.</param>
+internal sealed partial class ProviderKeys(string issuer, string? keysUrl, string file, OutboundPolicy elsewhere, ILogger log, CancellationToken stopping)
+    : IProviderKeys
 {
     private const int MaxBytes = 512 << 10;
 
@@ -42,6 +44,9 @@ internal sealed partial class ProviderKeys(string issuer, string file, OutboundP
 
     /// <summary>The origins that a page calls while it signs in.</summary>
     public string Origins { get; private set; } = OriginOf(issuer);
+
+    /// <summary>The scopes that the provider lists. Empty: it lists none, or was not asked.</summary>
+    public IReadOnlyList<string> Scopes { get; private set; } = [];
 
     public IReadOnlyList<string> Ids => [.. Current?.ByContent.Values.Select(key => key.Kid ?? "") ?? []];
 
@@ -80,21 +85,27 @@ internal sealed partial class ProviderKeys(string issuer, string file, OutboundP
 
     private async Task TakeKeysAsync()
     {
-        var provider = new OpenIdConnectConfiguration(await GetAsync($"{issuer.TrimEnd('/')}/.well-known/openid-configuration").ConfigureAwait(false));
-        if (provider.Issuer != issuer) throw new InvalidDataException($"it calls itself '{provider.Issuer}': authentication.oidc.issuer must be just that");
-        if (!OidcConfig.IsSafe(provider.JwksUri ?? "")) throw new InvalidDataException("its jwks_uri is no https: URL");
+        var provider = keysUrl is null ? await DiscoverAsync().ConfigureAwait(false) : new OpenIdConnectConfiguration { JwksUri = keysUrl };
         var json = await GetAsync(provider.JwksUri!).ConfigureAwait(false);
         if (json != Current?.Json) Current = new KeySet(json);
-        string?[] called = [issuer, provider.TokenEndpoint];
+        string?[] called = [issuer, provider.TokenEndpoint, provider.RevocationEndpoint];
         Origins = string.Join(' ', called.OfType<string>().Where(OidcConfig.IsSafe).Select(OriginOf).Distinct());
-        Store(new Stored(issuer, json, Origins));
+        Scopes = [.. provider.ScopesSupported];
+        Store(new Stored(issuer, json, Origins, Scopes));
+    }
+
+    private async Task<OpenIdConnectConfiguration> DiscoverAsync()
+    {
+        var provider = new OpenIdConnectConfiguration(await GetAsync($"{issuer.TrimEnd('/')}/.well-known/openid-configuration").ConfigureAwait(false));
+        if (provider.Issuer != issuer) throw new InvalidDataException($"it calls itself '{provider.Issuer}': authentication.oidc.issuer must be just that");
+        return OidcConfig.IsSafe(provider.JwksUri ?? "") ? provider : throw new InvalidDataException("its jwks_uri is no https: URL");
     }
 
     private async Task<string> GetAsync(string url)
     {
         using var fetch = new GuardedFetch();
         using var body = new MemoryStream();
-        var request = new FetchRequest(url, new Uri(url).Host == new Uri(issuer).Host ? Anywhere : elsewhere)
+        var request = new FetchRequest(url, new Uri(url).Host == new Uri(keysUrl ?? issuer).Host ? Anywhere : elsewhere)
         {
             MaxBytes = MaxBytes,
             Timeout = Deadline,
@@ -131,7 +142,7 @@ internal sealed partial class ProviderKeys(string issuer, string file, OutboundP
         try
         {
             if (File.Exists(file) && JsonSerializer.Deserialize<Stored>(File.ReadAllText(file)) is { } stored && stored.Issuer == issuer)
-                (Current, Origins) = (new KeySet(stored.Keys), stored.Origins);
+                (Current, Origins, Scopes) = (new KeySet(stored.Keys), stored.Origins, stored.Scopes ?? []);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -145,5 +156,5 @@ internal sealed partial class ProviderKeys(string issuer, string file, OutboundP
     [LoggerMessage(Level = LogLevel.Warning, Message = "The keys of the provider {Issuer} cannot be fetched: {Problem}")]
     private partial void LogCutOff(string issuer, string problem);
 
-    private sealed record Stored(string Issuer, string Keys, string Origins);
+    private sealed record Stored(string Issuer, string Keys, string Origins, IReadOnlyList<string>? Scopes);
 }

@@ -64,6 +64,8 @@ internal sealed class ProviderTokens(OidcConfig config, ProviderKeys keys, ICloc
     /// <summary>The content of the key that has signed the token; null: none that this node has.</summary>
     private async Task<string?> SignerAsync(string token, JsonElement claims, string? id, string algorithm)
     {
+        // A token that has 'aud' is meant for that audience alone, whichever client has asked for it.
+        var substitute = Find(claims, "aud") is null ? config.AudienceClaim : null;
         foreach (var (content, key) in keys.Current?.For(id, algorithm) ?? [])
         {
             var result = await _handler.ValidateTokenAsync(token, new TokenValidationParameters
@@ -72,12 +74,12 @@ internal sealed class ProviderTokens(OidcConfig config, ProviderKeys keys, ICloc
                 ValidAlgorithms = config.Algorithms,
                 ValidIssuer = config.Issuer,
                 ValidAudience = config.Audience,
+                AudienceValidator = substitute is null ? null : (_, _, _) => Text(claims, substitute) == config.Audience,
                 IgnoreTrailingSlashWhenValidatingAudience = false,
                 LifetimeValidator = (_, expires, _, _) => expires is not null,
             }).ConfigureAwait(false);
             if (result.IsValid) return content;
-            if (result.Exception is SecurityTokenInvalidAudienceException)
-                throw new TokenRefusal($"its audience is {Find(claims, "aud")?.GetRawText() ?? "missing"}, not '{config.Audience}'");
+            if (result.Exception is SecurityTokenInvalidAudienceException) throw ForOthers(claims, substitute ?? "aud");
             if (result.Exception is not SecurityTokenInvalidSignatureException) throw new TokenRefusal($"it is malformed: {result.Exception.GetType().Name}");
         }
 
@@ -96,6 +98,10 @@ internal sealed class ProviderTokens(OidcConfig config, ProviderKeys keys, ICloc
             Interlocked.Decrement(ref _waiting);
         }
     }
+
+    private TokenRefusal ForOthers(JsonElement claims, string claim) => new(Find(claims, claim) is { } found
+        ? $"its audience is {found.GetRawText()}, not '{config.Audience}': let the provider put that into '{claim}'"
+        : $"its audience is missing, not '{config.Audience}': let the provider add '{claim}', or name another claim in authentication.oidc.audienceClaim");
 
     private TokenRefusal Unsigned(string? id, string algorithm) =>
         keys.Current?.For(id, algorithm).Any() == true ? new TokenRefusal("its signature is wrong")

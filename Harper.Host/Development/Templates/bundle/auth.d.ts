@@ -2,6 +2,8 @@
 export interface TokenSource {
     /** Is asked before each request. `refused` is a token that a node has just refused. Undefined: nobody is signed in. */
     token(refused?: string): Promise<string | undefined> | string | undefined;
+    /** Is aborted when the present person signs out. That ends the live queries and calls that have begun before, with 401. */
+    readonly signedOut?: AbortSignal;
 }
 /** A user of the nodes, a key or token, a function that fetches a new token, or a source of tokens. */
 export type Auth = {

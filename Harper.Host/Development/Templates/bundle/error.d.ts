@@ -11,5 +11,6 @@ export declare class HarperError extends Error {
 }
 /** Whether another node, or the same one later, may answer differently. */
 export declare const isPassing: (status: number) => boolean;
+export declare const signedOutError: () => HarperError;
 export declare function errorOf(failure: unknown): HarperError;
 export declare function refusalOf({ status, headers }: Response, body: string): HarperError;

@@ -10,7 +10,7 @@ export type * from './types.js';
 export interface Harper<Tables extends Record<keyof Tables, TableType> = Record<string, Untyped>> {
     /** The table that is exported under this path. */
     table<Path extends keyof Tables & string>(path: Path): Table<Tables[Path]>;
-    /** Calls a class of the application, such as `call('GET', '/Summary')`. */
+    /** Calls a class of the application, such as `call('GET', '/Summary')`. JSON comes as its value, a text as a string, and all else as a Blob. */
     call<Result = any>(method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE' | 'QUERY', path: `/${string}`, body?: unknown): Promise<Result>;
     /** Ends all live queries. */
     close(): void;

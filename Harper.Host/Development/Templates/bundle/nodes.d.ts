@@ -14,6 +14,8 @@ export declare class Nodes {
     #private;
     constructor({ url, auth, fetch: own }: Options);
     get current(): string;
+    /** Ends what begins now. Undefined: this kind of `auth` has no sign-out. */
+    get signedOut(): AbortSignal | undefined;
     /** Requests that fail together move on only once. */
     leave(url: string): void;
     /** Sends a request, and once more if its token was refused and there is a new one. `headers` is called just before each. */

@@ -19,12 +19,14 @@ export declare class ProviderLogin {
     get claims(): Record<string, unknown> | undefined;
     /** The name that rules know as `$user`. */
     get user(): string | undefined;
+    /** Is aborted at the next sign-out. */
+    get signedOut(): AbortSignal;
     /** Leaves this page for that of the provider. */
     signIn(): Promise<void>;
     /** Call this when the page loads. It ends a sign-in that has come back from the provider, and says whether somebody is signed in. */
     resume(): Promise<boolean>;
     /** The access token, renewed in the last quarter of its life or if it is the `refused` one. Undefined: the person must sign in. */
     token(refused?: string): Promise<string | undefined>;
-    /** Forgets the tokens of this tab. The next sign-in asks who is there. */
+    /** Ends the live queries and calls of this sign-in, forgets its tokens, and revokes the refresh token. The next sign-in asks who is there. */
     signOut(): void;
 }

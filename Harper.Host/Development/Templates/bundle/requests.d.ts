@@ -1,7 +1,8 @@
 import type { Nodes } from './nodes.js';
 export interface Answer {
     headers: Headers;
-    text: string;
+    bytes: ArrayBuffer;
+    readonly text: string;
     isMissing: boolean;
 }
 /** Sends reads and writes until a node has answered them. */
@@ -11,5 +12,6 @@ export declare class Requests {
     readonly timeoutMs: number;
     private readonly onSessionLost;
     constructor(nodes: Nodes, timeoutMs: number, onSessionLost?: () => void);
+    get signedOut(): AbortSignal | undefined;
     send(method: string, path: string, value?: unknown, headers?: Record<string, string>): Promise<Answer>;
 }

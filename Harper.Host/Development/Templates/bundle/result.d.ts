@@ -1,7 +1,7 @@
 import { type HarperError } from './error.js';
 import { type Entry } from './order.js';
 export interface LiveOptions {
-    /** The query has ended, because it was refused or its person must sign in again. Without this the error is thrown as an uncaught one. */
+    /** The query has ended, because it was refused or its person must sign in again. Without this a refusal is thrown as an uncaught error. */
     onError?(error: HarperError): void;
     /** The records have not been followed for two seconds (true), or are followed again (false). */
     onStale?(isStale: boolean): void;
@@ -30,6 +30,8 @@ export declare class LiveResult {
     /** Where the query goes on, at any node. Undefined: it begins anew. */
     place?: string;
     constructor(path: string, terms: string[], limit: number | undefined, listener: (records: any[], mayBePartial: boolean) => void, options: LiveOptions);
+    /** All first records have come on the present connection. */
+    get isWhole(): boolean;
     apply(happened: LiveEvent): void;
     /** Tells the listener what the events since the last call have done. */
     tell(): void;
@@ -38,4 +40,6 @@ export declare class LiveResult {
     /** A query that was served gets further tries, since its token may have ended, or one node may lack a new table or role. */
     outlasts(error: HarperError): boolean;
     end(error?: HarperError): void;
+    /** The page has asked for this end, so without `onError` it is no uncaught error. */
+    tellSignedOut(): void;
 }
