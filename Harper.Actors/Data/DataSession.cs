@@ -3,8 +3,6 @@ using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Data;
 using Harper.Actors.Residency;
-using Harper.Actors.Routing;
-using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -75,15 +73,12 @@ public sealed class DataSession : IDisposable, IQueryScope
         (_ticks, _reading) = (null, cancellation);
         var (view, definition) = (ViewOf(table), DefinitionOf(table));
         var rule = Caller.Rules?.On(table.DatabaseName, definition)?.Shown;
-        if (view is SpreadView spread) return table.CountedAsync(IfShownAsync(spread.FindAsync(definition, key, cancellation), rule));
-        if (!view.TryRead(definition, key, out var record) || rule?.Passes(record.Record) == false) return default;
-        table.Counts?.Read(record.Record);
-        return ValueTask.FromResult<VisibleRecord?>(record);
+        return ShownAsync(TableReads.Of(view).FindAsync(view, definition, key, cancellation), table, rule);
     }
 
-    /// <summary>The records of a spread table under these keys, fetched in batches; null: the table is not spread.</summary>
-    internal FetchedKeys? FindSpread(TableAccess table, List<KeyName> keys) =>
-        (ViewOf(table) as SpreadView)?.Fetching(DefinitionOf(table), keys) is { } records ? new(records, RuleOf(table)) : null;
+    /// <summary>The records under some keys. Those that lie on other nodes are fetched in batches.</summary>
+    internal IKeyLookup Find(TableAccess table, List<KeyName> keys) =>
+        new ShownKeys(this, ReadsOf(table).Find(ViewOf(table), DefinitionOf(table), keys), table, RuleOf(table));
 
     /// <summary>The records that match a query, in its order, read as the caller asks for them.</summary>
     /// <exception cref="OperationError">403: the query uses attributes that the caller may not read. The answer would reveal their values.</exception>
@@ -92,20 +87,20 @@ public sealed class DataSession : IDisposable, IQueryScope
         if (query.Explain) throw OperationError.Bad("Only a search can be explained: leave 'explain' out of a delete or a subscription");
         query = Allowed(table, query);
         _ticks = Slices(cancellation);
-        var (view, relations) = (ViewOf(table), SpreadRelations.Of(this, table, query, null));
-        var plan = CostPlanner.Plan(view, DefinitionOf(table), query, readsOthers: relations is not null, maySurvey: query.Near is null) with
+        var (view, related) = (ViewOf(table), RelatedRecords.Of(this, table, query, null));
+        var plan = CostPlanner.Plan(view, DefinitionOf(table), query, readsOthers: related.AreRemote, maySurvey: query.Near is null) with
         {
             Watch = new ScanWatch(((IQueryScope)this).Tick),
         };
-        var spread = SpreadWalk.Of(this, table, view, plan, query, relations, cancellation);
-        return LastSearch = new RecordStream(view, spread, plan, query, _settings, cancellation, _access.Scans)
+        var walk = SearchWalk.Of(this, table, view, plan, query, related, cancellation);
+        return LastSearch = new RecordStream(view, walk, plan, query, _settings, cancellation, _access.Scans)
         {
             Counts = table.Counts,
             Session = this,
             Database = table.Database,
             Ticks = _ticks,
             Watched = Statement ?? new WatchedSearch(_settings, Caller, table, query),
-            Replan = query.Near is null || spread is not null ? null : NearPlanning.Of(query, plan, ViewOf(table), _access.Vectors),
+            Replan = query.Near is null || !walk.IsLocal ? null : NearPlanning.Of(query, plan, ViewOf(table), _access.Vectors),
         };
     }
 
@@ -120,22 +115,20 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     /// <summary>How many records a table has, exactly. No value is fetched for that where this node has a row for each.</summary>
     internal ValueTask<long> CountAllAsync(TableAccess table) =>
-        RoutedOf(table) is null && RuleOf(table) is null ? new(ViewOf(table).Count(table.Definition, exact: true)) : CountAsync(table, new SearchQuery(null));
+        HasAllKeys(table) && RuleOf(table) is null ? new(ViewOf(table).Count(table.Definition, exact: true)) : CountAsync(table, new SearchQuery(null));
 
     /// <summary>How many records a table has, without reading them. Where the holders of a routed table cannot tell, their last word counts.</summary>
     internal async ValueTask<(long Count, bool IsOfHolders)> EstimateAsync(TableAccess table, CancellationToken cancellation) =>
         RuleOf(table) is not null ? (await CountAsync(table, new SearchQuery(null), cancellation).ConfigureAwait(false), true)
-        : RoutedOf(table) is { } routed && await RoutedTally.SizeAsync(routed.Reader, cancellation).ConfigureAwait(false) is { } size
+        : await ReadsOf(table).AskSizeAsync(ViewOf(table), DefinitionOf(table), cancellation).ConfigureAwait(false) is { } size
             ? (size, true) : (ViewOf(table).Count(DefinitionOf(table), exact: false), false);
 
-    /// <inheritdoc cref="RoutedTally.RunAsync"/>
+    /// <inheritdoc cref="TableReads.TallyAsync"/>
     internal Task<long?> TallyAsync(TableAccess table, SearchQuery query, PartialGroups? groups, CancellationToken cancellation)
     {
-        if (RoutedOf(table) is not { } routed) return Task.FromResult<long?>(null);
+        if (HasAllKeys(table)) return Task.FromResult<long?>(null);
         var counting = Allowed(table, SearchQuery.Counting(query.Condition));
-        if (RuledSearch.IsRuled(counting) && !RuledSearch.Travels(counting.Condition!)) return Task.FromResult<long?>(null);
-        var plan = RoutedTally.Plan(ViewOf(table), DefinitionOf(table), counting);
-        return RoutedTally.RunAsync(routed.Reader, plan, groups, Slices(cancellation).CheckDeadline, cancellation);
+        return ReadsOf(table).TallyAsync(ViewOf(table), DefinitionOf(table), counting, groups, Slices(cancellation), cancellation);
     }
 
     /// <summary>Runs a search, and tells how it went in place of its records.</summary>
@@ -160,7 +153,7 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     /// <summary>The same search, whose records come when the writer has the related records that other nodes hold.</summary>
     internal RecordStream Search(TableAccess table, SearchQuery query, SelectionWriter? writer, CancellationToken cancellation) =>
-        SpreadRelations.Of(this, table, null, writer) is { } related ? Search(table, query, cancellation).Prepared(related) : Search(table, query, cancellation);
+        Search(table, query, cancellation).Prepared(RelatedRecords.Of(this, table, null, writer));
 
     /// <summary>Adds writes to the transaction; <see cref="CommitAsync"/> commits them.</summary>
     /// <param name="items">A JSON array of records, or of keys for deletes.</param>
@@ -255,8 +248,7 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     private TableWrites Writer => _access.Writes;
 
-    /// <summary>The table with its holders; null: it is not routed now.</summary>
-    internal Routing.RoutedTable? RoutedNow(TableAccess table) => _access.RoutedOf(table.Database, table.Definition.Name);
+    internal DataAccess Access => _access;
 
     internal Subscribers.SubscriberRoom Subscribers => _access.Subscribers;
 
@@ -351,17 +343,27 @@ public sealed class DataSession : IDisposable, IQueryScope
         return _computed is null ? default : _computed.Compute(table, attribute, record);
     }
 
-    private static ValueTask<VisibleRecord?> IfShownAsync(ValueTask<VisibleRecord?> finding, RowTest? rule)
+    /// <summary>Hides a record that the caller's rule does not show, and counts one that it does.</summary>
+    private static ValueTask<VisibleRecord?> ShownAsync(ValueTask<VisibleRecord?> finding, TableAccess table, RowTest? rule)
     {
-        return rule is null ? finding : TestAsync(finding, rule);
+        return finding.IsCompletedSuccessfully ? new(Shown(finding.Result, table, rule)) : AwaitAsync(finding, table, rule);
 
-        static async ValueTask<VisibleRecord?> TestAsync(ValueTask<VisibleRecord?> finding, RowTest rule) =>
-            await finding.ConfigureAwait(false) is { } found && rule.Passes(found.Record) ? found : null;
+        static async ValueTask<VisibleRecord?> AwaitAsync(ValueTask<VisibleRecord?> finding, TableAccess table, RowTest? rule) =>
+            Shown(await finding.ConfigureAwait(false), table, rule);
+
+        static VisibleRecord? Shown(VisibleRecord? found, TableAccess table, RowTest? rule)
+        {
+            if (found is not { } record || rule?.Passes(record.Record) == false) return null;
+            table.Counts?.Read(record.Record);
+            return record;
+        }
     }
 
     private RowTest? RuleOf(TableAccess table) => Caller.Rules?.On(table.DatabaseName, DefinitionOf(table))?.Shown;
 
-    private RoutedView? RoutedOf(TableAccess table) => (ViewOf(table) as SpreadView)?.Routed(DefinitionOf(table));
+    private TableReads ReadsOf(TableAccess table) => TableReads.Of(ViewOf(table));
+
+    private bool HasAllKeys(TableAccess table) => ReadsOf(table).HasAllKeys(ViewOf(table), DefinitionOf(table));
 
     /// <summary>The rule is added last, because it may name attributes that the caller cannot read.</summary>
     private SearchQuery Allowed(TableAccess table, SearchQuery query) =>
@@ -392,5 +394,17 @@ public sealed class DataSession : IDisposable, IQueryScope
         foreach (var view in _views.Values) view.Dispose();
         _views.Clear();
         _ruledViews = null;
+    }
+
+    private sealed class ShownKeys(DataSession session, IKeyLookup records, TableAccess table, RowTest? rule) : IKeyLookup
+    {
+        public ValueTask<VisibleRecord?> NextAsync(CancellationToken cancellation)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            (session._ticks, session._reading) = (null, cancellation);
+            return ShownAsync(records.NextAsync(cancellation), table, rule);
+        }
+
+        public void Dispose() => records.Dispose();
     }
 }

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Harper.Actors.Residency;
 using Harper.Core.Json;
 using Harper.Core.Keys;
 using Harper.Core.Queries;
@@ -19,15 +18,14 @@ internal sealed class KeyRead(DataSession session, TableAccess table, List<KeyNa
         var slices = session.Slices(cancellation);
         var texts = session.TextsOf(table);
         var selection = select(session.DefinitionOf(table));
-        using var spread = session.FindSpread(table, keys);
-        var related = derived is null ? null : SpreadRelations.Of(session, table, null, derived);
+        using var records = session.Find(table, keys);
+        var related = RelatedRecords.Of(session, table, null, derived);
         json.WriteStartArray();
-        foreach (var key in keys)
+        for (var left = keys.Count; left > 0; left--)
         {
             if (slices.IsDue()) await slices.PauseAsync().ConfigureAwait(false);
-            var finding = spread is null ? session.FindAsync(table, key, cancellation) : table.CountedAsync(spread.NextAsync(cancellation));
-            if (await finding.ConfigureAwait(false) is not { } record) continue;
-            if (related is not null) await related.PrepareAsync(record, null, cancellation).ConfigureAwait(false);
+            if (await records.NextAsync(cancellation).ConfigureAwait(false) is not { } record) continue;
+            await related.PrepareAsync(record, null, cancellation).ConfigureAwait(false);
             if (WithVersions)
             {
                 json.WriteStartObject();

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Harper.Actors.Operations;
-using Harper.Actors.Residency;
 using Harper.Core;
 using Harper.Core.Memory;
 using Harper.Core.Operations;
@@ -21,7 +20,7 @@ public sealed class RecordStream : IDisposable
     private readonly MemoryBudget _memory;
     private readonly ReadSlices _slices;
     private readonly ColumnScans? _scans;
-    private readonly SpreadWalk? _spread;
+    private readonly SearchWalk _walk;
     private readonly CancellationToken _cancellation;
     private readonly ScanWatch? _watch;
 
@@ -45,11 +44,11 @@ public sealed class RecordStream : IDisposable
     private bool _isPaced, _isIndexAlone, _ended;
 
     internal RecordStream(
-        IReadView view, SpreadWalk? spread, SearchPlan plan, SearchQuery query, OperationSettings settings, CancellationToken cancellation,
+        IReadView view, SearchWalk walk, SearchPlan plan, SearchQuery query, OperationSettings settings, CancellationToken cancellation,
         ColumnScans? scans = null)
     {
         _scans = scans;
-        (_view, _query, _memory, _spread, _cancellation, _watch) = (view, query, settings.Memory, spread, cancellation, plan.Watch);
+        (_view, _query, _memory, _walk, _cancellation, _watch) = (view, query, settings.Memory, walk, cancellation, plan.Watch);
         _slices = new ReadSlices(settings, cancellation);
         _chosen = _plan = plan;
         Choose(plan);
@@ -107,9 +106,11 @@ public sealed class RecordStream : IDisposable
     /// <exception cref="OperationError">504: the search took too long. 413: too much would have to be sorted.</exception>
     public ValueTask<bool> MoveNextAsync() => _prepared?.MoveNextAsync() ?? MoveAsync();
 
-    /// <inheritdoc cref="SpreadRelations.PreparedAsync"/>
-    internal RecordStream Prepared(SpreadRelations related)
+    /// <inheritdoc cref="RelatedRecords.PreparedAsync"/>
+    internal RecordStream Prepared(RelatedRecords related)
     {
+        if (!related.AreRemote) return this;
+
         // The enumerator holds nothing but memory, so it needs no disposal.
         _prepared = related.PreparedAsync(FoundAsync(), _cancellation).GetAsyncEnumerator();
         return this;
@@ -128,7 +129,7 @@ public sealed class RecordStream : IDisposable
 
     /// <summary>Some attributes of the records that the search would give, and of others, in its order; null: searching is quicker.</summary>
     internal IBlockCursor? InBlocks(string[] attributes) =>
-        _spread is null && !IsRuled && BlockChoice.Of(_view, _chosen, _query) is var (store, rows) ? _scans?.Open(store, rows, attributes, Counts) : null;
+        _walk.IsLocal && !IsRuled && BlockChoice.Of(_view, _chosen, _query) is var (store, rows) ? _scans?.Open(store, rows, attributes, Counts) : null;
 
     public void Dispose()
     {
@@ -168,15 +169,15 @@ public sealed class RecordStream : IDisposable
     private void Begin(SearchPlan part)
     {
         _plan = ReferenceEquals(part.Watch, _watch) ? part : part with { Watch = _watch };
-        if (_spread is not null) _view = _spread.Follow(_plan, _begun);
+        _view = _walk.Follow(_plan, _begun);
         if (!part.SortInMemory.IsEmpty) _sort = NewSort(part.SortInMemory);
         if (part.Order is { } order) _order = new IndexOrder(_view, _plan, order, () => NewSort(order.Terms));
         _cursor = _order ?? Sifted() ?? SearchCursor.Open(_view, _plan);
-        (_isPaced, _isIndexAlone) = (_cursor is IPacedCursor, _cursor is EntriesCursor { IsIndexAlone: true });
+        (_isPaced, _isIndexAlone) = (_cursor is IPacedCursor, _walk.IsLocal && _cursor is EntriesCursor { IsIndexAlone: true });
     }
 
     private IRecordCursor? Sifted() =>
-        _spread is null && _scans is not null && _chosen.WayOut is null && SiftedScan.AttributesOf(_plan) is { } attributes
+        _walk.IsLocal && _scans is not null && _chosen.WayOut is null && SiftedScan.AttributesOf(_plan) is { } attributes
         && _view.StoreOf(_plan.Table) is { } store && ColumnScan.Pays(store.Rows)
             ? new SiftedScan(_view, _plan, attributes, (rows, names) => _scans.Open(store, rows, names, counts: null), () => Looked++) : null;
 
@@ -216,7 +217,7 @@ public sealed class RecordStream : IDisposable
         while (step == Step.Pause)
         {
             await _slices.PauseAsync().ConfigureAwait(false);
-            if (_spread is not null) await _spread.FetchAsync().ConfigureAwait(false);
+            await _walk.FetchAsync().ConfigureAwait(false);
             step = Next();
         }
         return IsFound(step);
@@ -339,21 +340,15 @@ public sealed class RecordStream : IDisposable
         while (true)
         {
             if (_slices.IsDue()) return Step.Pause;
-            if (_spread?.Move(cursor) is { } moved)
-            {
-                if (moved == SpreadWalk.Outcome.End && _plan.Path is AccessPath.Merged { Scan.Obstacle: not ScanObstacle.None } merged) return GiveUp(merged);
-                if (moved is SpreadWalk.Outcome.NeedsRows or SpreadWalk.Outcome.End) return moved == SpreadWalk.Outcome.End ? Step.End : Step.Pause;
-                Looked++;
-                if (moved == SpreadWalk.Outcome.Found) return Step.Found;
-                continue;
-            }
-
-            if (!cursor.MoveNext()) return Step.End;
-            if (_isPaced && cursor.Current.Key.Length == 0) continue;
+            var moved = _walk.Move(cursor, _isPaced);
+            if (moved == SearchWalk.Outcome.Empty) continue;
+            if (moved == SearchWalk.Outcome.NeedsRows) return Step.Pause;
+            if (moved == SearchWalk.Outcome.End)
+                return _plan.Path is AccessPath.Merged { Scan.Obstacle: not ScanObstacle.None } merged ? GiveUp(merged) : Step.End;
             if (!_isIndexAlone) Looked++;
-            if (_plan.Filter is not { } filter || filter.Matches(cursor.Current.Record)) return Step.Found;
+            if (moved == SearchWalk.Outcome.Found) return Step.Found;
             // Plans that may take any order differ in it, so the other plan could not tell which records were given already.
-            if (_chosen.WayOut is not var (records, other) || (_query.AnyOrder && _returned > 0)) continue;
+            if (!_walk.IsLocal || _chosen.WayOut is not var (records, other) || (_query.AnyOrder && _returned > 0)) continue;
             if (Threshold.RecordsBeforeWayOut.IsExceeded(++_tried, records)) return GiveUp(other);
         }
     }

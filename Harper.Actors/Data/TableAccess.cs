@@ -48,14 +48,6 @@ public sealed class TableAccess
             attribute.IsPrimaryKey || attribute.Assigned != AssignedTime.None ? attribute : attribute with { Type = null, Elements = null, Nullable = true })],
     }, Permission, Rule);
 
-    /// <summary>Counts a record as read once it has been fetched.</summary>
-    internal async ValueTask<VisibleRecord?> CountedAsync(ValueTask<VisibleRecord?> fetching)
-    {
-        if (await fetching.ConfigureAwait(false) is not { } record) return null;
-        Counts?.Read(record.Record);
-        return record;
-    }
-
     internal bool Shows(in VisibleRecord record) => Rule?.Passes(record.Record) != false;
 
     public bool MayRead(string attribute) =>

@@ -17,7 +17,7 @@ public sealed partial class RuledRoadShapeSpecs
         // They apply the rule themselves, or hand their records only to code that does.
         "DataSession", "DataAccess", "TableWrites", "IQueryScope", "PreparedKeyRead", "PreparedRecord", "PreparedWrite", "RecordLoad", "RecordCounts",
         "TableDescription", "LoggedChanges", "SpreadRelations", "SubscribedQuery", "ChangeFeed", "LogSource", "ChangeSorter", "EarlierEvents", "MessageFeed",
-        "ResultWatch", "LogTopicFeed", "Publication", "RetainedNow", "RetainedWalk", "RecordCalls", "ScriptServices",
+        "ResultWatch", "LogTopicFeed", "Publication", "LocalTopicSource", "RecordCalls", "ScriptServices",
 
         // It looks only at a row that the caller has read, or hands a version to the writer, for whom a hidden row meets no date.
         "DatedRecord",

@@ -91,7 +91,7 @@ public sealed class PlanChoiceSpecs : IDisposable
 
     private static async Task<string> AnswerAsync(IReadView view, SearchPlan plan, SearchQuery query, string shown)
     {
-        using var records = new RecordStream(view, null, plan, query, new OperationSettings(), TestContext.Current.CancellationToken);
+        using var records = new RecordStream(view, new SearchWalk(view), plan, query, new OperationSettings(), TestContext.Current.CancellationToken);
         var found = new List<string>();
         while (await records.MoveNextAsync()) found.Add($"{Shown(records.Current, "id")}:{Shown(records.Current, shown)}");
         return query.IsCounted ? $"{records.Counted}" : string.Join(' ', found);

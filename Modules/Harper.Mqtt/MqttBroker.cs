@@ -12,7 +12,6 @@ using Harper.Actors.Node;
 using Harper.Actors.Operations;
 using Harper.Actors.Peers;
 using Harper.Actors.Resources;
-using Harper.Actors.Routing;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Mqtt;
@@ -165,23 +164,16 @@ internal sealed partial class MqttBroker : IAsyncDisposable
     /// <summary>Makes the tables of sessions if there are none, and follows what other nodes write to them.</summary>
     public async ValueTask WatchTablesAsync() => Watch(await Tables.EnsureAsync().ConfigureAwait(false));
 
-    /// <summary>The feed of a database, until it is released; null: there is no such database.</summary>
-    /// <param name="routed">The feed of this table instead.</param>
-    public TopicFeed? Feed(DatabaseName name, RoutedTable? routed = null)
+    /// <summary>The feed of a source, until it is released.</summary>
+    public TopicFeed Feed(TopicSource source)
     {
-        if (Databases.Find(name) is not { } database) return null;
         lock (_gate)
         {
-            var source = (object?)routed ?? database;
-            if (!_feeds.TryGetValue(source, out var feed) || feed.Fault is not null)
-                (_feeds[source] = feed = routed is null ? new LogTopicFeed(this, database) : new RoutedTopicFeed(this, routed)).Begin();
+            if (!_feeds.TryGetValue(source.Identity, out var feed) || feed.Fault is not null) (_feeds[source.Identity] = feed = source.NewFeed()).Begin();
             feed.Users++;
             return feed;
         }
     }
-
-    /// <summary>Null: the table is not routed now.</summary>
-    public RoutedTable? RoutedOf(TopicTable table) => Databases.Find(table.Database) is { } database ? Data.RoutedOf(database, table.Name) : null;
 
     /// <inheritdoc cref="PlacementPolicy.Refuses"/>
     public string? Refuses(TopicTable table, TableFeature feature) => Databases.Find(table.Database)?.Engine.Catalog.Find(table.Name)?.Refuses(feature);

@@ -164,11 +164,11 @@ internal sealed class PgRecords(
     {
         var (found, names) = (new Dictionary<object, EncodedRecord?>(SqlOrder.Equality),
             keys.Where(key => !Pending.Of(_table).Rows.ContainsKey(key)).Select(NameOf).ToList());
-        using var spread = names is [] ? null : data.FindSpread(access, names);
-        foreach (var name in names)
+        if (names is []) return found;
+        using var records = data.Find(access, names);
+        for (var left = names.Count; left > 0; left--)
         {
-            var finding = spread is null ? data.FindAsync(access, name, cancellation) : spread.NextAsync(cancellation);
-            if (await finding.ConfigureAwait(false) is { Record: var record }) found[KeyOf(record)] = Kept(record);
+            if (await records.NextAsync(cancellation).ConfigureAwait(false) is { Record: var record }) found[KeyOf(record)] = Kept(record);
         }
 
         return found;

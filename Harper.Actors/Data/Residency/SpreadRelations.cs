@@ -14,7 +14,7 @@ using Harper.Core.Search;
 namespace Harper.Actors.Residency;
 
 /// <summary>Fetches the records of spread tables that a query reaches through relationships: those that a page names by key in one batch.</summary>
-internal sealed class SpreadRelations(DataSession session, TableAccess table, ImmutableArray<QueryReach> reach, SelectionWriter? writer)
+internal sealed class SpreadRelations(DataSession session, TableAccess table, ImmutableArray<QueryReach> reach, SelectionWriter? writer) : RelatedRecords
 {
     public const long PageBytes = 1 << 20;
 
@@ -22,8 +22,10 @@ internal sealed class SpreadRelations(DataSession session, TableAccess table, Im
 
     private static readonly JsonWriterOptions Unread = new() { Encoder = ExactValue.Encoder, SkipValidation = true };
 
+    public override bool AreRemote => true;
+
     /// <summary>Null: the search and the selection reach no spread table.</summary>
-    public static SpreadRelations? Of(DataSession session, TableAccess table, SearchQuery? search, SelectionWriter? writer) =>
+    public static SpreadRelations? Reached(DataSession session, TableAccess table, SearchQuery? search, SelectionWriter? writer) =>
         QueryReach.Of(table.DatabaseName, table.Definition, search, writer?.Selection, session) is { IsEmpty: false } reach && reach.Any(IsSpread)
             ? new SpreadRelations(session, table, reach, writer)
             : null;
@@ -32,15 +34,14 @@ internal sealed class SpreadRelations(DataSession session, TableAccess table, Im
     public Task FetchAsync(IEnumerable<VisibleRecord> page, CancellationToken cancellation) =>
         FetchAsync(table.DatabaseName, table.Definition, [.. page], reach, cancellation);
 
-    /// <summary>Fetches all that the writer, and a condition, need for a record.</summary>
-    public async ValueTask PrepareAsync(VisibleRecord record, SearchCondition? condition, CancellationToken cancellation)
+    public override async ValueTask PrepareAsync(VisibleRecord record, SearchCondition? condition, CancellationToken cancellation)
     {
         await FetchAsync([record], cancellation).ConfigureAwait(false);
         await RehearseAsync(record, condition, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The same records, each when the writer has all that it needs for it.</summary>
-    public async IAsyncEnumerable<VisibleRecord> PreparedAsync(IAsyncEnumerable<VisibleRecord> records, [EnumeratorCancellation] CancellationToken cancellation)
+    public override async IAsyncEnumerable<VisibleRecord> PreparedAsync(
+        IAsyncEnumerable<VisibleRecord> records, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var source = records.GetAsyncEnumerator(cancellation);
         await using var closing = source.ConfigureAwait(false);

@@ -6,7 +6,7 @@ using Harper.Core.Search;
 namespace Harper.Actors.Residency;
 
 /// <summary>Moves the cursor of a search that reads spread tables, and tests its records. It leaves waits for other nodes to its caller.</summary>
-internal sealed class SpreadWalk
+internal sealed class SpreadWalk : SearchWalk
 {
     private readonly LentRecords _lent;
     private readonly SpreadView _view;
@@ -21,17 +21,15 @@ internal sealed class SpreadWalk
     private bool _isOnRecord;
     private Outcome _outcome;
 
-    private SpreadWalk(DataSession session, SpreadView view, SearchPlan plan, SearchQuery query, SpreadRelations? relations, CancellationToken cancellation)
+    public SpreadWalk(DataSession session, SpreadView view, SearchPlan plan, SearchQuery query, SpreadRelations? relations, CancellationToken cancellation)
+        : base(view)
     {
         (_lent, _plan, _relations, _cancellation, _step) = (session.Lent, plan, relations, cancellation, Step);
-        (_view, _query) = (view, query);
+        (_view, _query, IsLocal) = (view, query, false);
     }
 
-    public enum Outcome { Found, Passed, End, NeedsRows }
-
-    /// <summary>The view for the search's own cursor under a plan, which begins or takes over.</summary>
-    /// <param name="begun">Its records are left out. The replicas do not know them, so they must neither choose a page nor leave attributes out.</param>
-    public IReadView Follow(SearchPlan plan, MergedScan? begun)
+    /// <summary>The replicas do not know the records of <paramref name="begun"/>, so they must neither choose a page nor leave attributes out.</summary>
+    public override IReadView Follow(SearchPlan plan, MergedScan? begun)
     {
         if (begun != _begun?.Scan) _begun = begun is null ? null : (begun, _followed!.Moved!);
         _plan = plan;
@@ -39,22 +37,13 @@ internal sealed class SpreadWalk
         return _followed = _view.For(plan, query, _relations is null ? null : records => new PagedCursor(records, this));
     }
 
-    /// <summary>Null: the search reads no spread table.</summary>
-    public static SpreadWalk? Of(
-        DataSession session, TableAccess table, IReadView view, SearchPlan plan, SearchQuery query, SpreadRelations? relations,
-        CancellationToken cancellation) =>
-        plan.Table.Residency is null && relations is null
-            ? null
-            : new SpreadWalk(session, view as SpreadView ?? new SpreadView(view, table.Database, null, session.Lent), plan, query, relations, cancellation);
-
-    /// <summary>After <see cref="Outcome.NeedsRows"/> the caller awaits <see cref="FetchAsync"/> and moves again.</summary>
-    public Outcome Move(IRecordCursor cursor)
+    public override Outcome Move(IRecordCursor cursor, bool isPaced)
     {
         _cursor = cursor;
         return (_isOnRecord || _lent.Dry is null) && _lent.TryStep(_step, _cancellation) ? _outcome : Outcome.NeedsRows;
     }
 
-    public Task FetchAsync() => _lent.FetchAsync(_cancellation);
+    public override Task FetchAsync() => _lent.FetchAsync(_cancellation);
 
     private void Step()
     {

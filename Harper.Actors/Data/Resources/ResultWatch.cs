@@ -1,6 +1,5 @@
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
-using Harper.Actors.Routing.Following;
 using Harper.Core.Identity;
 using Harper.Core.Reading;
 
@@ -20,7 +19,7 @@ internal sealed class ResultWatch(DataSession reader, IReadOnlyCollection<TableA
     private readonly List<Source> _sources =
         [.. tables.GroupBy(table => table.Database, table => table.Definition.Name).Select(names => new Source(names.Key, [.. names]))];
 
-    private readonly Dictionary<TableAccess, FeedUse> _feeds = [];
+    private readonly RemoteChanges _remote = new(reader.Access, tables);
     private long _restsUntil, _fed;
     private bool _hasChanged;
 
@@ -31,36 +30,16 @@ internal sealed class ResultWatch(DataSession reader, IReadOnlyCollection<TableA
 
     public bool MustLook => !IsTold || _hasChanged || Expiry.First is not null;
 
-    private long Fed => _feeds.Count == 0 ? 0 : _feeds.Values.Sum(use => use.Feed.HasEnded ? -1 : use.Feed.Changes + use.Feed.Gaps);
-
     /// <summary>Comes before the query opens its views.</summary>
     public async ValueTask BeginRunAsync(CancellationToken cancellation)
     {
         (_hasChanged, Expiry.First) = (false, null);
         foreach (var source in _sources) source.Begin();
-        foreach (var table in tables)
-        {
-            // The log lacks the changes of a routed table that this node does not hold.
-            _feeds.Remove(table, out var before);
-            using (before)
-            {
-                if (reader.RoutedNow(table) is { } routed) _feeds[table] = new FeedUse(routed);
-            }
-        }
-
-        foreach (var use in _feeds.Values)
-        {
-            await use.Feed.Ready.WaitAsync(cancellation).ConfigureAwait(false);
-            use.Feed.BeginsWithRecords();
-        }
-
-        _fed = Fed;
+        await _remote.FollowAsync(cancellation).ConfigureAwait(false);
+        _fed = _remote.Count;
     }
 
-    public void Dispose()
-    {
-        foreach (var use in _feeds.Values) use.Dispose();
-    }
+    public void Dispose() => _remote.Dispose();
 
     public void EndRun(TimeSpan work) => _restsUntil = Environment.TickCount64 + (long)(work.TotalMilliseconds * RestFactor);
 
@@ -68,7 +47,7 @@ internal sealed class ResultWatch(DataSession reader, IReadOnlyCollection<TableA
 
     public bool IsDue(Func<double> now)
     {
-        _hasChanged = _hasChanged || (!IsTold && (Fed != _fed || _sources.Exists(source => source.HasChanged())))
+        _hasChanged = _hasChanged || (!IsTold && (_remote.Count != _fed || _sources.Exists(source => source.HasChanged())))
             || (Expiry.First is { } due && due <= now());
         return _hasChanged && Environment.TickCount64 >= _restsUntil;
     }

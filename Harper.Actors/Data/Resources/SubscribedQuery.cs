@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Harper.Actors.Callers;
 using Harper.Actors.Data;
-using Harper.Actors.Residency;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
@@ -121,8 +120,7 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
     /// <summary>The query over one snapshot.</summary>
     internal sealed class Reading(DataSession session, TableAccess access, SearchQuery search, Selection? select, KeyName? onlyKey) : IDisposable
     {
-        private SpreadRelations? _related;
-        private bool _knowsRelated;
+        private RelatedRecords? _related;
 
         public DataSession Session => session;
 
@@ -185,10 +183,7 @@ internal sealed class SubscribedQuery(DataSession reader, TableAccess table, Rec
 
         public void Dispose() => session.Dispose();
 
-        private ValueTask PrepareAsync(VisibleRecord record, SearchCondition? condition, CancellationToken cancellation)
-        {
-            if (!_knowsRelated) (_related, _knowsRelated) = (SpreadRelations.Of(session, access, search, Writer), true);
-            return _related?.PrepareAsync(record, condition, cancellation) ?? default;
-        }
+        private ValueTask PrepareAsync(VisibleRecord record, SearchCondition? condition, CancellationToken cancellation) =>
+            (_related ??= RelatedRecords.Of(session, access, search, Writer)).PrepareAsync(record, condition, cancellation);
     }
 }

@@ -3,7 +3,6 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Harper.Actors.Data;
-using Harper.Actors.Residency;
 using Harper.Core;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -11,7 +10,6 @@ using Harper.Core.Reading;
 using Harper.Core.Queries;
 using Harper.Core.Rest;
 using Harper.Core.Search;
-using Harper.Core.Transactions;
 using Harper.Core.Values;
 
 namespace Harper.Actors.Resources;
@@ -40,7 +38,7 @@ internal static class TableReading
         if (name is { Property: null, ContentType: null } && select is null && TableMessages.BytesOf(request, access, record, answer) is { } bytes) return bytes;
         if (name.Property is not null) select = new Selection([new SelectedAttribute(name.Property)]);
         var writer = new SelectionWriter(select, access.DatabaseName, access.Definition, access.Readable, request.Data);
-        if (SpreadRelations.Of(request.Data, access, null, writer) is { } related) await related.PrepareAsync(record, null, cancellation).ConfigureAwait(false);
+        await RelatedRecords.Of(request.Data, access, null, writer).PrepareAsync(record, null, cancellation).ConfigureAwait(false);
         if (name.Property is { } property)
         {
             // The status depends on whether the record has a value, so this is found out before anything is written.

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Operations;
-using Harper.Actors.Residency;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -107,7 +106,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
             if (found is not { } record) return null;
             tagged?.RecordTag = RecordTag.Of(record.Record, table.Readable);
             var writer = new SelectionWriter(select, table.DatabaseName, table.Definition, table.Readable, snapshot.Session);
-            if (SpreadRelations.Of(snapshot.Session, table, null, writer) is { } related) await related.PrepareAsync(record, null, default).ConfigureAwait(false);
+            await RelatedRecords.Of(snapshot.Session, table, null, writer).PrepareAsync(record, null, default).ConfigureAwait(false);
             return _values.ToScript(json =>
             {
                 json.WriteStartArray();

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Text.Json;
 using Harper.Actors.Data;
-using Harper.Actors.Residency;
 using Harper.Core;
 using Harper.Core.Json;
 using Harper.Core.Keys;
@@ -60,7 +59,7 @@ internal sealed class ScriptSearch(ScriptTransaction transaction, Snapshot snaps
             if (_records is null)
             {
                 var found = await OpenAsync().ConfigureAwait(false);
-                _records = (SpreadRelations.Of(snapshot.Session, table, null, writer)?.PreparedAsync(found, _closing.Token) ?? found).GetAsyncEnumerator();
+                _records = RelatedRecords.Of(snapshot.Session, table, null, writer).PreparedAsync(found, _closing.Token).GetAsyncEnumerator();
             }
 
             var buffer = new ArrayBufferWriter<byte>(1024);

@@ -189,10 +189,9 @@ internal sealed class TableUndo(
     private async Task<Dictionary<RecordKey, VisibleRecord?>> FindAsync(DataSession session, TableAccess access, List<KeyName> keys)
     {
         var found = new Dictionary<RecordKey, VisibleRecord?>();
-        using var fetched = session.FindSpread(access, keys);
-        while (fetched is not null && await fetched.NextAsync(cancellation).ConfigureAwait(false) is { } record)
-            found[Named(record).Key] = record with { Record = Owned(record) };
-        foreach (var key in fetched is null ? keys : []) found[key.Key] = await session.FindAsync(access, key, cancellation).ConfigureAwait(false);
+        using var records = session.Find(access, keys);
+        for (var left = keys.Count; left > 0; left--)
+            if (await records.NextAsync(cancellation).ConfigureAwait(false) is { } record) found[Named(record).Key] = record with { Record = Owned(record) };
         return found;
     }
 

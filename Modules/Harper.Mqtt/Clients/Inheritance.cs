@@ -32,18 +32,18 @@ internal sealed class Inheritance : IDisposable
         // The log of a database sorts before its routed tables.
         foreach (var (name, place) in backlog.Places.OrderBy(each => each.Key, StringComparer.Ordinal))
         {
-            var parts = name.Split('/', 2);
-            var database = new DatabaseName(parts[0]);
+            var database = new DatabaseName(name.Split('/')[0]);
             if (broker.Databases.Find(database) is null) continue;
             Unopened = Unopened.Remove(name);
             IsLast &= broker.PeersOf(database).All(peer => peer.InStep);
-            var routed = parts.Length > 1 && broker.Space.Find(database, new TableName(parts[1])) is { } table ? broker.RoutedOf(table) : null;
-            if ((parts.Length > 1 && routed is null) || broker.Feed(database, routed) is not { } feed) continue;
-            if (routed is not null && Cursors.Find(each => each.Name == parts[0]) is { } log) log.Leaves = log.Leaves.Add(routed.Table.Name);
+            if (TopicSource.Named(broker, name) is not { } source) continue;
+            var feed = broker.Feed(source);
+            if (source.OwnTable is { } table && Cursors.Find(each => each.Name == database.Value) is { } log) log.Leaves = log.Leaves.Add(table);
             Cursors.Add(feed.OpenCursor(LogPlace.Parse(place), topic => heir.Filter.Matches(topic), wake));
             Cursors[^1].TakesWhatIsLeft = true;
             Cursors[^1].Follow(heir.Filter);
-            if (routed is null && feed.Database.Engine.Positions is var positions && positions.UnorderedTo <= Cursors[^1].Place.Position)
+            var positions = feed.Database.Engine.Positions;
+            if (source.IsOrderedFrom(Cursors[^1].Place))
                 _ends[Cursors[^1]] = new(positions.CopyVector.ToImmutableDictionary(each => each.Key, each => Math.Min(each.Value, last)));
         }
         IsLast &= Unopened.IsEmpty;

@@ -190,7 +190,7 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
 
     private byte[] PropertiesOf(MqttPublishPacket packet, TopicTable table, bool keepsPayload)
     {
-        var namesNode = packet.Retain && AgreedWills.AreIn(table);
+        var namesNode = packet.Retain && WillPolicy.Of(table).NeedsMark;
         var onceId = OncePublishes.Is(packet) && NamesOnceIds ? packet.PacketIdentifier : default;
         var isPlain = !keepsPayload && !namesNode && onceId == 0 && packet is
         {
@@ -202,7 +202,7 @@ internal sealed class Publishes(MqttBroker broker, Caller caller, string client)
         {
             var properties = PacketCodec.Forwarded(packet, client);
             if (keepsPayload) properties.Payload = packet.Payload;
-            if (namesNode) properties.SubscriptionIdentifiers = [AgreedWills.MarkOf(broker.Self.Value)];
+            if (namesNode) properties.SubscriptionIdentifiers = [WillPolicy.MarkOf(broker.Self.Value)];
             return PacketCodec.Store(properties, onceId);
         }
     }

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Harper.Actors.Mqtt.Stored;
 using Harper.Actors.Mqtt.Topics;
 using Harper.Actors.Operations;
-using Harper.Actors.Routing;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
@@ -223,30 +222,32 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
     {
         foreach (var tables in broker.Space.TablesOf(subscription.Filter).Where(MayRead).GroupBy(table => table.Database))
         {
-            if (Follow(subscription, tables.Key, null) is not { } log) continue;
+            if (TopicSource.Of(broker, tables.Key) is not { } database) continue;
+            var log = Follow(subscription, database);
             foreach (var table in tables)
             {
-                if (broker.RoutedOf(table) is not { } routed) continue;
+                if (TopicSource.Of(broker, table) is not { OwnTable: not null } source) continue;
 
                 // The feed of a table that has become routed goes on from the place in the log.
-                var name = TopicFeed.NameOf(table.Database, table.Name);
+                var name = source.FeedName;
                 var goesOn = (subscription.HasBegun || _isResuming) && !Cursors.Exists(each => each.Name == name) && !Unopened.ContainsKey(name);
                 if (goesOn) Unopened = Unopened.SetItem(name, log.Place.ToString());
-                if (Follow(subscription, table.Database, routed) is not null) log.Leaves = log.Leaves.Add(table.Name);
+                Follow(subscription, source);
+                log.Leaves = log.Leaves.Add(table.Name);
             }
         }
     }
 
-    private LogCursor? Follow(Subscription subscription, DatabaseName database, RoutedTable? routed)
+    private LogCursor Follow(Subscription subscription, TopicSource source)
     {
-        var name = TopicFeed.NameOf(database, routed?.Table.Name);
+        var name = source.FeedName;
         var known = Cursors.Find(each => each.Name == name);
-        var cursor = known ?? Open(database, routed);
-        if (cursor is null || cursor.Follows(subscription.Filter)) return cursor;
+        var cursor = known ?? Open(source);
+        if (cursor.Follows(subscription.Filter)) return cursor;
         cursor.Follow(subscription.Filter);
 
-        // The end is read after the feed knows the filter, so that nothing falls between the two. The feed of a routed table is a moment behind the log.
-        var begins = routed is null ? known is not null : !subscription.HasBegun;
+        // The end is read after the feed knows the filter, so that nothing falls between the two.
+        var begins = source.NeedsStart(wasOpen: known is not null, subscription.HasBegun);
         if (begins) subscription.Since = (subscription.Since ?? []).SetItem(name, cursor.Feed.StartAt(null));
         return cursor;
     }
@@ -269,9 +270,9 @@ internal sealed class Subscriptions(MqttBroker broker, Caller caller, string cli
         return true;
     }
 
-    private LogCursor? Open(DatabaseName database, RoutedTable? routed)
+    private LogCursor Open(TopicSource source)
     {
-        if (broker.Feed(database, routed) is not { } feed) return null;
+        var feed = broker.Feed(source);
         var resumed = Unopened.TryGetValue(feed.Name, out var text) ? LogPlace.Parse(text) : null;
         Cursors.Add(feed.OpenCursor(resumed, topic => Match(topic).Count > 0, wake, UnopenedLate.GetValueOrDefault(feed.Name)));
         (Unopened, UnopenedLate) = (Unopened.Remove(feed.Name), UnopenedLate.Remove(feed.Name));

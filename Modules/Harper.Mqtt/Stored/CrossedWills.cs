@@ -89,8 +89,8 @@ internal sealed class CrossedWills(MqttBroker broker)
     {
         var wills = rows.Select(row => new Crossing(row)).ToLookup(will => will.Row.SentWill!.Topic);
         var filters = wills.Select(same => same.Key).Where(topic => topic.Count('/') < MqttLimits.FilterLevels).Select(TopicFilter.Parse).ToList();
-        var routed = broker.RoutedOf(table);
-        if (broker.Feed(table.Database, routed) is not { } feed) return [];
+        if (TopicSource.Of(broker, table) is not { } source) return [];
+        var feed = broker.Feed(source);
         var (wakes, origin) = (0, new NodeName(rows[0].Node));
         using var cursor = feed.OpenCursor(LogPlace.Parse(rows[0].SentWill!.Place), wills.Contains, () => Interlocked.Increment(ref wakes));
         cursor.TakesWhatIsLeft = true;
@@ -99,7 +99,7 @@ internal sealed class CrossedWills(MqttBroker broker)
         {
             // The client may have gone back to that node, and what it has published there must be known first.
             var isInStep = broker.PeersOf(table.Database).All(peer => peer.Name != origin || peer.InStep)
-                && (routed is not null || feed.Database.Engine.Positions.Through.GetValueOrDefault(origin) >= rows[^1].SentWill!.Version);
+                && source.HasReached(origin, rows[^1].SentWill!.Version);
             for (; cursor.Peek() is { } publication; cursor.Pass())
             {
                 foreach (var will in wills[publication.Topic]) will.Note(publication, broker.Self);
@@ -120,7 +120,7 @@ internal sealed class CrossedWills(MqttBroker broker)
         var change = hidden.Transaction!.Changes[hidden.Index].Change;
         var mode = change.Kind switch { ChangeKind.Put => WriteMode.Put, ChangeKind.Patch => WriteMode.Patch, _ => WriteMode.Delete };
         var value = mode == WriteMode.Delete ? EncodedRecord.Empty : Placement.Hide(change.Value);
-        var exists = (await RetainedNow.ReadAsync(broker, hidden.Table, change.Key).ConfigureAwait(false)).Version > 0;
+        var exists = (await TopicSource.ReadRetainedAsync(broker, hidden.Table, change.Key).ConfigureAwait(false)).Version > 0;
         using var session = broker.Data.Open(new Caller(null, SuperUser: true));
         var table = session.Table(hidden.Table.Database, hidden.Table.Name, Grants.Update);
         var write = new LocalWrite(change.Table, change.Key, mode, value with { Values = value.Values.ToArray() }, ExpiresAt: change.ExpiresAt);

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Harper.Actors.Mqtt.Clients;
 using Harper.Actors.Mqtt.Topics;
 using Harper.Actors.Operations;
-using Harper.Actors.Routing.Following;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
@@ -19,8 +18,6 @@ internal static class SessionOpening
     private const int WillOverhead = 2048;
 
     private static readonly TimeSpan LastPackets = TimeSpan.FromMilliseconds(50), HandOver = TimeSpan.FromSeconds(2), Pause = TimeSpan.FromMilliseconds(5);
-
-    private static readonly TimeSpan AskingLogs = TimeSpan.FromSeconds(20);
 
     /// <param name="session">What the CONNECT asks for.</param>
     /// <param name="isAssigned">This node made the client id, so nobody else has it.</param>
@@ -164,15 +161,11 @@ internal static class SessionOpening
 
     private static async Task<bool> IsLoggedAsync(MqttBroker broker, string feed, LogPlace? place, double? leftAt)
     {
-        var parts = feed.Split('/', 2);
-        if (broker.Databases.Find(new DatabaseName(parts[0])) is not { Engine.Positions: var positions } database) return true;
-        if (TopicFeed.LogOf(feed) is not null) return place?.IsWithin(positions) == true;
+        if (broker.Databases.Find(new DatabaseName(feed.Split('/')[0])) is not { Engine.Positions: var positions }) return true;
 
-        // A routed table is read from the logs of all nodes. They are asked only about a session that is older than the log here.
-        if (place is null || !positions.Floor.Values.Any(floor => floor > leftAt)) return true;
-        if (broker.Space.Find(database.Name, new TableName(parts[1])) is not { } table || broker.RoutedOf(table) is not { } routed) return false;
-        using var use = new FeedUse(routed);
-        using var deadline = new CancellationTokenSource(AskingLogs);
-        return await use.Feed.IsLoggedAsync(place, deadline.Token).ConfigureAwait(false);
+        // The feed of a table is read from the logs of all nodes. They are asked only about a session that is older than the log here.
+        var isOfTable = TopicFeed.LogOf(feed) is null;
+        if (isOfTable && (place is null || !positions.Floor.Values.Any(floor => floor > leftAt))) return true;
+        return place is not null && TopicSource.Named(broker, feed) is { } source && await source.IsLoggedAsync(place).ConfigureAwait(false);
     }
 }

@@ -1,6 +1,5 @@
 using Harper.Actors.Mqtt.Clients;
 using Harper.Actors.Mqtt.Topics;
-using Harper.Core.Agreement;
 using Harper.Core.Keys;
 using Harper.Core.Messages;
 using Harper.Core.Mqtt;
@@ -31,11 +30,8 @@ internal static class Wills
             var publisher = broker.CallerOf(session) ?? throw new MqttFault(MqttReason.NotAuthorized, "The will is not published, because its user is gone");
             var (table, key) = broker.Space.Resolve(will.Topic);
             var hasPeers = broker.PeersOf(table.Database).Count > 0;
-            if (will.Retain && key is { } named && AgreedWills.AreIn(table))
-            {
-                await AgreedWills.PublishAsync(broker, publisher, session, will, table, named.Key).ConfigureAwait(false);
-                return;
-            }
+            if (will.Retain && key is { } named
+                && await WillPolicy.Of(table).TryPublishAsync(broker, publisher, session, will, table, named.Key).ConfigureAwait(false)) return;
 
             // The place is taken before the look at the record, so that no change falls between the two.
             var place = hasPeers && will.Retain && key is not null && broker.Databases.Find(table.Database) is { } database
@@ -113,19 +109,14 @@ internal static class Wills
         return version is not null ? IsOfClient(PacketCodec.Load(view.ReadProperties(definition, record).Span))
             : LogHas(broker, table, key, latest.Version - SkewMs, stamp => stamp == latest, IsOfClient) == true;
 
-        bool IsOfClient(MqttPublishPacket? publish) => publish?.Topic == session.Client
-            && !(AgreedOrigin.Is(latest.Origin) && publish.SubscriptionIdentifiers?.Contains(AgreedWills.MarkOf(session.Node)) == true);
+        bool IsOfClient(MqttPublishPacket? publish) => publish?.Topic == session.Client && !WillPolicy.HasMarkOf(session.Node, latest, publish);
     }
 
     private static bool IsLater(MqttBroker broker, StoredSession session, Stamp stamp, double since) =>
         stamp.Version > (stamp.Origin == broker.Self ? session.LeftAt : since);
 
-    private static async Task<bool> HasChangedAsync(MqttBroker broker, StoredSession session, TopicTable table, RecordKey key, double since)
-    {
-        if (broker.RoutedOf(table) is not null) return (await RetainedNow.ReadAsync(broker, table, key).ConfigureAwait(false)).Version > since;
-        using var view = broker.Databases.Find(table.Database)?.OpenView();
-        return view?.Catalog.Find(table.Name) is { } definition && view.ReadRow(definition, key) is { } row && IsLater(broker, session, row.Latest, since);
-    }
+    private static ValueTask<bool> HasChangedAsync(MqttBroker broker, StoredSession session, TopicTable table, RecordKey key, double since) =>
+        TopicSource.Of(broker, table)?.HasChangedAsync(table, key, since, stamp => IsLater(broker, session, stamp, since)) ?? default;
 
     private static bool? HasPublished(MqttBroker broker, StoredSession session, TopicTable table, RecordKey key, double since) =>
         LogHas(broker, table, key, since, stamp => IsLater(broker, session, stamp, since), publish => publish?.Topic == session.Client);

@@ -199,7 +199,7 @@ internal sealed class Publication
             : found is not null && (IsAlone(found) || RoutedFeed.IsPassing(found, Transaction.Stamp, Before.Seen));
         var showsOwn = isOwn && IsSelfContained(change.Value);
         if (showsOwn && change.Kind != ChangeKind.Patch) return;
-        if (!isOwn && Table.Path.Length == 0) _sent = SentOf((await RetainedNow.ReadAsync(broker, Table, change.Key).ConfigureAwait(false)).Properties);
+        if (!isOwn && Table.Path.Length == 0) _sent = SentOf((await TopicSource.ReadRetainedAsync(broker, Table, change.Key).ConfigureAwait(false)).Properties);
         _record = found is null || !IsSelfContained(found.Value) ? await FetchAsync(broker, Table, change.Key).ConfigureAwait(false)
             : new VisibleRecords(broker.Clock.NowMs).TrySee(Table.Definition, change.Key, found, out var seen) ? seen.Record : null;
         (IsGone, ShowsLaterRecord) = (IsDelete && change.Kind != ChangeKind.Delete, true);

@@ -51,7 +51,9 @@ internal abstract class ChangeSource : IDisposable
     protected long GapsAtStart { get; set; }
 
     public static ChangeSource Open(SubscribedQuery query, Subscriber subscriber) =>
-        query.Reader.RoutedNow(query.Table) is { } routed ? new RoutedSource(query, subscriber, routed) : new LogSource(query, subscriber);
+        query.Reader.Access.RoutedOf(query.Table.Database, query.Table.Definition.Name) is { } routed
+            ? new RoutedSource(query, subscriber, routed)
+            : new LogSource(query, subscriber);
 
     /// <summary>Waits briefly for what was acknowledged anywhere, so that a new reader is not told what its first records have.</summary>
     public virtual Task SettleAsync() => Task.CompletedTask;

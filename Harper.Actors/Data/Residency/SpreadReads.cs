@@ -1,0 +1,39 @@
+using Harper.Actors.Data;
+using Harper.Actors.Routing;
+using Harper.Core.Keys;
+using Harper.Core.Reading;
+using Harper.Core.Schema;
+using Harper.Core.Search;
+using Harper.Core.Sql.Sharing;
+
+namespace Harper.Actors.Residency;
+
+/// <summary>Reads a database that has spread tables. Records that lie on other nodes are fetched, and their replicas count them.</summary>
+internal sealed class SpreadReads : TableReads
+{
+    public override ValueTask<VisibleRecord?> FindAsync(IReadView view, TableDefinition table, KeyName key, CancellationToken cancellation) =>
+        ((SpreadView)view).FindAsync(table, key, cancellation);
+
+    public override IKeyLookup Find(IReadView view, TableDefinition table, List<KeyName> keys) =>
+        ((SpreadView)view).Fetching(table, keys) is { } records ? new InBatches(records) : base.Find(view, table, keys);
+
+    public override bool HasAllKeys(IReadView view, TableDefinition table) => ((SpreadView)view).Routed(table) is null;
+
+    public override async ValueTask<long?> AskSizeAsync(IReadView view, TableDefinition table, CancellationToken cancellation) =>
+        ((SpreadView)view).Routed(table) is { } routed ? await RoutedTally.SizeAsync(routed.Reader, cancellation).ConfigureAwait(false) : null;
+
+    public override Task<long?> TallyAsync(
+        IReadView view, TableDefinition table, SearchQuery counting, PartialGroups? groups, ReadSlices slices, CancellationToken cancellation)
+    {
+        var ruleStaysHere = RuledSearch.IsRuled(counting) && !RuledSearch.Travels(counting.Condition!);
+        if (ruleStaysHere || ((SpreadView)view).Routed(table) is not { } routed) return Task.FromResult<long?>(null);
+        return RoutedTally.RunAsync(routed.Reader, RoutedTally.Plan(view, table, counting), groups, slices.CheckDeadline, cancellation);
+    }
+
+    private sealed class InBatches(IFetchingCursor records) : IKeyLookup
+    {
+        public ValueTask<VisibleRecord?> NextAsync(CancellationToken cancellation) => records.NextAsync(cancellation);
+
+        public void Dispose() => records.Dispose();
+    }
+}
