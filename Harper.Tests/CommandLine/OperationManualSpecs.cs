@@ -32,7 +32,7 @@ public sealed class OperationManualSpecs(CommandNode fixture) : IClassFixture<Co
     [Fact]
     public void A_page_should_name_only_fields_that_the_node_reads()
     {
-        var code = Repository.Sources().Where(file => Repository.Relative(file).Split('/') is ["Harper.Core" or "Harper.Actors" or "Harper.Host", ..] parts
+        var code = Repository.ServerSources().Where(file => Repository.Relative(file).Split('/') is var parts
             && !parts.Contains("Manual") && !parts.Contains("CommandLine")).SelectMany(file => File.ReadAllText(file).Split('"')).ToHashSet();
         Assert.Empty(OperationManual.Pages.SelectMany(page => page.Fields).Select(field => field.Name).Except(code));
     }

@@ -25,8 +25,7 @@ public sealed partial class AlarmPageSpecs
     ];
 
     private static IEnumerable<(string File, string Text)> Server =>
-        from file in Repository.Sources()
-        where Repository.Relative(file).Split('/')[0] is "Harper.Core" or "Harper.Actors" or "Harper.Host" or "Harper.Storage.Rocks"
+        from file in Repository.ServerSources()
         select (Path.GetFileName(file), File.ReadAllText(file));
 
     [Fact]

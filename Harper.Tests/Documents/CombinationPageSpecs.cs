@@ -11,8 +11,7 @@ public sealed class CombinationPageSpecs
     [Fact]
     public void The_product_should_ask_for_every_feature_that_the_list_refuses()
     {
-        var product = string.Concat(Repository.Sources()
-            .Where(file => Repository.Relative(file).Split('/')[0] is "Harper.Core" or "Harper.Actors" or "Harper.Host")
+        var product = string.Concat(Repository.ServerSources()
             .SelectMany(File.ReadLines).Where(line => line.Contains(nameof(TableFeature), StringComparison.Ordinal)));
         Assert.All(Exclusions.All.Where(each => each.IsRefused), each => Assert.Matches($@"TableFeature\.{each.Feature}\b", product));
     }
