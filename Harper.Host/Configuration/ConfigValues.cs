@@ -6,6 +6,8 @@ namespace Harper.Host.Configuration;
 /// <summary>The effective value of each path, taken from the strongest layer that has the key.</summary>
 internal sealed class ConfigValues(ConfigValueReader reader)
 {
+    private static readonly Dictionary<string, int> Places = ConfigCatalogue.Keys.Index().ToDictionary(key => key.Item.Path, key => key.Index);
+
     public const string DefaultSource = "default";
 
     private readonly Dictionary<string, ConfigEntry> _entries = new(StringComparer.Ordinal);
@@ -25,7 +27,7 @@ internal sealed class ConfigValues(ConfigValueReader reader)
     /// <summary>Known keys in catalogue order, then unknown ones as they came.</summary>
     public ImmutableArray<ConfigEntry> Entries =>
     [
-        .. _entries.Values.Where(entry => entry.Key is not null).OrderBy(entry => ConfigCatalogue.Keys.IndexOf(entry.Key!)),
+        .. _entries.Values.Where(entry => entry.Key is not null).OrderBy(entry => Places.GetValueOrDefault(entry.Key!.Path, -1)),
         .. _entries.Values.Where(entry => entry.Key is null),
     ];
 
