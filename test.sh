@@ -1,43 +1,59 @@
 #!/usr/bin/env bash
-# Builds everything with warnings as errors and runs every spec. Installs what it needs on a bare Debian machine with the .NET SDK.
+# Builds, and runs specs. Run by root, it installs what they need on a bare Debian machine with the .NET SDK.
 #
-#   ./test.sh            the whole run
-#   ./test.sh --core     the pure core and the simulation: under a minute after the build
-#   ./test.sh FOLDER...  the specs of these folders of Harper.Tests, for example Sql or Core/Wire; installs only what they need
-#   ./test.sh --quick    the specs that start no process; needs only the SDK
-#   ./test.sh --long     the soaks too (a million histories, 100 kills, ...): hours
+#   ./test.sh            every spec that runs inside the process, and three with real processes: ten minutes on two cores. Simulations take a sample of their histories
+#   ./test.sh --slow     the rest: all those histories, and the specs that start nodes, originals, servers or a browser. Builds every project, with analyzers
+#   ./test.sh NAME...    all specs of a module (Mqtt, Bucket, Postgres) or of a folder of Harper.Tests, for example Sql or Core/Wire
+#   ./test.sh --core     the pure core and the simulation
+#   ./test.sh --quick    only the specs that start no process; needs only the SDK
+#   ./test.sh --long     all specs and the soaks (a million histories, 100 kills, ...): hours
 #   ./test.sh -- ARGS    ARGS go to the test runner, for example -- --filter-class '*DialPlannerSpecs'
 #
-# These can be combined. --core, --quick and FOLDER build without analyzers.
-# Ends with the slowest classes, a line "N passed, N failed" and a non-zero exit when anything failed or was skipped.
+# These can be combined. Ends with the slowest classes, a line "N passed, N failed" and a non-zero exit when anything failed or was skipped.
 set -uo pipefail
 cd "$(dirname "$0")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 MSBUILDDISABLENODEREUSE=1
 # These settings make short-lived .NET processes cheaper, and a run consists of such. The last is in hex: a method is compiled anew after 1,024 calls, not 30.
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_TC_CallCountThreshold=400
 
-quick=0 folders=() selection=()
+# The tier is first, slow, quick or all. The project is that of a module if nothing else is chosen, so that no other spec is compiled.
+tier=first project=Harper.Tests folders=() selection=()
 choose() {
-  local folder=${1#./}; folder=${folder#Harper.Tests/}; folder=${folder%/}
-  if [ -z "$folder" ] || [ -z "$(find "Harper.Tests/$folder/" -name '*Specs.cs' -print -quit 2>/dev/null)" ]; then
-    echo "Harper.Tests has no folder of specs named '$1'. It has:" $(find Harper.Tests -name '*Specs.cs' | cut -d / -f 2 | sort -u) >&2; exit 2
+  local name=${1#./}; name=${name#Harper.Tests/}; name=${name#Modules/Harper.}; name=${name%/}; name=${name%.Tests}
+  local folder=Harper.Tests/$name
+  [ -d "$folder" ] || folder=Modules/Harper.${name/Buckets/Bucket}.Tests
+  local spec; spec=$(find "$folder/" -name '*Specs.cs' -print -quit 2>/dev/null)
+  if [ -z "$name" ] || [ -z "$spec" ]; then
+    echo "There are no specs named '$1'. There are:" $(find Harper.Tests Modules -name '*Specs.cs' | cut -d / -f 2 | sed -E 's/^Harper\.|\.Tests$//g' | sort -u) >&2
+    exit 2
   fi
-  folders+=("Harper.Tests/$folder")
-  selection+=(--filter-namespace "Harper.Tests.${folder//\//.}" --filter-namespace "Harper.Tests.${folder//\//.}.*")
+  local space=Harper.Tests.${name//\//.}
+  [[ $folder != Modules/* ]] || space=$(sed -n 's/^namespace \(.*\);/\1/p' "$spec")
+  if [[ $folder == Modules/* && ${#folders[@]} = 0 ]]; then project=$folder; else project=Harper.Tests; fi
+  folders+=("$folder")
+  selection+=(--filter-namespace "$space" --filter-namespace "$space.*")
 }
 while [ $# -gt 0 ]; do case $1 in
-  --core) quick=1; choose Core; shift;;
-  --quick) quick=1; shift;;
+  --core) tier=quick; choose Core; shift;;
+  --quick) tier=quick; shift;;
+  --slow) tier=slow; shift;;
   --long) export HARPER_LONG=1; shift;;
   --) shift; break;;
   -*) echo "unknown argument $1; see the head of $0" >&2; exit 2;;
   *) choose "$1"; shift;;
 esac; done
-[ $quick = 0 ] || selection+=(--filter-not-trait Starts=Processes)
+[ $tier != first ] || [[ ${#folders[@]} = 0 && $# = 0 && -z ${HARPER_LONG:-} ]] || tier=all
+case $tier in
+  quick) selection+=(--filter-not-trait Starts=Processes --filter-not-trait Starts=Smoke);;
+  first) selection+=(--filter-not-trait Starts=Processes); export HARPER_SAMPLE=1;;
+  slow) selection+=(--filter-trait Starts=Processes --filter-trait Histories=Sampled);;
+esac
 [ -n "${HARPER_LONG:-}" ] || [ $# != 0 ] || selection+=(--filter-not-trait Run=Long)
 
 # needs WORDS: whether the run has a use for a program. Chosen folders have one if their sources name one of the words.
-needs() { [ ${#folders[@]} = 0 ] || grep -rqE --include '*.cs' "$1" "${folders[@]}"; }
+sources=("${folders[@]}")
+[ $tier != first ] || sources=(Harper.Tests/Smoke)
+needs() { [ ${#sources[@]} = 0 ] || grep -rqE --include '*.cs' "$1" "${sources[@]}"; }
 
 # The long run checks the files for Kubernetes and Compose with their real tools, of which Debian has only some.
 tools=${XDG_CACHE_HOME:-$HOME/.cache}/harper-deploy-tools
@@ -71,28 +87,31 @@ install() {
   if [ -n "${HARPER_LONG:-}" ] && needs RealObjectServer && ! hash weed garage 2>/dev/null; then
     micromamba create -y -q -p "$tools-s3" -c conda-forge seaweedfs garage || echo "please install: weed garage" >&2
   fi
-  # A spec that needs one of the following installs it by itself. The whole run does that beforehand, while it builds.
+  # A spec that needs one of the following installs it by itself. A run of all folders does that beforehand, while it builds.
   [ ${#folders[@]} = 0 ] || return 0
   # The original is installed once, into a cache folder. Many specs put it into one cluster with this system. Without it those specs fail and say why.
   Harper.Tests/Original/install.sh >/dev/null || echo "the original could not be installed" >&2
+  [ $tier != first ] || return 0
   Harper.Tests/ObjectStore/install.sh >/dev/null || echo "the server for the specs of S3 could not be installed" >&2
   Harper.Tests/SignIn/Provider/install.sh >/dev/null || echo "the provider for the specs of signing in could not be installed" >&2
   Harper.Console/run.sh >/dev/null || echo "the tools for the specs of the console could not be installed" >&2
 }
 
 build() {
-  local plain=(-c Release -warnaserror -p:RunAnalyzers=false)
-  [ $quick = 0 ] || { dotnet build Harper.Tests "${plain[@]}"; return; }
+  # The compiler needs a quarter less time if it collects its garbage only after 256 MB.
+  local -x DOTNET_GCgen0size=10000000 DOTNET_gcConcurrent=0 DOTNET_TC_CallCountingDelayMs=0
+  local options=(-c Release -warnaserror)
+  [ $tier != quick ] || { dotnet build "$project" "${options[@]}"; return; }
   install & local installing=$!
   ! needs kiota || dotnet tool restore >/dev/null || echo "the generator of clients could not be installed" >&2
-  if [ ${#folders[@]} = 0 ]; then
-    # Compiling ahead pays for a whole run only.
-    dotnet build harper.sln -c Release -warnaserror -p:CompileAhead=$([ $# = 0 ] && echo true || echo false)
+  if [[ ${#sources[@]} = 0 && $# = 0 ]]; then
+    # Such a run starts hundreds of processes, so compiling ahead pays.
+    dotnet build harper.sln "${options[@]}" -p:RunAnalyzers=true -p:CompileAhead=true
   elif needs 'harper\.sln'; then
     # Such specs pack every project.
-    dotnet build harper.sln "${plain[@]}"
+    dotnet build harper.sln "${options[@]}"
   else
-    dotnet build Harper.Tests "${plain[@]}"
+    dotnet build "$project" "${options[@]}"
   fi
   local built=$?
   wait $installing && return $built
@@ -105,7 +124,7 @@ trap 'rm -rf "$work"' EXIT
 run() {
   : > "$work/report.xml"
   # By default calls are counted only once no new method has run for 100 ms, and among specs that start all the time, hot code stays unoptimized.
-  DOTNET_TC_CallCountingDelayMs=0 dotnet Harper.Tests/bin/Release/net10.0/Harper.Tests.dll --ansi off --results-directory "$work" \
+  DOTNET_TC_CallCountingDelayMs=0 dotnet "$project/bin/Release/net10.0/${project##*/}.dll" --ansi off --results-directory "$work" \
     --report-xunit-xml --report-xunit-xml-filename report.xml "$@" 2>&1 | tee -a "$work/log"
   code=${PIPESTATUS[0]}
   awk -v RS='<' '
@@ -123,20 +142,19 @@ run "${selection[@]}" "$@"
 total=$(wc -l < "$work/specs"); passed=$(count Pass); failed=$(count Fail)
 slowest=$(awk '{ sub(/^Harper.Tests./, "", $3); time[$3] += $2 } END { for (class in time) printf "%6.1f s  %s\n", time[class], class }' "$work/specs" | sort -rn | head -n 20)
 
-# On a busy machine a missed deadline need not be a fault, so up to three such specs run once more, by themselves. A wrong value gets no second try.
+# A missed deadline is how a stuck cluster looks, so it counts as a failure. Up to three such specs run once more by themselves, which tells where to look.
+first=$(failures)
 late=$(grep -cE '^Fail .* (Harper.Tests.Support.MissedDeadlineException|System.TimeoutException)$' "$work/specs")
 if [ "$late" -gt 0 ] && [ "$late" -le 3 ] && [ "$late" = "$failed" ] && [ $# = 0 ]; then
-  first=$(failures)
   echo; echo "once more, by themselves:" $first
   run $(printf -- '--filter-method %s ' $first)
-  [ "$code" != 0 ] || passed=$((passed + late))
+  [ "$code" != 0 ] || echo "They pass by themselves: look for a race, or for state that specs share."
 fi
 
 # The reasons stand at the end once more, where a shortened log still has them.
 grep -a -A 24 '^failed Harper' "$work/log" | grep -av '^ *at ' | cut -c 1-300 | head -n 80
 printf '\nThe slowest classes:\n%s\n\n' "$slowest"
-[ -z "${first:-}" ] || echo "missed a deadline the first time:" $first
-[ -z "$(failures)" ] || echo "failed:" $(failures)
+[ -z "$first" ] || echo "failed:" $first
 echo "$built s for the build, $((SECONDS - built)) s for the specs"
 # A skipped spec proves nothing, so it counts as failed. A run has also failed when the runner failed or when no spec ran.
 failed=$((total - passed))

@@ -238,8 +238,17 @@ internal static class HarperCommands
     private static Command Demo()
     {
         var exit = new Option<bool>("--exit") { Description = "Stop when the checks are done" };
-        var command = new Command("demo", "Three nodes on this machine become one database: real data, a crash, conflicts, every claim checked.") { exit };
-        command.SetAction((parsed, cancellation) => DemoCommand.RunAsync(parsed.GetValue(exit), cancellation));
+        var network = new Option<string>("--network") { Description = "The nodes listen on its addresses 2 to 4", DefaultValueFactory = _ => "127.0.0" };
+        var command = new Command("demo", "Three nodes on this machine become one database: real data, a crash, conflicts, every claim checked.")
+        {
+            exit, network,
+        };
+        command.Validators.Add(parsed =>
+        {
+            if (parsed.GetValue(network)?.Split('.') is not ["127", var second, var third] || !byte.TryParse(second, out _) || !byte.TryParse(third, out _))
+                parsed.AddError("--network takes the first three numbers of a loopback address, such as 127.0.1.");
+        });
+        command.SetAction((parsed, cancellation) => DemoCommand.RunAsync(parsed.GetValue(exit), parsed.GetValue(network)!, cancellation));
         return command;
     }
 }

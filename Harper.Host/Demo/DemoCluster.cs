@@ -16,10 +16,11 @@ internal sealed class DemoCluster : IAsyncDisposable
     private static readonly string[] All = ["*"];
     private static readonly string[] Names = ["one", "two", "three"];
 
-    public DemoCluster(string folder)
+    /// <param name="network">The first three numbers of the addresses.</param>
+    public DemoCluster(string folder, string network)
     {
         var password = Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(6)).ToLower(CultureInfo.InvariantCulture);
-        Nodes = [.. Names.Select((name, i) => new DemoNode(name, $"127.0.0.{i + 2}", folder, password))];
+        Nodes = [.. Names.Select((name, i) => new DemoNode(name, $"{network}.{i + 2}", folder, password))];
     }
 
     public IReadOnlyList<DemoNode> Nodes { get; }

@@ -9,12 +9,12 @@ internal static class DemoCommand
 {
     /// <param name="exit">Stop after the checks. Otherwise the cluster stays for the user to play with, until an interrupt.</param>
     /// <returns>0 when every check held, 1 otherwise.</returns>
-    public static async Task<int> RunAsync(bool exit, CancellationToken cancellation)
+    public static async Task<int> RunAsync(bool exit, string network, CancellationToken cancellation)
     {
         IDemoScreen screen = Console.IsOutputRedirected ? new PlainScreen(Console.Out) : new LiveScreen(AnsiConsole.Console);
         var folder = Directory.CreateTempSubdirectory("harper-demo-").FullName;
         var started = Stopwatch.GetTimestamp();
-        await using var cluster = new DemoCluster(folder);
+        await using var cluster = new DemoCluster(folder, network);
         try
         {
             await new DemoScript(cluster, screen).RunAsync(cancellation);

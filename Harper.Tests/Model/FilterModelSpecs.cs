@@ -14,9 +14,10 @@ public sealed class FilterModelSpecs(Searcher searcher) : IClassFixture<Searcher
     [InlineData(4, "agreed tables", "locks")]
     [InlineData(2, "spread tables", "records that move", "counters")]
     [InlineData(1, "cuts", "counters")]
+    [Sampled]
     public async Task An_edge_should_have_its_records_and_no_others_in_any_history(int histories, params string[] features)
     {
-        for (var seed = 0; seed < Rounds * histories; seed++)
+        for (var seed = 0; seed < SampledAttribute.Share(Rounds * histories); seed++)
             if (await searcher.SearchAsync(Feature.History(seed, [.. features, "an edge"])) is { } story) Assert.Fail($"Seed {seed}:\n{story}");
     }
 }

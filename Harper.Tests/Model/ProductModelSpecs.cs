@@ -33,13 +33,15 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
     [InlineData(1, "a new node", "expiry", "spread tables")]
     [InlineData(1, "a node that is removed", "counters", "subscribers")]
     [InlineData(1, "a node that is replaced", "agreed tables", "spread tables")]
+    [Sampled]
     public async Task Nodes_that_come_and_go_should_keep_the_laws(int histories, params string[] features)
     {
-        for (var seed = 0; seed < histories; seed++)
+        for (var seed = 0; seed < SampledAttribute.Share(histories); seed++)
             if (await searcher.SearchAsync(Feature.History(seed, features)) is { } story) Assert.Fail($"Seed {seed}:\n{story}");
     }
 
     [LongRunFact]
+    [Sampled]
     public Task Members_that_come_and_go_at_random_should_keep_the_laws() =>
         Nodes_that_come_and_go_should_keep_the_laws(4, "members that come and go", "spread tables", "agreed tables", "subscribers");
 }

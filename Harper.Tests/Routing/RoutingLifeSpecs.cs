@@ -207,6 +207,9 @@ public sealed class RoutingLifeSpecs
             // The node that no longer sends may still ask the others.
             JsonElement answer = default;
             var refusal = await Record.ExceptionAsync(async () => answer = await node.CallAsync(read));
+            var routed = RoutedCluster.Routed(node);
+            if (node != cluster[2] && refusal is null)
+                Assert.Fail($"{node.Name} answers {read} with {answer}. Loss: {routed.Routing?.Loss}. Members: {string.Join(' ', routed.Members)}");
             if (node != cluster[2]) Assert.Contains($"lie only on {cluster[2].Name}", refusal?.Message, StringComparison.Ordinal);
             else if (refusal is null) Assert.Equal(Rows, read == reads[0] ? answer[0].EnumerateObject().Single().Value.GetInt32() : answer.GetArrayLength());
         }

@@ -10,9 +10,10 @@ namespace Harper.Tests.Core.Convergence;
 /// Proves rules 1-4 (any order of arrival gives the same row) and 9-13, 21, 22 (everybody gets everything) by random histories. The run
 /// takes 40,000 of each; <c>./test.sh --long</c> takes two million.
 /// </summary>
+[Sampled]
 public sealed class ConvergenceSpecs
 {
-    private static readonly int Histories = LongRun.Scale(40_000, 2_000_000);
+    private static int Histories => SampledAttribute.Share(LongRun.Scale(40_000, 2_000_000));
 
     [Fact]
     public void Any_order_of_arrival_with_duplicates_should_give_the_same_row()

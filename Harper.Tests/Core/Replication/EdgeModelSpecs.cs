@@ -14,11 +14,13 @@ public sealed class EdgeModelSpecs
     [InlineData(2, false)]
     [InlineData(1, true)]
     [InlineData(2, true)]
+    [Sampled]
     public void Edges_should_end_with_exactly_their_rows_and_never_hear_of_others(int hubsOfEdges, bool changesFilters)
     {
         var count = int.TryParse(Environment.GetEnvironmentVariable("HARPER_SEEDS"), out var many) ? many : LongRun.Scale(6, 300);
         var named = Environment.GetEnvironmentVariable("HARPER_SEED")?.Split(' ').Select(seed => int.Parse(seed, null));
         var seeds = (named ?? Enumerable.Range(0, count).Union(Rare)).ToList();
+        if (named is null) seeds = seeds[..SampledAttribute.Share(seeds.Count)];
         var (rows, refused, failures) = (0, 0L, new List<string>());
         foreach (var seed in seeds)
         {

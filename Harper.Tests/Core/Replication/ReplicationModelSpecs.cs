@@ -7,6 +7,7 @@ namespace Harper.Tests.Core.Replication;
 /// Proves rules 9-13, 16, 17, 20, 21 and 28 on the real engine and the real state machines: whatever breaks in between, after healing all nodes hold the same
 /// rows (R-P2P-04, R-SYN-03, 04, 09, 12, 13). What fails is a seed.
 /// </summary>
+[Sampled]
 public sealed class ReplicationModelSpecs
 {
     [Fact]
@@ -116,6 +117,7 @@ public sealed class ReplicationModelSpecs
     /// <summary>How many of them needed a comparison.</summary>
     private static int Check(int seeds, bool sync, int first = 0, int? mayCompare = null, bool flows = false, bool loses = false, bool drops = false)
     {
+        seeds = SampledAttribute.Share(seeds);
         var failures = new List<string>();
         var compared = new List<int>();
         if (int.TryParse(Environment.GetEnvironmentVariable("HARPER_SEED"), out var only)) (first, seeds) = (only, 1);

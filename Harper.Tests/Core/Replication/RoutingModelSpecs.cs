@@ -9,6 +9,7 @@ namespace Harper.Tests.Core.Replication;
 /// In any history every answer about a routed table is whole, and in the end every record is on exactly its holders.
 /// <c>HARPER_SEED=first,count</c> sets the seeds.
 /// </summary>
+[Sampled]
 public sealed class RoutingModelSpecs
 {
     private static readonly string[] ByKey = ["""{"copies":2}""", """{"copies":3}""", """{"copies":2,"nodes":["127.0.0.3"]}"""];
@@ -89,7 +90,8 @@ public sealed class RoutingModelSpecs
     {
         var asked = Environment.GetEnvironmentVariable("HARPER_SEED")?.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture)).ToArray();
         var (failures, reads, handed) = (new List<string>(), 0, 0L);
-        var seeds = Enumerable.Range(asked?[0] ?? 0, asked?.ElementAtOrDefault(1) is { } count ? Math.Max(count, 1) : LongRun.Scale(2, 500));
+        var seeds = Enumerable.Range(
+            asked?[0] ?? 0, asked?.ElementAtOrDefault(1) is { } count ? Math.Max(count, 1) : SampledAttribute.Share(LongRun.Scale(2, 500)));
         foreach (var seed in asked is null && !LongRun.IsOn && usual.Length > 0 ? usual : seeds)
         {
             var world = new RoutedWorld(seed, traits);
