@@ -66,7 +66,7 @@ public sealed partial class SourceShapeSpecs
     [Fact]
     public void A_comment_should_refer_only_to_what_the_documents_hold()
     {
-        var known = Entry().Matches(Read("docs/internals/requirements.md") + Read("docs/reference/differences.md")).Select(entry => entry.Value).ToHashSet();
+        var known = Entry().Matches(Read("Harper.Tests/requirements.md") + Read("docs/reference/differences.md")).Select(entry => entry.Value).ToHashSet();
         known.UnionWith(RuleHead().Matches(Read("docs/internals/rules.md")).Select(rule => "rule " + rule.Groups[1].Value));
         known.UnionWith(Directory.EnumerateFiles(Path.Combine(Repository.Root, "docs", "decisions")).Select(file => "ADR " + Path.GetFileName(file)[..4].TrimStart('0')));
         var unknown =
