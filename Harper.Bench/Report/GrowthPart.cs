@@ -14,10 +14,10 @@ internal static class GrowthPart
         foreach (var (curve, points) in drawn)
         {
             var name = "growth-" + curve.Name;
-            text.Append(CultureInfo.InvariantCulture, $"\n### {curve.Title}\n\n| {curve.Unit} | Replicated, records/s | Megabytes/s | Memory of the largest node, MB |\n|---|---|---|---|\n");
+            text.Append(CultureInfo.InvariantCulture, $"\n### {curve.Title}\n\n| {curve.Unit} | Replicated, records/s | Memory of the largest node, MB |\n|---|---|---|\n");
             foreach (var point in points)
-                text.Append(CultureInfo.InvariantCulture, $"| {point.Size:n0} | {MainTable.Number(point.Rate, "")} | {(curve.Name == "record-size" ? MainTable.Number(point.Rate * point.Size / 1e6, "") : "–")} | {point.Megabytes:n0} |\n");
-            text.Append(CultureInfo.InvariantCulture, $"\n![{curve.Title}: rate](benchmarks/{name}.svg)\n\n![{curve.Title}: memory](benchmarks/{name}-memory.svg)\n\n");
+                text.Append(CultureInfo.InvariantCulture, $"| {point.Size:n0} | {MainTable.Number(point.Rate, "")} | {point.Megabytes:n0} |\n");
+            text.Append(CultureInfo.InvariantCulture, $"\n![Rate](benchmarks/{name}.svg)\n\n![Memory](benchmarks/{name}-memory.svg)\n\n");
             text.Append(Explanation.Of(plots, name));
             var logarithmic = points.All(point => point.Size > 50);
             File.WriteAllText(Path.Combine(plots, name + ".svg"), Svg.Lines(

@@ -15,7 +15,7 @@ internal static class LatencyPart
         if (found.Count == 0) return;
         text.Append(CultureInfo.InvariantCulture,
             $"\n## Latency under load\n\nSingle inserts into a dynamic table over {Rows.LoadLatencyRun.Connections} connections, sent at a rate whether or not answers are late; the pair takes {found[0].Most:n0} a second at most. Milliseconds.\n\n");
-        text.Append("| Load | | p50 | p90 | p99 | p99.9 | max | samples |\n|---|---|---|---|---|---|---|---|\n");
+        text.Append("| Load | | p50 | p99 | p99.9 | max |\n|---|---|---|---|---|---|\n");
         foreach (var latency in found)
         {
             Line(text, latency.Share, "acknowledged", latency.Acknowledged);
@@ -33,5 +33,5 @@ internal static class LatencyPart
     }
 
     private static void Line(StringBuilder text, double share, string what, Percentiles times) => text.Append(CultureInfo.InvariantCulture,
-        $"| {share * 100:0} % | {what} | {times.P50:n2} | {times.P90:n2} | {times.P99:n2} | {times.P999:n2} | {times.Max:n2} | {times.Count:n0} |\n");
+        $"| {share * 100:0} % | {what} | {times.P50:n2} | {times.P99:n2} | {times.P999:n2} | {times.Max:n2} |\n");
 }

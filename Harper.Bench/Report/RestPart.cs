@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Harper.Bench.Ceilings;
 using Harper.Bench.Results;
 using Harper.Bench.Rows;
 
@@ -15,16 +14,16 @@ internal static class RestPart
     public static void Write(StringBuilder text, Summary summary)
     {
         if (summary.All.All(result => result.Rest is null)) return;
-        text.Append("\n## REST\n\nRequests per second to the data port of one node of a pair. The limit is that of sockets alone. Answers at half of a system's own rate, in milliseconds.\n\n");
-        text.Append("| Request | Original | This system | Factor | Limit | Share of it | CPU, µs: original, this | Half load p50 / p99: original | this |\n|---|---|---|---|---|---|---|---|---|\n");
+        text.Append("\n## REST\n\nRequests per second to one node of a pair. The last two columns are the milliseconds of an answer at half of a system's own rate.\n\n");
+        text.Append("| Request | Original | This system | Factor | CPU, µs: original, this | Half load p50 / p99: original | this |\n|---|---|---|---|---|---|---|\n");
         foreach (var row in RestRow.All)
         {
             double? Of(string system, Func<RestFigures, double?> figure) => Median(summary, row, system, figure);
             string N(double? value) => MainTable.Number(value, "");
             string Half(string system) => $"{N(Of(system, figures => figures.HalfLoad?.P50))} / {N(Of(system, figures => figures.HalfLoad?.P99))}";
-            var (original, ours, limit) = (Of("original", figures => figures.PerSecond), Of("ours", figures => figures.PerSecond), summary.Ceiling(ExchangeCeiling.NameFor(row.Connections)));
-            text.Append(CultureInfo.InvariantCulture, $"| {row.Title} | {N(original)} | {N(ours)} | {(ours / original is { } factor ? factor.ToString("0.0", CultureInfo.InvariantCulture) : "–")} | {N(limit)} | ");
-            text.Append(CultureInfo.InvariantCulture, $"{(ours / limit is { } share ? share.ToString("p0", CultureInfo.InvariantCulture) : "–")} | {N(Of("original", figures => figures.CpuMicroseconds))}, {N(Of("ours", figures => figures.CpuMicroseconds))} | {Half("original")} | {Half("ours")} |\n");
+            var (original, ours) = (Of("original", figures => figures.PerSecond), Of("ours", figures => figures.PerSecond));
+            text.Append(CultureInfo.InvariantCulture, $"| {row.Title} | {N(original)} | {N(ours)} | {(ours / original is { } factor ? factor.ToString("0.0", CultureInfo.InvariantCulture) : "–")} | ");
+            text.Append(CultureInfo.InvariantCulture, $"{N(Of("original", figures => figures.CpuMicroseconds))}, {N(Of("ours", figures => figures.CpuMicroseconds))} | {Half("original")} | {Half("ours")} |\n");
         }
     }
 }

@@ -20,8 +20,8 @@ internal static class RivalsPart
             typed. The first node of each pair syncs before it answers; PostgreSQL's second node, fed by logical replication, does not wait for its disk. SQL servers
             get single rows as prepared statements, through libpq and MySqlConnector. Harper gets `insert` and `search_by_id`.
 
-            | Work | Original | MariaDB Galera | PostgreSQL | This system | Factor to the fastest other | Limit of the machine | Share of it |
-            |---|---|---|---|---|---|---|---|
+            | Work | Original | MariaDB Galera | PostgreSQL | This system | Factor to the fastest other | Limit of the machine |
+            |---|---|---|---|---|---|---|
 
             """);
         foreach (var row in RivalRow.All)
@@ -31,7 +31,7 @@ internal static class RivalsPart
             double? Rate(string system) => Of(system, figures => figures.PerSecond);
             string Cell(string system) => $"{N(Rate(system))} ({N(Of(system, figures => figures.CpuMicroseconds))} + {N(Of(system, figures => figures.CpuOfLoad))})";
             var (ours, limit) = (Rate("ours"), summary.Ceiling(row.LimitName));
-            text.Append($"| {row.Title} | {string.Join(" | ", Others.Select(Cell))} | {Cell("ours")} | {N(ours / Others.Max(Rate))} | {N(limit)} ({row.LimitTitle}) | {ours / limit:p0} |\n");
+            text.Append($"| {row.Title} | {string.Join(" | ", Others.Select(Cell))} | {Cell("ours")} | {N(ours / Others.Max(Rate))} | {N(limit)} ({row.LimitTitle}) |\n");
         }
 
         if (summary.All.Any(result => result.Delay is not null)) WriteDelays(text, summary);
@@ -41,12 +41,10 @@ internal static class RivalsPart
     {
         text.Append("""
 
-            Delays in milliseconds: p50 / p99 / p99.9. The bare pair only takes bytes from a socket, syncs each request, and passes it on to a second sync. It is
-            measured like the others, so it shows the machine's own part. The second node is asked again after each tenth of a millisecond. Requests at 60 % are
-            due at fixed times, so a stall counts for every request that it holds up.
+            Delays in milliseconds: p50 / p99 / p99.9. The bare pair only syncs each request and passes it on to a second sync, so it shows the machine's own part.
 
-            | Delay | Original | MariaDB Galera | PostgreSQL | This system | Bare pair | Its part of our p50 |
-            |---|---|---|---|---|---|---|
+            | Delay | Original | MariaDB Galera | PostgreSQL | This system | Bare pair |
+            |---|---|---|---|---|---|
 
             """);
         foreach (var row in DelayRow.All)
@@ -57,7 +55,7 @@ internal static class RivalsPart
             string Cell(string system) => $"{N(Middle(system))} / {N(Of(system, delay => delay.Times.P99))} / {N(Of(system, delay => delay.Times.P999))}"
                 + (Of(system, delay => delay.PerSecond) is { } rate ? $" at {N(rate)}/s" : "");
             var bare = BarePair.System.Id;
-            text.Append($"| {row.Title} | {string.Join(" | ", Others.Select(Cell))} | {Cell("ours")} | {Cell(bare)} | {Middle(bare) / Middle("ours"):p0} |\n");
+            text.Append($"| {row.Title} | {string.Join(" | ", Others.Select(Cell))} | {Cell("ours")} | {Cell(bare)} |\n");
         }
     }
 
