@@ -12,10 +12,11 @@ RUN apt-get update && apt-get install -y --no-install-recommends curl $PACKAGES 
     && install -d -o harper -g harper -m 700 /var/lib/harper && ln -s /app/harper /usr/local/bin/harper
 WORKDIR /app
 COPY --from=build /app .
+COPY deploy/kubernetes/probe.sh .
 # The user is a number, so that Kubernetes can tell that it is not root. It writes only to the volume and to /tmp.
 USER 1900:1900
 ENV ROOTPATH=/var/lib/harper HARPER_DEFAULT_CONFIG='{"logging": {"stdStreams": true}}'
 VOLUME /var/lib/harper
-EXPOSE 9925 9926 9933 1883
-HEALTHCHECK --interval=5s --timeout=3s --start-period=10s CMD curl -fsS http://localhost:9925/health || exit 1
+EXPOSE 9925 9926 9933 1883 5432
+HEALTHCHECK --interval=5s --timeout=3s --start-period=10s CMD ["sh", "/app/probe.sh", "/health"]
 ENTRYPOINT ["harper"]

@@ -37,10 +37,21 @@ public sealed class SmallMachineSpecs
     {
         using var folder = new TemporaryFolder();
         var config = new HarperConfigLoader(new Dictionary<string, string> { ["ROOTPATH"] = folder.Path }, flag == "" ? [] : [flag]).Load().Config!;
-        var settings = ScriptSettings.Of(config, new MemoryPlan(megabytes << 19, megabytes << 20));
+        var settings = ScriptSettings.Of(config, new MemoryPlan((megabytes << 20) / 4 * 3, megabytes << 20));
         var granted = Enumerable.Range(0, 100).Count(_ => settings.Room.TryTake(isFirst: false));
         Assert.Equal((each, ofOne, ofAll), (settings.MaxMemory >> 20, settings.MaxIsolates, granted));
         Assert.True(settings.Room.TryTake(isFirst: true));
+    }
+
+    [Theory]
+    [InlineData(512, 16384, 64, 42)]
+    [InlineData(256, 1024, 32, 40)]
+    [InlineData(768, 1024, 128, 80)]
+    [InlineData(1024, 1024, 128, 80)]
+    public void A_hard_limit_of_the_heap_should_size_JavaScript_and_the_caches(long heap, long machine, long isolate, long caches)
+    {
+        var plan = new MemoryPlan(heap << 20, machine << 20);
+        Assert.Equal((isolate, 2, caches), (plan.IsolateBytes >> 20, plan.IsolatesOf(plan.IsolateBytes), plan.CacheOf(80 << 20) >> 20));
     }
 
     [Fact]

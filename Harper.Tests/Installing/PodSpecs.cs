@@ -44,6 +44,44 @@ public sealed class PodSpecs : IDisposable
             END
             """));
 
+    /// <summary>Without a trap the script would die of the signal here, and ignore it as process 1.</summary>
+    [Fact]
+    public async Task A_pod_that_waits_for_the_API_server_should_trap_SIGTERM() =>
+        Assert.Equal("trapped\n143\n", await RunAsync(0, "403", 3, "start.sh true 2>/dev/null || echo $?", """
+            cat > sleep <<'END'
+            mask=$(sed -n 's/^SigCgt:\s*//p' /proc/$PPID/status)
+            [ $((0x$mask >> 14 & 1)) = 0 ] || echo trapped
+            kill $PPID
+            END
+            """, isMember: false));
+
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    public async Task The_probe_should_reach_a_node_with_or_without_TLS_and_its_socket(bool hasTls, bool hasSocket)
+    {
+        var address = $"{Loopback.TakePrefix()}.1";
+        await using var node = new LocalNode(
+            address,
+            ("OPERATIONSAPI_NETWORK_PORT", hasTls ? "null" : $"{address}:9925"),
+            ("OPERATIONSAPI_NETWORK_SECUREPORT", hasTls ? $"{address}:9925" : "null"),
+            ("OPERATIONSAPI_NETWORK_DOMAINSOCKET", hasSocket ? "" : "null"));
+        node.GiveKey();
+        node.Start();
+        await Wait.UntilAsync(async () => await ProbeAsync("/ready") == "0\n", "the node is ready", seen: () => node.Output);
+        Assert.Equal(("0\n", "0\n", "1\n"), (await ProbeAsync("/"), await ProbeAsync("/health"), await ProbeAsync("/absent")));
+        await node.StopAsync();
+        Assert.Equal("1\n", await ProbeAsync("/"));
+
+        // Here localhost stands for the address of the node.
+        Task<string> ProbeAsync(string path) => Shell.RunAsync(_folder.Path, $"""
+            echo 'connect-to = localhost:9925:{address}:9925' > .curlrc
+            CURL_HOME=$PWD ROOTPATH='{node.Root}' sh '{Repository.Root}/deploy/kubernetes/probe.sh' {path} && echo 0 || echo $?
+            """);
+    }
+
     [LongRunFact]
     public async Task Pods_should_stay_one_cluster_through_lost_volumes_a_rollout_and_scaling()
     {
@@ -53,15 +91,17 @@ public sealed class PodSpecs : IDisposable
     }
 
     [LongRunFact]
-    public async Task Compose_should_take_the_file_with_an_image_for_each_build_and_only_with_a_password() =>
-        Assert.Equal("harper-one harper-three harper-two\nrefused\n", await Shell.RunAsync(_folder.Path, $$"""
-            config() { DOCKER_CONFIG=$PWD DOCKER_HOST=unix://$PWD/none docker-compose -p harper -f '{{Repository.Root}}/docker-compose.yml' config --images; }
-            HARPER_ADMIN_PASSWORD=secret config | sort | xargs
-            HARPER_ADMIN_PASSWORD= config 2>/dev/null || echo refused
+    public async Task Compose_should_take_the_file_with_an_image_for_each_build_also_without_a_password_and_on_another_subnet() =>
+        Assert.Equal("harper-one harper-three harper-two\n172.28.0.0/24\n10.213.7.0/24\n", await Shell.RunAsync(_folder.Path, $$"""
+            config() { DOCKER_CONFIG=$PWD DOCKER_HOST=unix://$PWD/none docker-compose -p harper -f '{{Repository.Root}}/docker-compose.yml' config "$@"; }
+            HARPER_ADMIN_PASSWORD=secret config --images | sort | xargs
+            HARPER_ADMIN_PASSWORD= config | sed -n 's/.*subnet: //p'
+            HARPER_NETWORK=10.213.7 config | sed -n 's/.*subnet: //p'
             """));
 
     /// <summary>The node refuses twice, and then agrees.</summary>
-    private Task<string> RunAsync(int pod, string status, int replicas, string command, string prepare = "") => Shell.RunAsync(_folder.Path, $$"""
+    private Task<string> RunAsync(int pod, string status, int replicas, string command, string prepare = "", bool isMember = true) =>
+        Shell.RunAsync(_folder.Path, $$"""
         cat > curl <<'END'
         cat >/dev/null
         case $* in
@@ -76,7 +116,7 @@ public sealed class PodSpecs : IDisposable
         [ $(wc -w < calls) = 3 ]
         END
         {{prepare}}
-        touch sleep calls token namespace .harper-node-id
+        touch sleep calls token namespace {{(isMember ? ".harper-node-id" : "")}}
         chmod +x curl harper sleep
         export PATH=$PWD:$PATH ROOTPATH=$PWD SERVICE_ACCOUNT=$PWD KUBERNETES_SERVICE_HOST={{Network}}.1 KUBERNETES_SERVICE_PORT=6443
         POD=harper-{{pod}} NODE_HOSTNAME=n{{pod}} NODE_NAMES=n%d sh '{{Repository.Root}}'/deploy/kubernetes/{{command}}

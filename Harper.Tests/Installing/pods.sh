@@ -40,9 +40,10 @@ await kubectl get pod/harper-2 pvc/data-harper-2
 
 of_pod() { kubectl get pod harper-0 -o "jsonpath={.spec.$1}"; }
 map=$(of_pod 'volumes[?(@.name=="start")].configMap.name')
-for script in api start stop sweep; do kubectl get configmap "$map" -o "jsonpath={.data.$script\.sh}" > scripts/$script.sh; done
+for script in api probe start stop sweep; do kubectl get configmap "$map" -o "jsonpath={.data.$script\.sh}" > scripts/$script.sh; done
 settings=$(kubectl get configmap "$(of_pod 'containers[0].envFrom[0].configMapRef.name')" -o 'go-template={{range $k, $v := .data}}{{$k}}={{$v}} {{end}}')
 command=$(of_pod 'containers[0].command[*]') hook=$(of_pod 'containers[0].lifecycle.preStop.exec.command[*]')
+readiness=$(of_pod 'containers[0].readinessProbe.exec.command[*]')
 kubectl create token "$(of_pod serviceAccountName)" > account/token
 cp certs/apiserver.crt account/ca.crt
 echo shop > account/namespace
@@ -54,7 +55,8 @@ inside() {
 }
 start() { for n; do inside "$n" "$command" > "pod-$n.log" 2>&1 & pids[n]=$!; done; }
 end() { for n in "${@:2}"; do kill "-$1" "${pids[n]}"; wait "${pids[n]}" 2>/dev/null || [ "$1" = KILL ]; done; }
-ready() { for n; do await curl -sS --fail-with-body "http://$net.1$n:9925/ready"; done; }
+probe() (inside "$1" "$readiness")
+ready() { for n; do await curl -sS --fail-with-body "http://$net.1$n:9925/ready"; await probe "$n"; done; }
 call() { curl -sS --fail-with-body -w '\n' -u "${user:-ann}:secret" -H 'Content-Type: application/json' -d "{$2}" "http://$net.1$1:9925"; }
 says() { call "$1" "$2" | tee /dev/stderr | grep -F "$3" > /dev/null; }
 fill() { call "$1" '"operation":"upsert","table":"'"$2"'","records":['"$(seq -s , -f '{"id":%g}' 30)"']'; }

@@ -12,12 +12,13 @@ images:
     newTag: 0.3.0
 configMapGenerator:
   - name: harper-start
-    files: [api.sh, start.sh, stop.sh, sweep.sh]
+    files: [api.sh, probe.sh, start.sh, stop.sh, sweep.sh]
   # Any key of the configuration, as a variable. A change restarts the nodes one by one.
   - name: harper-settings
     literals:
       - LOGGING_LEVEL=warn
       # - MQTT_NETWORK_PORT=1883 # opens the port "mqtt" of the service
+      # - POSTGRES_SECUREPORT=5432 # opens the port "postgres"
       - REPLICATION_ENABLEROOTCAS=false
       # The service chooses the pod, so a user must exist on all of them.
       - REPLICATION_USERSFROMPEERS=true

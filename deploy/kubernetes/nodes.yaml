@@ -5,7 +5,7 @@ metadata:
 spec:
   serviceName: harper-nodes
   replicas: 3
-  # Otherwise a first pod that waits for a copy would keep its source from starting. Upgrades still go one by one.
+  # Otherwise a first pod that waits for a copy would keep its source from starting. A rollout may then stop a pod while another is down, so stop.sh guards it.
   podManagementPolicy: Parallel
   minReadySeconds: 5
   selector:
@@ -59,20 +59,22 @@ spec:
             - {name: operations, containerPort: 9925}
             - {name: rest, containerPort: 9926}
             - {name: mqtt, containerPort: 1883}
+            - {name: postgres, containerPort: 5432}
             - {name: replication, containerPort: 9933}
           # These two do not ask /health, which fails on purpose when an operator has set the node to Unavailable.
           startupProbe:
-            httpGet: {path: /, port: operations}
+            exec: {command: [sh, /etc/harper/probe.sh, /]}
             periodSeconds: 2
+            timeoutSeconds: 5
             failureThreshold: 450
             terminationGracePeriodSeconds: 60
           livenessProbe:
-            httpGet: {path: /, port: operations}
+            exec: {command: [sh, /etc/harper/probe.sh, /]}
             timeoutSeconds: 5
             failureThreshold: 6
             terminationGracePeriodSeconds: 60
           readinessProbe:
-            httpGet: {path: /ready, port: operations}
+            exec: {command: [sh, /etc/harper/probe.sh, /ready]}
             periodSeconds: 3
             timeoutSeconds: 3
           lifecycle:

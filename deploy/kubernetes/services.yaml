@@ -12,6 +12,7 @@ spec:
     - {name: operations, port: 9925}
     - {name: rest, port: 9926}
     - {name: mqtt, port: 1883}
+    - {name: postgres, port: 5432}
 ---
 # Nodes reach each other by name, also while they catch up.
 apiVersion: v1

@@ -31,14 +31,20 @@ public sealed record MemoryPlan(long HeapBytes, long ProcessBytes)
     /// <summary>The largest transaction of a peer that is taken in as a whole. On a small machine it must leave room for the clients.</summary>
     public long WholeBytes => WorkingBytes >= 192L << 20 ? WorkingBytes / 2 : WorkingBytes / 4;
 
+    /// <summary>
+    /// The limit that the operator has set. In a container the runtime gives the heap three quarters of it. Any other heap is the limit itself:
+    /// <c>DOTNET_GCHeapHardLimit</c>, or the memory of the machine.
+    /// </summary>
+    private long LimitBytes => Math.Abs(HeapBytes - ProcessBytes / 4 * 3) < 1 << 20 ? ProcessBytes : HeapBytes;
+
     /// <summary>The heap of one isolate of JavaScript.</summary>
-    internal long IsolateBytes => Math.Max(32, (ProcessBytes / 8 + (1 << 19)) >> 20) << 20;
+    internal long IsolateBytes => Math.Max(32, (LimitBytes / 8 + (1 << 19)) >> 20) << 20;
 
     /// <summary>How many isolates of this size fit into a quarter of the memory, for all applications together.</summary>
     internal int IsolatesOf(long bytes) => (int)Math.Clamp(2 * IsolateBytes / bytes, 1, int.MaxValue);
 
     /// <summary>A cache of the store has its whole size from a gigabyte on. Below half of that size, the filters of large files would not stay in it.</summary>
-    internal long CacheOf(long whole) => (long)(whole * Math.Clamp(ProcessBytes / 1e9, 0.5, 1));
+    internal long CacheOf(long whole) => (long)(whole * Math.Clamp(LimitBytes / 1e9, 0.5, 1));
 
     public static long CostOf(long bytes, long records) => bytes + records * RecordBytes;
 
