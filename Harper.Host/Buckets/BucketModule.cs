@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text.Json;
 using Harper.Actors.Buckets;
 using Harper.Actors.Node;
@@ -13,7 +12,6 @@ using Harper.Host.Composition;
 using Harper.Host.Configuration;
 using Harper.Host.Modules;
 using Harper.Host.Schema;
-using Harper.Host.Security;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Host.Buckets;
@@ -51,7 +49,8 @@ internal sealed class BucketModule : INodeModule
     public static SealedBucket Open(BucketNaming naming, IBucket? cache = null)
     {
         var address = BucketAddress.Parse(naming.Url!);
-        return new SealedBucket(address.Bucket is null ? new FolderBucket(address.Path) : new S3Bucket(address, naming), naming.Passphrase!) { Cache = cache };
+        IBucket objects = address.Bucket is null ? new FolderBucket(address.Path) : new S3Bucket(address, naming);
+        return new SealedBucket(objects, PassphraseForms.Of(naming.Passphrase!)) { Cache = cache };
     }
 
     /// <summary>Nothing is synced until the end, because a database whose restore is cut off begins anew.</summary>
@@ -95,15 +94,12 @@ internal sealed class BucketModule : INodeModule
 
     public ValueTask StopAsync() => _bucket?.StopAsync() ?? default;
 
-    /// <summary>The keys count as named when a start first saw them, so that a restart overrules no later command on the other nodes.</summary>
     private static BucketNaming? Configured(HarperConfig config, double now)
     {
-        if (BucketKeys.NamingOf(config.Values!, 0) is not { } naming) return null;
-        var file = Path.Combine(Directory.CreateDirectory(FolderOf(config)).FullName, "configured");
-        var digest = Convert.ToHexString(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(naming)));
-        if (File.Exists(file) && File.ReadAllText(file).Split(' ') is [var seen, var time] && seen == digest && double.TryParse(time, out var first))
-            now = first;
-        else PrivateFiles.Write(file, $"{digest} {now:R}");
-        return naming with { Changed = now, IsInPlace = config.Get<bool>(ConfigCatalogue.BucketInPlace) };
+        var since = new ConfiguredSince(FolderOf(config));
+        if (BucketKeys.NamingOf(config.Values!, 0) is { } naming)
+            return naming with { Changed = since.TimeOf(naming, now), IsInPlace = config.Get<bool>(ConfigCatalogue.BucketInPlace) };
+        since.Forget();
+        return null;
     }
 }

@@ -10,16 +10,17 @@ using Harper.Host.BulkLoad;
 
 namespace Harper.Host.Buckets;
 
-/// <summary>
-/// A bucket of S3. It uses four plain requests and no conditions, so that every compatible server will do. Without keys of its own, the SDK looks in the usual
-/// places: the environment, a profile, a web identity, the role of the container or the machine.
-/// </summary>
+/// <summary>A bucket of S3. It uses four plain requests and no conditions, so that every compatible server will do.</summary>
 internal sealed class S3Bucket(BucketAddress address, BucketNaming naming) : HttpClientFactory, IBucket
 {
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(20), Longest = TimeSpan.FromMinutes(15);
 
     private readonly HttpClient _http = new(Handler()) { Timeout = Timeout.InfiniteTimeSpan };
+    private readonly AWSCredentials _credentials =
+        naming.AccessKeyId is { } id ? new BasicAWSCredentials(id, naming.SecretAccessKey) : new AmbientCredentials();
     private AmazonS3Client? _client;
+
+    public bool KeepsDeleted { get; private set; }
 
     private AmazonS3Client Client => LazyInitializer.EnsureInitialized(ref _client, () =>
     {
@@ -28,7 +29,7 @@ internal sealed class S3Bucket(BucketAddress address, BucketNaming naming) : Htt
 
         // The SDK would pause for many seconds, while the lag grows.
         config.MaxErrorRetry = 0;
-        return naming.AccessKeyId is { } id ? new AmazonS3Client(new BasicAWSCredentials(id, naming.SecretAccessKey), config) : new AmazonS3Client(config);
+        return new AmazonS3Client(_credentials, config);
     });
 
     public Task PutAsync(string name, ArraySegment<byte> bytes, CancellationToken cancellation) => AskAsync(name, tries: 2, over =>
@@ -50,7 +51,9 @@ internal sealed class S3Bucket(BucketAddress address, BucketNaming naming) : Htt
     {
         try
         {
-            using var answer = await Client.GetObjectAsync(address.Bucket, address.Path + name, over).ConfigureAwait(false);
+            // Without a range the SDK takes the ETag for an MD5, which it is not on every server. The seal proves the bytes.
+            var request = new GetObjectRequest { BucketName = address.Bucket, Key = address.Path + name, ByteRange = new ByteRange("bytes=0-") };
+            using var answer = await Client.GetObjectAsync(request, over).ConfigureAwait(false);
             if (answer.ContentLength is < 0 or > 1 << 30) throw new InvalidDataException($"the object {name} was changed: no object has its length");
             var bytes = new byte[answer.ContentLength];
             await answer.ResponseStream.ReadExactlyAsync(bytes, over).ConfigureAwait(false);
@@ -59,6 +62,15 @@ internal sealed class S3Bucket(BucketAddress address, BucketNaming naming) : Htt
         catch (AmazonServiceException refused) when (refused.ErrorCode == "NoSuchKey")
         {
             return null;
+        }
+        catch (AmazonServiceException refused) when (refused.StatusCode == HttpStatusCode.RequestedRangeNotSatisfiable)
+        {
+            // An empty object has no byte 0.
+            return [];
+        }
+        catch (AmazonServiceException refused) when (refused.ErrorCode == "InvalidObjectState")
+        {
+            throw new InvalidDataException($"the object {name} is archived: restore it at the provider, and end the lifecycle rule that archives objects");
         }
     }, cancellation);
 
@@ -74,8 +86,20 @@ internal sealed class S3Bucket(BucketAddress address, BucketNaming naming) : Htt
         while (request.ContinuationToken is not null);
     }
 
-    public Task DeleteAsync(string name, CancellationToken cancellation) =>
-        AskAsync(name, S3Connection.MaxTries, over => Client.DeleteObjectAsync(address.Bucket, address.Path + name, over), cancellation);
+    public Task DeleteAsync(string name, CancellationToken cancellation) => AskAsync(name, S3Connection.MaxTries, async over =>
+    {
+        try
+        {
+            var answer = await Client.DeleteObjectAsync(address.Bucket, address.Path + name, over).ConfigureAwait(false);
+            if (answer.DeleteMarker == "true") KeepsDeleted = true;
+            return true;
+        }
+        catch (AmazonServiceException refused) when (refused.StatusCode == HttpStatusCode.NotFound && refused.ErrorCode != "NoSuchBucket")
+        {
+            // Google Cloud Storage answers so for an object that is gone already, where Amazon answers 204.
+            return false;
+        }
+    }, cancellation);
 
     public override HttpClient CreateHttpClient(IClientConfig clientConfig) => _http;
 
@@ -86,6 +110,7 @@ internal sealed class S3Bucket(BucketAddress address, BucketNaming naming) : Htt
     public void Dispose()
     {
         _client?.Dispose();
+        (_credentials as IDisposable)?.Dispose();
         _http.Dispose();
     }
 
@@ -99,6 +124,11 @@ internal sealed class S3Bucket(BucketAddress address, BucketNaming naming) : Htt
             new(new WatchedConnection(context.PlaintextStream, Silence, () => $"the server said nothing for {Silence.TotalSeconds} s")),
     };
 
+    private static bool IsExpired(AmazonServiceException refused) => refused.ErrorCode is "ExpiredToken" or "InvalidToken" or "TokenRefreshRequired";
+
+    private static bool RefusesCredentials(Exception failure) =>
+        failure is AmazonServiceException refused && (IsExpired(refused) || refused.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden);
+
     /// <summary>A server's own words may repeat the id of the key, so only its code is told.</summary>
     private static string Reason(Exception failure) => failure switch
     {
@@ -106,29 +136,37 @@ internal sealed class S3Bucket(BucketAddress address, BucketNaming naming) : Htt
         {
             { ErrorCode: "RequestTimeTooSkewed" } => ". Set the clock of this node",
             { ErrorCode: "PermanentRedirect" or "AuthorizationHeaderMalformed" } => ". Name the region of the bucket in its URL, with ?region=",
-            { StatusCode: HttpStatusCode.Forbidden } => ". Check the credentials, the quota, and the rights to put, get, list and delete",
+            _ when IsExpired(refused) => ". The temporary credentials have ended: renew them in their profile, or give the machine a role",
+            { StatusCode: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden } =>
+                ". Check the credentials, the quota, and the rights to put, get, list and delete",
             { StatusCode: HttpStatusCode.NotFound } => ". Make the bucket first",
             _ => "",
         },
         OperationCanceledException => "the server does not answer",
         AmazonClientException when failure.Message.Contains("credentials", StringComparison.OrdinalIgnoreCase) =>
-            "no credentials were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the machine a role",
+            "no credentials were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the machine a role. "
+            + "A profile of aws sso login cannot be used: set the variables that aws configure export-credentials --format env prints",
         _ => failure.GetBaseException().Message,
     };
 
     private async Task<T> AskAsync<T>(string name, int tries, Func<CancellationToken, Task<T>> request, CancellationToken cancellation)
     {
+        var ambient = _credentials as AmbientCredentials;
+        var reloads = false;
         for (var attempt = 1; ; attempt++)
         {
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             deadline.CancelAfter(Longest);
             try
             {
+                if (ambient is not null) await ambient.ResolveAsync(reloads, deadline.Token).ConfigureAwait(false);
                 return await request(deadline.Token).ConfigureAwait(false);
             }
             catch (Exception failure) when (failure is not (InvalidDataException or OutOfMemoryException))
             {
                 cancellation.ThrowIfCancellationRequested();
+                reloads = ambient is not null && attempt == 1 && RefusesCredentials(failure);
+                if (reloads) continue;
                 var isFinal = failure is AmazonServiceException refused && (int)refused.StatusCode is >= 300 and < 500 and not (408 or 429);
                 if (isFinal || attempt == tries) throw new IOException($"s3://{address.Bucket}/{address.Path}{name}: {Reason(failure)}");
                 await Task.Delay(100 * attempt * attempt, cancellation).ConfigureAwait(false);

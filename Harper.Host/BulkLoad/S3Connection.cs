@@ -102,6 +102,7 @@ internal sealed class S3Connection : HttpClientFactory, IDisposable
     {
         "ExpiredToken" or "TokenRefreshRequired" or "RequestExpired" => ". The credentials have expired: call again with new ones",
         "InvalidAccessKeyId" or "SignatureDoesNotMatch" => ". Check aws_access_key_id and aws_secret_access_key",
+        "InvalidObjectState" => ". The object is archived: restore it at the provider first",
         "SlowDown" or "ServiceUnavailable" => $". The server was busy {MaxTries + 1} times: try again later",
         _ when _bucketRegion is { } region && region != _place.Region => $". The bucket is in the region '{region}': name that in 's3.region'",
         _ => "",

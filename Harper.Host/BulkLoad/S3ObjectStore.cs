@@ -99,7 +99,9 @@ public sealed class S3ObjectStore : IObjectStore
         S3Connection s3, ObjectPlace place, GetObjectMetadataResponse about, FileStream output, Action<long, long> progress, CancellationToken over)
     {
         var request = new GetObjectRequest { BucketName = place.Bucket, Key = place.Key, EtagToMatch = about.ETag };
-        if (output.Length > 0) request.ByteRange = new ByteRange(output.Length, about.ContentLength - 1);
+        // Also the first request names a range. Without one the SDK takes the ETag for an MD5, which it is not on every server.
+        var from = output.Length;
+        request.ByteRange = new ByteRange(from, about.ContentLength - 1);
         using var answer = await s3.Client.GetObjectAsync(request, over).ConfigureAwait(false);
         // A server that knows no ranges sends the whole object again.
         if (answer.HttpStatusCode != HttpStatusCode.PartialContent) output.SetLength(0);
@@ -108,7 +110,7 @@ public sealed class S3ObjectStore : IObjectStore
         {
             if (output.Length + read > about.ContentLength) throw OperationError.Bad($"{place} has more than the {about.ContentLength} bytes that its server announced");
             await output.WriteAsync(block.AsMemory(0, read), over).ConfigureAwait(false);
-            if (answer.HttpStatusCode == HttpStatusCode.PartialContent || request.ByteRange is null) s3.Watch.Progress();
+            if (answer.HttpStatusCode == HttpStatusCode.PartialContent || from == 0) s3.Watch.Progress();
             progress(output.Length, about.ContentLength);
         }
         await output.FlushAsync(over).ConfigureAwait(false);

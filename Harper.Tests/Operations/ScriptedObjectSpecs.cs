@@ -76,6 +76,18 @@ public sealed class ScriptedObjectSpecs : IDisposable
     }
 
     [Theory]
+    [InlineData(200, "0123456789abcdef0123456789abcdef")]
+    [InlineData(206, "0123456789abcdef0123456789abcdef")]
+    [InlineData(206, "CJjq2pK")]
+    public async Task An_object_whose_etag_is_no_md5_should_be_fetched(int status, string etag)
+    {
+        Serve(call => Answer(call, call.Request.Headers["Range"] is null ? 200 : status, Content, etag));
+        await DownloadAsync(new S3ObjectStore());
+        Assert.Equal(Content, await System.IO.File.ReadAllBytesAsync(File, Cancellation));
+    }
+
+    [Theory]
+    [InlineData(403, "InvalidObjectState", "The object is archived")]
     [InlineData(404, "NoSuchKey", "The specified key does not exist.")]
     [InlineData(403, "SignatureDoesNotMatch", "Check aws_access_key_id and aws_secret_access_key")]
     [InlineData(400, "ExpiredToken", "The credentials have expired")]
@@ -152,10 +164,10 @@ public sealed class ScriptedObjectSpecs : IDisposable
         Assert.Equal(url, signed.Split('?')[0]);
     }
 
-    private static void Answer(HttpListenerContext call, int status, byte[] body)
+    private static void Answer(HttpListenerContext call, int status, byte[] body, string etag = "tag")
     {
         call.Response.StatusCode = status;
-        call.Response.Headers["ETag"] = "\"tag\"";
+        call.Response.Headers["ETag"] = $"\"{etag}\"";
         call.Response.ContentLength64 = body.Length;
         if (call.Request.HttpMethod != "HEAD") call.Response.OutputStream.Write(body);
         call.Response.Close();

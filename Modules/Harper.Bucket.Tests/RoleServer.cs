@@ -6,10 +6,13 @@ using Harper.Tests.Support;
 
 namespace Harper.Tests.Buckets;
 
-/// <summary>Gives out the credentials of a role, as the agent of a container and STS do, and serves a folder as a bucket that takes only the newest.</summary>
+/// <summary>
+/// Gives out the credentials of a role, as the agent of a container and STS do, and serves a folder as a bucket that takes only the newest. Like some large
+/// services, it has ETags that are no MD5, and answers 404 to the delete of a missing object.
+/// </summary>
 internal sealed class RoleServer : IDisposable
 {
-    public const string Secret = "secret-of-the-role";
+    public const string Secret = "secret-of-the-role", LastingKey = "LASTING";
 
     private const string Identity = "identity-of-the-pod";
 
@@ -36,9 +39,37 @@ internal sealed class RoleServer : IDisposable
 
     public string BucketUrl => $"s3://bucket?endpoint={_url}";
 
+    public string Url => _url;
+
+    public TestBucket Bucket => new(BucketUrl, LastingKey, Secret);
+
+    public bool IsVersioned { get; set; }
+
+    public Func<string, bool> IsArchived { get; set; } = _ => false;
+
     private string IdentityFile => _home.Below("identity");
 
-    public void Renew() => _token = $"{Secret}-second";
+    public void Renew()
+    {
+        _token = $"{Secret}-second";
+        WriteKeys();
+    }
+
+    /// <summary>As in a secret of Kubernetes, the file is a link that stays, and a link behind it changes.</summary>
+    public void WriteProfile(params string[] namesAndValues)
+    {
+        var version = Directory.CreateDirectory(_home.Below($"{Guid.NewGuid():N}")).FullName;
+        File.WriteAllLines(Path.Combine(version, "profile"), ["[default]", .. namesAndValues.Chunk(2).Select(pair => $"{pair[0]} = {pair[1]}")]);
+        File.Delete(_home.Below("data"));
+        Directory.CreateSymbolicLink(_home.Below("data"), version);
+    }
+
+    public HostProcess WithProfile(string address)
+    {
+        WriteKeys();
+        File.CreateSymbolicLink(_home.Below("credentials"), "data/profile");
+        return Process(address, $"AWS_SHARED_CREDENTIALS_FILE={_home.Below("credentials")}");
+    }
 
     public HostProcess InContainer(string address) =>
         Process(address, $"AWS_CONTAINER_CREDENTIALS_FULL_URI={_url}/role", $"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE={IdentityFile}");
@@ -55,6 +86,8 @@ internal sealed class RoleServer : IDisposable
     private static (int, byte[]) Text(string text, int status = 200) => (status, Encoding.UTF8.GetBytes(text));
 
     private static (int, byte[]) Error(int status, string code) => Text($"<Error><Code>{code}</Code></Error>", status);
+
+    private void WriteKeys() => WriteProfile("aws_access_key_id", "ROLE", "aws_secret_access_key", Secret, "aws_session_token", _token);
 
     /// <summary>The process sees no credentials of the machine, and this server is its only way out.</summary>
     private HostProcess Process(string address, params string[] role) => new(
@@ -73,9 +106,12 @@ internal sealed class RoleServer : IDisposable
     {
         using var body = new MemoryStream();
         await call.Request.InputStream.CopyToAsync(body);
-        var (status, answer) = call.Request.Url!.AbsolutePath.Split('/', 3) is [_, "bucket", .. var name]
-            ? await AsBucketAsync(call.Request, string.Concat(name), body.ToArray())
-            : Credentials(call.Request, Encoding.UTF8.GetString(body.ToArray()));
+        var (status, answer) = call.Request.Url!.AbsolutePath.Split('/', 3) switch
+        {
+            [_, "bucket", .. var name] => await AsBucketAsync(call, string.Concat(name), body.ToArray()),
+            [_, "absent", ..] => Error(404, "NoSuchBucket"),
+            _ => Credentials(call.Request, Encoding.UTF8.GetString(body.ToArray())),
+        };
         call.Response.StatusCode = status;
         call.Response.Close(answer, willBlock: true);
     }
@@ -95,17 +131,34 @@ internal sealed class RoleServer : IDisposable
             """);
     }
 
-    private async Task<(int, byte[])> AsBucketAsync(HttpListenerRequest request, string name, byte[] body)
+    private async Task<(int, byte[])> AsBucketAsync(HttpListenerContext call, string name, byte[] body)
     {
-        if (request.Headers["x-amz-security-token"] != _token) return Error(400, "ExpiredToken");
+        var request = call.Request;
+        var isLasting = $"{request.Headers["Authorization"]}".Contains($"={LastingKey}/", StringComparison.Ordinal);
+        if (!isLasting && request.Headers["x-amz-security-token"] != _token) return Error(400, "ExpiredToken");
         if (request.QueryString["prefix"] is { } prefix)
         {
             var listed = await _objects.ListAsync(prefix, default).Select(key => $"<Contents><Key>{key}</Key></Contents>").ToListAsync();
             return Text($"<ListBucketResult>{string.Concat(listed)}</ListBucketResult>");
         }
 
-        if (request.HttpMethod == "GET") return await _objects.GetAsync(name, default) is { } bytes ? (200, bytes) : Error(404, "NoSuchKey");
-        await (request.HttpMethod == "PUT" ? _objects.PutAsync(name, body, default) : _objects.DeleteAsync(name, default));
-        return Text("");
+        call.Response.Headers["ETag"] = $"\"{new string('0', 32)}\"";
+        if (request.HttpMethod == "PUT")
+        {
+            await _objects.PutAsync(name, body, default);
+            return Text("");
+        }
+
+        if (await _objects.GetAsync(name, default) is not { } bytes) return Error(404, "NoSuchKey");
+        if (request.HttpMethod == "DELETE")
+        {
+            await _objects.DeleteAsync(name, default);
+            if (IsVersioned) call.Response.Headers["x-amz-delete-marker"] = "true";
+            return Text("", 204);
+        }
+
+        if (IsArchived(name)) return Error(403, "InvalidObjectState");
+        if (request.Headers["Range"] is null) return (200, bytes);
+        return bytes.Length == 0 ? Error(416, "InvalidRange") : (206, bytes);
     }
 }

@@ -42,6 +42,8 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
         if (check.Flag(ReplicatedFlag.Name) == false) check.Problem("set_bucket is for all nodes: give a single one storage.bucket.url");
         var naming = fields.IsNull("url") || fields.Text("url") == "none" ? new BucketNaming(null, null, null, null, changed)
             : new(check.Required("url"), check.Required("passphrase"), fields.Text("aws_access_key_id"), fields.Text("aws_secret_access_key"), changed);
+        if (naming.Url is not null && fields.Text("aws_session_token") is { Length: > 0 })
+            check.Problem("A bucket takes no aws_session_token, because the backup would end with it: give lasting keys, or each node a role or a profile");
         check.Throw();
         return Parts.Configured is null ? naming.Checked() with { IsInPlace = Parts.IsInPlace }
             : throw new OperationError(409, "This node has storage.bucket.url: change or remove that key");
@@ -49,7 +51,7 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
 
     private async ValueTask<OperationAnswer> NameAsync(BucketNaming naming, OperationCall call, CancellationToken cancellation)
     {
-        if (naming.Url is not null) await ProbeAsync(naming, cancellation).ConfigureAwait(false);
+        var note = naming.Url is null ? null : await ProbeAsync(naming, cancellation).ConfigureAwait(false);
         await bucket.NameAsync(naming).ConfigureAwait(false);
         var answers = await Task.WhenAll(Parts.Others.Deciding.Select(async peer =>
             new
@@ -60,11 +62,12 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
         var left = Array.FindAll(answers, answer => answer.Reason is not null);
         var incomplete = left.Length == 0 ? null : string.Join("; ", left.Select(answer => $"{answer.Node} has not followed: {answer.Reason}"));
         var nodes = $"{answers.Length + 1 - left.Length} of {answers.Length + 1} nodes";
-        return Json(new { Message = naming.Url is null ? $"{nodes} write to no bucket any more" : $"{nodes} write to {naming.Url}", incomplete });
+        return Json(new { Message = naming.Url is null ? $"{nodes} write to no bucket any more" : $"{nodes} write to {naming.Url}", incomplete, note });
     }
 
     /// <summary>Tries each kind of request, so that a missing right shows now and not when it is needed.</summary>
-    private async Task ProbeAsync(BucketNaming naming, CancellationToken cancellation)
+    /// <returns>What the operator should know about this bucket; null: nothing.</returns>
+    private async Task<string?> ProbeAsync(BucketNaming naming, CancellationToken cancellation)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(ProbeDeadline);
@@ -77,6 +80,9 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
             await opened.Objects.DeleteAsync(name, deadline.Token).ConfigureAwait(false);
             await opened.Objects.ListAsync(ObjectNames.Chains, deadline.Token).AnyAsync(deadline.Token).ConfigureAwait(false);
             if (!content.AsSpan().SequenceEqual(read)) throw new IOException("it does not give back what was written");
+            return opened.Objects.KeepsDeleted
+                ? "The bucket is versioned, so it keeps what nodes delete: give it a lifecycle rule that expires noncurrent versions and delete markers"
+                : null;
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {

@@ -6,7 +6,8 @@ using Harper.Core.Buckets;
 namespace Harper.Actors.Buckets;
 
 /// <summary>A bucket whose objects are written and read through their <see cref="ObjectSeal"/>.</summary>
-internal sealed class SealedBucket(IBucket objects, string passphrase) : IDisposable
+/// <param name="passphrases">The forms of one passphrase. The first seals new chains.</param>
+internal sealed class SealedBucket(IBucket objects, params IReadOnlyList<string> passphrases) : IDisposable
 {
     private const int ReadsAtOnce = 4, MostTries = 4;
 
@@ -56,7 +57,20 @@ internal sealed class SealedBucket(IBucket objects, string passphrase) : IDispos
         }
     }
 
-    /// <exception cref="InvalidDataException">The object is missing, cut or changed.</exception>
+    /// <summary>Also an object that is archived exists.</summary>
+    public async Task<bool> HasAsync(string name, CancellationToken cancellation)
+    {
+        try
+        {
+            return await objects.GetAsync(name, cancellation).ConfigureAwait(false) is not null;
+        }
+        catch (InvalidDataException)
+        {
+            return true;
+        }
+    }
+
+    /// <exception cref="InvalidDataException">The object is missing, archived, cut or changed.</exception>
     public async Task<byte[]> ReadAsync(string name, CancellationToken cancellation)
     {
         try
@@ -96,5 +110,5 @@ internal sealed class SealedBucket(IBucket objects, string passphrase) : IDispos
 
     public void Dispose() => objects.Dispose();
 
-    private ObjectSeal SealOf(string name) => _seals.GetOrAdd(ObjectNames.ChainOf(name), chain => new ObjectSeal(passphrase, chain));
+    private ObjectSeal SealOf(string name) => _seals.GetOrAdd(ObjectNames.ChainOf(name), chain => new ObjectSeal(passphrases, chain));
 }

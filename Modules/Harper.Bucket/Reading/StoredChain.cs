@@ -26,7 +26,7 @@ internal sealed class StoredChain(SealedBucket bucket, ChainHead newest)
     {
         var last = await bucket.Objects.ListAsync(ObjectNames.Segments(id), cancellation).Select(ObjectNames.NumberOf).MaxAsync(null, cancellation)
             .ConfigureAwait(false) ?? 0;
-        while (await bucket.Objects.GetAsync(ObjectNames.Segment(id, last + 1), cancellation).ConfigureAwait(false) is not null) last++;
+        while (await bucket.HasAsync(ObjectNames.Segment(id, last + 1), cancellation).ConfigureAwait(false)) last++;
         string? damage = null;
         for (var number = last; number > Math.Max(0, last - MostDamagedEnds); number--)
         {

@@ -1,4 +1,3 @@
-using System.Text;
 using Harper.Core.Buckets;
 
 namespace Harper.Actors.Buckets;
@@ -12,7 +11,7 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<StoredCluster
     public IReadOnlyList<StoredChain> Chains => chains;
 
     /// <summary>What is wrong with the former chains of which no head can be read.</summary>
-    public IEnumerable<string> Unreadable => unread.Where(each => each.Node is not null).Select(each => each.Damage);
+    public IEnumerable<string> Unreadable => unread.Where(each => each.Matters).Select(each => each.Damage);
 
     public StoredChain this[string id] => chains.First(chain => chain.Newest.Chain == id);
 
@@ -33,12 +32,24 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<StoredCluster
                 }
                 catch (InvalidDataException broken)
                 {
-                    unread.Add(new Unread(ids[i], await NodeOfAsync(bucket, ids[i], cancellation).ConfigureAwait(false), broken.Message));
+                    unread.Add(new Unread(ids[i], await HasOtherPassphraseAsync(bucket, ids[i], cancellation).ConfigureAwait(false), broken.Message));
                 }
             }
         }
 
-        if (unread.Find(each => each.Node is not null && !found.Values.Any(each.IsFollowedBy)) is { } needed) throw new InvalidDataException(needed.Damage);
+        // Once a cluster is named, a chain of which it has never heard belongs to another one.
+        if (wish.Cluster is { } named && found.ContainsKey(named))
+        {
+            var known = Choose(MomentPlan.Clusters(found.Values.Select(chain => chain.Newest)), wish).SelectMany(head => head.Known).ToHashSet();
+            unread = unread.ConvertAll(each => each with { IsOfAnotherCluster = !known.Contains(each.Chain) });
+        }
+
+        if (unread.Find(each => each.Matters && !found.Values.Any(each.IsFollowedBy)) is { } needed)
+        {
+            var hint = $". If that is of another cluster, name yours with --cluster: {string.Join(", ", found.Keys)}";
+            throw new InvalidDataException(wish.Cluster is null && found.Count > 0 ? needed.Damage + hint : needed.Damage);
+        }
+
         if (found.Count == 0)
             throw new InvalidDataException(unread.Count > 0 ? "the passphrase does not open this bucket" : "no node has written to this bucket");
         return new StoredCluster(Choose(MomentPlan.Clusters(found.Values.Select(chain => chain.Newest)), wish).ConvertAll(head => found[head.Chain]), unread);
@@ -49,7 +60,7 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<StoredCluster
     {
         var plan = wish.Until is { } until ? await AtAsync(until, wish, cancellation).ConfigureAwait(false)
             : await LatestAsync(wish, cancellation).ConfigureAwait(false);
-        plan.Notes.AddRange(unread.Where(each => each.Node is null).Select(each => $"The objects below {each.Chain}/ have another passphrase, and are left out"));
+        plan.Notes.AddRange(unread.Where(each => !each.Matters).Select(each => each.Note));
         if (plan.Problems.Count == 0 || (wish.AcceptsLoss && plan.Databases.Count > 0)) return plan;
 
         var first = chains.SelectMany(chain => chain.Newest.Bases).Where(each => each.Database == (wish.Database ?? each.Database))
@@ -63,15 +74,19 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<StoredCluster
     public async Task<MomentPlan> AtAsync(double moment, RestoreWish wish, CancellationToken cancellation) =>
         new(await Task.WhenAll(chains.Select(chain => chain.AtAsync(moment, wish.Until, cancellation))).ConfigureAwait(false), moment, wish);
 
-    private static async Task<string?> NodeOfAsync(SealedBucket bucket, string id, CancellationToken cancellation)
+    private static async Task<bool> HasOtherPassphraseAsync(SealedBucket bucket, string id, CancellationToken cancellation)
     {
+        byte[]? entry = null;
         try
         {
-            return Encoding.UTF8.GetString(await bucket.ReadAsync(ObjectNames.Chains + id, cancellation).ConfigureAwait(false));
+            entry = await bucket.Objects.GetAsync(ObjectNames.Chains + id, cancellation).ConfigureAwait(false) ?? [];
+            _ = bucket.Open(ObjectNames.Chains + id, entry);
+            return false;
         }
         catch (InvalidDataException)
         {
-            return null;
+            // An archived entry cannot be fetched, so it says nothing about the passphrase.
+            return entry is not null;
         }
     }
 
@@ -120,9 +135,16 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<StoredCluster
     }
 
     /// <summary>A chain of which no head can be read.</summary>
-    /// <param name="Node">Null: the passphrase does not open its entry either.</param>
-    internal sealed record Unread(string Chain, string? Node, string Damage)
+    internal sealed record Unread(string Chain, bool HasOtherPassphrase, string Damage)
     {
-        public bool IsFollowedBy(StoredChain next) => next.Newest.Node == Node && next.Newest.Known.Contains(Chain);
+        public bool IsOfAnotherCluster { get; init; }
+
+        public bool Matters => !HasOtherPassphrase && !IsOfAnotherCluster;
+
+        /// <summary>What a restore says about a chain that does not matter to it.</summary>
+        public string Note => HasOtherPassphrase ? $"The objects below {Chain}/ have another passphrase, and are left out"
+            : $"The objects below {Chain}/ are unknown to this cluster, and are left out ({Damage})";
+
+        public bool IsFollowedBy(StoredChain next) => ObjectNames.IsChainOf(Chain, next.Newest.Node) && next.Newest.Known.Contains(Chain);
     }
 }

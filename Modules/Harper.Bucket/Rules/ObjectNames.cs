@@ -8,8 +8,14 @@ internal static class ObjectNames
 
     private const int Digits = 12;
 
-    public static string NewChain(string node, Guid chance) =>
-        $"{string.Concat(node.Take(60).Select(sign => char.IsAsciiLetterOrDigit(sign) ? char.ToLowerInvariant(sign) : '-'))}-{chance.ToString("N")[^12..]}";
+    /// <summary>The name of the node is cut here, because version 0.2 takes no id of 80 characters.</summary>
+    private const int LongestNode = 46;
+
+    /// <param name="chance">128 random bits, because the id is the salt of the passphrase.</param>
+    public static string NewChain(string node, Guid chance) => $"{Shortened(node)}-{chance:N}";
+
+    /// <summary>Whether the id of a chain begins with the name of this node.</summary>
+    public static bool IsChainOf(string id, string node) => Shortened(id[..Math.Max(0, id.LastIndexOf('-'))]) == Shortened(node);
 
     /// <summary>Ids come from other nodes too, and must not lead out of a folder.</summary>
     public static bool IsChain(string id) => id.Length is > 12 and < 80 && id.All(sign => char.IsAsciiLetterOrDigit(sign) || sign == '-');
@@ -31,4 +37,7 @@ internal static class ObjectNames
     /// <summary>The segment that an object is, or with which it was begun; null: the name is none of ours.</summary>
     public static long? NumberOf(string name) =>
         name[(name.LastIndexOf('/') + 1)..] is { Length: >= Digits } last && long.TryParse(last.AsSpan(0, Digits), out var number) ? number : null;
+
+    private static string Shortened(string node) =>
+        string.Concat(node.Take(LongestNode).Select(sign => char.IsAsciiLetterOrDigit(sign) ? char.ToLowerInvariant(sign) : '-'));
 }

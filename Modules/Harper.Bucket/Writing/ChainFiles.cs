@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using Harper.Core.Buckets;
 using Harper.Core.Storage;
@@ -23,13 +24,21 @@ internal sealed class ChainFiles(BucketParts parts, SealedBucket bucket, string 
         if (Parse(await _own.GetAsync(LastFile, cancellation).ConfigureAwait(false)) is not var (head, bytes))
             return await BeginAsync(null, cancellation).ConfigureAwait(false);
         var name = ObjectNames.Segment(head.Chain, head.Number);
-        var stored = await bucket.Objects.GetAsync(name, cancellation).ConfigureAwait(false);
+        byte[]? stored;
+        try
+        {
+            stored = await bucket.Objects.GetAsync(name, cancellation).ConfigureAwait(false);
+        }
+        catch (InvalidDataException)
+        {
+            // The chain was archived while this node was stopped.
+            return await BeginAsync(head, cancellation).ConfigureAwait(false);
+        }
 
         // A root folder that was copied or set back would write other bytes under names that are taken.
         var isLast = stored?.AsSpan().SequenceEqual(bytes) != false
-            && await bucket.Objects.GetAsync(ObjectNames.Segment(head.Chain, head.Number + 1), cancellation).ConfigureAwait(false) is null;
-        if (!isLast || head.Node != parts.Node.Self.Value || await bucket.Objects.GetAsync(ObjectNames.Chains
-            + head.Chain, cancellation).ConfigureAwait(false) is null)
+            && !await bucket.HasAsync(ObjectNames.Segment(head.Chain, head.Number + 1), cancellation).ConfigureAwait(false);
+        if (!isLast || head.Node != parts.Node.Self.Value || !await bucket.HasAsync(ObjectNames.Chains + head.Chain, cancellation).ConfigureAwait(false))
             return await BeginAsync(head, cancellation).ConfigureAwait(false);
         if (stored is null) _unsent = (name, bytes);
         return head;
@@ -37,7 +46,7 @@ internal sealed class ChainFiles(BucketParts parts, SealedBucket bucket, string 
 
     public async Task<ChainHead> BeginAsync(ChainHead? former, CancellationToken cancellation)
     {
-        var (chain, era) = (ObjectNames.NewChain(parts.Node.Self.Value, Guid.NewGuid()), parts.Era);
+        var (chain, era) = (ObjectNames.NewChain(parts.Node.Self.Value, new Guid(RandomNumberGenerator.GetBytes(16))), parts.Era);
         await bucket.WriteAsync(ObjectNames.Chains + chain, Encoding.UTF8.GetBytes(parts.Node.Self.Value), cancellation).ConfigureAwait(false);
         return new ChainHead(chain, parts.Node.Self.Value, parts.Now) { Era = era, Known = former?.Era == era ? former.Known.Add(former.Chain) : [] };
     }

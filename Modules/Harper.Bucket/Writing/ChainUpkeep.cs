@@ -13,7 +13,7 @@ internal sealed class ChainUpkeep(SealedBucket bucket, ChainHead head, IReadOnly
         var needed = head.Bases.Select(each => each.Bundle).Concat(blobs).SelectMany(ObjectNames.Parts)
             .Concat(StoredChain.Names(head.Chain, head.First, head.Number));
         foreach (var name in needed.Append(ObjectNames.Chains + head.Chain).Except(listed))
-            if (await bucket.Objects.GetAsync(name, cancellation).ConfigureAwait(false) is null) return new Outcome(name, []);
+            if (!await bucket.HasAsync(name, cancellation).ConfigureAwait(false)) return new Outcome(name, []);
 
         await RemoveAsync(listed.Where(name => ChainRetention.IsSpare(head, name)), cancellation).ConfigureAwait(false);
         var removed = new List<string>();
@@ -32,7 +32,7 @@ internal sealed class ChainUpkeep(SealedBucket bucket, ChainHead head, IReadOnly
         }
         catch (InvalidDataException)
         {
-            // What has another passphrase is left to the operator.
+            // What is archived or has another passphrase is left to the operator.
             return true;
         }
 
