@@ -29,7 +29,7 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
     {
         if (query.Sort.Length > MaxSortTerms) throw OperationError.Bad($"A sort has at most {MaxSortTerms} attributes");
         var binding = new QueryBinding(database, table, scope) { Rules = query.Rules, Room = new NoteRoom() };
-        return NearSearch.Complete(new SearchQuery(query.Condition is { } condition ? FormerSearch.Widened(binding.Bind(condition), table) : null)
+        return NearSearch.Complete(new SearchQuery(query.Condition is { } condition ? TestBinding.IncludeUnconverted(binding.Bind(condition), table) : null)
         {
             Sort = [.. query.Sort.Select(binding.Bind)],
             Reverse = query.Reverse,
@@ -70,7 +70,7 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
 
         var related = RelatedOf(relationship);
         if (path.Length == 1) throw OperationError.Bad($"{path[0]} is a relationship: compare an attribute of it, as in {path[0]}.{related.Other.PrimaryKey}=…");
-        return new SearchCondition.Related(path[0], related, FormerSearch.Widened(Within(related).Bind(path[1..], test), related.Other));
+        return new SearchCondition.Related(path[0], related, TestBinding.IncludeUnconverted(Within(related).Bind(path[1..], test), related.Other));
 
         SearchCondition Computed(SearchCondition.Comparison comparison) => SearchCondition.Computed.Of(scope, table, derived, comparison);
     }
@@ -94,7 +94,7 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
     /// </summary>
     private Func<EncodedRecord, ReadOnlyMemory<byte>> ValueOf(ImmutableArray<string> path)
     {
-        if (FormerValues.TypeOf(table, path[0]) is { } type) return record => AttributePath.Within(FormerSearch.ValueOf(record, path[0], type), path);
+        if (FormerValues.TypeOf(table, path[0]) is { } type) return record => AttributePath.Within(DeclaredForm.Of(record, path[0], type), path);
         if (table.Derived.Find(path[0]) is not { } derived) return record => AttributePath.TryFind(record, path, out var value) ? value.ToArray() : default;
         if (derived.Relationship is not { } relationship)
             return record => AttributePath.Within(DeclaredForm.Of(scope.Compute(table, derived, record), derived), path);

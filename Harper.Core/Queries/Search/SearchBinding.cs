@@ -16,7 +16,7 @@ public static class SearchBinding
     public static SearchQuery Query(SearchArguments arguments, TableDefinition table)
     {
         var condition = Read(arguments, table with { Derived = DerivedAttributes.None }).Condition;
-        return new SearchQuery(condition is null ? null : FormerSearch.Widened(ConditionParser.Bind(condition, table), table))
+        return new SearchQuery(condition is null ? null : TestBinding.IncludeUnconverted(ConditionParser.Bind(condition, table), table))
         {
             Sort = arguments.Sort, Reverse = arguments.Reverse, Limit = arguments.Limit, Offset = arguments.Offset,
         };

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Harper.Core.Json;
 using Harper.Core.Keys;
 using Harper.Core.Records;
-using Harper.Core.Schema;
 using Harper.Core.Values;
 
 namespace Harper.Core.Search;
@@ -51,8 +50,8 @@ public sealed class SearchOperand
     /// <summary>Other forms in which the same value may have been stored. A record with one of them matches too.</summary>
     public ImmutableArray<SearchOperand> Others { get; private init; } = [];
 
-    /// <summary>The value as it was sent, if the declared type has converted it.</summary>
-    internal SearchOperand? Sent { get; private init; }
+    /// <inheritdoc cref="ValueCandidates.Uncast"/>
+    internal byte[]? Sent { get; private init; }
 
     /// <summary>The UTF-8 of a text, empty for others.</summary>
     public ReadOnlySpan<byte> Text => Class == ValueClass.Text ? new ValueReader(_value).ReadText() : default;
@@ -76,18 +75,19 @@ public sealed class SearchOperand
     }
 
     /// <param name="sent">A value of the dialect.</param>
-    public static SearchOperand Of(ReadOnlySpan<byte> sent, string? type)
+    public static SearchOperand Of(ReadOnlySpan<byte> sent, string? type) => Of(sent, type, CoercionRules.Search, Comparator.Equals);
+
+    /// <summary>The operand for "stored value, comparator, sent value".</summary>
+    internal static SearchOperand Of(ReadOnlySpan<byte> sent, string? type, CoercionRules rules, Comparator comparator)
     {
         // A list with one element counts as that element, as in the original: an index cannot tell them apart.
         var reader = new ValueReader(sent);
         if (reader.Kind == ValueKind.Array && reader.ReadArray() == 1 && reader.Kind is not (ValueKind.Array or ValueKind.Record or ValueKind.Map)) sent = reader.ReadRaw();
-        var converted = new RecordBuffer(64);
-        var isConverted = KeyName.TryConvert(sent, type, converted, out var isRetyped);
-        var value = isConverted ? converted.Written.ToArray() : sent.ToArray();
-        var written = isRetyped ? new SearchOperand(sent.ToArray()) : null;
-        var others = (type == "Float" ? FormsOfFloat(sent, value) : FormsOf(value, type))
-            .Where(form => !form.AsSpan().SequenceEqual(value) && written?.Value.SequenceEqual(form) != true).Select(Exactly);
-        return new SearchOperand(value) { Others = [.. written is null ? others : others.Prepend(written)], Sent = written };
+        var candidates = Coercion.Of(sent, type, rules);
+        if (comparator is not (Comparator.Equals or Comparator.NotEqual) && candidates.BoundFor(comparator) is var bound && bound != candidates.Value)
+            return Exactly(bound);
+        var others = ImmutableArray.CreateRange(candidates.Others, other => Exactly(other.Value));
+        return new SearchOperand(candidates.Value) { Others = others, Sent = candidates.Uncast };
     }
 
     /// <summary>The operand as text, to search for it within values. An operand that has no text stays as it is.</summary>
@@ -98,10 +98,6 @@ public sealed class SearchOperand
         new ValueWriter(value).Text(ValueText.Of(_value, stackalloc byte[ValueText.MaxBytes]));
         return new SearchOperand(value.Written.ToArray());
     }
-
-    /// <summary>The least or the greatest of the forms that are numbers, so that a range has all of them or none.</summary>
-    internal SearchOperand Outermost(bool isGreatest) => Class != ValueClass.Number ? this : Others.Where(form => form.Class == Class)
-        .Aggregate(this, (outer, form) => ValueComparison.Compare(form.Value, outer.Value) * (isGreatest ? 1 : -1) > 0 ? form : outer);
 
     /// <summary>The operand with one more form.</summary>
     internal SearchOperand Or(SearchOperand other) => new(_value) { Others = [.. Others, other.Alone()] };
@@ -135,12 +131,4 @@ public sealed class SearchOperand
         ValueKind.Text => ValueClass.Text,
         _ => ValueClass.Other,
     };
-
-    /// <summary>A rounded form with few digits is left out: such a float64 is that very number, not a longer one that was rounded.</summary>
-    private static IEnumerable<byte[]> FormsOf(byte[] value, string? type) => OtherForms.Of(value, type)
-        .Where(other => !other.IsRounded || !JsonNumber.IsTold(new ValueReader(other.Value).ReadNumber())).Select(other => other.Value);
-
-    /// <summary>The conversion takes the digits from a number, and gives them to a text.</summary>
-    private static ImmutableArray<byte[]> FormsOfFloat(ReadOnlySpan<byte> sent, byte[] converted) =>
-        OtherForms.OfFloat(ClassOf(sent) == ValueClass.Number ? sent : converted);
 }

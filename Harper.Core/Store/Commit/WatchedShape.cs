@@ -42,7 +42,7 @@ internal sealed class WatchedShape
         for (var index = 0; index < _kindsInDoubt.Length; index++)
         {
             var length = ValueLength.Of(values);
-            if ((_kindsInDoubt[index] & KindsByFirstByte[values[0]]) != 0 && DeclaredForm.Differs(values[..length], _types[index]!))
+            if (HasKind(values, _kindsInDoubt[index]) && DeclaredForm.Differs(values[..length], _types[index]!))
                 (names ??= []).Add(Shape.Names[index]);
             values = values[length..];
         }
@@ -55,4 +55,8 @@ internal sealed class WatchedShape
         KeyName.WriteValue(key, null, value);
         return new ValueReader(value.Written).Kind != ValueKind.Array && DeclaredForm.Differs(value.Written, _key);
     }
+
+    /// <summary>The first byte settles most values. That of a date does not tell its kind.</summary>
+    private static bool HasKind(ReadOnlySpan<byte> value, int kinds) =>
+        (kinds & KindsByFirstByte[value[0]]) != 0 && (kinds & (1 << (int)new ValueReader(value).Kind)) != 0;
 }

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
 using Harper.Core.Json;
-using Harper.Core.Keys;
 using Harper.Core.Schema;
 using Harper.Core.Values;
 
@@ -108,7 +107,7 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
         // Nearly all keys are texts or small numbers, which need no conversion.
         if (written[0] != Token.Float64 && !isText && json.TokenType != JsonTokenType.EndArray) return;
         var converted = new ArrayBufferWriter<byte>(32);
-        if (!KeyName.TryConvert(written, key.Type, converted, out _)) return;
+        if (!Coercion.TryCast(written, key.Type, CoercionRules.Key, converted, out _)) return;
         values.Remove(start, written.Length);
         new ValueWriter(values).Raw(converted.WrittenSpan);
     }

@@ -20,6 +20,10 @@ internal static class DeclaredForm
     public static ReadOnlyMemory<byte> Of(ReadOnlyMemory<byte> computed, DerivedAttribute derived) =>
         ConvertsComputed(derived) ? Of(computed, new FieldType(derived.Type, false)) : computed;
 
+    /// <summary>Reads an attribute in its declared type; empty: the record lacks it.</summary>
+    public static ReadOnlyMemory<byte> Of(in EncodedRecord record, string attribute, FieldType type) =>
+        RecordReader.TryFindMemory(record, attribute, out var value) ? Of(value, type) : default;
+
     /// <summary>Whether the value, or one within it, has another form in its declared type.</summary>
     public static bool Differs(ReadOnlySpan<byte> value, FieldType type)
     {
@@ -32,7 +36,7 @@ internal static class DeclaredForm
     {
         var kinds = (1 << (int)ValueKind.Array) | (1 << (int)ValueKind.Record);
         for (var kind = ValueKind.Boolean; kind <= ValueKind.Date; kind++)
-            if (IsForeign(kind, type.Innermost.Name)) kinds |= 1 << (int)kind;
+            if (Coercion.IsUnconverted(kind, type.Innermost.Name)) kinds |= 1 << (int)kind;
         return kinds;
     }
 
@@ -64,7 +68,7 @@ internal static class DeclaredForm
         }
 
         var value = reader.ReadRaw();
-        return type is not null && IsForeign(kind, type.Name) && TryConvert(value, type.Name, new ArrayBufferWriter<byte>(16));
+        return type is not null && Coercion.IsUnconverted(kind, type.Name) && TryConvert(value, type.Name, new ArrayBufferWriter<byte>(16));
     }
 
     private static ValueTree Converted(ValueTree value, FieldType? type)
@@ -73,18 +77,10 @@ internal static class DeclaredForm
         if (value.Kind is ValueKind.Array or ValueKind.Record)
             return value with { Parts = [.. value.Parts.Select((part, at) => Converted(part, value.Kind == ValueKind.Array ? type : FieldAt(at)))] };
         var leaf = new ArrayBufferWriter<byte>(16);
-        return IsForeign(value.Kind, type.Name) && TryConvert(value.Leaf, type.Name, leaf) ? ValueTree.Of(leaf.WrittenSpan) : value;
+        return Coercion.IsUnconverted(value.Kind, type.Name) && TryConvert(value.Leaf, type.Name, leaf) ? ValueTree.Of(leaf.WrittenSpan) : value;
 
         FieldType? FieldAt(int at) => type.Fields?.GetValueOrDefault(value.Names[at])?.Innermost;
     }
-
-    private static bool IsForeign(ValueKind kind, string type) => kind switch
-    {
-        ValueKind.Text => TypedValue.IsNumber(type) || type is "Date" or "Boolean",
-        ValueKind.Number => type is "String" or "Boolean",
-        ValueKind.BigInteger or ValueKind.Date or ValueKind.Boolean => type == "String",
-        _ => false,
-    };
 
     private static bool TryConvert(ReadOnlySpan<byte> value, string type, ArrayBufferWriter<byte> into)
     {
@@ -101,16 +97,11 @@ internal static class DeclaredForm
                 var shown = new byte[JsonDate.MaxChars];
                 writer.Text(shown.AsSpan(0, JsonDate.Write(shown, time)));
                 return true;
-            case var kind when type == "Boolean":
-                var truth = kind == ValueKind.Text ? Spelled.Truth(Encoding.UTF8.GetString(reader.ReadText()))
-                    : reader.ReadNumber() switch { 0 => false, 1 => true, _ => null };
-                if (truth is { } known) writer.Boolean(known);
-                return truth is not null;
             // A text without a year would mean another time on each day.
             case ValueKind.Text when type == "Date" && !TypedValue.Year().IsMatch(Encoding.UTF8.GetString(reader.ReadText())):
                 return false;
             default:
-                return TypedValue.TryConvert(value, type, into);
+                return Coercion.TryCast(value, type, CoercionRules.LooseTruths, into, out _);
         }
     }
 }

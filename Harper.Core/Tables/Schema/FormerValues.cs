@@ -30,6 +30,8 @@ internal sealed record FormerValues(ImmutableSortedSet<string> Here, ImmutableSo
     /// <summary>The declared type to which an attribute's values may have to be converted; null: none has to.</summary>
     public static FieldType? TypeOf(TableDefinition table, string attribute) => InDoubt(table, attribute) is { Name: not "ID" } type ? type : null;
 
+    public static bool MayHoldUnconverted(TableDefinition table, string attribute) => InDoubt(table, attribute) is not null;
+
     public static bool MayHaveNumberIds(TableDefinition table, string attribute) => InDoubt(table, attribute) is { Name: "ID" };
 
     public static ImmutableSortedSet<string> ReadNames(ref StoredReader from)
@@ -61,7 +63,7 @@ internal sealed record FormerValues(ImmutableSortedSet<string> Here, ImmutableSo
         IsUnsearched == other.IsUnsearched && Here.SetEquals(other.Here) && Seen.SetEquals(other.Seen) && OnPeers.SetEquals(other.OnPeers);
 
     /// <summary>The declared type of an attribute that may have such values; null: it has none.</summary>
-    public static FieldType? InDoubt(TableDefinition table, string attribute) =>
+    private static FieldType? InDoubt(TableDefinition table, string attribute) =>
         table.Former.Here.Contains(attribute) || table.Former.OnPeers.Contains(attribute) || AreAllInDoubt
             ? StoredTypes.Of(table).ByName.GetValueOrDefault(attribute) : null;
 }

@@ -78,13 +78,12 @@ internal static class JsonNumber
     /// <summary>Parses the digits, like the numbers of clients: a cast would cut the number instead of rounding it.</summary>
     public static double Nearest(BigInteger whole) => double.Parse(whole.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
 
-    /// <summary>The whole number beyond 2^53 that a float64 is shown as.</summary>
-    public static BigInteger WholeOf(double number)
-    {
-        Span<byte> printed = stackalloc byte[MaxChars];
-        var text = printed[..Write(printed, number)];
-        return text.Contains((byte)'e') ? new BigInteger(number) : BigInteger.Parse(Encoding.ASCII.GetString(text), CultureInfo.InvariantCulture);
-    }
+    /// <summary>The whole number beyond 2^53 that a float64 is shown as: 1e23 gives a 1 with 23 zeros.</summary>
+    public static BigInteger ShownDigits(double number) =>
+        BigInteger.Parse(number.ToString(CultureInfo.InvariantCulture), NumberStyles.Float, CultureInfo.InvariantCulture);
+
+    /// <summary>The whole number that a float64 beyond 2^53 is as a key. From 1e21 on that is its exact value, and stored keys depend on it.</summary>
+    public static BigInteger WholeOf(double number) => Math.Abs(number) < 1e21 ? ShownDigits(number) : new BigInteger(number);
 
     // For numbers that are too large for a float64, such as 1e400.
     private static bool TryReadHuge(ReadOnlySpan<byte> text, out BigInteger number)

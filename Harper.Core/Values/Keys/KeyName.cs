@@ -25,7 +25,7 @@ public readonly record struct KeyName(RecordKey Key, RecordKey Sent = default)
     public static KeyName Of(ReadOnlySpan<byte> value, string? type)
     {
         var converted = new ArrayBufferWriter<byte>(32);
-        if (!TryConvert(value, type, converted, out var isRetyped)) return new KeyName(KeyCodec.FromValue(value));
+        if (!Coercion.TryCast(value, type, CoercionRules.Key, converted, out var isRetyped)) return new KeyName(KeyCodec.FromValue(value));
         var key = KeyCodec.FromValue(converted.WrittenSpan);
         return isRetyped ? new KeyName(key, SentAs(value, key)) : new KeyName(key);
     }
@@ -56,38 +56,6 @@ public readonly record struct KeyName(RecordKey Key, RecordKey Sent = default)
         return Of(ref reader, type);
     }
 
-    /// <summary>
-    /// Writes the value that the record gets in its key attribute. It has the declared type. A whole number beyond 2^53 has all its digits, so that a float64
-    /// in this place is known to be rounded. Returns false and writes nothing if the value stays as it is.
-    /// </summary>
-    /// <param name="isRetyped">Whether the declared type changed the kind of the value.</param>
-    internal static bool TryConvert(ReadOnlySpan<byte> value, string? type, IBufferWriter<byte> into, out bool isRetyped)
-    {
-        isRetyped = TypedValue.TryConvert(value, type, into);
-        if (isRetyped) return true;
-        if (type is not (null or "Any" or "BigInt" or "ID")) return false;
-        var reader = new ValueReader(value);
-        double number;
-        if (reader.Kind == ValueKind.Number) return IsInexact(reader.ReadNumber(), out number) && Write(number, into);
-        if (reader.Kind != ValueKind.Array) return false;
-        var count = reader.ReadArray();
-        var converted = new ArrayBufferWriter<byte>(value.Length + 16);
-        var changed = false;
-        for (var left = count; left > 0; left--)
-        {
-            if (reader.Kind == ValueKind.Number && IsInexact(new ValueReader(reader.Bytes[reader.Position..]).ReadNumber(), out number))
-            {
-                reader.Skip();
-                changed = Write(number, converted);
-            }
-            else converted.Write(reader.ReadRaw());
-        }
-        if (!changed) return false;
-        new ValueWriter(into).BeginArray(count);
-        into.Write(converted.WrittenSpan);
-        return true;
-    }
-
     /// <summary>Whether the record under this key may be the one that the client named.</summary>
     public bool Names(RecordKey key, string? type)
     {
@@ -102,17 +70,18 @@ public readonly record struct KeyName(RecordKey Key, RecordKey Sent = default)
     internal ImmutableArray<OtherKey> Others(string? type, bool mayBeText)
     {
         // A key that begins with a printable byte is a text as it stands. Most keys are such, and need not be decoded.
-        if (Sent.Length == 0 && Key.Span[0] >= ' ' && OtherForms.SpellsNoNumber(Key.Span)) return [];
+        if (Sent.Length == 0 && Key.Span[0] >= ' ' && !Coercion.MaySpellNumber(Key.Span)) return [];
         var single = Key.Span[0] >= 0x08 && !OrderedKeyReader.IsCompound(Key.Span);
-        var others = single ? OtherForms.Of(ValueOf(Key), type, mayBeText) : [];
+        var rules = mayBeText && TypedValue.IsNumber(type) ? CoercionRules.Key | CoercionRules.NumberAsText : CoercionRules.Key;
+        var others = single ? Coercion.Equivalents(ValueOf(Key), type, rules) : [];
         if (Sent.Length == 0 && others.IsEmpty) return [];
         var keys = ImmutableArray.CreateBuilder<OtherKey>(others.Length + 1);
         if (Sent.Length > 0) keys.Add(new OtherKey(Sent, MustBeFloat: false, IsRounded: false));
         foreach (var other in others)
         {
             var key = KeyCodec.FromValue(other.Value);
-            var isFloat = new ValueReader(other.Value).Kind == ValueKind.Number && IsInexact(new ValueReader(other.Value).ReadNumber(), out _);
-            if (key != Key && key != Sent) keys.Add(new OtherKey(key, isFloat, other.IsRounded));
+            var isFloat = LargeNumbers.TryRead(other.Value, out _);
+            if (key != Key && key != Sent) keys.Add(new OtherKey(key, isFloat, other.IsAmbiguous));
         }
         return keys.ToImmutable();
     }
@@ -134,19 +103,10 @@ public readonly record struct KeyName(RecordKey Key, RecordKey Sent = default)
     {
         var value = new ArrayBufferWriter<byte>(32);
         KeyCodec.ToValue(key.Span, value);
-        var reader = new ValueReader(value.WrittenSpan);
-        if (reader.Kind != ValueKind.Number || !IsInexact(reader.ReadNumber(), out var number)) return value.WrittenSpan;
+        if (!LargeNumbers.TryRead(value.WrittenSpan, out var number)) return value.WrittenSpan;
         value.ResetWrittenCount();
         new ValueWriter(value).BigInteger(new System.Numerics.BigInteger(number));
         return value.WrittenSpan;
-    }
-
-    private static bool IsInexact(double value, out double number) => Math.Abs(number = value) >= JsonNumber.FirstInexact && double.IsFinite(value);
-
-    private static bool Write(double number, IBufferWriter<byte> into)
-    {
-        new ValueWriter(into).BigInteger(JsonNumber.WholeOf(number));
-        return true;
     }
 }
 

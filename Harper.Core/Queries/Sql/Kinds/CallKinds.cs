@@ -19,7 +19,6 @@ internal static class CallKinds
             (Intervals.Shift, _) => new TimeArithmetic(run).Shift(call),
             ("->", [{ Elements: not None } list, not Literal { Value: string }]) => call with { Time = list.Elements },
             ("[]", [_, ..] values) => call with { Elements = values.Select(TimeKinds.Kind).Aggregate((one, other) => TimeKinds.Merged(one, other)) },
-            ("(any)", _) => LongDigits.WithElements(call, run) ?? TypedComparisons.WithElements(call, run.Text),
             ("->" or "JSON_EXTRACT", [_, _]) => DeclaredTypes.Member(call),
             _ => HandedValues.Of(call, run.Text) ?? new LengthParts(run).Of(call) ?? Computing(call),
         };

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
+using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Kinds;
@@ -42,6 +43,18 @@ internal static class DeclaredTypes
 
         static FieldType? Within(FieldType? whole, string step) => step.EndsWith(']') ? whole?.Element : whole?.Fields?.GetValueOrDefault(step.Trim('"'));
     }
+
+    /// <summary>The type of a list's elements, if one is declared. A computed list has that of its sources: <c>COALESCE(ages, ARRAY[])</c> has Ints.</summary>
+    public static FieldType? ElementOf(Expression list) => list.Declared?.Element ?? list switch
+    {
+        Call { Detail: SubSelect { Query.Kind: SubQueryKind.List } rows } => rows.Rows.Columns[0].Declared,
+        Call { Name: "[]" } items => Merged(items.Arguments),
+        Call { Name: "DISTINCT_ARRAY", Arguments: [var whole] } => ElementOf(whole),
+        Call call when HandedValues.NameOf(call) == "ARRAY" => HandedValues.ValueOf(call)?.Declared,
+        Call call => HandedValues.Given(call).Where(given => !ComparedSide.IsConstant(given)).Select(ElementOf).DistinctBy(type => type?.Name).ToList()
+            is [var only] ? only : null,
+        _ => null,
+    };
 
     /// <summary>The type of a value that is one of these; null: they have no common one.</summary>
     public static FieldType? Merged(Expression[] values) => Array.Find(values, value => value.Declared is not null)?.Declared is { } type

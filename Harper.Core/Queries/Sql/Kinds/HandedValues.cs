@@ -22,6 +22,9 @@ internal static class HandedValues
 
     public static bool Hands(Call call) => PlacesOf(call).Length > 0;
 
+    /// <summary>The arguments that the call may give.</summary>
+    public static IEnumerable<Expression> Given(Call call) => PlacesOf(call).Select(place => call.Arguments[place]);
+
     /// <summary>A value in the form in which a function that computes takes it.</summary>
     public static Expression AsTaken(string function, Expression value) => function switch
     {

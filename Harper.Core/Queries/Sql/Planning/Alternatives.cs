@@ -33,7 +33,7 @@ internal static class Alternatives
                 || (call.Name == "-" && Array.TrueForAll(call.Arguments, IsNumber))
                 || call.Name is "AND" or "OR" or "NOT" or "IS" or "CASE" or "COALESCE" or "+" or "*" or "/" or "%" or "LENGTH" or "ROUND" or "LOWER" or "UPPER"
                     or "IF" or "IIF" or "IFNULL" or "NULLIF" or "ABS" or "->" or DateFunctions.AsTimeName or CalendarFunctions.IsDateName
-                    or "+x" or Kinds.FormerColumns.Name)
+                    or "+x" or Kinds.ImplicitCasts.Converting)
             && Array.TrueForAll(call.Arguments, NeverFails));
 
     /// <summary>Whether one expression can stand for the other.</summary>

@@ -65,7 +65,7 @@ internal sealed class ColumnBinder
                 var column = new Column(at, [], name);
                 var (left, right) = (Own([.. Enumerable.Range(0, number)]), Own([number]));
                 _using.Add(name, [.. Enumerable.Range(0, number + 1).Where(owner => Has(owner, name))], table.Source.Join, left, right, _run);
-                return Settle(new Call(at, "=", [left, right]));
+                return WithTypes(new Call(at, "=", [left, right]));
 
                 Expression Own(List<int> tables) => Resolve(column, name, null, tables) ?? throw Unknown(column, name, tables);
             }));
@@ -86,7 +86,7 @@ internal sealed class ColumnBinder
         {
             if (item.Value is Literal) CheckSpelling(QuotedWords.Names([item.Value]), item.Value, needsNumbers: false, aliases: null);
             var bound = Bind(item.Value);
-            return [new SelectItem(bound, FormerColumns.Stored(bound) is Field field && item.Name == $"\"{field.Name}\"" ? field.Name : item.Name)];
+            return [new SelectItem(bound, ImplicitCasts.Stored(bound) is Field field && item.Name == $"\"{field.Name}\"" ? field.Name : item.Name)];
         }
 
         var tables = TablesOf(all, Tables.Length);
@@ -190,7 +190,7 @@ internal sealed class ColumnBinder
         // In standard SQL such an aggregate belongs to the outer SELECT.
         if (Scope.Outer is not null && Aggregates.Is(call) && OuterValues.IsIn(call) && !call.Parts().Any(part => part is Field))
             throw _run.Text.Invalid(call.At, "an aggregate of only outer columns is not supported: compute it in a SELECT in FROM");
-        return Settle(call);
+        return WithTypes(call);
     }
 
     /// <summary>In a write, refuses words in double quotes that are columns but for a slip.</summary>
@@ -213,49 +213,26 @@ internal sealed class ColumnBinder
         var isPlain = value.Declared is { } type && other is Literal ? value.Time != TimeKind.Digits && DeclaredTypes.Fits(type, other.Kind(), null)
             : value.Kind() is TimeKind.None or TimeKind.Plain or TimeKind.Word && other.Kind() is TimeKind.None or TimeKind.Plain or TimeKind.Word;
         return CallKinds.Settled(isPlain || JoinConditions.IsRandom(value) ? call
-            : new Call(call.At, "CASE", [Settle(call with { Name = "=" }), new Literal(call.At, null), Again(value)]), _run);
+            : new Call(call.At, "CASE", [WithTypes(call with { Name = "=" }), new Literal(call.At, null), Again(value)]), _run);
     }
 
     /// <summary>
     /// Gives a call its kind, and decides how a comparison reads its sides. One of outer columns with constants is left to the SELECT that knows their types.
     /// </summary>
-    private Expression Settle(Call call)
+    private Expression WithTypes(Call call)
     {
         if (_run.IsTyped) return call;
         if (call is { Name: "NULLIF", Arguments: [var kept, var other], Distinct: false }) return NullIf(call, kept, other);
-        if (!call.IsComparison) return CallKinds.Settled(call, _run);
-        if (Scope.Outer is not { } outer || !OuterValues.IsIn(call)
+        if (!ImplicitCasts.AppliesTo(call)) return CallKinds.Settled(call, _run);
+        if (Scope.Outer is not { } outer || !call.IsComparison || !OuterValues.IsIn(call)
             || !Array.TrueForAll(call.Arguments, value => value is Literal or Call { Detail: OuterValue }))
-            return StoredDates.Compared(TypedComparisons.Compared(WithTruths(WithNumbers(TimeComparisons.Aligned(call, _run.Text))), this), this);
+            return new ImplicitCasts(this).Apply(call);
         var arguments = Array.ConvertAll(call.Arguments, value => value is Call { Detail: OuterValue passed } ? outer.Arguments[passed.Place] : value);
-        return outer.Pass(outer.Binder.Settle(call with { Arguments = arguments }));
+        return outer.Pass(outer.Binder.WithTypes(call with { Arguments = arguments }));
     }
 
     public bool NamesColumn(string word, List<SelectItem>? aliases, int visible) =>
         Enumerable.Range(0, visible).Any(table => Has(table, word)) || aliases?.Exists(item => item.Name == word) == true || Scope.Outer?.Names(word) == true;
-
-    /// <summary>As in the original, the texts 'true' and 'false' also stand for the booleans, where no type says which is meant.</summary>
-    private static Call WithTruths(Call call)
-    {
-        if (call is { Name: "=" or "<>", Arguments: [Literal literal, Field other] } && TruthOf(literal) is not null)
-            call = call with { Arguments = [other, literal] };
-        if (call is not { Name: "=" or "<>" or "IN", Arguments: [Field { Type: null or "Any" }, .. var items] }) return call;
-        if (items.Select(TruthOf).OfType<Literal>().ToList() is not { Count: > 0 } truths) return call;
-        var among = new Call(call.At, "IN", [.. call.Arguments, .. truths.ExceptBy(items.OfType<Literal>().Select(item => item.Value), truth => truth.Value)]);
-        return call.Name == "<>" ? new Call(call.At, "NOT", [among]) : among;
-
-        static Literal? TruthOf(Expression item) => item is Literal { Value: string text } && bool.TryParse(text, out var truth) ? new Literal(item.At, truth) : null;
-    }
-
-    /// <summary>As in the original, a text in the list of IN also stands for the number that it spells, because clients quote every key.</summary>
-    private static Call WithNumbers(Call call)
-    {
-        if (call is not { Name: "IN", Arguments: [Field { Type: null or "Any" }, .. var items] }) return call;
-        var literals = items.OfType<Literal>().ToList();
-        var listed = literals.Select(literal => literal.Value).OfType<double>().ToHashSet();
-        var spelled = literals.Where(literal => literal.Value is string { Length: < 30 } text && SqlValue.Numeric(text) is double number && SqlValue.Text(number) == text && listed.Add(number));
-        return call with { Arguments = [.. call.Arguments, .. spelled.Select(literal => literal with { Value = SqlValue.Numeric(literal.Value) })] };
-    }
 
     private Expression? Resolve(Column column, string name, List<SelectItem>? aliases, List<int> tables)
     {
@@ -300,7 +277,7 @@ internal sealed class ColumnBinder
 
     private Expression ValueOf(int at, int table, string name) =>
         _run.IsTyped || Tables[table].Rows is not null ? FieldOf(at, table, name)
-            : FormerColumns.Converted(FieldOf(at, table, name), Tables[table].Definition);
+            : ImplicitCasts.OfColumn(FieldOf(at, table, name), Tables[table].Definition);
 
     public Field FieldOf(int at, int table, string name)
     {

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Harper.Core.Schema;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Nesting;
@@ -51,11 +50,10 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     {
         var value = constant is Literal literal ? literal.Value : Of(constant)([]);
         // Values of rows are not converted, whether they are known while planning or not.
-        if (FormerColumns.Stored(compared) is not Field { Type: { } type } || HasLatePart(constant)) return value;
+        if (ImplicitCasts.Stored(compared) is not Field { Type: { } type } || HasLatePart(constant)) return value;
         run.Make(SqlValue.Size(value));
-        if (type == "Boolean" && value is double or string && Spelled.Truth(SqlValue.Text(value)!) is { } truth) return SqlValue.Of(truth);
         var converted = new ArrayBufferWriter<byte>();
-        return TypedValue.TryConvert(SqlCodec.Encode(value), type, converted) ? SqlCodec.Decode(converted.WrittenSpan) : value;
+        return Coercion.TryCast(SqlCodec.Encode(value), type, CoercionRules.Sql, converted, out _) ? SqlCodec.Decode(converted.WrittenSpan) : value;
     }
 
     /// <summary>Null: there is no condition.</summary>
@@ -115,7 +113,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     private Formula Subtracted(Formula value) => row => KindFunctions.NoteSubtracted(value(row), run);
 
     private Formula Operand(Expression operand, Expression other) =>
-        FormerColumns.Stored(other) is Field && IsConstant(operand) ? Always(Constant(operand, other)) : Of(operand);
+        ImplicitCasts.Stored(other) is Field && IsConstant(operand) ? Always(Constant(operand, other)) : Of(operand);
 
     private Formula Comparison(Func<object?, object?, bool?> compare, Formula left, Formula right) => row =>
     {

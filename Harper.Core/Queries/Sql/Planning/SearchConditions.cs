@@ -1,3 +1,4 @@
+using Harper.Core.Queries;
 using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Sql.Functions;
@@ -56,7 +57,7 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         ("AND", var parts) => All(parts),
         ("OR", { Length: <= MaxBranches } parts) => Any(Array.ConvertAll(parts, Of)),
         ("IN", [Field field, .. var items])
-            when items.Length <= (field.Name == table.PrimaryKey ? MaxKeys : MaxBranches) * FormsOfConstant(field) =>
+            when items.Length <= (field.Name == table.PrimaryKey ? MaxKeys : MaxBranches) * CandidatesOfConstant(field, items) =>
             Any(Array.ConvertAll(items, item => Compare(field, "=", item))),
         ("BETWEEN", [Field field, var low, var high]) => All([new Call(call.At, ">=", [field, low]), new Call(call.At, "<=", [field, high])]),
         ("LIKE", [Field field, var pattern, .. var escape]) => Loose(Beginning(field, pattern, escape)),
@@ -64,13 +65,13 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         (_, [Call { Name: DateFunctions.AsTimeName, Arguments: [Field field] }, .. var others]) when call.IsComparison =>
             Loose(Any([Of(call with { Arguments = [field with { Type = null }, .. others] }),
                 Compare(field with { Type = null }, ">=", new Literal(call.At, ""))])),
-        (_, [Call { Name: FormerColumns.Name, Arguments: [Field field] }, .. var others]) when call.IsComparison =>
+        (_, [Call { Name: ImplicitCasts.Converting, Arguments: [Field field] }, .. var others]) when call.IsComparison =>
             Loose(Any([Of(call with { Arguments = [field, .. others] }),
-                .. FormerSearch.Foreign(field.Name, field.Name == table.PrimaryKey, StoredTypes.Of(table).ByName[field.Name])])),
+                .. TestBinding.UnconvertedRanges(field.Name, field.Name == table.PrimaryKey, StoredTypes.Of(table).ByName[field.Name])])),
         // The index of a computed attribute has its texts as numbers.
         (_, [Call { Name: "+x", Arguments: [Field { Time: TimeKind.Digits } field] }, .. var others]) when call.IsComparison && IsComputed(field) =>
             Of(call with { Arguments = [field, .. others] }),
-        ("=" or "<" or "<=" or ">" or ">=", [var value, Call { Name: DateFunctions.AsTimeName or FormerColumns.Name or "+x", Arguments: [Field] } time])
+        ("=" or "<" or "<=" or ">" or ">=", [var value, Call { Name: DateFunctions.AsTimeName or ImplicitCasts.Converting or "+x", Arguments: [Field] } time])
             when Formulas.IsConstant(value) =>
             Of(new Call(call.At, call.Name[0] == '<' ? call.Name.Replace('<', '>') : call.Name.Replace('>', '<'), [time, value])),
         ("=" or "<" or "<=" or ">" or ">=", [Field field, var value]) => Compare(field, call.Name, value),
@@ -79,8 +80,14 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         _ => null,
     };
 
-    /// <summary>A column without its type is compared with several forms of each constant: see <see cref="LongDigits"/>.</summary>
-    private static int FormsOfConstant(Field field) => FormerColumns.IsIdOfBothForms(field) ? 2 : field is { Type: null, Declared.Name: "Float" } ? 3 : 1;
+    /// <summary>The limits of IN count the written constants, of which <see cref="ImplicitCasts"/> may have made several each.</summary>
+    private static int CandidatesOfConstant(Field field, Expression[] items) => field switch
+    {
+        { Type: null, Declared.Name: "Float" } => 3,
+        { Type: null, Declared.Name: "ID" } => 2,
+        { Declared: null } when items.Count(item => item is Literal { Value: string }) is var texts && texts > 0 && texts < items.Length => 2,
+        _ => 1,
+    };
 
     private bool IsComputed(Field field) => table.Derived.Find(field.Name) is not null;
 
@@ -104,10 +111,7 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
 
     private SearchCondition? Compare(Field field, string sign, Expression value)
     {
-        var comparator = sign switch
-        {
-            "<" => Comparator.LessThan, "<=" => Comparator.LessThanEqual, ">" => Comparator.GreaterThan, ">=" => Comparator.GreaterThanEqual, _ => Comparator.Equals,
-        };
+        var comparator = ImplicitCasts.ComparatorOf(sign);
         if (!Formulas.IsConstant(value)) return null;
         var constant = formulas.Constant(value, field);
         // An index may have one entry for neighbouring numbers of this size.

@@ -47,7 +47,7 @@ internal sealed class SelectBinder
 
     /// <summary>A column that is only selected shows its values as they are stored, as on every other road.</summary>
     public SelectPlan Plan() => Plan(Bind() is var bound && (bound.IsGrouped || bound.Distinct) ? bound
-        : bound with { Items = bound.Items.ConvertAll(item => item with { Value = FormerColumns.Stored(item.Value) }) });
+        : bound with { Items = bound.Items.ConvertAll(item => item with { Value = ImplicitCasts.Stored(item.Value) }) });
 
     /// <summary>Within a statement LIMIT 0 means no rows, which no step of a plan expects.</summary>
     private SelectPlan Plan(BoundSelect bound) =>
@@ -109,7 +109,7 @@ internal sealed class SelectBinder
         var named = bound.Where(item => !item.IsAll).SelectMany(item => item.Items).Select(PlaceOf).ToHashSet();
         return [.. bound.SelectMany(item => item.Items.Where(one => !item.IsAll || !named.Contains(PlaceOf(one))))];
 
-        static (string Name, int? Slot) PlaceOf(SelectItem item) => (item.Name, (FormerColumns.Stored(item.Value) as Field)?.Slot);
+        static (string Name, int? Slot) PlaceOf(SelectItem item) => (item.Name, (ImplicitCasts.Stored(item.Value) as Field)?.Slot);
     }
 
     private Expression? ByPlace(Expression term) => term is not Literal { Value: double place } ? null
@@ -149,7 +149,7 @@ internal sealed class SelectBinder
             if (value is Call { Name: "COALESCE" } && Formulas.IsConstant(argument) && new Formulas(_run).Of(argument)([]) is not null) break;
         }
         // A group by the primary key has one value for every attribute of that table.
-        if (value is Field field && !keys.Select(FormerColumns.Stored).Any(_binder.KeyOf(field.Table).IsSameAs))
+        if (value is Field field && !keys.Select(ImplicitCasts.Stored).Any(_binder.KeyOf(field.Table).IsSameAs))
             throw _run.Text.Invalid(field.At, $"{field.Name} has many values in a group: add it to GROUP BY, or use an aggregate such as FIRST({field.Name})");
     }
 }

@@ -4,6 +4,7 @@ using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
+using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Planning;
 
@@ -49,6 +50,6 @@ internal static class StoredDates
         using var records = SearchCursor.Open(run.Host.Scope.View(table.Source.Database), plan);
         return records.MoveNext();
 
-        static SearchOperand Operand(double number) => SearchOperand.Exactly(SqlCodec.Encode(number).ToArray());
+        static SearchOperand Operand(double number) => SearchOperand.Exactly(EncodedValue.Of(number));
     }
 }

@@ -60,19 +60,31 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
         return value.Written.ToArray();
     }
 
-    /// <summary>The value as a write would store it. A text becomes a number only in its one spelling, because the users 7 and 007 are two.</summary>
-    private static byte[]? Typed(byte[] value, string? type)
+    private static CoercionRules RulesFor(TableDefinition table, string name, string? type, RuleOperator how, RuleOperand constant)
     {
-        var (typed, spelled) = (new RecordBuffer(64), new RecordBuffer(64));
-        if (!TypedValue.TryConvert(value, type, typed)) return value;
-        return new ValueReader(typed.Written).Kind == ValueKind.Binary
-            || (TypedValue.TryConvert(typed.Written, "String", spelled) && !ValueComparison.Equal(spelled.Written, value)) ? null : typed.Written.ToArray();
+        // A name is always a text, and the provider chooses the kind of a claim. Neither says how an attribute without a type holds the user 7.
+        if (type is null or "Any")
+            return constant is RuleOperand.Literal ? CoercionRules.RowRule : CoercionRules.RowRule | CoercionRules.TextAsNumber | CoercionRules.NumberAsText;
+
+        // A value from before the attribute got its type is the same value, and must never pass for another one.
+        return how == RuleOperator.NotEqual || FormerValues.MayHoldUnconverted(table, name)
+            ? CoercionRules.RowRule | CoercionRules.AllSpellings
+            : CoercionRules.RowRule | CoercionRules.OnlyDeclaredKind;
     }
 
-    /// <summary>A value, and the text, number or truth that spells the same.</summary>
-    private static IEnumerable<byte[]> FormsOf(byte[] value) => new ValueReader(value).Kind == ValueKind.Boolean
-        ? [value, .. (new ValueReader(value).ReadBoolean() ? ["\"true\"", "1"] : (string[])["\"false\"", "0"]).Select(json => Encoded(JsonElement.Parse(json)))]
-        : ((string?[])[null, "String", "Float", "Boolean"]).Select(type => Typed(value, type)).OfType<byte[]>().Distinct();
+    /// <summary>In doubt a rule hides the row. So an ambiguous candidate is neither equal nor different, and a range has only the declared kind.</summary>
+    private static RowTest TestOf(string name, RuleOperator how, ValueCandidates candidates)
+    {
+        if (!candidates.IsComparable) return RowTest.Never;
+        var others = how switch
+        {
+            RuleOperator.NotEqual => candidates.Others.Select(other => new RowTest.Comparison(name, how, other.Value)),
+            RuleOperator.Equal or RuleOperator.Has => candidates.Others.Where(other => !other.IsAmbiguous)
+                .Select(other => new RowTest.Comparison(name, how, other.Value) { IsOtherForm = true }),
+            _ => [],
+        };
+        return RowTest.Join(needsAll: how == RuleOperator.NotEqual, [new RowTest.Comparison(name, how, candidates.Value), .. others]);
+    }
 
     private RowRights? Bind(DatabaseName database, TableDefinition table)
     {
@@ -95,14 +107,8 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
         if (how >= RuleOperator.IsNull) return new RowTest.Comparison(name, how, Encoded(ValueOf(right)));
         if (how == RuleOperator.Has && name == table.PrimaryKey) how = RuleOperator.Equal;
         var type = table.Find(name) is { } attribute ? attribute.Elements ?? attribute.Type : null;
-        var hasForms = how == RuleOperator.NotEqual ? type is not (null or "Any")
-            : how is RuleOperator.Equal or RuleOperator.Has && FormerValues.InDoubt(table, name) is not null;
-        return RowTest.Join(needsAll: false, values.Select(written => Typed(written, type) is { } value ? Test(value, written) : RowTest.Never));
-
-        // A value from before the attribute got its type is the same value, and must not pass for another one.
-        RowTest Test(byte[] value, byte[] written) => RowTest.Join(needsAll: how == RuleOperator.NotEqual,
-            (!hasForms ? [value] : type == "Date" ? [value, written] : FormsOf(value))
-                .Select((form, at) => new RowTest.Comparison(name, how, form) { IsOtherForm = at > 0 && how != RuleOperator.NotEqual }));
+        var rules = RulesFor(table, name, type, how, right);
+        return RowTest.Join(needsAll: false, values.Select(value => TestOf(name, how, Coercion.Of(value, type, rules))));
     }
 
     /// <summary>A claim that is missing, null or an object has no value, so nothing matches it.</summary>

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Harper.Core.Sql.Syntax;
 using static Harper.Core.Sql.Postgres.Typed;
 
@@ -47,6 +48,9 @@ internal sealed class Comparisons(PgScope scope)
         return term.IsAll ? any.Not() : any;
     }
 
+    /// <summary>The engine compares numbers exactly, but beside a float PostgreSQL rounds 9007199254740993 to 9007199254740992.</summary>
+    private static bool IsRounded(Typed integer, PgType common) => common == PgType.Float8 && integer.Value is Literal { Value: BigInteger };
+
     /// <summary>A numeric as the engine compares it with stored numbers; null: that could give another answer.</summary>
     private Typed? AsStored(Typed side) => side.Value switch
     {
@@ -67,7 +71,7 @@ internal sealed class Comparisons(PgScope scope)
         var type = PgCasts.Common(given) is { } common && common != PgType.Json ? common
             : throw PgLowering.Undefined(at, sign == "same" ? "=" : sign, given[0], given[^1]);
         if (type == PgType.Float4 && Array.Exists(given, one => one.Form is PgForm.Whole or PgForm.Numeric)) type = PgType.Float8;
-        sides = Array.ConvertAll(sides, side => side.Type.IsInteger ? side : _statement.Convert(side, type, CastPlace.Explicit));
+        sides = Array.ConvertAll(sides, side => side.Type.IsInteger && !IsRounded(side, type) ? side : _statement.Convert(side, type, CastPlace.Explicit));
         if (sign is not ("=" or "<>" or "same")) Ordered(sides[0]);
         if (type == PgType.Jsonb)
             return Array.ConvertAll(sides, side => _statement.Map("compared", side, type, text => PgJson.Normal(PgJson.Parse((string)text), true)));
