@@ -60,8 +60,9 @@ public sealed class HarperClientOptions
     public TimeSpan TransactionTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Is told when an operator fetches all that a query finds, when an index cannot be made, when members are not trusted, and when
-    /// <see cref="SessionTimeout"/> has passed. What it throws ends the call that caused the notice, unless that is a write which may have run.
+    /// Is told when an operator fetches all that a query finds, when an index cannot be made, when members are not trusted, when
+    /// <see cref="SessionTimeout"/> has passed, and before an upsert whose key is not set overwrites the record with the key 0.
+    /// What it throws ends the call that caused the notice, unless that is a write which may have run.
     /// Null: each notice goes once to the log of the host, or without a host to the standard error.
     /// </summary>
     public Action<string>? OnNotice { get; set; }

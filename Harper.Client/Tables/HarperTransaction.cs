@@ -9,7 +9,7 @@ namespace Harper.Client;
 public sealed class HarperTransaction
 {
     private readonly HarperClient _client;
-    private List<(TableWrite Write, ReadOnlyMemory<byte> Json)> _steps = [];
+    private List<TableWrite> _steps = [];
     private List<(string Database, ReadOnlyMemory<byte> Json)> _reads = [], _checks = [];
     private bool _allowsSkips;
 
@@ -72,14 +72,14 @@ public sealed class HarperTransaction
 
     internal async Task<IReadOnlyList<WriteResult>> SendAsync(CancellationToken cancellation)
     {
-        var (steps, checks) = (_steps, _reads.Concat(_checks).ToList());
-        if (steps.Count + checks.Count == 0) return [];
-        foreach (var step in steps) await step.Write.CheckAsync(cancellation).ConfigureAwait(false);
+        var (steps, checks) = (new List<TableWrite>(_steps.Count), _reads.Concat(_checks).ToList());
+        if (_steps.Count + checks.Count == 0) return [];
+        foreach (var step in _steps) steps.Add(await step.PrepareAsync(cancellation).ConfigureAwait(false));
         var answer = await _client.WriteAsync(
             json =>
             {
                 json.WriteString("operation", "transaction");
-                json.WriteString("database", steps.Count > 0 ? steps[0].Write.Table.Database : checks[0].Database);
+                json.WriteString("database", steps.Count > 0 ? steps[0].Table.Database : checks[0].Database);
                 if (_allowsSkips) json.WriteBoolean("allow_skips", true);
                 json.WriteStartArray("operations");
                 foreach (var check in checks) json.WriteRawValue(check.Json.Span, skipInputValidation: true);
@@ -89,7 +89,7 @@ public sealed class HarperTransaction
             cancellation).ConfigureAwait(false);
         (_steps, _reads, _checks) = ([], [], []);
         WriteResult[] results =
-            [.. steps.Zip(answer.GetProperty("results").EnumerateArray().Skip(checks.Count), (step, result) => step.Write.ResultOf(result))];
+            [.. steps.Zip(answer.GetProperty("results").EnumerateArray().Skip(checks.Count), (step, result) => step.ResultOf(result))];
         return _allowsSkips || results.SelectMany(result => result.Skipped).FirstOrDefault() is not { } skipped
             ? results
             : throw new HarperException(500, $"The node has skipped the key '{skipped}' and committed the other writes, as its version does: upgrade it");
@@ -122,7 +122,7 @@ public sealed class HarperTransaction
     /// <summary>The records become JSON now, because the program may change its objects before it commits.</summary>
     private HarperTransaction Add(TableWrite write)
     {
-        _steps.Add((write, RecordJson.Object(write.Write)));
+        _steps.Add(write.Frozen());
         return this;
     }
 }

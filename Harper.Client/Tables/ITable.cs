@@ -20,7 +20,10 @@ public interface ITable<T> : IQuery<T> where T : class
     /// <summary>Adds records. Those whose keys are taken are skipped, and the result names them.</summary>
     Task<WriteResult> InsertAsync(IEnumerable<T> records, CancellationToken cancellation = default);
 
-    /// <summary>Adds the record, or overwrites its properties. Stored attributes stay that the type does not know, or that its JSON leaves out.</summary>
+    /// <summary>
+    /// Adds the record, or overwrites its properties. Stored attributes stay that the type does not know, or that its JSON leaves out.
+    /// A key that was left unset is replaced as in an insert, unless the table has a record with that 0 or empty GUID.
+    /// </summary>
     Task<WriteResult> UpsertAsync(T record, CancellationToken cancellation = default);
 
     /// <inheritdoc cref="UpsertAsync(T, CancellationToken)"/>

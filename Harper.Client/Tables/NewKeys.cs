@@ -1,9 +1,7 @@
-using System.ComponentModel.DataAnnotations.Schema;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
 
 namespace Harper.Client;
 
@@ -19,33 +17,21 @@ internal sealed class NewKeys
     /// <summary>The keys that are sent.</summary>
     private readonly HashSet<object> _sent = [];
 
-    public NewKeys(TableBinding table, object?[] records, bool isUpsert)
+    /// <param name="keys">The key that each record has.</param>
+    public NewKeys(TableBinding table, object?[] records, object?[] keys, bool replacesZero)
     {
         (_table, _records) = (table, records);
-        var keys = Array.ConvertAll(records, record => record is null ? null : table.Key.Get!(record));
-        var zeroIsNone = ZeroIsNone(table.Key, isUpsert, keys.Count(IsZero));
         for (var i = 0; i < records.Length; i++)
         {
             if (records[i] is null) continue;
             var key = keys[i];
-            if (key is null || (zeroIsNone && IsZero(key))) key = _made[i] = table.Key.PlainType() == typeof(Guid) ? Guid.NewGuid() : null;
+            if (key is null || (replacesZero && ZeroKeys.IsZero(key))) key = _made[i] = table.Key.PlainType() == typeof(Guid) ? Guid.NewGuid() : null;
             if (key is not null) _sent.Add(key);
         }
     }
 
     /// <summary>Gives by its key the record as it was read before; undefined: it was not.</summary>
     public Func<object?, JsonElement>? ShownOf { get; init; }
-
-    public static bool IsZero(object? key) => key is 0 or 0L || Guid.Empty.Equals(key);
-
-    /// <summary>
-    /// Whether 0 and the empty GUID mean "no key yet". They are keys where the program has chosen them: in an upsert, in a constructor that asks for the key,
-    /// and in a property that has null for "none". Several records of one write cannot mean the same key.
-    /// </summary>
-    private static bool ZeroIsNone(JsonPropertyInfo key, bool isUpsert, int zeros) =>
-        key.PropertyType.IsValueType && key.PropertyType == key.PlainType() && (key.Mark<DatabaseGeneratedAttribute>() is { } mark
-            ? mark.DatabaseGeneratedOption != DatabaseGeneratedOption.None
-            : zeros > 1 || !(isUpsert || key.AssociatedParameter is { HasDefaultValue: false, IsMemberInitializer: false }));
 
     public void Write<T>(Utf8JsonWriter json)
     {

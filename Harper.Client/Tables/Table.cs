@@ -27,7 +27,7 @@ public sealed class Table<T>(HarperClient client, string? name = null, string? d
     {
         var result = await RunAsync(TableWrite.Insert(Binding, [record]), cancellation).ConfigureAwait(false);
         if (result.Skipped is not [var taken]) return result;
-        var remedy = NewKeys.IsZero(taken) ? ". For a new key, mark the property with [DatabaseGenerated(DatabaseGeneratedOption.Identity)]" : "";
+        var remedy = ZeroKeys.IsZero(taken) ? ". For a new key, mark the property with [DatabaseGenerated(DatabaseGeneratedOption.Identity)]" : "";
         throw new HarperException(409, $"{Binding} has a record with the key '{taken}': UpsertAsync overwrites it{remedy}");
     }
 
@@ -55,7 +55,7 @@ public sealed class Table<T>(HarperClient client, string? name = null, string? d
 
     private async Task<WriteResult> RunAsync(TableWrite write, CancellationToken cancellation)
     {
-        await write.CheckAsync(cancellation).ConfigureAwait(false);
-        return write.ResultOf(await Binding.Client.WriteAsync(write.Write, cancellation).ConfigureAwait(false));
+        var prepared = await write.PrepareAsync(cancellation).ConfigureAwait(false);
+        return prepared.ResultOf(await Binding.Client.WriteAsync(prepared.Write, cancellation).ConfigureAwait(false));
     }
 }

@@ -8,6 +8,12 @@ internal sealed record TableWrite(TableBinding Table, string Operation, string W
 {
     private NewKeys? NewKeys { get; init; }
 
+    /// <summary>The write that takes this one's place if the table has a record with that key, which is 0 or the empty GUID.</summary>
+    private (object Key, TableWrite Write)? IfStored { get; init; }
+
+    /// <summary>The operation as it was when <see cref="Frozen"/> was called; empty before.</summary>
+    public ReadOnlyMemory<byte> Json { get; private init; }
+
     public static TableWrite Insert<T>(TableBinding table, IEnumerable<T> records) => Whole(table, "insert", "inserted_hashes", records);
 
     public static TableWrite Upsert<T>(TableBinding table, IEnumerable<T> records, Func<object?, JsonElement>? shownOf = null) =>
@@ -47,8 +53,24 @@ internal sealed record TableWrite(TableBinding Table, string Operation, string W
         WriteItems(json);
     }
 
-    /// <inheritdoc cref="NewKeys.CheckAsync"/>
-    public Task CheckAsync(CancellationToken cancellation) => NewKeys?.CheckAsync(cancellation) ?? Task.CompletedTask;
+    /// <summary>Makes the <see cref="Json"/> now, so that later changes of the program's objects do not count.</summary>
+    public TableWrite Frozen() => this with
+    {
+        Json = RecordJson.Object(Write),
+        IfStored = IfStored is var (key, other) ? (key, other.Frozen()) : null,
+    };
+
+    /// <summary>Asks the node what the keys depend on, and gives the write that is to be sent.</summary>
+    public async ValueTask<TableWrite> PrepareAsync(CancellationToken cancellation)
+    {
+        if (IfStored is var (key, other) && await ZeroKeys.IsStoredAsync(Table, key, cancellation).ConfigureAwait(false))
+        {
+            Table.Client.Options.Notify(ZeroKeys.Notice(Table, key));
+            return other;
+        }
+        if (NewKeys is not null) await NewKeys.CheckAsync(cancellation).ConfigureAwait(false);
+        return this;
+    }
 
     /// <summary>Reads the answer, and gives the records the keys that were made for them.</summary>
     public WriteResult ResultOf(JsonElement answer)
@@ -60,8 +82,20 @@ internal sealed record TableWrite(TableBinding Table, string Operation, string W
 
     private static TableWrite Whole<T>(TableBinding table, string operation, string writtenKeys, IEnumerable<T> records, Func<object?, JsonElement>? shownOf = null)
     {
-        var keys = new NewKeys(table, [.. records.Cast<object?>()], isUpsert: operation == "upsert") { ShownOf = shownOf };
-        return new TableWrite(table, operation, writtenKeys, keys.Write<T>) { NewKeys = keys };
+        object?[] all = [.. records.Cast<object?>()];
+        var keys = Array.ConvertAll(all, record => record is null ? null : table.Key.Get!(record));
+        return ZeroKeys.Choose(table.Key, isUpsert: operation == "upsert", keys.Count(ZeroKeys.IsZero)) switch
+        {
+            ZeroKey.Stays => Made(replacesZero: false),
+            ZeroKey.IsReplaced => Made(replacesZero: true),
+            _ => Made(replacesZero: true) with { IfStored = (keys.First(ZeroKeys.IsZero)!, Made(replacesZero: false)) },
+        };
+
+        TableWrite Made(bool replacesZero)
+        {
+            var made = new NewKeys(table, all, keys, replacesZero) { ShownOf = shownOf };
+            return new TableWrite(table, operation, writtenKeys, made.Write<T>) { NewKeys = made };
+        }
     }
 
     /// <summary>A message to the table itself has no key.</summary>

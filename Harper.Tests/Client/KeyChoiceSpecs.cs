@@ -7,24 +7,78 @@ using Xunit;
 
 namespace Harper.Tests.Client;
 
-/// <summary>A key that a program has chosen is kept, and a table that it has is used as it is.</summary>
+/// <summary>A key that a program has chosen is kept, one that it has not set is generated, and a table that it has is used as it is.</summary>
 [Collection(nameof(ClientNode))]
 public sealed class KeyChoiceSpecs(ClientNode node)
 {
-    [Fact]
-    public async Task An_upsert_should_write_under_zero_and_under_the_empty_GUID()
+    [Theory, InlineData(Way.Network), InlineData(Way.InProcess)]
+    public async Task Every_write_should_replace_a_key_that_was_never_set(Way way)
     {
-        await UpsertTwiceAsync(0);
-        await UpsertTwiceAsync(0L);
-        await UpsertTwiceAsync(Guid.Empty);
+        await WriteAsync<int>();
+        await WriteAsync<long>();
+        await WriteAsync<Guid>();
 
-        async Task UpsertTwiceAsync<TKey>(TKey zero) where TKey : struct
+        async Task WriteAsync<TKey>() where TKey : struct
         {
-            var notes = await node.NewTableAsync<Note<TKey>>(Way.InProcess);
-            await notes.UpsertAsync(new Note<TKey> { Id = zero, Text = "x" });
-            Assert.Equal("y", (await notes.ModifyAsync(zero, note => new Note<TKey> { Text = "y" }))!.Text);
-            Assert.Equal((1, "y"), (await notes.CountAsync(), (await notes.GetAsync(zero))!.Text));
+            var (client, notes) = (node.By(way), await node.NewTableAsync<Note<TKey>>(way));
+            var all = Enumerable.Range(0, 9).Select(number => new Note<TKey> { Text = $"{number}" }).ToArray();
+            await notes.UpsertAsync(all[0]);
+            await notes.UpsertAsync(all[1]);
+            await notes.UpsertAsync([all[0], all[2]]);
+            await notes.UpsertAsync(all[3..5]);
+            await notes.InsertAsync(all[5]);
+            await client.BeginTransaction().Upsert(notes, all[6]).Upsert(notes, all[7]).CommitAsync();
+            await client.TransactAsync(transaction => Task.FromResult(transaction.Upsert(notes, all[8])));
+
+            Assert.Equal(all.Length, await notes.CountAsync());
+            Assert.Null(await notes.GetAsync(default(TKey)));
+            foreach (var note in all) Assert.Equal(note.Text, (await notes.GetAsync(note.Id))!.Text);
         }
+    }
+
+    [Fact]
+    public async Task An_upsert_should_keep_a_zero_that_the_table_has_and_say_so()
+    {
+        await UpsertAsync<int>();
+        await UpsertAsync<long>();
+        await UpsertAsync<Guid>();
+
+        async Task UpsertAsync<TKey>() where TKey : struct
+        {
+            var (zero, notices) = (default(TKey), new List<string>());
+            var (client, chosen) = (node.Noting(notices), await node.NewTableAsync<Chosen<TKey>>(Way.InProcess));
+            await chosen.UpsertAsync(new Chosen<TKey> { Text = "a" });
+            await chosen.UpsertAsync(new Chosen<TKey> { Text = "b" });
+
+            var notes = client.Table<Note<TKey>>(chosen.Name);
+            var note = (await notes.GetAsync(zero))!;
+            note.Text += "c";
+            await notes.UpsertAsync(note);
+            await notes.ModifyAsync(zero, read => new Note<TKey> { Text = read.Text + "d" });
+            var seen = (await notes.GetVersionedAsync(zero))!;
+            Assert.True(await notes.TryUpsertAsync(new Note<TKey> { Text = seen.Record.Text + "e" }, seen.Version));
+            Assert.Equal((1, "bcde"), (await notes.CountAsync(), (await notes.GetAsync(zero))!.Text));
+
+            // A transaction writes the record as it was when it was added.
+            var transaction = client.BeginTransaction().Upsert(notes, note);
+            note.Text = "later";
+            await transaction.CommitAsync();
+            Assert.Equal((1, "bc", zero), (await notes.CountAsync(), (await notes.GetAsync(zero))!.Text, note.Id));
+            Assert.Equal(4, notices.Count);
+            Assert.All(notices, notice => Assert.StartsWith($"HARPER005: data.{chosen.Name} has a record with the key '{zero}'", notice));
+        }
+    }
+
+    [Fact]
+    public async Task An_upsert_should_keep_a_zero_that_a_constructor_was_given_and_replace_its_default()
+    {
+        var settings = await node.NewTableAsync<Setting>(Way.InProcess);
+        var drafts = node.By(Way.InProcess).Table<Draft>(settings.Name);
+        await drafts.UpsertAsync(new Draft("a"));
+        await drafts.UpsertAsync(new Draft("b"));
+        await settings.UpsertAsync(new Setting(0, "x"));
+        await settings.UpsertAsync(new Setting(0, "y"));
+        Assert.Equal((3, "y"), (await settings.CountAsync(), (await settings.GetAsync(0))!.Text));
     }
 
     [Fact]
@@ -70,9 +124,19 @@ public sealed class KeyChoiceSpecs(ClientNode node)
 
     private sealed record Setting(int Id, string Text);
 
+    private sealed record Draft(string Text, int Id = 0);
+
     private sealed record Ticket([property: DatabaseGenerated(DatabaseGeneratedOption.Identity)] int Id, [Indexed] string Text);
 
     private sealed record Part(string Id, [property: Key] string Code, int Stock);
+
+    private sealed class Chosen<TKey> where TKey : struct
+    {
+        [DatabaseGenerated(DatabaseGeneratedOption.None)]
+        public TKey Id { get; set; }
+
+        public string Text { get; set; } = "";
+    }
 
     private sealed class Note<TKey> where TKey : struct
     {

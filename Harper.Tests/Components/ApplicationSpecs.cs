@@ -123,6 +123,29 @@ public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<On
     }
 
     [Fact]
+    public async Task A_class_should_get_a_new_key_for_each_record_that_it_upserts_without_one()
+    {
+        const string source = """
+            using Harper.Client;
+
+            public sealed class Entry { public long Id { get; set; } }
+
+            [Resource]
+            public sealed class Diary(ITable<Entry> entries)
+            {
+                public async Task<int> GetAsync()
+                {
+                    await entries.UpsertAsync(new Entry());
+                    await entries.UpsertAsync(new Entry());
+                    return await entries.CountAsync();
+                }
+            }
+            """;
+        await _node.DoAsync(Application.InCSharp(source).With("s.graphql", "type Entry @table { id: Long @primaryKey }").Deployment("diary"));
+        Assert.Equal("200 2", await _node.AskAsync("/Diary"));
+    }
+
+    [Fact]
     public async Task A_class_should_get_its_arguments_and_rights_finish_its_requests_and_leave_memory_when_it_is_replaced()
     {
         var app = Application.InCSharp(Probe).With("config.yaml", "dotnetResource: {files: bin/*.dll}\nloadEnv: {files: [.env.local, .env]}\nroles: {files: roles.yaml}")

@@ -29,8 +29,9 @@ internal sealed class DotNetRuntime(Func<Caller, IHarperConnection> connect, Tim
             if (classes.Count == 0) throw new InvalidOperationException("no class has the attribute [Resource]");
             // Settings with a resolver of their own share no cache with the node's, which would keep every version in memory.
             var json = new JsonSerializerOptions(JsonSerializerDefaults.Web) { TypeInfoResolver = new DefaultJsonTypeInfoResolver() };
-            var services = ServicesOf(new ApplicationInfo(source.Component, source.Folder, source.Environment), types, classes, new HarperClientOptions { Json = json });
             var log = Logging.WithholdingLoggers.Serve(loggers, source.Component);
+            var options = new HarperClientOptions { Json = json, OnNotice = Notices.To(log) };
+            var services = ServicesOf(new ApplicationInfo(source.Component, source.Folder, source.Environment), types, classes, options);
             var resources = classes.ConvertAll(type => new ClassResource(type, services, json, deadline, log));
             if (resources.CountBy(resource => resource.Path).FirstOrDefault(path => path.Value > 1).Key is { } twice) throw new InvalidOperationException($"two classes have the path /{twice}");
             return new Application(resources, services, assemblies);
