@@ -84,8 +84,7 @@ public static class DelegateOperators
     private static NodeQuery<T> Sorted<T, TKey>(
         INodeQuery<T> source, Func<T, TKey> key, IComparer<TKey>? comparer, bool descending, bool isFirst, [CallerMemberName] string name = "")
     {
-        var isOrdinal = ReferenceEquals(comparer, StringComparer.Ordinal);
-        var onNode = Read(key, (plan, lambda) => comparer is null || isOrdinal ? plan.OrderBy(lambda, descending, isFirst, byCulture: !isOrdinal) : null);
+        var onNode = Read(key, (plan, lambda) => TextOrder.IsOfNode(comparer) ? plan.OrderBy(lambda, descending, isFirst) : null);
         return source.Step().SortedBy(onNode, () => key, comparer, descending, isFirst, name);
     }
 

@@ -12,7 +12,7 @@ using Harper.Client;
 #if HARPER_CLIENT
 namespace System.Linq;
 
-/// <summary>The operators that are given expressions. They order texts by code point, and see null for an attribute that a record lacks.</summary>
+/// <summary>The operators that are given expressions. They see null for an attribute that a record lacks.</summary>
 public static class ExpressionOperators
 #else
 internal static class HarperExpressionOperators

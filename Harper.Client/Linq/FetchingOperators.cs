@@ -55,11 +55,11 @@ public static class FetchingOperators
 
     public static ValueTask<T?> MinByAsync<T, TKey>(
         this INodeSequence<T> source, Func<T, TKey> keySelector, IComparer<TKey>? comparer = null, CancellationToken cancellationToken = default) =>
-        source.Fetched().MinByAsync(keySelector, comparer, cancellationToken);
+        source.Fetched().MinByAsync(keySelector, TextOrder.For(comparer), cancellationToken);
 
     public static ValueTask<T?> MaxByAsync<T, TKey>(
         this INodeSequence<T> source, Func<T, TKey> keySelector, IComparer<TKey>? comparer = null, CancellationToken cancellationToken = default) =>
-        source.Fetched().MaxByAsync(keySelector, comparer, cancellationToken);
+        source.Fetched().MaxByAsync(keySelector, TextOrder.For(comparer), cancellationToken);
 
     public static ValueTask<T> AggregateAsync<T>(this INodeSequence<T> source, Func<T, T, T> func, CancellationToken cancellationToken = default) =>
         source.Fetched().AggregateAsync(func, cancellationToken);
@@ -69,11 +69,11 @@ public static class FetchingOperators
         source.Fetched().AggregateAsync(seed, func, cancellationToken);
 
     public static IOrderedAsyncEnumerable<T> OrderBy<T, TKey>(this INodeSequence<T> source, Func<T, TKey> keySelector, IComparer<TKey>? comparer = null) =>
-        source.Fetched().OrderBy(keySelector, comparer);
+        source.Fetched().OrderBy(keySelector, TextOrder.For(comparer)).Step();
 
     public static IOrderedAsyncEnumerable<T> OrderByDescending<T, TKey>(
         this INodeSequence<T> source, Func<T, TKey> keySelector, IComparer<TKey>? comparer = null) =>
-        source.Fetched().OrderByDescending(keySelector, comparer);
+        source.Fetched().OrderByDescending(keySelector, TextOrder.For(comparer)).Step();
 
     public static IAsyncEnumerable<IGrouping<TKey, T>> GroupBy<T, TKey>(
         this INodeSequence<T> source, Func<T, TKey> keySelector, IEqualityComparer<TKey>? comparer = null) =>

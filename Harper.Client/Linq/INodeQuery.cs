@@ -14,9 +14,9 @@ public interface INodeQuery<out T> : INodeSequence<T>, IExpressionQuery<T>, IOrd
 {
     IOrderedAsyncEnumerable<T> IOrderedAsyncEnumerable<T>.CreateOrderedAsyncEnumerable<TKey>(
         Func<T, TKey> keySelector, IComparer<TKey>? comparer, bool descending) =>
-        this.Step().Sorted().CreateOrderedAsyncEnumerable(keySelector, comparer, descending);
+        this.Step().Sorted().CreateOrderedAsyncEnumerable(keySelector, TextOrder.For(comparer), descending).Step();
 
     IOrderedAsyncEnumerable<T> IOrderedAsyncEnumerable<T>.CreateOrderedAsyncEnumerable<TKey>(
         Func<T, CancellationToken, ValueTask<TKey>> keySelector, IComparer<TKey>? comparer, bool descending) =>
-        this.Step().Sorted().CreateOrderedAsyncEnumerable(keySelector, comparer, descending);
+        this.Step().Sorted().CreateOrderedAsyncEnumerable(keySelector, TextOrder.For(comparer), descending).Step();
 }

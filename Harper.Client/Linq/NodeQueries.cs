@@ -65,5 +65,5 @@ public static class NodeQueries
 
     private static NodeQuery<T> Sorted<T, TKey>(
         INodeQuery<T> source, Expression<Func<T, TKey>> key, bool descending, bool isFirst, [CallerMemberName] string name = "") =>
-        source.Step().SortedBy(plan => plan.OrderBy(key, descending, isFirst, plan.FollowsMemory), key.Compile, null, descending, isFirst, name);
+        source.Step().SortedBy(plan => plan.OrderBy(key, descending, isFirst), key.Compile, null, descending, isFirst, name);
 }

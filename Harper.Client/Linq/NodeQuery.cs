@@ -63,6 +63,7 @@ internal sealed class NodeQuery<T>(Func<Plan?> plan, Func<IAsyncEnumerable<T>> i
     public NodeQuery<T> SortedBy<TKey>(
         Func<Plan, Plan?> onNode, Func<Func<T, TKey>> key, IComparer<TKey>? comparer, bool descending, bool isFirst, string name)
     {
+        comparer = TextOrder.For(comparer);
         if (!isFirst && Ordered is not null) return Of(Ordered.CreateOrderedAsyncEnumerable(key(), comparer, descending));
         var before = isFirst ? null : Sort;
         return new(() => Try(Plan, onNode), () => SortAll(this.Fetched(name))) { Sort = SortAll };

@@ -61,7 +61,7 @@ public static class NodeResults
 
     public static ValueTask<T?> MinAsync<T>(this INodeQuery<T> source, CancellationToken cancellationToken = default) =>
         MayLackTimes(source) ? source.Order().FirstAsync<T?>(cancellationToken)
-        : Total(Candidates(source), "Min", all => all.MinAsync(cancellationToken: cancellationToken), cancellationToken);
+        : Total(source, "Min", all => all.MinAsync(TextOrder.For<T>(null), cancellationToken), cancellationToken);
 
     public static ValueTask<TValue?> MinAsync<T, TValue>(
         this INodeQuery<T> source, Expression<Func<T, TValue>> selector, CancellationToken cancellationToken = default) =>
@@ -69,7 +69,7 @@ public static class NodeResults
 
     public static ValueTask<T?> MaxAsync<T>(this INodeQuery<T> source, CancellationToken cancellationToken = default) =>
         MayLackTimes(source) ? source.OrderDescending().FirstAsync<T?>(cancellationToken)
-        : Total(Candidates(source), "Max", all => all.MaxAsync(cancellationToken: cancellationToken), cancellationToken);
+        : Total(source, "Max", all => all.MaxAsync(TextOrder.For<T>(null), cancellationToken), cancellationToken);
 
     public static ValueTask<TValue?> MaxAsync<T, TValue>(
         this INodeQuery<T> source, Expression<Func<T, TValue>> selector, CancellationToken cancellationToken = default) =>
@@ -213,11 +213,6 @@ public static class NodeResults
     /// <summary>An aggregate would pass over a record without its time, which an order puts first, as the program does.</summary>
     private static bool MayLackTimes<T>(INodeQuery<T> source) =>
         (typeof(T) == typeof(DateTime) || typeof(T) == typeof(DateTimeOffset)) && source is IPlanned { Plan.FollowsMemory: true };
-
-    /// <summary>Only the program knows its culture, so for the least or the greatest text the node sends each text once.</summary>
-    private static INodeQuery<T> Candidates<T>(INodeQuery<T> source, [CallerMemberName] string caller = "") =>
-        typeof(T) == typeof(string) && StoredOrder.CultureOrdersTexts && source is IPlanned { Plan.FollowsMemory: true }
-            ? NodeQuery<T>.Of(source.Distinct().Fetched(caller)) : source;
 
     private static ValueTask<TResult> Total<T, TResult>(
         INodeQuery<T> source, string name, Func<IAsyncEnumerable<T>, ValueTask<TResult>> inProgram, CancellationToken cancellation,

@@ -1,10 +1,6 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Linq.Expressions;
 
 namespace Harper.Client;
-
-/// <param name="ByCulture">It is a text that LINQ in memory orders by the program's culture.</param>
-internal sealed record SortKey(Expression Value, bool Descending, bool ByCulture);
 
 /// <summary>
 /// What the operators of a query have asked for, both as a search and as SQL. A search goes first, because only it can be followed and can find near vectors.
@@ -17,11 +13,6 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
 
     /// <summary>An operator was given a delegate, so the query means what LINQ in memory does with the records as the program reads them.</summary>
     public bool FollowsMemory { get; init; }
-
-    /// <summary>The keys by which the program sorts the answer again, because only it knows its culture. A page is chosen by the node's order.</summary>
-    public IReadOnlyList<SortKey> CultureOrder =>
-        !Search.IsPaged && SortKeys.ToList().FindLastIndex(key => key.ByCulture) is >= 0 and var last && StoredOrder.CultureOrdersTexts
-            ? [.. SortKeys.Take(last + 1)] : [];
 
     public bool IsGrouped => Keys is not null;
 
@@ -63,7 +54,8 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
 
     private IReadOnlyList<SqlText> Order { get; init; } = [];
 
-    private IReadOnlyList<SortKey> SortKeys { get; init; } = [];
+    /// <summary>How many keys the order has. A key that only one of the two forms can express is missing in the other.</summary>
+    private int SortKeys => Math.Max(Order.Count, Search.Order.Count);
 
     /// <summary>So many keys at the end of the order are those of an earlier OrderBy, which LINQ in memory keeps among equals.</summary>
     private int EarlierKeys { get; init; }
@@ -78,9 +70,9 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
 
     public Plan Select(LambdaExpression selector)
     {
-        // Such code could change an object of an earlier Select, which is made anew wherever it is named. It must also meet the elements in their last order.
+        // Such code could change an object of an earlier Select, which is made anew wherever it is named.
         var acts = Effects.MayBeIn(selector.Body);
-        if (acts && (!IsOnlyRead(Shape) || CultureOrder.Count > 0)) throw SqlReader.Refused(selector, "it may have effects");
+        if (acts && !IsOnlyRead(Shape)) throw SqlReader.Refused(selector, "it may have effects");
         return Passive() with { Shape = Inliner.Apply(selector, Shape), Acts = acts };
 
         static bool IsOnlyRead(Expression? part) => part is ParameterExpression or NodeValue or NodeGroup
@@ -103,17 +95,17 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
     }
 
     /// <param name="isFirst">False: the key orders what the earlier ones leave equal.</param>
-    public Plan OrderBy(LambdaExpression key, bool descending, bool isFirst, bool byCulture = false)
+    public Plan OrderBy(LambdaExpression key, bool descending, bool isFirst)
     {
         var given = Inliner.Apply(key, Shape);
         var (plan, value) = (Unpaged(), ValueOf(given));
         if (Effects.AreIn(given) || (value is ConstantExpression && Effects.MayBeIn(given))) throw SqlReader.Refused(given, "it has another value each time");
         if (isFirst && FollowsMemory)
-            plan = Search.Target is null ? plan with { EarlierKeys = SortKeys.Count } : throw SqlReader.Refused(given, "the order is by distance");
+            plan = Search.Target is null ? plan with { EarlierKeys = SortKeys } : throw SqlReader.Refused(given, "the order is by distance");
         if (value is ConstantExpression) return plan;
         if (isFirst && !FollowsMemory)
-            plan = plan with { Order = [], NoSqlOrder = null, SortKeys = [], Search = plan.Search with { Order = [], Target = null } };
-        return (plan with { SortKeys = Added(plan.SortKeys, new SortKey(given, descending, byCulture && given.Type == typeof(string))) }).Both(
+            plan = plan with { Order = [], NoSqlOrder = null, Search = plan.Search with { Order = [], Target = null } };
+        return plan.Both(
             key,
             search => search with { Order = Added(search.Order, (SortablePath(value), descending)) },
             (before, reader) => before with { Order = Added<SqlText>(before.Order, $"{reader.Sortable(value).Sql}{SqlText.Words(descending ? " DESC" : "")}") },
@@ -139,19 +131,8 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
         return plan with { Shape = new NodeGroup(group, keyShape, element is null ? Shape : Inliner.Apply(element, Shape)) };
     }
 
-    public Plan Distinct() => Shape == Record && !Members.HasOwnEquality(Record.Type) ? this : Passive().Grouped(ValueOf(Shape), out var shape) with
-    {
-        Shape = shape,
-        SortKeys = !Search.IsPaged && SortKeys is [var first, ..] && first.Value == Shape ? [first with { Value = shape }] : [],
-    };
-
-    /// <summary>Gives each element with the keys of <see cref="CultureOrder"/> behind it.</summary>
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Every program has arrays of objects.")]
-    public Plan WithKeys(IEnumerable<SortKey> keys) => this with
-    {
-        Shape = Expression.NewArrayInit(typeof(object), keys.Select(key => key.Value).Prepend(Shape).Select(part => Expression.Convert(part, typeof(object)))),
-        SortKeys = [],
-    };
+    public Plan Distinct() =>
+        Shape == Record && !Members.HasOwnEquality(Record.Type) ? this : Passive().Grouped(ValueOf(Shape), out var shape) with { Shape = shape };
 
     /// <summary>The same elements in any order, where the order does not choose them.</summary>
     public Plan Unordered() =>
@@ -231,7 +212,6 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
         Source = this,
         Search = Search.Everything,
         Filters = [],
-        SortKeys = [.. SortKeys.Select(key => key with { ByCulture = false })],
         NoSearch = "operators after Skip or Take",
     }).Checked();
 
@@ -241,7 +221,7 @@ internal sealed record Plan(TableBinding Table, ParameterExpression Record, Expr
         List<SqlText> keys = [], computed = [];
         shape = Part(key);
         var plan = Search.IsPaged || Order.Count > 0 || computed.Count > 0 ? Nested() with { Computed = computed } : this;
-        plan = plan with { SortKeys = [], EarlierKeys = 0 };
+        plan = plan with { EarlierKeys = 0 };
         // Without a key SQL has one group even if there are no records.
         return (plan with { Keys = keys, GroupFilters = keys.Count > 0 ? [] : [$"COUNT(*) > 0"], Order = [], NoSearch = "GroupBy or Distinct" }).Checked();
 

@@ -536,27 +536,27 @@ public static class ProgramOperators
         this INodeSequence<TSource> source,
         IComparer<TSource>? comparer = default,
         CancellationToken cancellationToken = default) =>
-        AsyncEnumerable.MaxAsync<TSource>(source.Fetched(), comparer, cancellationToken);
+        AsyncEnumerable.MaxAsync<TSource>(source.Fetched(), TextOrder.For(comparer), cancellationToken);
 
     public static ValueTask<TSource?> MaxByAsync<TSource, TKey>(
         this INodeSequence<TSource> source,
         Func<TSource, CancellationToken, ValueTask<TKey>> keySelector,
         IComparer<TKey>? comparer = default,
         CancellationToken cancellationToken = default) =>
-        AsyncEnumerable.MaxByAsync<TSource, TKey>(source.Fetched(), keySelector, comparer, cancellationToken);
+        AsyncEnumerable.MaxByAsync<TSource, TKey>(source.Fetched(), keySelector, TextOrder.For(comparer), cancellationToken);
 
     public static ValueTask<TSource?> MinAsync<TSource>(
         this INodeSequence<TSource> source,
         IComparer<TSource>? comparer = default,
         CancellationToken cancellationToken = default) =>
-        AsyncEnumerable.MinAsync<TSource>(source.Fetched(), comparer, cancellationToken);
+        AsyncEnumerable.MinAsync<TSource>(source.Fetched(), TextOrder.For(comparer), cancellationToken);
 
     public static ValueTask<TSource?> MinByAsync<TSource, TKey>(
         this INodeSequence<TSource> source,
         Func<TSource, CancellationToken, ValueTask<TKey>> keySelector,
         IComparer<TKey>? comparer = default,
         CancellationToken cancellationToken = default) =>
-        AsyncEnumerable.MinByAsync<TSource, TKey>(source.Fetched(), keySelector, comparer, cancellationToken);
+        AsyncEnumerable.MinByAsync<TSource, TKey>(source.Fetched(), keySelector, TextOrder.For(comparer), cancellationToken);
 
     public static INodeQuery<TResult> OfType<TResult>(
         this INodeQuery<object?> source) =>
@@ -566,37 +566,37 @@ public static class ProgramOperators
         this INodeQuery<TSource> source,
         Func<TSource, CancellationToken, ValueTask<TKey>> keySelector,
         IComparer<TKey>? comparer = default) =>
-        AsyncEnumerable.OrderByDescending<TSource, TKey>(source.Fetched(), keySelector, comparer).Step();
+        AsyncEnumerable.OrderByDescending<TSource, TKey>(source.Fetched(), keySelector, TextOrder.For(comparer)).Step();
 
     public static IOrderedAsyncEnumerable<TSource> OrderByDescending<TSource, TKey>(
         this IQuery<TSource> source,
         Func<TSource, CancellationToken, ValueTask<TKey>> keySelector,
         IComparer<TKey>? comparer = default) where TSource : class =>
-        AsyncEnumerable.OrderByDescending<TSource, TKey>(source.Fetched(), keySelector, comparer);
+        AsyncEnumerable.OrderByDescending<TSource, TKey>(source.Fetched(), keySelector, TextOrder.For(comparer)).Step();
 
     public static IOrderedAsyncEnumerable<TSource> OrderByDescending<TSource, TKey>(
         this IQuery<TSource> source,
         Func<TSource, TKey> keySelector,
         IComparer<TKey>? comparer = default) where TSource : class =>
-        AsyncEnumerable.OrderByDescending<TSource, TKey>(source.Fetched(), keySelector, comparer);
+        AsyncEnumerable.OrderByDescending<TSource, TKey>(source.Fetched(), keySelector, TextOrder.For(comparer)).Step();
 
     public static INodeQuery<TSource> OrderBy<TSource, TKey>(
         this INodeQuery<TSource> source,
         Func<TSource, CancellationToken, ValueTask<TKey>> keySelector,
         IComparer<TKey>? comparer = default) =>
-        AsyncEnumerable.OrderBy<TSource, TKey>(source.Fetched(), keySelector, comparer).Step();
+        AsyncEnumerable.OrderBy<TSource, TKey>(source.Fetched(), keySelector, TextOrder.For(comparer)).Step();
 
     public static IOrderedAsyncEnumerable<TSource> OrderBy<TSource, TKey>(
         this IQuery<TSource> source,
         Func<TSource, CancellationToken, ValueTask<TKey>> keySelector,
         IComparer<TKey>? comparer = default) where TSource : class =>
-        AsyncEnumerable.OrderBy<TSource, TKey>(source.Fetched(), keySelector, comparer);
+        AsyncEnumerable.OrderBy<TSource, TKey>(source.Fetched(), keySelector, TextOrder.For(comparer)).Step();
 
     public static IOrderedAsyncEnumerable<TSource> OrderBy<TSource, TKey>(
         this IQuery<TSource> source,
         Func<TSource, TKey> keySelector,
         IComparer<TKey>? comparer = default) where TSource : class =>
-        AsyncEnumerable.OrderBy<TSource, TKey>(source.Fetched(), keySelector, comparer);
+        AsyncEnumerable.OrderBy<TSource, TKey>(source.Fetched(), keySelector, TextOrder.For(comparer)).Step();
 
     public static INodeQuery<TSource> Prepend<TSource>(
         this INodeQuery<TSource> source,
@@ -987,13 +987,13 @@ public static class ProgramOperators
         this INodeQuery<TSource> source,
         Func<TSource, CancellationToken, ValueTask<TKey>> keySelector,
         IComparer<TKey>? comparer = default) =>
-        AsyncEnumerable.ThenByDescending<TSource, TKey>(source, keySelector, comparer).Step();
+        AsyncEnumerable.ThenByDescending<TSource, TKey>(source, keySelector, TextOrder.For(comparer)).Step();
 
     public static INodeQuery<TSource> ThenBy<TSource, TKey>(
         this INodeQuery<TSource> source,
         Func<TSource, CancellationToken, ValueTask<TKey>> keySelector,
         IComparer<TKey>? comparer = default) =>
-        AsyncEnumerable.ThenBy<TSource, TKey>(source, keySelector, comparer).Step();
+        AsyncEnumerable.ThenBy<TSource, TKey>(source, keySelector, TextOrder.For(comparer)).Step();
 
     public static INodeQuery<TSource> UnionBy<TSource, TKey>(
         this INodeQuery<TSource> first,

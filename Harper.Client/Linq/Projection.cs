@@ -21,8 +21,6 @@ internal sealed class Projection : ExpressionVisitor
 
     public static IAsyncEnumerable<T> Read<T>(Plan plan)
     {
-        if (plan.CultureOrder is [_, ..] keys)
-            return Read<object?[]>(plan.WithKeys(keys)).Order(Comparer<object?[]>.Create((one, other) => Compare(keys, one, other))).Select(row => (T)row[0]!);
         if (plan.Shape == plan.Record && plan.Record.Type == typeof(T)) return Rows(plan, null, plan.Table.Client.Json.Info<T>());
         var projection = new Projection(plan);
         var body = Expression.Convert(projection.Visit(plan.Shape)!, typeof(object));
@@ -77,18 +75,6 @@ internal sealed class Projection : ExpressionVisitor
     {
         _needsRecord |= node == _plan.Record;
         return node;
-    }
-
-    private static int Compare(IReadOnlyList<SortKey> keys, object?[] one, object?[] other)
-    {
-        for (var place = 1; place <= keys.Count; place++)
-        {
-            var (first, second) = keys[place - 1].Descending ? (other[place], one[place]) : (one[place], other[place]);
-            var order = !keys[place - 1].ByCulture && first is string text ? string.CompareOrdinal(text, second as string)
-                : Comparer<object?>.Default.Compare(first, second);
-            if (order != 0) return order;
-        }
-        return 0;
     }
 
     /// <summary>A property with code gives what it computes from the record, and not what was stored when the record was last written whole.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 
 namespace Harper.Client;
 
@@ -13,9 +12,6 @@ internal static class StoredOrder
         typeof(sbyte), typeof(byte), typeof(short), typeof(ushort), typeof(int), typeof(uint), typeof(long), typeof(ulong),
         typeof(Half), typeof(float), typeof(double), typeof(decimal),
     ];
-
-    /// <summary>False where the program runs without cultures, and so orders texts as a node does.</summary>
-    public static bool CultureOrdersTexts => CultureInfo.CurrentCulture.CompareInfo.Compare("a", "B") < 0;
 
     /// <summary>A node can tell which of two such values is the greater. Of an <c>object</c> only the node knows what it holds.</summary>
     public static bool Compares(NodeValue value) =>

@@ -82,11 +82,10 @@ public class Query<T> : IQuery<T>, IPlanned<T> where T : class
 
     private Query<T> With(NodeQuery<T> step) => new(Binding, step.Settled());
 
-    /// <summary>Texts keep the node's order, also where a further key makes the program sort.</summary>
     private Query<T> Sorted<TValue>(Expression<Func<T, TValue>> key, bool descending, bool isFirst, [CallerMemberName] string name = "")
     {
         var next = Planned(plan => plan.OrderBy(key, descending, isFirst), () => Effects.AreIn(key) || Succeeds(() => PathOf(key)));
-        return With(_step.SortedBy(_ => next, key.Compile, StringComparer.Ordinal as IComparer<TValue>, descending, isFirst, name));
+        return With(_step.SortedBy(_ => next, key.Compile, null, descending, isFirst, name));
     }
 
     /// <summary>What a node cannot compute is refused. Only where it would compare otherwise than C# does the program take over.</summary>

@@ -75,12 +75,15 @@ internal static partial class ProgramOperatorSource
         var constraints = method.TypeParameters.Select(type => receiver == "IQuery" && type.Name == ElementOf(method).Name ? $" where {type.Name} : class"
             : type.HasNotNullConstraint ? $" where {type.Name} : notnull" : "");
         var elements = method.Name.StartsWith("ThenBy", StringComparison.Ordinal) ? source : $"{source}.Fetched()";
-        var call = $"AsyncEnumerable.{method.Name}{generics}({string.Join(", ", others.Select(given => given.Name).Prepend(elements))})";
+        var arguments = others.Select(given => given.Type.Name == "IComparer" ? $"TextOrder.For({given.Name})" : given.Name).Prepend(elements);
+        var call = $"AsyncEnumerable.{method.Name}{generics}({string.Join(", ", arguments)})";
+        // An ordered sequence stays one of ours, so that a ThenBy of the framework orders texts in the same way.
+        var isOurs = queried is not null || method.ReturnType.Name == "IOrderedAsyncEnumerable";
         var result = queried is null ? method.ReturnType.ToDisplayString(Short) : $"INodeQuery<{queried.ToDisplayString(Short)}>";
         return $"""
                 public static {result} {method.Name}{generics}(
                     {string.Join(",\n        ", parameters)}){string.Concat(constraints)} =>
-                    {call}{(queried is null ? "" : ".Step()")};
+                    {call}{(isOurs ? ".Step()" : "")};
 
             """;
     }

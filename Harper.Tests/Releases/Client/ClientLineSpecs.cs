@@ -15,6 +15,20 @@ public sealed class ClientLineSpecs
 {
     private const string Runtime = """{"runtimeOptions": {"framework": {"name": "Microsoft.AspNetCore.App", "version": "10.0.0"}}}""";
 
+    /// <summary>The first client ordered texts by the program's culture in these lines. Compiled again, they have the order of code points.</summary>
+    private static readonly (string Line, string Result)[] Reordered =
+    [
+        ("orderby text select text", """["Old 12","bella 2","Örjan 9"]"""),
+        (".OrderBy(g => g.Key)", """[{"Item1":"Spitz","Item2":0},{"Item1":"akita","Item2":1},{"Item1":"pug","Item2":2}]"""),
+        ("d.Name).Order()", """["Old","Rex","bella","Örjan"]"""),
+        (".OrderDescending().Distinct()", """["pug","akita","Spitz"]"""),
+        (".OrderBy(row => row.Breed).", """[{"Breed":"Spitz","Age":2},{"Breed":"akita","Age":12},{"Breed":"pug","Age":9},{"Breed":"pug","Age":4}]"""),
+        ("d.Name).MaxAsync()", "\"Örjan\""),
+        ("d.Name).MinAsync()", "\"Old\""),
+        (".MinByAsync(", "\"Old\""),
+        (".Reverse().Order()", """["Old","Rex","bella","Örjan"]"""),
+    ];
+
     [Fact]
     public async Task Lines_for_the_first_client_should_print_what_they_did_and_fetch_only_where_they_say_so()
     {
@@ -27,6 +41,12 @@ public sealed class ClientLineSpecs
         Assert.Contains("""["bella","Old","Örjan","Rex"]""", string.Concat(expected));
 
         if (LongRun.IsOn) Same(await RunAsync(built, Compiler.TodaysClient));
+        foreach (var (line, result) in Reordered)
+        {
+            var place = Array.FindIndex(expected, printed => printed.Contains(line, StringComparison.Ordinal));
+            Assert.True(place >= 0, $"No line has '{line}'");
+            expected[place] = $"{expected[place].Split(" gives ")[0]} gives {result} ";
+        }
         foreach (var level in LongRun.IsOn ? Enum.GetValues<OptimizationLevel>() : [OptimizationLevel.Release])
             Same(await RunAsync((compiler with { Level = level }).Build("#define TODAY\n" + source), Compiler.TodaysClient));
 
