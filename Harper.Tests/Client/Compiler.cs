@@ -31,7 +31,9 @@ internal sealed record Compiler
 
     private static readonly Lazy<ISourceGenerator[]> Generators = new(() =>
     [
-        Generator("System.Text.Json.SourceGeneration", "JsonSourceGenerator"), Generator("System.Text.RegularExpressions.Generator", "RegexGenerator"),
+        Generator("Microsoft.NETCore.App.Ref", "System.Text.Json.SourceGeneration", "JsonSourceGenerator"),
+        Generator("Microsoft.NETCore.App.Ref", "System.Text.RegularExpressions.Generator", "RegexGenerator"),
+        Generator("Microsoft.AspNetCore.App.Ref", "Microsoft.Extensions.Logging.Generators", "LoggerMessageGenerator"),
     ]);
 
     public static byte[] TodaysClient { get; } = File.ReadAllBytes(typeof(HarperClient).Assembly.Location);
@@ -47,7 +49,7 @@ internal sealed record Compiler
 
     public OutputKind Kind { get; init; } = OutputKind.DynamicallyLinkedLibrary;
 
-    /// <summary>The framework's generators for JSON and for regular expressions run first.</summary>
+    /// <summary>The framework's generators for JSON, regular expressions and logging run first.</summary>
     public bool Generates { get; init; }
 
     /// <param name="client">Null: today's.</param>
@@ -81,9 +83,9 @@ internal sealed record Compiler
         return image.ToArray();
     }
 
-    private static ISourceGenerator Generator(string library, string name)
+    private static ISourceGenerator Generator(string framework, string library, string name)
     {
-        var pack = Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", "packs", "Microsoft.NETCore.App.Ref");
+        var pack = Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", "packs", framework);
         var file = Path.Combine(Directory.GetDirectories(pack, $"{Environment.Version.Major}.*").Max()!, "analyzers", "dotnet", "cs", library + ".dll");
         return ((IIncrementalGenerator)Activator.CreateInstance(Assembly.LoadFrom(file).GetType($"{library}.{name}", throwOnError: true)!)!)
             .AsSourceGenerator();

@@ -16,7 +16,8 @@ internal sealed class ClientRelease
 
     private ClientRelease(SortedDictionary<string, string> files) => (_files, _library) = (files, new(() =>
         new Compiler { Name = "Harper.Client", Client = null, Generates = true }.Build(
-            [.. Files("Harper.Client/", ".cs").Select(file => file.Text), """[assembly: System.Reflection.AssemblyVersion("0.1.0.0")]"""])));
+            Files("Harper.Client/", ".cs").Select(file => "#define HARPER_CLIENT\n" + file.Text)
+                .Append("""[assembly: System.Reflection.AssemblyVersion("0.1.0.0")]"""))));
 
     /// <summary>Its Harper.Client.dll.</summary>
     public byte[] Library => _library.Value;

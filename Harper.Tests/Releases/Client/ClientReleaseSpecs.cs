@@ -37,19 +37,25 @@ public sealed partial class ClientReleaseSpecs
         ("355cc100", "await seen.Take(5).CountAsync(line => line.Total == 7)", "await seen.Take(5).Where(line => line.Total == 7).CountAsync()"),
         // A delegate sees 0 for an attribute that a record lacks, as in edfe713.
         ("355cc100", "await pets.CountAsync(pet => pet.Age == 0)", "await pets.Where(pet => pet.Age == 0).CountAsync()"),
+        // An upsert gives a new key to a record whose key was never set, as in 355cc100.
+        ("c0d05b8a", "[Fact]\n    public async Task An_upsert_should_write_under_zero", "public async Task An_upsert_should_write_under_zero"),
     ];
 
     /// <summary>Today's forms of these run with every build, and they take long.</summary>
-    private static readonly string[] Dear = ["EmbeddedNodeSpecs", "Every_comparison", "Generated_queries", "A_query_should_find", "A_long_answer"];
+    private static readonly string[] Dear =
+        ["EmbeddedNodeSpecs", "Every_comparison", "Generated_queries", "A_query_should_find", "A_long_answer", "Filters_orders", "A_quotient"];
 
-    [Theory, InlineData("edfe713"), InlineData("355cc100")]
+    /// <summary>These files are no programs of their release: they compile others, from today's repository and against today's client.</summary>
+    private static readonly string[] Compiling = ["Compiler.cs", "DelegateSpecs.cs", "FetchingSpecs.cs", "ProgramOperatorSource.cs"];
+
+    [Theory, InlineData("edfe713"), InlineData("355cc100"), InlineData("c0d05b8a")]
     public async Task The_specs_of_a_release_should_pass_when_they_are_compiled_again(string commit)
     {
         var sources = SourcesOf(commit, await ClientRelease.OfAsync(commit));
         await RunAsync(Compiler.Load(new Compiler { Level = Microsoft.CodeAnalysis.OptimizationLevel.Debug }.Build(sources)), Upgrade.Recompiled);
     }
 
-    [Theory, InlineData("edfe713"), InlineData("355cc100")]
+    [Theory, InlineData("edfe713"), InlineData("355cc100"), InlineData("c0d05b8a")]
     public async Task The_built_specs_of_a_release_should_pass_with_its_own_client_and_with_that_of_today(string commit)
     {
         var release = await ClientRelease.OfAsync(commit);
@@ -62,7 +68,8 @@ public sealed partial class ClientReleaseSpecs
     private static List<string> SourcesOf(string commit, ClientRelease release)
     {
         var (client, embedded) = (Loopback.TakePrefix(), Loopback.TakePrefix());
-        var sources = release.Files("Harper.Tests/Client/", ".cs").Select(file => OwnConnection().Replace(file.Text, """
+        var files = release.Files("Harper.Tests/Client/", ".cs").Where(file => !Compiling.Contains(Path.GetFileName(file.Path)));
+        var sources = files.Select(file => OwnConnection().Replace(file.Text, """
             (IHarperConnection)Activator.CreateInstance(
                 typeof(HarperClient).Assembly.GetType("Harper.Client.HttpConnection")!,
                 new HarperClientOptions { Urls = [Url], Username = "admin", Password = SecuredNode.Password })!
@@ -95,6 +102,7 @@ public sealed partial class ClientReleaseSpecs
                 count++;
                 var type = method.DeclaringType!;
                 var spec = type.GetConstructor([]) is null ? Activator.CreateInstance(type, node) : Activator.CreateInstance(type);
+                if (spec is IAsyncLifetime prepared) await prepared.InitializeAsync();
                 var failure = await Record.ExceptionAsync(
                     () => method.Invoke(spec, BindingFlags.DoNotWrapExceptions, null, row, null) as Task ?? Task.CompletedTask);
                 (spec as IDisposable)?.Dispose();
