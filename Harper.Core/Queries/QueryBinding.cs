@@ -97,7 +97,7 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
         if (FormerValues.TypeOf(table, path[0]) is { } type) return record => AttributePath.Within(DeclaredForm.Of(record, path[0], type), path);
         if (table.Derived.Find(path[0]) is not { } derived) return record => AttributePath.TryFind(record, path, out var value) ? value.ToArray() : default;
         if (derived.Relationship is not { } relationship)
-            return record => AttributePath.Within(DeclaredForm.Of(scope.Compute(table, derived, record), derived), path);
+            return record => AttributePath.Within(scope.ComputeDeclared(table, derived, record), path);
         var related = RelatedOf(relationship);
         if (path.Length == 1) throw OperationError.Bad($"{path[0]} is a relationship: sort by an attribute of it, as in sort({path[0]}.{related.Other.PrimaryKey})");
         var binding = Within(related);

@@ -24,7 +24,8 @@ internal static class GraphQlTable
             return null;
         }
         var attributes = new List<AttributeDefinition>();
-        var mayBeUnique = Consistency.IsCluster(ConsistencyOf(directive)) != false;
+        var isCluster = Consistency.IsCluster(ConsistencyOf(directive));
+        var mayBeUnique = isCluster != false;
         foreach (var field in type.Fields?.Items ?? [])
         {
             var isUnique = GraphQlDirectives.Has(field, "unique");
@@ -49,7 +50,7 @@ internal static class GraphQlTable
             return null;
         }
         // A slip must not make an ordinary table of one that was meant to be agreed.
-        if (Consistency.IsCluster(ConsistencyOf(directive)) is not { } isAgreed)
+        if (isCluster is not { } isAgreed)
         {
             problems.Add($"type {typeName} makes no table: {Consistency.Choice}");
             return null;

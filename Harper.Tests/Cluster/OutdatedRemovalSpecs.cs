@@ -1,7 +1,5 @@
-using Harper.Actors.Membership;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
-using Harper.Core.Membership;
 using Harper.Core.Wire.Control;
 using Harper.Tests.Support;
 using Xunit;
@@ -49,8 +47,7 @@ public sealed class OutdatedRemovalSpecs : ClusterSpecBase
     }
 
     /// <summary>Writes what a member writes that has not heard of the removal yet.</summary>
-    private static Task PatchAsync(ClusterNode node, string name) =>
-        new NodeRecordTable(node.Databases.Find(DatabaseName.System)!, new NodeName(Here)).WriteAsync(new NodeName(name), [NodeField.Text("note", "late")]);
+    private static Task PatchAsync(ClusterNode node, string name) => node.WriteNodeRecordAsync($$"""{"name":"{{name}}","note":"late"}""");
 
     /// <summary>Returns the position that the original has confirmed after its copy.</summary>
     private async Task<double> CopyAsync(ClusterNode node)

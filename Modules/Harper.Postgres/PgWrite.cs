@@ -4,7 +4,6 @@ using Harper.Actors.Operations.Sql;
 using Harper.Core.Operations;
 using Harper.Core.Postgres;
 using Harper.Core.Records;
-using Harper.Core.Schema;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Sql.Syntax;
@@ -89,7 +88,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     private static void Stamp(WriteLowering plan, object?[][] rows, double provisional, Stamp commit)
     {
         foreach (var (place, output) in (plan.Returning?.Columns ?? []).Index())
-            foreach (var row in output.Value.Origin is { Column.Attribute.Assigned: AssignedTime.Created or AssignedTime.Updated } ? rows : [])
+            foreach (var row in output.Value.Origin is { Column.Attribute.IsWriteTime: true } ? rows : [])
                 if (provisional.Equals(row[place])) row[place] = output.Type.Form == PgForm.Float ? commit.Version : Math.Floor(commit.Version);
     }
 

@@ -65,6 +65,7 @@ public static class LogReplay
         }
 
         tables.Finish();
+        tables.AddOwnIndexes();
         if (transactions > 0) Commit(database, new CommitRequest.Positions([new PositionUpdate.MarkHistory()]), untilMs);
         return new Replayed(transactions, setAside);
     }

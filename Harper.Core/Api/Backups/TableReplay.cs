@@ -50,10 +50,17 @@ internal sealed class TableReplay
             foreach (var dropped in table.DroppedAttributes)
                 if (dropped.Life.At <= _untilMs && _database.Catalog.Find(name)?.Find(dropped.Name) is not null)
                     Edit(new SchemaEdit.DropAttribute(name, dropped.Name), dropped.Life.At);
+        }
+    }
 
-            // Nothing says when an index was asked for, and one too many changes no answer.
+    /// <summary>After <see cref="Finish"/>. The log does not say when an index was asked for, and one too many changes no answer.</summary>
+    public void AddOwnIndexes()
+    {
+        foreach (var name in _lives.Keys)
+        {
+            if (LifeAt(name, _untilMs) is not { } table || _database.Catalog.Find(name) is null) continue;
             foreach (var index in table.Definition.Indexes.Where(index => index.IsOwn))
-                if (_database.Catalog.Find(name) is not null) Edit(new SchemaEdit.WantIndex(name, index.Attributes, IsWanted: true), _untilMs);
+                Edit(new SchemaEdit.WantIndex(name, index.Attributes, IsWanted: true), _untilMs);
         }
     }
 

@@ -97,7 +97,7 @@ internal sealed class TypeScriptTypes
     private static string Interface(string name, IEnumerable<string> members) =>
         $"export interface {name} {{\n{string.Concat(members.Select(member => $"  {member};\n"))}}}\n";
 
-    private static bool IsFilled(AttributeDefinition attribute) => attribute.IsPrimaryKey || attribute.Assigned is AssignedTime.Created or AssignedTime.Updated;
+    private static bool IsFilled(AttributeDefinition attribute) => attribute.IsPrimaryKey || attribute.IsWriteTime;
 
     private static string PathOf(DeclaredTable table) => table.Spec.ExportPath ?? table.Spec.Name.Value;
 

@@ -36,4 +36,8 @@ public interface IQueryScope
 
     /// <summary>The encoded value of a computed attribute.</summary>
     ReadOnlyMemory<byte> Compute(TableDefinition table, DerivedAttribute attribute, in EncodedRecord record);
+
+    /// <summary>The same in the form of the attribute's declared type, in which queries compare it.</summary>
+    internal ReadOnlyMemory<byte> ComputeDeclared(TableDefinition table, DerivedAttribute attribute, in EncodedRecord record) =>
+        DeclaredForm.Of(Compute(table, attribute, record), attribute);
 }

@@ -114,7 +114,7 @@ public abstract record SearchCondition
         internal static Computed Of(IQueryScope scope, TableDefinition table, DerivedAttribute derived, Comparison test) =>
             test.Comparator is Comparator.StartsWith or Comparator.EndsWith or Comparator.Contains or Comparator.ContainsAnyCase
                 ? new(derived.Name, record => scope.Compute(table, derived, record), test)
-                : new(derived.Name, record => DeclaredForm.Of(scope.Compute(table, derived, record), derived), test);
+                : new(derived.Name, record => scope.ComputeDeclared(table, derived, record), test);
 
         public override bool Matches(in EncodedRecord record) => Value(record) is { IsEmpty: false } value
             ? ValueMatch.MatchesFrom(value.Span, Test)

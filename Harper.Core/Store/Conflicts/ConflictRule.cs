@@ -58,7 +58,7 @@ internal static class ConflictRule
 
     /// <summary>Whether a client chooses the attribute's value.</summary>
     public static bool IsWritten(TableDefinition table, string name) =>
-        name != table.PrimaryKey && name != Placement.Attribute && table.Find(name)?.Assigned is not (AssignedTime.Created or AssignedTime.Updated)
+        name != table.PrimaryKey && name != Placement.Attribute && table.Find(name)?.IsWriteTime != true
         && name is not ("__createdtime__" or "__updatedtime__");
 
     private static bool AreEqual(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)

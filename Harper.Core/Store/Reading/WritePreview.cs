@@ -22,7 +22,7 @@ public static class WritePreview
         {
             var attribute = table.Find(reader.Name);
             if (attribute?.Assigned == AssignedTime.Created && RecordReader.TryFind(old, reader.Name, out var created)) record.Set(reader.Name, created);
-            else if (attribute?.Assigned is AssignedTime.Created or AssignedTime.Updated) record.Set(reader.Name, Time(now, attribute));
+            else if (attribute?.IsWriteTime == true) record.Set(reader.Name, Time(now, attribute));
             else if (!Counter.TryReadAdd(reader.Value, out var amount)) record.Set(reader.Name, reader.Value);
             else if (RecordReader.TryFind(patched, reader.Name, out var counted)) record.Set(reader.Name, Counter.Sum(counted, [amount]));
             else record.SetNumber(reader.Name, amount);

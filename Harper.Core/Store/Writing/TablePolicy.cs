@@ -62,7 +62,7 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
         if (AttributeNames.Problem(attribute) is { } problem) throw OperationError.Bad(problem);
         if (Declared(attribute) is not { } definition)
             return table.Sealed && table.Derived.Find(attribute) is null ? AttributeTreatment.Convert : AttributeTreatment.Keep;
-        if (definition.Assigned is AssignedTime.Created or AssignedTime.Updated) return AttributeTreatment.Skip;
+        if (definition.IsWriteTime) return AttributeTreatment.Skip;
         return definition.Type is null or "Any" && definition.Nullable && !definition.IsPrimaryKey ? AttributeTreatment.Keep : AttributeTreatment.Convert;
     }
 

@@ -136,4 +136,8 @@ internal readonly record struct Message(EncodedRecord Payload)
 /// <param name="Reader">Names the node that read it from its origin's own log; 0: it was read from a relay.</param>
 /// <param name="After">It stood after this position.</param>
 /// <param name="Until">It stood at or before this position; 0: the original did not say.</param>
-internal readonly record struct MessageWindow(uint Reader, double After, double Until);
+internal readonly record struct MessageWindow(uint Reader, double After, double Until)
+{
+    /// <summary>The latest position that the message can have had there, given the one at which this node has logged it.</summary>
+    public double End(double loggedAt) => Until > 0 ? Until : loggedAt;
+}

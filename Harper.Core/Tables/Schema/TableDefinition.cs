@@ -18,6 +18,9 @@ public sealed record AttributeDefinition(
     /// <summary>When the attribute was explicitly created. 0: it was added because a record had it, or by a program that gave no time.</summary>
     public double Born { get; init; }
 
+    /// <summary>The node fills it with the time at which the record was created or last updated.</summary>
+    internal bool IsWriteTime => Assigned is AssignedTime.Created or AssignedTime.Updated;
+
     /// <summary>No schema file declares the attribute any more. Its values and its index stay, and it has no rules.</summary>
     internal bool HasLeft { get; init; }
 

@@ -148,7 +148,7 @@ internal sealed class ComponentRecords(DataAccess data, IDatabaseDirectory datab
         if (await session.FindAsync(table, key, cancellation).ConfigureAwait(false) is not { } found) return null;
         var stored = JsonOf(found);
         var differing = loaded.EnumerateObject().DistinctBy(attribute => attribute.Name).Where(attribute => !Has(stored, attribute.Name, attribute.Value)
-            && table.Definition.Find(attribute.Name)?.Assigned is not (AssignedTime.Created or AssignedTime.Updated))
+            && table.Definition.Find(attribute.Name)?.IsWriteTime != true)
             .ToDictionary(attribute => attribute.Name, attribute => attribute.Value);
         if (differing.Count == 0) return stored;
 

@@ -118,7 +118,7 @@ internal static class OpenApi
             var type = TypeOf(attribute.Type, attribute.Elements);
             if (attribute is { Nullable: true, IsPrimaryKey: false }) AllowNull(type);
             if (type["items"] is JsonObject items) AllowNull(items);
-            if (attribute.Assigned is AssignedTime.Created or AssignedTime.Updated) type["readOnly"] = true;
+            if (attribute.IsWriteTime) type["readOnly"] = true;
             properties[attribute.Name] = type;
         }
         var schema = new JsonObject { ["type"] = "object", ["properties"] = properties };

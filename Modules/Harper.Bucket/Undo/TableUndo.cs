@@ -97,7 +97,7 @@ internal sealed class TableUndo(
     private async Task MakeAttributesAgainAsync(IDatabaseHandle database)
     {
         var target = _target!;
-        var lacking = _table.Attributes.Where(attribute => attribute.Assigned is not (AssignedTime.Created or AssignedTime.Updated)
+        var lacking = _table.Attributes.Where(attribute => !attribute.IsWriteTime
             && target.Find(attribute.Name) is null && target.Derived.Find(attribute.Name) is null
             && (target.SchemaDefined || attribute is { Type: not null } or { IsUnique: true } or { Nullable: false })).ToList();
         Tally.Attributes = lacking.ConvertAll(attribute => attribute.Name);

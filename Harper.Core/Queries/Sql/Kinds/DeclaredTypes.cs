@@ -23,7 +23,7 @@ internal static class DeclaredTypes
         // A computed value is not converted to its type, so a time or a number may be a text.
         var kind = name == "Date" ? attribute is null ? TimeKind.Mixed : TimeKind.Number
             : attribute is null && TypedValue.IsNumber(name) ? TimeKind.Digits
-            : attribute?.Assigned is AssignedTime.Created or AssignedTime.Updated ? TimeKind.Number : name == "Int" ? TimeKind.Plain : TimeKind.None;
+            : attribute?.IsWriteTime == true ? TimeKind.Number : name == "Int" ? TimeKind.Plain : TimeKind.None;
         return field with { Time = kind, Declared = type };
     }
 

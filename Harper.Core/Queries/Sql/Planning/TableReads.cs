@@ -99,14 +99,14 @@ internal static class TableReads
 
     /// <summary>Such an attribute is taken to have no lists and objects, which would come first, so that its greatest values are found at once.</summary>
     private static bool IsNumeric(AttributeDefinition attribute) =>
-        attribute.Type is "Int" or "Long" or "Float" or "Date" || attribute.Assigned is AssignedTime.Created or AssignedTime.Updated;
+        attribute.Type is "Int" or "Long" or "Float" or "Date" || attribute.IsWriteTime;
 
     private static SortTerm KeyTerm(TableDefinition table, bool descending) => new([table.PrimaryKey], descending) { IsKey = true };
 
     private static SortTerm TermOf(TableDefinition table, Field field, Direction direction, SqlRun run) => new([field.Name], direction.Descending)
     {
         Order = new OfSql(direction),
-        Value = table.Derived.Find(field.Name) is { } derived ? record => DeclaredForm.Of(run.Host.Scope.Compute(table, derived, record), derived) : null,
+        Value = table.Derived.Find(field.Name) is { } derived ? record => run.Host.Scope.ComputeDeclared(table, derived, record) : null,
     };
 
     /// <summary>The attribute by which a search sorts as SQL does by the value. It reads a computed number or time from a text by itself.</summary>

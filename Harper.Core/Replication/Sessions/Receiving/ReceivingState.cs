@@ -73,6 +73,9 @@ public sealed partial record ReceivingState
     /// <summary>Rows of a copy are taken now: it has begun, and its end has not come.</summary>
     internal bool TakesRows => Phase == ReceivingPhase.Copying && Copying.Stage != CopyStage.Ending;
 
+    /// <summary>All rows of a copy have come, but no position is durable yet.</summary>
+    internal bool HasUnconfirmedCopy => this is { Copying.IsDone: true, Confirming.Durable: null };
+
     /// <summary>The peer was asked whether it has changes of this node that are lost here, and its answer is stored (rule 16).</summary>
     public bool OwnWritesAsked => HandshakeLeft <= 0 && Dialect.HasToldOwnWrites(this);
 

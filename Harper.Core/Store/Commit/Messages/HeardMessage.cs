@@ -14,7 +14,7 @@ internal readonly record struct HeardMessage(ulong Content, double Version, Mess
     /// <summary>It was not published before this time.</summary>
     public double Start => Window?.After ?? Version;
 
-    private double End => Window is not { } window ? Version : window.Until > 0 ? window.Until : Position;
+    private double End => Window?.End(Position) ?? Version;
 
     public static HeardMessage Of(in Change change, double version, double position)
     {

@@ -34,8 +34,13 @@ internal static class QuarantineCodec
     }
 
     /// <summary>A transaction may change the same key in several tables.</summary>
-    public static RecordKey PlaceOf(TableName table, RecordKey row) =>
-        new(new ByteBuilder(64).Byte(WithTable).Text(table.Value).Bytes(row.Span).Written.ToArray());
+    public static RecordKey PlaceOf(TableName table, RecordKey row) => PlaceOf(WithTable, table, row);
+
+    /// <summary>Where a doubted change of the row lies, apart from a held one with the same stamp.</summary>
+    internal static RecordKey DoubtedPlaceOf(TableName table, RecordKey row) => PlaceOf(byte.MaxValue, table, row);
+
+    private static RecordKey PlaceOf(byte mark, TableName table, RecordKey row) =>
+        new(new ByteBuilder(64).Byte(mark).Text(table.Value).Bytes(row.Span).Written.ToArray());
 
     /// <summary>The key of the row in a key of the quarantine; empty: the entry is a whole transaction.</summary>
     public static RecordKey RowOf(ReadOnlySpan<byte> key)

@@ -136,8 +136,7 @@ internal static class QuarantineResolution
 
     private static Keys.RecordKey PlaceOf(in Change change) => QuarantineCodec.PlaceOf(change.Table, change.Key);
 
-    private static Keys.RecordKey DoubtedKeyOf(in Change change) =>
-        new(new ByteBuilder(64).Byte(byte.MaxValue).Text(change.Table.Value).Bytes(change.Key.Span).Written.ToArray());
+    private static Keys.RecordKey DoubtedKeyOf(in Change change) => QuarantineCodec.DoubtedPlaceOf(change.Table, change.Key);
 
     /// <summary>
     /// Applies the transactions whose time has come, in version order. Runs once per group, because the store still holds those that this group has released.

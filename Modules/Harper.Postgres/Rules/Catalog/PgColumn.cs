@@ -32,7 +32,7 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
     public bool IsComputed => isComputed;
 
     /// <summary>The node gives it its values.</summary>
-    public bool IsGenerated => isComputed || attribute.Assigned is AssignedTime.Created or AssignedTime.Updated;
+    public bool IsGenerated => isComputed || attribute.IsWriteTime;
 
     /// <summary>Nothing tells its type.</summary>
     public bool IsBlank => IsUndeclared && Sorts == Sorts.None;

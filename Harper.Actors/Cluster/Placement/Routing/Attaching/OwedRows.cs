@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Actors.Databases;
 using Harper.Actors.Residency;
 using Harper.Core.Commit;
@@ -23,11 +24,17 @@ internal sealed class OwedRows(NodeName edge, IDatabaseHandle database)
     public bool AreAllBack(IEnumerable<SpreadTable> tables) => tables.All(table =>
         table.Routed.Routing is not { IsRouted: true } || UndeliveredBy(table, table.Routed.Members.Where(member => !table.Routed.IsPresent(member))) == 0);
 
-    /// <exception cref="OperationError">503: it cannot be stored.</exception>
-    public async Task StoreAsync(bool isDue)
+    /// <inheritdoc cref="StoreAsync(ImmutableArray{PositionUpdate})"/>
+    public Task StoreAsync(bool isDue)
     {
         var owes = new PositionUpdate.OwesRows(edge, isDue);
-        var result = await database.CommitAsync(new CommitRequest.Positions(isDue ? [new PositionUpdate.NewHead(), owes] : [owes])).ConfigureAwait(false);
+        return StoreAsync(isDue ? [new PositionUpdate.NewHead(), owes] : [owes]);
+    }
+
+    /// <exception cref="OperationError">503: it cannot be stored.</exception>
+    public async Task StoreAsync(ImmutableArray<PositionUpdate> updates)
+    {
+        var result = await database.CommitAsync(new CommitRequest.Positions(updates)).ConfigureAwait(false);
         if (result is CommitResult.Rejected refused) throw new OperationError(503, refused.Message);
     }
 }

@@ -209,9 +209,7 @@ internal sealed class ReplicaLog(SuppliedTables kept, IDatabaseHandle database)
         PositionUpdate? copy = !isShort ? null
             : isOwed ? new PositionUpdate.Incomplete(origin, until)
             : isBridged ? new PositionUpdate.CopyDue(kept.Peer) : null;
-        if (copy is not null
-            && await database.CommitAsync(new CommitRequest.Positions([copy])).ConfigureAwait(false) is CommitResult.Rejected refused)
-            throw new OperationError(503, refused.Message);
+        if (copy is not null) await _owed.StoreAsync([copy]).ConfigureAwait(false);
         return (origin, stretch);
     }
 

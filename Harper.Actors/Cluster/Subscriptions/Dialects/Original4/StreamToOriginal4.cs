@@ -13,9 +13,10 @@ internal sealed class StreamToOriginal4(SubscriptionSource source, SubscriptionW
     {
         get
         {
-            if (!Source.Database.Name.IsSystem) return null;
+            var withheld = base.Withheld;
+            if (!Source.Database.Name.IsSystem) return withheld;
             var records = new NodeRecordTable(Source.Database, Source.Self);
-            return change => records.Withholds(change) || records.IsOutdatedRemoval(change);
+            return change => withheld?.Invoke(change) == true || records.IsOutdatedRemoval(change);
         }
     }
 }

@@ -34,5 +34,5 @@ internal static class SentMessages
 
     /// <summary>The latest position that a message can have in the log of its origin.</summary>
     public static double PlaceOf(in LoggedChange logged, LoggedTransaction entry) =>
-        Message.Of(logged.Change.Value).Window is not { } window ? entry.Stamp.Version : window.Until > 0 ? window.Until : entry.Position;
+        Message.Of(logged.Change.Value).Window?.End(entry.Position) ?? entry.Stamp.Version;
 }

@@ -47,6 +47,5 @@ internal static class V5BlobRetries
 
     /// <summary>The last contents of a copy or its cursor are on their way. A copied row that a retry holds needs the copy again in any case.</summary>
     private static bool FinishesCopy(ReceivingSteps step) =>
-        step.State is { Copying.IsDone: true, Confirming.Durable: null }
-        && !step.Blobs.Awaiting.Exists(waiting => waiting.IsCopied && step.Blobs.Holds(waiting));
+        step.State.HasUnconfirmedCopy && !step.Blobs.Awaiting.Exists(waiting => waiting.IsCopied && step.Blobs.Holds(waiting));
 }

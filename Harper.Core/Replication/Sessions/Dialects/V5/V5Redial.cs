@@ -19,7 +19,7 @@ internal static class V5Redial
     public static void CloseWhenDue(ReceivingSteps step)
     {
         if (step.V5.Stage != V5Stage.Leaving || step.State.Phase != ReceivingPhase.Waiting) return;
-        if (step.State is { Copying.IsDone: true, Confirming.Durable: null } && !(step.Blobs.Awaiting.IsEmpty && step.State.Pending == 0)) return;
+        if (step.State.HasUnconfirmedCopy && !(step.Blobs.Awaiting.IsEmpty && step.State.Pending == 0)) return;
         step.Close(SessionClose.Resume(step.V5.LeavesBecause));
     }
 }
