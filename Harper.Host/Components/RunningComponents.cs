@@ -11,6 +11,8 @@ namespace Harper.Host.Components;
 /// <summary>The versions that answer requests now. Any thread reads them; <see cref="Deployments"/> changes them, one at a time.</summary>
 internal sealed class RunningComponents(ResourceDirectory directory, ComponentTables tables, ILogger log, CancellationToken stopping) : IAsyncDisposable
 {
+    private const int MostNamedPaths = 3;
+
     /// <summary>How long the requests of a replaced version may still take.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(30);
 
@@ -31,10 +33,7 @@ internal sealed class RunningComponents(ResourceDirectory directory, ComponentTa
     public async Task SwitchAsync(string name, LoadedComponent? next, IEnumerable<DeclaredTable> before)
     {
         var (old, all) = (Find(name), next is null ? _byName.Remove(name) : _byName.SetItem(name, next));
-        next?.Manifest.Warnings.AddRange(
-            from other in _byName.Remove(name)
-            from path in PathsOf(other.Value).Intersect(PathsOf(next)).Take(3)
-            select $"{ComponentManifest.FileName}: the component '{other.Key}' serves {path} too; the first of the two by name answers");
+        next?.Manifest.Warnings.AddRange(_byName.Remove(name).SelectMany(other => SharedWith(other.Key, other.Value, name, next)));
         next?.Manifest.Warnings.AddRange(SharedPaths.Warnings(next.Tables, all.Values.SelectMany(component => component.Tables)));
         var exported = all.Values.SelectMany(component => component.Tables).Where(table => table.Spec.Exported).Select(table => (table.Database, table.Spec.Name)).ToHashSet();
         try
@@ -57,6 +56,21 @@ internal sealed class RunningComponents(ResourceDirectory directory, ComponentTa
     {
         directory.Replace(_byName.Values.SelectMany(component => component.Resources), []);
         await Task.WhenAll([.. _ending, .. _byName.Select(running => EndAsync(running.Key, running.Value, keepsFiles: true))]).ConfigureAwait(false);
+    }
+
+    /// <summary>Warns of the classes and of the files that two components serve at the same paths. The shortest paths are named, so a first page is.</summary>
+    private IEnumerable<string> SharedWith(string otherName, LoadedComponent other, string name, LoadedComponent next)
+    {
+        var (first, hidden) = _byName.KeyComparer.Compare(otherName, name) < 0 ? (otherName, name) : (name, otherName);
+        var shared = PathsOf(other).Intersect(PathsOf(next)).ToLookup(path => next.Site.ByUrl.ContainsKey(path) && other.Site.ByUrl.ContainsKey(path));
+        foreach (var kind in shared)
+        {
+            var paths = kind.OrderBy(path => path.Length).ThenBy(path => path, StringComparer.Ordinal).ToList();
+            var named = string.Join(", ", paths.Take(MostNamedPaths)) + (paths.Count > MostNamedPaths ? $" and {paths.Count - MostNamedPaths} more" : "");
+            var remedy = kind.Key ? $"Give one of them a place of its own, as with 'urlPath: {hidden}' below 'static'" : "Rename one of them";
+            yield return $"{ComponentManifest.FileName}: the component '{otherName}' serves {named} too. "
+                + $"'{first}' is the first by name, and hides what '{hidden}' has there. {remedy}";
+        }
     }
 
     private static IEnumerable<string> PathsOf(LoadedComponent component) =>

@@ -126,6 +126,37 @@ public sealed class DeploymentSpecs(OneNode fixture) : IClassFixture<OneNode>
         }
     }
 
+    [Theory]
+    [InlineData("roles.yaml", "roles: {files: roles.yaml}")]
+    [InlineData("web/usual.txt", "static: {files: web/**}")]
+    [InlineData(".env", "loadEnv: {files: .env}")]
+    public async Task A_well_known_file_that_no_part_names_should_get_a_warning_with_the_line_that_it_lacks(string file, string line)
+    {
+        var app = new Application { ["s.graphql"] = "type Usual @table { id: ID @primaryKey }", [file] = "usual: {super_user: false}" };
+        Assert.Contains($"is not used: add '{line}' to config.yaml", await WarningsAsync("rest: true"));
+        Assert.Equal("", await WarningsAsync(line));
+        Assert.Equal("", await WarningsAsync($"{line.Split(':')[0]}: false"));
+
+        async Task<string> WarningsAsync(string config) =>
+            string.Concat((await _node.DoAsync(app.With("config.yaml", config).Deployment("usual")))["warnings"]?.AsArray().Select(one => (string?)one) ?? []);
+    }
+
+    [Fact]
+    public async Task A_first_page_that_another_component_hides_should_be_named_with_the_way_to_show_it()
+    {
+        static Application Site(string text, string place) => new()
+        {
+            ["config.yaml"] = $"static:\n  files: web/**\n  urlPath: {place}", ["web/index.html"] = text,
+            ["web/harper/LICENSE"] = "", ["web/harper/auth.d.ts"] = "", ["web/harper/error.d.ts"] = "",
+        };
+        await _node.DoAsync(Site("one", "both").Deployment("site1"));
+        var warning = (string?)Assert.Single((await _node.DoAsync(Site("two", "both").Deployment("site2")))["warnings"]!.AsArray());
+        Assert.Matches("'site1' serves /both, /both/, /both/index.html and 3 more too.* hides what 'site2' has.*'urlPath: site2'", warning);
+
+        Assert.Null((await _node.DoAsync(Site("two", "site2").Deployment("site2")))["warnings"]);
+        Assert.Equal(("200 one", "200 two"), (await _node.AskAsync("/both/"), await _node.AskAsync("/site2/")));
+    }
+
     [Fact]
     public async Task What_is_not_served_should_be_named()
     {

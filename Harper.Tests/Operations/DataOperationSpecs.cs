@@ -115,9 +115,9 @@ public sealed class DataOperationSpecs : IAsyncLifetime
     [InlineData("""{"operation":"insert","table":"dog","records":[{"id":6,"a/b":1}]}""", 400, "Attribute names cannot include backticks or forward slashes")]
     [InlineData("""{"operation":"insert","table":"dog","records":[{"id":6,"":1}]}""", 400, "Invalid attribute name: ''")]
     [InlineData("""{"operation":"insert","table":"dog","records":[{"id":"null"}]}""", 400,
-        "Invalid hash value: 'null' is not a valid hash attribute value, check log for more info")]
+        "Invalid hash value: 'null' is not a valid hash attribute value: a primary key cannot be empty, 'null' or 'undefined'")]
     [InlineData("""{"operation":"update","table":"dog","records":[{"weight":38}]}""", 400,
-        "a valid hash attribute must be provided with update record, check log for more info")]
+        "a valid hash attribute must be provided with update record: give each record its primary key")]
     [InlineData("""{"operation":"delete","table":"dog"}""", 400, "'hash_values' is required")]
     [InlineData("""{"operation":"delete","table":"nope","ids":[1]}""", 404, "Table 'data.nope' does not exist")]
     [InlineData("""{"operation":"delete","database":"nope","table":"dog","ids":[1]}""", 404, "database 'nope' does not exist")]

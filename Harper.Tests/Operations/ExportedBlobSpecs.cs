@@ -35,6 +35,33 @@ public sealed class ExportedBlobSpecs : IDisposable
         Assert.Equal($"[{{\"pic\":{expected}}}]", await File.ReadAllTextAsync($"{_node.Folder}/out.json", TestContext.Current.CancellationToken));
     }
 
+    [Fact]
+    public async Task A_blob_that_SQL_cannot_copy_should_be_copied_as_the_refusal_says()
+    {
+        const string blob = """{"contentType":"image/png","base64":"YWJj"}""";
+        await _node.Node.DoAsync("""
+            {"operation":"create_table","table":"Task","primary_key":"id",
+             "attributes":[{"name":"id","type":"ID"},{"name":"file","type":"Blob"},{"name":"attachment","type":"Blob"}]}
+            """);
+        await _node.Node.DoAsync($$"""{"operation":"insert","table":"Task","records":[{"id":"a","file":{{blob}}}]}""");
+        var refused = await _node.Node.CallAsync("""{"operation":"sql","sql":"UPDATE data.Task SET attachment = file"}""");
+        Assert.Contains("as CSV with export_local, and load that file with 'action': 'upsert' and 'columns'", refused.Error, StringComparison.Ordinal);
+
+        var file = await ExportAsync("csv", "\"id\",\"file\"");
+        await _node.RunAsync($$$"""{"operation":"csv_file_load","table":"Task","file_path":"{{{file}}}","action":"upsert","columns":{"file":"attachment"}}""");
+        var both = await File.ReadAllTextAsync(await ExportAsync("json", "\"file\",\"attachment\""), TestContext.Current.CancellationToken);
+        Assert.Equal($$"""[{"file":{{blob}},"attachment":{{blob}}}]""", both);
+
+        async Task<string> ExportAsync(string format, string attributes)
+        {
+            await _node.RunAsync($$$"""
+                {"operation":"export_local","format":"{{{format}}}","path":"{{{_node.Folder}}}","filename":"tasks",
+                 "search_operation":{"operation":"search_by_id","table":"Task","ids":["a"],"get_attributes":[{{{attributes}}}]}}
+                """);
+            return $"{_node.Folder}/tasks.{format}";
+        }
+    }
+
     /// <summary>What stands in a record for content beside it: <c>[{type}, 0, "1"]</c>.</summary>
     private static byte[] Reference(string type)
     {

@@ -55,7 +55,7 @@ public sealed class TransactionOperationSpecs : IAsyncLifetime
     [Theory]
     [InlineData("""{"operation":"insert","table":"nope","records":[{"id":1}]}""", "operations[1]: Table 'data.nope' does not exist")]
     [InlineData("""{"operation":"update","table":"entry","records":[{"amount":1}]}""",
-        "operations[1]: a valid hash attribute must be provided with update record, check log for more info")]
+        "operations[1]: a valid hash attribute must be provided with update record: give each record its primary key")]
     [InlineData("""{"operation":"drop_table","table":"entry"}""",
         "operations[1]: 'drop_table' cannot be part of a transaction: use insert, update, upsert, delete, publish or check")]
     [InlineData("""{"operation":"insert","database":"other","table":"entry","records":[]}""",

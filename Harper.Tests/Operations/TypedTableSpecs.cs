@@ -55,8 +55,8 @@ public sealed class TypedTableSpecs : IAsyncLifetime
     public async Task Applying_the_schema_again_should_change_nothing() => Assert.Equal(3, await ApplyAsync());
 
     [Theory]
-    [InlineData("""{"id":1}""", "Property name is required (and not does not allow null values)")]
-    [InlineData("""{"id":1,"name":null}""", "Property name is required (and not does not allow null values)")]
+    [InlineData("""{"id":1}""", "Property name is required (and does not allow null values)")]
+    [InlineData("""{"id":1,"name":null}""", "Property name is required (and does not allow null values)")]
     [InlineData("""{"id":1,"name":7}""", "Value 7 in property name must be a string")]
     [InlineData("""{"id":1,"name":"a","weight":"heavy"}""", "Value \"heavy\" in property weight must be a number")]
     [InlineData("""{"id":1,"name":"a","good":"yes"}""", "Value \"yes\" in property good must be a boolean")]
@@ -92,7 +92,7 @@ public sealed class TypedTableSpecs : IAsyncLifetime
     public async Task An_upsert_should_ask_for_required_attributes_only_of_new_records()
     {
         var answered = await _node.CallAsync("""{"operation":"upsert","database":"dev","table":"dogs","records":[{"id":2,"weight":1}]}""");
-        Assert.Equal("Property name is required (and not does not allow null values)", answered.Error);
+        Assert.Equal("Property name is required (and does not allow null values)", answered.Error);
         await _node.DoAsync("""{"operation":"insert","database":"dev","table":"dogs","records":[{"id":2,"name":"x"}]}""");
         await _node.DoAsync("""{"operation":"upsert","database":"dev","table":"dogs","records":[{"id":2,"weight":1}]}""");
     }

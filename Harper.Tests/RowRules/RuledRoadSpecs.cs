@@ -178,6 +178,11 @@ public sealed class RuledRoadSpecs(RuledShop shop)
     [InlineData("owner = $usr", "but found $usr")]
     [InlineData("owner = ann", "both attributes")]
     [InlineData("NOT owner = $user", "no NOT")]
+    [InlineData("$user IN team.members", "cannot follow a relationship")]
+    [InlineData("team.owner = $user", "cannot follow a relationship")]
+    [InlineData("owner = team.lead", "cannot follow a relationship")]
+    [InlineData("$user = lower(owner)", "cannot call a function")]
+    [InlineData("owner IN (SELECT member FROM Team)", "cannot read another table")]
     [InlineData("", "but found the end")]
     public async Task A_rule_that_means_nothing_should_be_refused_in_a_role_and_in_a_file(string read, string reason)
     {

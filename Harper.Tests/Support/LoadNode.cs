@@ -6,9 +6,11 @@ using Harper.Actors.Jobs;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.BulkLoad;
 using Harper.Actors.Operations.Search;
+using Harper.Actors.Operations.Sql;
 using Harper.Core.Operations;
 using Harper.Core.Outside;
 using Harper.Host.BulkLoad;
+using Harper.Host.Sql;
 
 namespace Harper.Tests.Support;
 
@@ -32,6 +34,7 @@ internal sealed class LoadNode : IDisposable
             [
                 new BulkLoadOperations(databases, _jobs, new CsvHelperReader(), writes, outbound, keys, resumable, new S3ObjectStore()),
                 new ExportOperations(resumable, searches.Find, new ExportWriter(), new S3ObjectStore(), outbound, keys, TimeProvider.System) { Databases = databases },
+                new SqlOperation(writes.Alone(), new SqlSettings(new OperationSettings(), Folder, new PlaneShapes(), TimeProvider.System)),
             ];
         });
     }

@@ -44,8 +44,7 @@ public sealed class LoadAccount(long loaded = 0, long skipped = 0, long refused 
     public void Refuse(RefusedLine line)
     {
         if (++Refused > MaxNamed) return;
-        // The node's log says no more about the line than this message.
-        var problem = line.Problem.Replace(", check log for more info", "", StringComparison.Ordinal);
+        var problem = line.Problem;
         _refused.Add(line with { Problem = problem.Length > MaxProblem ? problem[..MaxProblem] + "..." : problem });
     }
 

@@ -45,7 +45,7 @@ internal static class AttributeCheck
         JsonValueReader.Read(ref json, values);
     }
 
-    public static string RequiredProblem(string attribute) => $"Property {attribute} is required (and not does not allow null values)";
+    public static string RequiredProblem(string attribute) => $"Property {attribute} is required (and does not allow null values)";
 
     /// <summary>
     /// Reads an increment of a number, whose amount must fit the attribute's type. False: the value is no increment, and nothing was read or written.

@@ -62,6 +62,7 @@ public static class RecordKeys
     }
 
     private static OperationError? TextProblem(ReadOnlySpan<byte> text) => text.IsEmpty || text.SequenceEqual("null"u8) || text.SequenceEqual("undefined"u8)
-        ? OperationError.Bad($"Invalid hash value: '{System.Text.Encoding.UTF8.GetString(text)}' is not a valid hash attribute value, check log for more info")
+        ? OperationError.Bad($"Invalid hash value: '{System.Text.Encoding.UTF8.GetString(text)}' is not a valid hash attribute value: "
+            + "a primary key cannot be empty, 'null' or 'undefined'")
         : null;
 }

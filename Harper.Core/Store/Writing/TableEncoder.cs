@@ -17,7 +17,7 @@ namespace Harper.Core.Operations.Writes;
 /// </summary>
 public sealed class TableEncoder
 {
-    private const string NoKey = "a valid hash attribute must be provided with update record, check log for more info";
+    private const string NoKey = "a valid hash attribute must be provided with update record: give each record its primary key";
 
     private static readonly ConditionalWeakTable<TableDefinition, TableEncoder> Encoders = [];
 

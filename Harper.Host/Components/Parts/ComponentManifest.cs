@@ -27,6 +27,12 @@ internal sealed class ComponentManifest
         [Static] = ["urlPath", "path", "root", "index", "extensions", "fallthrough", "notFound"],
     };
 
+    /// <summary>The names by which a reader expects files to be found, each with its part. One with a slash is a folder.</summary>
+    private static readonly (string Name, string Part)[] WellKnown =
+    [
+        ("roles.yaml", Roles), ("roles.yml", Roles), ("resources.js", JavaScript), ("resources.ts", JavaScript), ("web/", Static), (".env", Variables),
+    ];
+
     private readonly JsonElement _parts;
     private readonly Dictionary<string, PartFile[]> _files = [];
 
@@ -53,6 +59,7 @@ internal sealed class ComponentManifest
             foreach (var option in part.Value.EnumerateObject().Where(option => option.Name != "files" && !known.Contains(option.Name)))
                 Warnings.Add($"{FileName}: '{part.Name}.{option.Name}' is not served by this node");
         }
+        Warnings.AddRange(Unused(isWritten));
     }
 
     public string Folder { get; }
@@ -78,6 +85,20 @@ internal sealed class ComponentManifest
         foreach (var (name, value) in Files(Variables).SelectMany(file => EnvFile.Parse(ComponentDocument.ReadText(Folder, file.Path))))
             if (overrides || !variables.ContainsKey(name)) variables[name] = value;
         return variables;
+    }
+
+    /// <summary>Names the well-known files that no part uses. A part that config.yaml names, if only as <c>roles: false</c>, is meant as it is.</summary>
+    private IEnumerable<string> Unused(bool isWritten)
+    {
+        if (!isWritten && File.Exists(Path.Combine(Folder, "config.yml"))) yield return $"config.yml is not read: rename it to {FileName}";
+        foreach (var (name, part) in WellKnown)
+        {
+            var isFolder = name.EndsWith('/');
+            var isMeant = isWritten ? Options(part).ValueKind != JsonValueKind.Undefined : isFolder || Files(part).Length > 0;
+            var exists = isFolder ? Directory.Exists(Path.Combine(Folder, name)) : File.Exists(Path.Combine(Folder, name));
+            if (isMeant || !exists || _files.Values.Any(files => files.Any(file => file.Path.StartsWith(name, StringComparison.Ordinal)))) continue;
+            yield return $"{name} is not used: add '{part}: {{files: {name}{(isFolder ? "**" : "")}}}' to {FileName}, or '{part}: false' if that is meant";
+        }
     }
 
     private PartFile[] Match(JsonProperty part)

@@ -71,7 +71,12 @@ internal static class WriteRows
     {
         var record = new SqlObject();
         foreach (var (index, column) in statement.Columns.Index())
-            record[column] = SqlCodec.HasBlob(values[index]) ? throw run.Text.Invalid(statement.Table.At, $"a blob cannot be copied into {column}: write it by REST") : values[index];
+        {
+            if (SqlCodec.HasBlob(values[index]))
+                throw run.Text.Invalid(statement.Table.At, $"a blob cannot be copied into {column} by SQL: export a search for the key and the blob "
+                    + $"as CSV with export_local, and load that file with 'action': 'upsert' and 'columns' that rename the blob to {column}");
+            record[column] = values[index];
+        }
         return SqlCodec.ToJson(record, exact: true);
     }
 }

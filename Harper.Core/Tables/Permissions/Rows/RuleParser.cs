@@ -12,6 +12,8 @@ internal sealed partial class RuleParser
 
     private const int MostLetters = 4000;
 
+    private const string OwnAttribute = "store what it compares in an attribute of the record itself, or use a claim";
+
     private readonly Queue<string> _words;
 
     private RuleParser(string text) => _words = new(Word().Matches(text).Select(word => word.Value));
@@ -23,8 +25,16 @@ internal sealed partial class RuleParser
     {
         if (text.Length > MostLetters) throw OperationError.Bad($"a rule has at most {MostLetters} characters");
         var parser = new RuleParser(text);
-        var rule = parser.Choice(0);
-        return parser.Next.Length == 0 ? rule : throw parser.Expected("AND, OR or the end");
+        try
+        {
+            var rule = parser.Choice(0);
+            return parser.Next.Length == 0 ? rule : throw parser.Expected("AND, OR or the end");
+        }
+        catch (OperationError) when (SubSelect().IsMatch(text))
+        {
+            // SELECT is no keyword here, so that it can name an attribute.
+            throw OperationError.Bad($"a rule cannot read another table: {OwnAttribute}");
+        }
     }
 
     public static JsonElement JsonOf(string? text) => JsonElement.Parse(text is null ? "null" : $"\"{JsonEncodedText.Encode(text)}\"");
@@ -41,6 +51,9 @@ internal sealed partial class RuleParser
 
     [GeneratedRegex("""'(?:[^']|'')*'|"(?:[^"]|"")+"|`(?:[^`]|``)+`|-?(?:0|[1-9][0-9]{0,30})(?:\.[0-9]+)?|\$?[\p{L}_]\w*|[<>!]=|<>|\S""")]
     private static partial Regex Word();
+
+    [GeneratedRegex(@"\(\s*SELECT\s.*\sFROM\s", RegexOptions.IgnoreCase | RegexOptions.Singleline | RegexOptions.CultureInvariant)]
+    private static partial Regex SubSelect();
 
     private RuleTerm.Group Choice(int depth) =>
         new(NeedsAll: false, [.. List("OR", () => new RuleTerm.Group(NeedsAll: true, [.. List("AND", () => Term(depth))]))]);
@@ -72,7 +85,6 @@ internal sealed partial class RuleParser
         {
             RuleOperand.Literal { Value.ValueKind: JsonValueKind.True } => RuleTerm.True,
             RuleOperand.Literal { Value.ValueKind: JsonValueKind.False } => RuleTerm.False,
-            _ when Next is "." or "(" => throw OperationError.Bad("a rule takes no path and no function: compare an attribute that the record itself stores"),
             _ => throw Expected("=, !=, <, <=, >, >= or IN"),
         };
     }
@@ -100,8 +112,16 @@ internal sealed partial class RuleParser
             "'$USER'" or "'$ROLE'" => throw QuotedVariable(),
             var word when word.StartsWith("'$CLAIMS.", StringComparison.Ordinal) => throw QuotedVariable(),
             ['\'', _, ..] => new RuleOperand.Literal(JsonOf(Unquoted(_words.Dequeue()))),
-            _ => new RuleOperand.Stored(Name("an attribute, a value, $user, $role or $claims.NAME")),
+            _ => Attribute(),
         };
+    }
+
+    private RuleOperand.Stored Attribute()
+    {
+        var name = Name("an attribute, a value, $user, $role or $claims.NAME");
+        if (Next is "." or "[") throw OperationError.Bad($"a rule cannot follow a relationship, or look into '{name}': {OwnAttribute}");
+        if (Next == "(") throw OperationError.Bad($"a rule cannot call a function such as {name}: {OwnAttribute}");
+        return new RuleOperand.Stored(name);
     }
 
     private string Name(string wanted) => Next switch
