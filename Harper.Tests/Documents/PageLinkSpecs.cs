@@ -10,7 +10,8 @@ public sealed partial class PageLinkSpecs
     private static readonly string Docs = Path.Combine(Repository.Root, "docs");
 
     private static IEnumerable<string> Pages =>
-        Directory.EnumerateFiles(Docs, "*.md", SearchOption.AllDirectories).Concat(Directory.EnumerateFiles(Repository.Root, "*.md"));
+        Directory.EnumerateFiles(Docs, "*.md", SearchOption.AllDirectories).Concat(Directory.EnumerateFiles(Repository.Root, "*.md"))
+            .Concat(Directory.EnumerateDirectories(Path.Combine(Repository.Root, "Modules")).SelectMany(module => Directory.EnumerateFiles(module, "*.md")));
 
     [Fact]
     public void Every_relative_link_should_lead_to_a_file_and_every_anchor_to_a_heading()
