@@ -7,7 +7,7 @@ namespace Harper.Tests.Installing;
 
 public sealed class CompletionSpecs
 {
-    private const string Target = $"http://admin:{SecuredNode.Password}@127.17.4.2:9925";
+    private static readonly string Target = $"http://admin:{SecuredNode.Password}@{Loopback.TakePrefix()}.2:9925";
 
     [Theory]
     [InlineData("harper ver", "verify verify_database version")]
