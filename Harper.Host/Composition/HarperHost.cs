@@ -230,11 +230,15 @@ internal sealed partial class HarperHost : IAsyncDisposable
         if (leader is not null) await security.Membership.Ready.WaitAsync(cancellation).ConfigureAwait(false);
         if (leader?.IsKnownTo(security.Membership) is false) await availability.BeginAsync().ConfigureAwait(false);
         if (leader is { Seeds: not null } && !leader.IsKnownTo(security.Membership)) _ports.OnSeeking();
+        var joining = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (leader is not null) operations.Joining = joining.Task;
+        Undo(() => joining.TrySetCanceled());
         Serve(node, context);
         LogPhase(log, "serving");
         var hasJoined = leader is not null
             && await JoinAsync(leader, loader, operations, security.Membership, hashing is null ? null : users, username!, log, output, cancellation).ConfigureAwait(false);
         await composed.Accounts.FetchAsync(hasJoined, cancellation).ConfigureAwait(false);
+        joining.SetResult();
         foreach (var module in _modules) await module.StartAsync().ConfigureAwait(false);
         var watching = availability.WatchAsync(_stopping.Token);
         _undo.Push(() => new ValueTask(WhetherOrNotAsync(watching)));

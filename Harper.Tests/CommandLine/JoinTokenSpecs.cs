@@ -47,6 +47,34 @@ public sealed class JoinTokenSpecs
     }
 
     [Fact]
+    public async Task An_operation_that_needs_the_cluster_should_wait_until_the_node_has_joined_it()
+    {
+        await using var hub = await Secure(20).StartAndWaitAsync();
+        await using var leaf = Secure(21, ("HDB_JOIN_TOKEN", (await TokenAsync(hub)).Text), ("REPLICATION_HUBS", hub.Address));
+        object[] entries = [new { database = "system" }, new { database = "shop", edge = leaf.Address, where = new { order = new { store = 1 } } }];
+        var answer = (Status: 0, Body: default(JsonElement));
+
+        leaf.Start();
+        await Wait.UntilAsync(IsAnsweredAsync, "the leaf answers");
+
+        Assert.True(answer.Status == 200, $"{answer.Body}");
+
+        async Task<bool> IsAnsweredAsync()
+        {
+            try
+            {
+                answer = await leaf.RunAsync(new { operation = "update_node", hostname = hub.Address, sendsTo = entries, receivesFrom = entries });
+                return true;
+            }
+            catch (HttpRequestException)
+            {
+                // Its port is not open yet.
+                return false;
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_token_should_give_the_name_in_a_route_only_to_the_node_at_that_address()
     {
         await using var one = await new LocalNode($"{_prefix}.10").StartAndWaitAsync();

@@ -80,6 +80,28 @@ public sealed class AttachedSpecs
     }
 
     [Fact]
+    public async Task An_edge_that_leaves_a_spread_table_out_should_have_no_alarm_about_its_copies()
+    {
+        await using var cluster = await FilledAsync(2, copies: 2);
+        await cluster[0].CallAsync(new { operation = "create_table", table = "order", primary_key = "id" });
+        var shop = await cluster.AddAsync(options => options with { Hubs = [A], KeepsAll = true });
+        await HoldsAsync(cluster, shop, Ids);
+        var data = new { database = "data", edge = shop.Name, where = new { order = new { store = 1 } }, excludeTables = (string[])["dog"] };
+        object[] entries = [new { database = "system" }, data];
+
+        await shop.CallAsync(new { operation = "update_node", hostname = A, sendsTo = entries, receivesFrom = entries });
+
+        await Wait.UntilAsync(
+            async () => await StatusAsync(shop) is var status && !status.Contains("attached_to", StringComparison.Ordinal)
+                && status.Contains("no other node shares it", StringComparison.Ordinal),
+            "the edge is alone with the table", ask: () => StatusAsync(shop));
+        await shop.CallAsync(new { operation = "upsert", table = "dog", records = new[] { new { id = 0, name = "own" } } });
+        var (table, head) = (RoutedCluster.Routed(shop).Table, RoutedCluster.Routed(shop).Table.Database.LogEnd);
+        await Wait.UntilAsync(() => table.Status is { IsChecking: false } status && status.Followed >= head, "the edge has placed the record");
+        Assert.Contains("\"alarms\":[]", await StatusAsync(shop), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_edge_should_keep_its_own_rows_and_a_node_that_only_receives_all()
     {
         await using var cluster = await FilledAsync(3, copies: 1);

@@ -20,6 +20,8 @@ public sealed partial class OperationDispatcher(
     /// <summary>A body above this part of the memory for requests can use all of it once it is parsed.</summary>
     private const int LargeBodyPart = 32;
 
+    private static readonly TimeSpan JoinPatience = TimeSpan.FromSeconds(30);
+
     private int _inFlight;
 
     /// <summary>Operations whose handlers are running now.</summary>
@@ -41,6 +43,9 @@ public sealed partial class OperationDispatcher(
 
     /// <summary>Why the state of the node keeps it from running an operation; null: nothing does.</summary>
     internal Func<string, OperationError?> RefusalOf { get; set; } = _ => null;
+
+    /// <summary>Ends when the node has joined the cluster that was named at its start. It answers before that, for probes and for its peers.</summary>
+    internal Task Joining { get; set; } = Task.CompletedTask;
 
     /// <summary>Throws only if the caller cancels. Every other failure becomes an answer.</summary>
     public async Task<OperationAnswer> RunAsync(
@@ -70,6 +75,7 @@ public sealed partial class OperationDispatcher(
             var call = new OperationCall(entry.Name, fields.Has("impersonate") ? fields.Without("impersonate") : fields, caller, origin);
             if (log.IsEnabled(LogLevel.Information)) LogCalled(caller.User ?? caller.Node, OperationText.Of(ForLog(fields)));
             if ((permissions.Check(entry, call) ?? RefusalOf(entry.Name)) is { } refused) throw refused;
+            if (!Joining.IsCompleted && origin != CallOrigin.Socket && NeedsCluster(entry, fields)) await AwaitJoinAsync(cancellation).ConfigureAwait(false);
             if (origin != CallOrigin.Socket) ReplicatedFlag.Check(entry.Name, entry.Forwardable || entry.ReadsReplicated || IsAlone(), fields);
             deadline.CancelAfter(entry.Deadline ?? settings.Deadline);
             if (entry.Name != "create_table" && Consistency.IsAskedForRead(fields)) await CatchUpAsync(deadline.Token).ConfigureAwait(false);
@@ -159,6 +165,23 @@ public sealed partial class OperationDispatcher(
         using var document = JsonDocument.Parse(buffer.WrittenMemory);
         var local = document.RootElement.Clone();
         return answer with { Stream = null, Write = output => ReplicatedAnswer.Write(output, forwarding.Self, local, results) };
+    }
+
+    /// <summary>An <c>add_node</c> with credentials needs no membership, and the join itself is such a call.</summary>
+    private static bool NeedsCluster(OperationEntry entry, OperationFields fields) => entry.Name == "add_node"
+        ? !fields.Has("authorization") && !fields.Has("join_token")
+        : entry.NeedsCluster || fields.Flag(ReplicatedFlag.Name) || fields.Has("replicatedConfirmation");
+
+    private async Task AwaitJoinAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await Joining.WaitAsync(JoinPatience, cancellation).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw new OperationError(503, "This node is still joining its cluster, so nothing was done: its log says why") { RetryAfterSeconds = 2 };
+        }
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{User} calls {Operation}")]

@@ -34,6 +34,9 @@ public sealed record OperationEntry(
     /// <summary>The handler carries out <c>replicated: true</c> itself.</summary>
     internal bool ReadsReplicated { get; init; }
 
+    /// <summary>The operation speaks as a member of the cluster, so it waits while the node joins at its start.</summary>
+    internal bool NeedsCluster { get; init; }
+
     /// <summary>Other nodes may call the operation, to join its rows with their own.</summary>
     public bool IsGathered { get; init; }
 

@@ -6,6 +6,7 @@ using System.Text.Json;
 using Harper.Actors.Certificates;
 using Harper.Actors.Membership;
 using Harper.Actors.Operations;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
@@ -366,7 +367,9 @@ internal sealed partial class NodeIntroduction(
     private void Warn(NodeChange change, NodeName peer)
     {
         if (change.Subscriptions is not null) LogSubscriptions(peer);
-        else if (change.Flow is { IsDirectional: true } && Settings.Databases.Gossips) LogFlowWithSystem(peer);
+
+        // Other members learn from 'system' that a node is an edge, so an edge is meant to replicate it.
+        else if (change.Flow is { IsDirectional: true } && Settings.Databases.Gossips && !EdgeLinks.EntriesOf(change.Flow).Any()) LogFlowWithSystem(peer);
     }
 
     /// <summary>

@@ -138,7 +138,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
             });
         }
 
-        return new Sharing(new HolderMap(nodes.DrainToImmutable()), obstacle);
+        // A leaf or an edge with which the table does not flow has no say in the number of copies.
+        var isLeftOut = nodes.Count == 1 && Around(table).Own.IsOuter;
+        return new Sharing(new HolderMap(nodes.DrainToImmutable()), obstacle) { KeepsAll = isLeftOut };
     }
 
     /// <inheritdoc cref="TablePeers.Holders"/>

@@ -8,7 +8,7 @@ namespace Harper.Actors.Residency;
 /// <param name="Obstacle">Why this node must hold every record, whatever the rule says.</param>
 internal sealed record Sharing(HolderMap Map, string? Obstacle = null)
 {
-    /// <summary>This node is attached, and keeps every row that it gets.</summary>
+    /// <summary>This node is attached or leaves the table out, and keeps every row that it gets.</summary>
     public bool KeepsAll { get; init; }
 }
 

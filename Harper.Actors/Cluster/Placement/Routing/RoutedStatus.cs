@@ -55,7 +55,8 @@ internal sealed class RoutedStatus(RoutedTable routed, TableRouting routing)
 
             if (routed.Steering.Halted is { } halted) yield return $"This node cannot store where records belong: {halted}";
             if (routed.Steering.IsStalled) yield return $"Records have not moved for a minute, because {Awaited}";
-            foreach (var problem in routing.Relied.IsEmpty ? [] : routing.Layout.Problems) yield return problem;
+            if (routing.Relied.IsEmpty || routed.Table.IsAttached || routed.Table.Share().KeepsAll) yield break;
+            foreach (var problem in routing.Layout.Problems) yield return problem;
         }
     }
 
