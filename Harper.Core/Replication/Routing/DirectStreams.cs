@@ -17,6 +17,9 @@ internal sealed class DirectStreams
 
     private readonly ConcurrentDictionary<NodeName, ImmutableArray<DirectStream>> _streams = new();
 
+    /// <summary>The peers that have lost what they had confirmed.</summary>
+    public SetBackReplicas SetBack { get; } = new();
+
     /// <summary>Null: the plan brings no changes of this node, or the peer is no node of ours.</summary>
     /// <param name="copy">The copy that comes before the stream; null: there is none.</param>
     public DirectStream? Begin(NodeName peer, SendPlan plan, NodeName self, CopyPlan? copy = null)

@@ -9,4 +9,7 @@ public readonly record struct SessionMoment(double Now, ReplicationPositions Pos
 {
     /// <summary>The approximate size of the log.</summary>
     public long LogBytes { get; init; }
+
+    /// <inheritdoc cref="Commit.EngineStatistics.IsUnsynced"/>
+    internal bool IsUnsynced { get; init; }
 }

@@ -314,8 +314,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
     {
         _writing = positions;
 
-        // A group of duplicates changes nothing and needs no sync.
-        if (group.Batch.Bytes > 0 || group.MustSync)
+        // A group that changes nothing needs a sync only for the sake of earlier groups.
+        if (group.Batch.Bytes > 0 || (group.MustSync && _state.MayBeUnsynced))
         {
             sync = group.MustSync || (sync && _state.Settings.Sync);
             if (sync && MayShowEarly(group, step.Requests)) _state.Store.WriteShowingEarly(group.Batch);
@@ -352,6 +352,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
             Conflicts = _state.Conflicts,
             Shares = _state.Shares,
             OwnVersion = ShareTracking.OwnVersion(_state),
+            IsUnsynced = !_state.Settings.Sync && _state.MayBeUnsynced,
         };
     }
 

@@ -172,6 +172,9 @@ public sealed record EngineStatistics(
     /// <summary>The version of this node at the moment of <see cref="Shares"/>; 0 without routed tables.</summary>
     internal double OwnVersion { get; init; }
 
+    /// <summary>The operator has asked for no syncs, and a power cut could take changes that the writer has answered.</summary>
+    internal bool IsUnsynced { get; init; }
+
     /// <summary>How often counters of partial rows were settled since the start.</summary>
     public long PartialSums { get; init; }
 }

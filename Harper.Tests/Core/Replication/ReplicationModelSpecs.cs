@@ -39,6 +39,17 @@ public sealed class ReplicationModelSpecs
         }
     }
 
+    [Fact]
+    public void The_writes_of_a_node_that_drains_should_outlast_a_power_cut_of_peers_that_do_not_sync()
+    {
+        for (var seed = 0; seed < LongRun.Scale(5, 1000); seed++)
+        {
+            var world = new ReplicationWorld(seed, sync: false);
+            world.Run(50);
+            Assert.True(world.Converges(out var why) && world.KeepsDrainedWriteThroughPowerCut(), $"seed {seed}: {why}");
+        }
+    }
+
     /// <summary>Rules 12, 20: each of the others may have a part of what a node wrote that is gone for good, and none of them all.</summary>
     [Fact]
     public void What_is_left_of_a_node_that_is_gone_should_be_with_all_others() => Check(LongRun.Scale(60, 20000), sync: true, flows: true, loses: true, mayCompare: LongRun.Scale(0, 8));

@@ -185,6 +185,22 @@ internal sealed class ReplicationWorld : SimulatedNetwork
             node.Engine.Positions.Confirmed.GetValueOrDefault(peer.Self) >= written);
     }
 
+    /// <summary>A node goes as soon as its peers have confirmed its last write, and then they all lose power. True: they still have that write.</summary>
+    public bool KeepsDrainedWriteThroughPowerCut()
+    {
+        var (node, others) = (_nodes[0], _nodes[1..]);
+        WriteNow(node);
+        var written = node.Engine.Positions.Through[node.Self];
+        for (var moves = 0; others.Exists(peer => node.Engine.Positions.Confirmed.GetValueOrDefault(peer.Self) < written); moves++)
+        {
+            Assert.True(moves < 200_000, "the peers do not confirm the write");
+            Move();
+        }
+
+        others.ForEach(peer => peer.Kill(surviving: 0));
+        return others.TrueForAll(peer => peer.Engine.Positions.Through.GetValueOrDefault(node.Self) >= written);
+    }
+
     /// <summary>Each node takes a backup, so many steps after the one before it, and then all are restored.</summary>
     public void RestoreAll(int stepsApart)
     {

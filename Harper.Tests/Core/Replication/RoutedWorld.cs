@@ -48,6 +48,9 @@ internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool L
 
     /// <summary>A record enters the filter of the edge while the only node with one of its writes is out of reach.</summary>
     public bool HidesWrite { get; init; }
+
+    /// <summary>In the end a replica gets an older disk back, and no log has the writes that it has lost.</summary>
+    public bool SetsBack { get; init; }
 }
 
 /// <summary>A cluster with a routed table in virtual time, from a seed. Engine, sessions, steering, keepers, writers and readers are the real ones.</summary>
@@ -167,6 +170,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
         _cut.Clear();
         _isHealed = true;
         ComeToRest();
+        if (_traits.SetsBack) SetBack(_nodes[^1], writer: _nodes[0]);
         Done = Done with { Handed = Done.Handed + _holders.Values.Sum(holder => holder.Table.Status.Handed) };
     }
 
@@ -455,6 +459,24 @@ internal sealed class RoutedWorld : SimulatedNetwork
         MoveUntil(() => RoutedLedger.TextOf(RowOf(edge, key)) == "x=1");
         if (Chance.Next(2) == 0) _nodes[..2].ForEach(Kill);
         _isHealed = false;
+    }
+
+    private void SetBack(SimulatedNode replica, SimulatedNode writer)
+    {
+        var disk = replica.Backup();
+        Write(writer, [.. Enumerable.Range(0, FirstLasting).Select(key => PutOf(KeyCodec.FromNumber(key), x: 1))]);
+        ComeToRest();
+        MoveUntil(() => writer.Engine.Positions.Confirmed.GetValueOrDefault(replica.Self) >= writer.Engine.Positions.Through[writer.Self]);
+        _nodes.ForEach(node => node.Trim(node.Engine.Positions.Head));
+        ComeToRest();
+        Kill(replica);
+        replica.SetBack(disk);
+
+        // Only the writer can notice the loss, and only before a copy from another node has moved the replica's vector.
+        foreach (var other in _nodes.Where(node => node != writer)) Cut(replica, other);
+        MoveUntil(() => replica.Engine.Positions.Through.GetValueOrDefault(writer.Self) >= writer.Engine.Positions.Through[writer.Self]);
+        _cut.Clear();
+        ComeToRest();
     }
 
     private void MoveUntil(Func<bool> holds, int stepMs = 100)

@@ -57,6 +57,9 @@ public sealed class RoutingModelSpecs
     public Task A_synced_write_should_survive_holders_that_do_not_sync_and_lose_power() => CheckAsync(new([.. ByKey, .. Single], Syncs: false));
 
     [Fact]
+    public Task A_replica_that_has_lost_what_it_confirmed_should_get_its_share_again() => CheckAsync(new(ByKey[..2]) { SetsBack = true });
+
+    [Fact]
     public Task Attached_leaves_and_chains_should_read_and_write_every_record_and_keep_none() =>
         CheckAsync(new([.. ByKey, .. Single], Settles: true) { Attaches = [Attaching.Leaf, Attaching.Chain, Attaching.ChainEnd] }, 0, 28);
 

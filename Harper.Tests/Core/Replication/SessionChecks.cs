@@ -14,11 +14,15 @@ internal sealed class ReceivingChecks(SimulatedSession session, SimulatedNode no
     /// <summary>The highest position that the writer has answered for.</summary>
     private double _durable;
 
+    /// <summary>Each of those positions, with the commit of the node that had it first.</summary>
+    private readonly List<(double Position, long Commit)> _answered = [];
+
     public void After(ReceivingState before, ReceivingEvent happened, ReceivingStep step)
     {
         var state = step.State;
         if (happened is ReceivingEvent.Applied { Batch: var batch })
             (_pending, _bytes, _durable) = (_pending - batch.Count, _bytes - batch.Bytes, Math.Max(_durable, batch.Confirmed ?? 0));
+        if (_durable > _answered.LastOrDefault().Position) _answered.Add((_durable, node.Commits));
         var closes = false;
         foreach (var effect in step.Effects)
         {
@@ -58,6 +62,8 @@ internal sealed class ReceivingChecks(SimulatedSession session, SimulatedNode no
                 break;
             case ReceivingEffect.Send { Frame: ControlFrame.CommittedUpdate confirmed }:
                 Holds(confirmed.Position <= _durable, "it confirms only what is durable");
+                Holds(state.Kind != PeerKind.Ours || _answered.Find(each => each.Position >= confirmed.Position).Commit <= node.SafeCommits,
+                    "no power cut takes what it has confirmed to one of ours");
                 break;
             case ReceivingEffect.Send { Frame: ControlFrame.SubscriptionRequest request }:
                 if (state.Kind == PeerKind.Original5) Holds(++_requests == 1 && request.Entries.Length == 1, "v5 gets one request with one entry");

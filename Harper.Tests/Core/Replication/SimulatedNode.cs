@@ -19,6 +19,7 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
     private readonly EngineSettings _settings;
     private MemoryStore _store = new();
     private bool _commitsAtOnce;
+    private long _synced;
 
     /// <param name="clocksApart">By how much clocks may differ; null: as in a real node.</param>
     public SimulatedNode(SimulatedNetwork world, int index, double skew, bool sync, double? clocksApart = null) : base(world, index, skew)
@@ -35,6 +36,9 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
 
     /// <summary>Grows with each commit group, so that a stream knows when there may be news.</summary>
     public long Commits { get; private set; }
+
+    /// <summary>Up to which of <see cref="Commits"/> a power cut takes nothing.</summary>
+    public long SafeCommits => _settings.Sync || _store.Unsynced == 0 ? Commits : _synced;
 
     public Dictionary<NodeName, V5Handover> Handovers { get; } = [];
 
@@ -75,7 +79,7 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
         _commitsAtOnce = false;
     }
 
-    public SessionMoment Moment() => new(Now, Engine.Positions, Engine.Catalog);
+    public SessionMoment Moment() => new(Now, Engine.Positions, Engine.Catalog) { IsUnsynced = Engine.Statistics.IsUnsynced };
 
     public void Enqueue(CommitRequest request, Action<CommitResult> answer) => _commits.Enqueue((request, answer));
 
@@ -85,8 +89,10 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
         var group = new List<(CommitRequest Request, Action<CommitResult> Answer)>();
         while (group.Count < most && _commits.TryDequeue(out var next)) group.Add(next);
         if (group.Count == 0) return;
+        _synced = SafeCommits;
         var outcome = Engine.Commit([.. group.Select(each => each.Request)], Now);
         Commits++;
+        if (_store.Unsynced == 0) _synced = Commits;
         _world.Logged(this, outcome.Logged);
         for (var i = 0; i < group.Count; i++)
         {
@@ -114,10 +120,16 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
 
     public MemoryStore Backup() => _store.Copy();
 
+    /// <summary>The node starts on an older disk, and is not told so.</summary>
+    public void SetBack(MemoryStore disk)
+    {
+        _store = disk;
+        Kill(0);
+    }
+
     public void Restore(MemoryStore backup)
     {
-        _store = backup;
-        Kill(0);
+        SetBack(backup);
         Engine.Commit([new CommitRequest.Positions([new PositionUpdate.Restored()])], Now);
     }
 

@@ -259,7 +259,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
 
     private void OnClose(ConnectionProtocol.Close close)
     {
-        if (_state.Owed is { } durable) _shell.Writer.Send(new ControlFrame.CommittedUpdate(durable));
+        if (_state.Owed is { } durable && !Moment().IsUnsynced) _shell.Writer.Send(new ControlFrame.CommittedUpdate(durable));
         if (close.ForGood) _shell.Writer.Send(ControlFrame.Disconnect.Instance);
         End(ConnectionEndKind.Asked, close.Code, close.Reason);
     }
@@ -279,7 +279,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     private SessionMoment Moment()
     {
         var engine = _connection.Database.Engine;
-        return new SessionMoment(_services.Clock.NowMs, engine.Positions, engine.Catalog);
+        return new SessionMoment(_services.Clock.NowMs, engine.Positions, engine.Catalog) { IsUnsynced = engine.Counts.IsUnsynced };
     }
 
     private ConnectionStatus Status() => ReceivingStatus.Of(_state, _connection, _services.Clock.NowMs, _lastError) with

@@ -45,19 +45,24 @@ internal sealed class StrictWrites(SpreadTables tables, RoutedWrites routed) : W
             throw Settling(WriteResult.Replan($"The strict rule of '{young.Name}' is being set up, so nothing was written: try again"));
         await PrepareAsync(write).ConfigureAwait(false);
         var (database, writes) = (write.Database, write.Writes);
-        var places = new WritePlaces(tables, database, writes.ToRequest(write.User), trustsOwn: !write.HasMoved);
-        var found = await places.FindAsync(strict, write.Cancellation).ConfigureAwait(false);
-        try
+        for (var since = tables.Of(database, first).Now; ;)
         {
-            return new WritePlan(BorderParts.Of(found, tables.Peers.Self, writes.MaySplit && !places.MovesTwice), $"node of the strict place of '{first.Name}'")
+            var places = new WritePlaces(tables, database, writes.ToRequest(write.User), trustsOwn: !write.HasMoved);
+            var found = await places.FindAsync(strict, write.Cancellation).ConfigureAwait(false);
+            try
             {
-                IsFinal = true,
-                ComesBack = writes.Names(database.Engine.Catalog, static table => !table.IsRouted),
-            };
-        }
-        catch (OperationError away) when (away.Case != WriteCase.Refused && !strict.TrueForAll(table => tables.Of(database, table).Routed.IsProven))
-        {
-            throw Settling(away);
+                var parts = BorderParts.Of(found, tables.Peers.Self, writes.MaySplit && !places.MovesTwice);
+                return new WritePlan(parts, $"node of the strict place of '{first.Name}'")
+                {
+                    IsFinal = true,
+                    ComesBack = writes.Names(database.Engine.Catalog, static table => !table.IsRouted),
+                };
+            }
+            catch (OperationError away) when (away.Case != WriteCase.Refused
+                && strict.Select(table => tables.Of(database, table).Routed).FirstOrDefault(table => !table.IsProven) is { } unproven)
+            {
+                if (!await TransientStates.PauseAsync(unproven, [], [], since, null, write.Cancellation).ConfigureAwait(false)) throw Settling(away);
+            }
         }
     }
 

@@ -23,7 +23,8 @@ internal sealed class RoutedSteering(RoutedTable routed)
     private volatile Sight? _seen;
     private (int Progress, double Since) _standstill;
     private double _routedAt = double.NegativeInfinity;
-    private int _isStepping;
+    private double _changedAt;
+    private int _isStepping, _state;
 
     /// <summary>What the last step saw.</summary>
     public Sight Seen => _seen ?? Look();
@@ -33,6 +34,9 @@ internal sealed class RoutedSteering(RoutedTable routed)
 
     /// <summary>This node owes the proof of its layout, and nothing has moved for a long time.</summary>
     public bool IsStalled { get; private set; }
+
+    /// <summary>For how long members, layouts and their proofs have been as they are.</summary>
+    public double UnchangedMs => Volatile.Read(ref _changedAt) is > 0 and var changedAt ? Table.Now - changedAt : 0;
 
     /// <summary>The nodes that may have <see cref="DecidingLists"/>, with those that the next step will store.</summary>
     public IEnumerable<NodeName> ListHolders => routed.Reports.Where(peer => routed.IsPresent(peer.Key)).Select(peer => peer.Value.Routing)
@@ -63,6 +67,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
                 sight.Situation, [.. (Table.Tables?.WritersOf(Table) ?? []).Where(writer => writer.IsPaused).Select(writer => writer.Name)]);
             _seen = sight;
             WatchProgress(sight);
+            WatchChanges(sight.Situation);
             await NoteFormerValuesAsync(sight.Situation).ConfigureAwait(false);
             var edit = Table.IsAttached ? await Table.Attachment.NextEditAsync().ConfigureAwait(false) : EditFor(sight.Situation);
             if (edit is not null && Table.Definition is not null)
@@ -131,6 +136,14 @@ internal sealed class RoutedSteering(RoutedTable routed)
         IsStalled = Table.Now - _standstill.Since > StalledMs;
     }
 
+    private void WatchChanges(RoutingSituation now)
+    {
+        var state = now.Members.Aggregate(0, (hash, member) => now.ReportOfPresent(member) is { } report
+            ? HashCode.Combine(hash, member.Name, report.Life, report.Since, report.Walked, report.Routing?.Relied.Length)
+            : HashCode.Combine(hash, member.Name));
+        if (Interlocked.Exchange(ref _state, state) != state) Volatile.Write(ref _changedAt, Table.Now);
+    }
+
     /// <summary>A peer that knows other members is let in once it agrees. One that is in the layout has its share meanwhile, and still answers.</summary>
     private ImmutableArray<HolderNode> MembersOf(Sharing sharing, Layout? layout) =>
     [
@@ -153,6 +166,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
             Disguised = Table.Notes?.Disguised.Known ?? seen.Disguised,
             Types = definition is null ? 0 : StoredTypes.Of(definition).Hash,
             Former = definition?.Former.Here ?? seen.Former,
+            SetBack = definition is not null && Table.Database.Streams is { } streams ? streams.SetBack.Of(definition) : seen.SetBack,
             Records = Table.Database.Engine.Counts.Rows.GetValueOrDefault(Table.Name),
         };
     }

@@ -1,3 +1,4 @@
+using Harper.Core.Commit;
 using Harper.Core.Wire.Control;
 
 namespace Harper.Core.Sessions;
@@ -17,9 +18,20 @@ internal sealed record ConfirmingState
 
     /// <summary>More is durable than the peer was told.</summary>
     public bool IsOwed { get; init; }
+
+    /// <summary>The confirmation that waits for a sync; null: none does.</summary>
+    public AwaitedSync? Syncing { get; init; }
 }
 
-/// <summary>Decides when a durable position is confirmed: at once, unless the sender has said that nothing waits for it.</summary>
+/// <param name="Position">Is confirmed once the sync is done.</param>
+/// <param name="AnswersLeft">The writer answers in order, so the sync is done after this many more answers.</param>
+[WrittenBy(typeof(ReceivingConfirmations))]
+internal sealed record AwaitedSync(double Position, int AnswersLeft);
+
+/// <summary>
+/// Decides when a durable position is confirmed: at once, unless the sender has said that nothing waits for it. A node that does not sync its commits first
+/// asks its writer for a sync, one at a time (rule 12).
+/// </summary>
 internal static class ReceivingConfirmations
 {
     /// <summary>Returns true when more is durable than before.</summary>
@@ -49,10 +61,57 @@ internal static class ReceivingConfirmations
         if (step.State.Owed is not null) Tell(step);
     }
 
-    public static void Tell(ReceivingSteps step)
+    /// <summary>Counts the writer's answers. Returns true when they include the sync that a confirmation has waited for.</summary>
+    public static bool OnAnswers(ReceivingSteps step, int count)
+    {
+        if (step.Confirming.Syncing is not { } sync) return false;
+        if (sync.AnswersLeft > count)
+        {
+            step.Confirming = step.Confirming with { Syncing = sync with { AnswersLeft = sync.AnswersLeft - count } };
+            return false;
+        }
+
+        var isForbidden = step.Dialect.ForbidsConfirming(step.State);
+        if (!isForbidden) step.Send(new ControlFrame.CommittedUpdate(sync.Position));
+        step.Confirming = step.Confirming with { Syncing = null, IsOwed = isForbidden || step.Confirming.Durable > sync.Position };
+        return true;
+    }
+
+    /// <summary>Confirms at once, because the end of a copy is always synced. Changes that came behind it may not be, and get a confirmation later.</summary>
+    /// <param name="copiedTo">The position of the source at which the copy began.</param>
+    public static void TellCopyEnd(ReceivingSteps step, double copiedTo)
+    {
+        if (NeedsSync(step) && step.Confirming.Durable > copiedTo)
+        {
+            step.Send(new ControlFrame.CommittedUpdate(copiedTo));
+            step.Confirming = step.Confirming with { IsOwed = true };
+        }
+        else if (step.Confirming.Durable is { } position)
+        {
+            Send(step, position);
+        }
+    }
+
+    private static bool NeedsSync(ReceivingSteps step) => step.Moment.IsUnsynced && step.Dialect.ReliesOnConfirmations;
+
+    private static void Tell(ReceivingSteps step)
     {
         if (step.Confirming.Durable is not { } position) return;
+        if (!NeedsSync(step))
+        {
+            Send(step, position);
+        }
+        else if (step.Confirming.Syncing is null)
+        {
+            step.Apply(new CommitRequest.Sync(), null);
+            step.Confirming = step.Confirming with { Syncing = new(position, step.State.Pending), ToldAt = step.Moment.Now, IsOwed = false };
+        }
+    }
+
+    private static void Send(ReceivingSteps step, double position)
+    {
         step.Send(new ControlFrame.CommittedUpdate(position));
-        if (step.Confirming is { PatienceMs: > 0 } or { IsOwed: true }) step.Confirming = step.Confirming with { ToldAt = step.Moment.Now, IsOwed = false };
+        if (step.Confirming is { PatienceMs: > 0 } or { IsOwed: true } or { Syncing: not null })
+            step.Confirming = step.Confirming with { ToldAt = step.Moment.Now, IsOwed = false, Syncing = null };
     }
 }

@@ -133,17 +133,19 @@ internal static class ReceivingData
             return;
         }
 
+        var isStillOwed = ReceivingConfirmations.OnAnswers(step, batch.Count) && step.Confirming.IsOwed;
         if (endsCopy) OnCopyStored(step);
-        else if (isFurther) ReceivingConfirmations.TellWhenDue(step);
+        else if (isFurther || isStillOwed) ReceivingConfirmations.TellWhenDue(step);
         CopyCatchUp.Follow(step);
     }
 
     private static void OnCopyStored(ReceivingSteps step)
     {
+        var copiedTo = step.Copying.Cursor?.StartPosition ?? 0;
         step.CopyStored();
 
         // The end of a copy is always confirmed, even when its position was confirmed before, and it is confirmed before this node asks for anything else.
-        ReceivingConfirmations.Tell(step);
+        ReceivingConfirmations.TellCopyEnd(step, copiedTo);
         step.Add(ReceivingEffect.CopyEnded.Instance);
         if (step.Wish.IsWanted) ReceivingTurns.AskForCopy(step, step.Wish.WidenedFrom);
         else step.Dialect.AfterCopy(step);

@@ -127,6 +127,9 @@ internal abstract class ReceivingDialect
     /// <summary>Whether durable positions must not be confirmed now.</summary>
     public virtual bool ForbidsConfirming(ReceivingState state) => false;
 
+    /// <summary>Whether the peer gives up what this node has confirmed: it trims its log, drops rows and tombstones, or leaves the cluster.</summary>
+    public virtual bool ReliesOnConfirmations => false;
+
     /// <summary>Called first at each tick.</summary>
     public virtual void OnTick(ReceivingSteps step) { }
 

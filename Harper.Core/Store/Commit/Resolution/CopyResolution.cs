@@ -253,6 +253,8 @@ internal static class CopyResolution
         var cursor = request.Cursor;
         var self = group.State.Self;
 
+        // The source takes the confirmation that follows for the word that all rows of the copy are on this disk.
+        group.MustSync |= !group.State.Settings.Sync;
         group.State.TakenSums = [];
         if (cursor.IsPartial) return OfAddedTables(group, request);
         CopySweep.End(group, cursor);

@@ -1,3 +1,4 @@
+using Harper.Core.Identity;
 using Harper.Core.Keys;
 
 namespace Harper.Core.Routing;
@@ -16,6 +17,11 @@ internal static class Completeness
 
     /// <inheritdoc cref="OfKey"/>
     public static bool OfTable(IReadOnlyCollection<RoutedHeader> answers, bool areAll) => Holds(answers, areAll, layout => Covers(layout, answers));
+
+    /// <summary>Whether answers that are incomplete can become complete without the members that are away, once the others agree on where rows lie.</summary>
+    public static bool CanDoWithout(IReadOnlyCollection<NodeName> away, IEnumerable<RoutedHeader> answers) => away.Count == 0
+        || (answers.SelectMany(answer => answer.Relied).ToList() is [_, ..] relied
+            && relied.TrueForAll(layout => layout.IsCoveredBy(node => !away.Contains(node.Name))));
 
     private static bool Covers(Layout layout, IReadOnlyCollection<RoutedHeader> answers) =>
         layout.IsCoveredBy(node => answers.Any(answer => answer.Node == node.Name && answer.Life == node.Life));

@@ -54,6 +54,12 @@ internal sealed record RoutingReport(TableName Table, string Life)
     /// <summary>The attributes of which the node may store values of a former type.</summary>
     public ImmutableSortedSet<string> Former { get; init; } = FormerValues.NoNames;
 
+    /// <summary>For each replica that was set back: a version of the node's own that the replica had confirmed, and has lost.</summary>
+    public ImmutableDictionary<NodeName, double> SetBack { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
+
+    /// <summary>False: the node is of a version that does not read <see cref="SetBack"/>.</summary>
+    public bool HeedsSetBack { get; init; } = true;
+
     /// <summary>Changes with all that peers must hear at once, and not with the figures that every write moves.</summary>
     public ulong News => StableHash.Of((this with { PlacedTo = 0, Delivered = Delivered.Clear(), Records = 0 }).Write().Span);
 
@@ -68,6 +74,7 @@ internal sealed record RoutingReport(TableName Table, string Life)
             Walked = (flags & 1) != 0,
             IsBehind = (flags & 2) != 0,
             IsLeaving = (flags & 4) != 0,
+            HeedsSetBack = (flags & 8) != 0,
             Away = RoutingBytes.ReadNames(ref from),
             Offer = RoutingBytes.ReadId(ref from),
             Refusal = from.Text() is { Length: > 0 } refusal ? refusal : null,
@@ -77,6 +84,7 @@ internal sealed record RoutingReport(TableName Table, string Life)
             Disguised = Disguises.ReadRest(ref from),
             Types = from.AtEnd ? 0 : RoutingBytes.ReadId(ref from),
             Former = from.AtEnd ? FormerValues.NoNames : FormerValues.ReadNames(ref from),
+            SetBack = from.AtEnd ? ImmutableDictionary<NodeName, double>.Empty : RoutingBytes.ReadVector(ref from),
         };
     }
 
@@ -87,7 +95,7 @@ internal sealed record RoutingReport(TableName Table, string Life)
         to.Text(Table.Value);
         to.Text(Life);
         to.Counted(Routing is null ? [] : Routing.Write().Span);
-        to.Number((Walked ? 1 : 0) | (IsBehind ? 2 : 0) | (IsLeaving ? 4 : 0));
+        to.Number((Walked ? 1 : 0) | (IsBehind ? 2 : 0) | (IsLeaving ? 4 : 0) | (HeedsSetBack ? 8 : 0));
         RoutingBytes.Write(to, Away);
         RoutingBytes.WriteId(to, Offer);
         to.Text(Refusal ?? "");
@@ -95,9 +103,10 @@ internal sealed record RoutingReport(TableName Table, string Life)
         to.Double(Records);
         RoutingBytes.Write(to, Delivered);
         Disguises.Write(to, Disguised);
-        if (Types == 0) return bytes.WrittenMemory;
+        if (Types == 0 && SetBack.IsEmpty) return bytes.WrittenMemory;
         RoutingBytes.WriteId(to, Types);
         FormerValues.Write(to, Former);
+        if (!SetBack.IsEmpty) RoutingBytes.Write(to, SetBack);
         return bytes.WrittenMemory;
     }
 }

@@ -21,7 +21,6 @@ internal static class RetainedKeys
         RoutedTable routed, byte[] keys, bool isExact, byte[]? after, Func<RecordKey, bool> wants, CancellationToken cancellation)
     {
         var question = Question(keys, isExact, after);
-        var nodes = (isExact ? routed.Layout.HoldersOf(new RecordKey(keys)).Add(routed.Self) : routed.Members).Distinct().Where(routed.IsPresent);
         var started = routed.Table.Now;
         var answers = await AskAsync().ConfigureAwait(false);
 
@@ -46,12 +45,17 @@ internal static class RetainedKeys
 
         async Task<List<RoutedAnswer>> AskAsync()
         {
-            var asked = await Task.WhenAll(nodes.Select(node =>
-                routed.AskAsync(node, FollowAnswers.Retained, question, OriginLogs.Patience, cancellation, OwedTo(routed, node)))).ConfigureAwait(false);
-            var heard = asked.Select(each => each.Answer).OfType<RoutedAnswer>().ToList();
-            return isExact || Completeness.OfTable([.. heard.Select(answer => answer.Header)], heard.Count == routed.Members.Length)
-                ? heard
-                : throw new OperationError(502, $"Some records of table '{routed.Table}' lie only on nodes that do not answer");
+            while (true)
+            {
+                var nodes = (isExact ? routed.Layout.HoldersOf(new RecordKey(keys)).Add(routed.Self) : routed.Members).Distinct().Where(routed.IsPresent);
+                var asked = await Task.WhenAll(nodes.Select(node =>
+                    routed.AskAsync(node, FollowAnswers.Retained, question, OriginLogs.Patience, cancellation, OwedTo(routed, node)))).ConfigureAwait(false);
+                var heard = asked.Select(each => each.Answer).OfType<RoutedAnswer>().ToList();
+                var headers = heard.ConvertAll(answer => answer.Header);
+                if (isExact || Completeness.OfTable(headers, heard.Count == routed.Members.Length)) return heard;
+                if (!await TransientStates.PauseAsync(routed, headers, [], started, null, cancellation).ConfigureAwait(false))
+                    throw new OperationError(502, $"Some records of table '{routed.Table}' lie only on nodes that do not answer");
+            }
         }
     }
 

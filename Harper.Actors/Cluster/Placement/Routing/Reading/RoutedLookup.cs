@@ -88,6 +88,9 @@ internal sealed class RoutedLookup
     /// <summary>Some key will be known once its holders have caught up.</summary>
     private bool _comesSoon;
 
+    /// <summary>The nodes that answered are not known to have some key.</summary>
+    private bool _isIncomplete;
+
     private RoutedLookup(RoutedTable routed, TableDefinition table, IReadOnlyList<RecordKey> keys, LookupOptions options, CancellationToken cancellation)
     {
         (_routed, _table, _keys, _options, _cancellation, _found) = (routed, table, keys, options, cancellation, new FoundRows(keys.Count));
@@ -100,9 +103,15 @@ internal sealed class RoutedLookup
     /// <exception cref="OperationError">404: the table was dropped.</exception>
     public static async ValueTask<FoundRows> FindAsync(SpreadTable table, IReadOnlyList<RecordKey> keys, LookupOptions options, CancellationToken cancellation)
     {
-        var lookup = new RoutedLookup(table.Routed, table.Definition ?? throw RoutedReads.Dropped(table), keys, options, cancellation);
-        await lookup.RunAsync().ConfigureAwait(false);
-        return lookup._found;
+        // The caller's view is from before the pause, so later attempts open their own.
+        for (var since = table.Now; ; options = options with { Own = null })
+        {
+            var lookup = new RoutedLookup(table.Routed, table.Definition ?? throw RoutedReads.Dropped(table), keys, options, cancellation);
+            await lookup.RunAsync().ConfigureAwait(false);
+            var (found, mayWait) = (lookup._found, lookup._isIncomplete && (options.Patience is null || options.OthersOnly));
+            if (!mayWait || !await TransientStates.PauseAsync(table.Routed, found.Headers.Values, lookup._failures, since, options.Patience, cancellation)
+                .ConfigureAwait(false)) return found;
+        }
     }
 
     /// <summary>Whether this node's row of a key, or its having none, is the answer.</summary>
@@ -146,6 +155,7 @@ internal sealed class RoutedLookup
             await AskAllAsync(open, started, RoutedReads.LongPatience, isPatient: true).ConfigureAwait(false);
         }
 
+        _isIncomplete = open.Count > 0 && !_isLate;
         if (open.Count > 0) _found.Failure = _isLate ? RoutedReads.Late(_found.Headers.Values) : RoutedReads.Incomplete(_routed, _failures);
         if (_options is not { OthersOnly: false, AsksAll: false } || _routed.Parted is not { } parted) return;
         for (var i = 0; i < _keys.Count; i++)

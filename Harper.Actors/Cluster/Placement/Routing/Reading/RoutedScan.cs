@@ -35,6 +35,9 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
     /// <summary>Since when the holders lack what the session has seen; null: they do not.</summary>
     private double? _lateSince;
 
+    /// <summary>Since when the nodes that answer are not known to have every record; null: they are.</summary>
+    private double? _incompleteSince;
+
     private bool _mayBeCalm = true, _mayBeNarrow = true, _isPatient;
 
     /// <summary>Asks once. It may find nothing though records follow.</summary>
@@ -112,7 +115,7 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
         var isComplete = IsComplete(headers);
         if (isComplete && (reader.AtLeast is not { Count: > 0 } || RoutedReads.AreFresh(headers, IsComplete)))
         {
-            _lateSince = null;
+            (_lateSince, _incompleteSince) = (null, null);
             return true;
         }
 
@@ -122,7 +125,12 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
             _isPatient = true;
             _failures.Clear();
         }
-        else if (!isComplete) throw RoutedReads.Incomplete(_routed, _failures);
+        else if (!isComplete)
+        {
+            if (!await TransientStates.PauseAsync(_routed, headers, _failures, _incompleteSince ??= oldest, null, cancellation).ConfigureAwait(false))
+                throw RoutedReads.Incomplete(_routed, _failures);
+            _failures.Clear();
+        }
         else if (!await RoutedReads.AwaitsHoldersAsync(_routed, _lateSince ??= oldest, cancellation).ConfigureAwait(false))
             throw RoutedReads.Late(headers);
 

@@ -15,6 +15,8 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
 
     public override bool CopiesNotes => true;
 
+    public override bool ReliesOnConfirmations => true;
+
     /// <summary>
     /// The peer does not have this database, so nothing is asked for. A copy of nothing would only keep this node from serving others. The peer closes the
     /// socket when the database appears there, and this node dials again.
