@@ -119,6 +119,7 @@ public sealed class ClusterFeature
         Missed = new MissedChanges(View, parts.Clock);
         AddAlarms(Missed.Alarms);
         AddAlarms(() => _comparison?.Values?.Alarms() ?? []);
+        AddAlarms(() => _comparison?.Alarms() ?? []);
         Forwarding = new OperationForwarding(View, _calls) { Missed = Missed };
         if (parts.Retained is { } retained)
         {

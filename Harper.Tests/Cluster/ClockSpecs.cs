@@ -72,6 +72,7 @@ public sealed class ClockSpecs : ClusterSpecBase
             Assert.Contains("waits here until", verdict.GetProperty("error").GetString(), StringComparison.Ordinal);
         }
 
+        Assert.Contains("Table data.dog is not the same on 127.0.0.2", await StatusOfFastAsync(), StringComparison.Ordinal);
         foreach (var (node, words) in new[] { (right, "127.0.0.3 is 10 min ahead of the clock of this node (127.0.0.2)"), (fast, "127.0.0.2 is 10 min behind the clock of this node (127.0.0.3)") })
             await Wait.UntilAsync(
                 async () => (await node.CallAsync(new { operation = "cluster_status" })).TryGetProperty("alarms", out var alarms)
@@ -81,6 +82,10 @@ public sealed class ClockSpecs : ClusterSpecBase
         right.MoveClock(540_000);
         await Wait.UntilAsync(() => right.Has("dog", 2), "its time has come");
         Assert.Equal("equal", (await right.CallAsync(new { operation = "verify_database" })).GetProperty("tables")[0].GetProperty("state").GetString());
+        await fast.CallAsync(new { operation = "verify_database" });
+        Assert.DoesNotContain("is not the same", await StatusOfFastAsync(), StringComparison.Ordinal);
+
+        async Task<string> StatusOfFastAsync() => (await fast.CallAsync(new { operation = "cluster_status" })).ToString();
     }
 
     private Task<ClusterNode> StartAsync(int number, double ahead) =>

@@ -59,7 +59,9 @@ public sealed class UnknownTableLogSpecs
         await Wait.UntilAsync(
             async () => (await inside.RunAsync(new { operation = "check_residency" })).Body.ToString().Contains("has taken topics"), "the check finds it");
         Assert.Equal(MqttReason.TopicInvalid, await device.PublishAsync(MqttProbe.Message("patient/SECRET", "SECRET")));
+        Assert.Contains("has taken topics", (await outside.CallAsync(new { operation = "cluster_status" })).ToString());
         await outside.CallAsync(new { operation = "delete", table = "Topic", ids = (string[])["patient/early"] });
+        Assert.DoesNotContain("has taken topics", (await outside.CallAsync(new { operation = "cluster_status" })).ToString());
         Assert.Contains("its log has topics", (await inside.CallAsync(new { operation = "check_residency" })).ToString());
 
         static object Upsert(string table, string id) => new { operation = "upsert", table, records = new[] { new { id } } };

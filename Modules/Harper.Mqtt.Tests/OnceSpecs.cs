@@ -56,6 +56,31 @@ public sealed class OnceSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<Brok
     }
 
     [Fact]
+    public async Task An_equal_publish_that_is_dropped_by_a_node_that_has_missed_the_release_should_raise_an_alarm()
+    {
+        using var writer = await ConnectAsync(pair.A.Address, Hello("doubted", expiry: 100));
+        await SendAsync(writer, "doubted", "same");
+        await writer.SubscribeAsync("unheard");
+        await writer.SendAsync(new MqttPubRelPacket { PacketIdentifier = 7 });
+        await writer.NextAsync<MqttPubCompPacket>();
+        await RewindAsync(writer, "doubted", pair.B, state => state.Contains("\"received\":[7]", StringComparison.Ordinal));
+
+        using var moved = await ConnectAsync(pair.B.Address, Hello("doubted", expiry: 100));
+        await SendAsync(moved, "doubted", "same", isDup: true);
+
+        var alarms = (await pair.B.CallAsync(new { operation = "cluster_status" })).GetProperty("alarms").EnumerateArray();
+        Assert.Contains(alarms, alarm => alarm.GetString()!.EndsWith("The last came from 'doubted'.", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_alarm_about_publishes_in_doubt_should_count_them_and_end_an_hour_after_the_last()
+    {
+        var losses = new Harper.Core.Mqtt.MqttLosses().Doubted("a", 1000).Doubted("b", 2000);
+        Assert.StartsWith("2 publishes of QoS 2", Assert.Single(losses.Alarms(3_601_000)), StringComparison.Ordinal);
+        Assert.Empty(losses.Alarms(3_602_000));
+    }
+
+    [Fact]
     public void A_node_that_may_have_missed_a_release_should_take_no_publish_to_a_strict_table_for_a_repeat()
     {
         var state = new Harper.Core.Mqtt.SessionState { Received = [7] };

@@ -41,6 +41,9 @@ internal sealed class MqttMeter
         ImmutableInterlocked.Update(ref _losses, static (losses, next) => losses.Dropped(next), publish);
     }
 
+    public void Doubted(string client, double now) =>
+        ImmutableInterlocked.Update(ref _losses, static (losses, next) => losses.Doubted(next.client, next.now), (client, now));
+
     public void Skipped(TopicTable table, double now) =>
         ImmutableInterlocked.Update(ref _losses, static (losses, next) => losses.Skipped(next.table, next.now), (table, now));
 

@@ -33,6 +33,14 @@ internal sealed class OncePublishes(MqttBroker broker, StoredSession session)
         ? _resumed.IsRepeatedBy(id, MarkOf(packet, TableOf(packet)), packet.Dup, _wasCutOff)
         : _received.ContainsKey(id) || IsBeingStored(id);
 
+    /// <summary>
+    /// Whether <see cref="IsRepeat"/> may be wrong about a publish with DUP. The node may have missed the release of an id that it knows, and the first attempt
+    /// under an id that it does not know.
+    /// </summary>
+    public bool IsInDoubt(MqttPublishPacket packet) => IsRepeat(packet)
+        ? _inherited.Contains(packet.PacketIdentifier) && (_wasCutOff || _resumed.IsInDoubt(packet.PacketIdentifier))
+        : broker.Tables.Peers.Any(peer => !peer.InStep);
+
     public bool IsUnannounced(MqttPublishPacket packet) =>
         _isDurable && Is(packet) && _announced?.ContainsKey(packet.PacketIdentifier) != true && !IsRepeat(packet);
 

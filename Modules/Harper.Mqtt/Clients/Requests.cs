@@ -53,10 +53,12 @@ internal sealed class Requests(
     public bool TryPublish(MqttPublishPacket packet, MqttFault? refusal)
     {
         var isOnce = OncePublishes.Is(packet);
+        var isInDoubt = isOnce && packet.Dup && refusal is null && Once.IsInDoubt(packet);
         if (isOnce && Once.IsRepeat(packet)) publishes.Repeat(packet.PacketIdentifier);
         else if (refusal is not null) publishes.Refuse(packet, refusal);
         else if (!publishes.TryAdd(packet)) return false;
         else if (isOnce) Once.Begin(packet.PacketIdentifier);
+        if (isInDoubt) broker.Meter.Doubted(_session.Client, broker.Clock.NowMs);
         return true;
     }
 

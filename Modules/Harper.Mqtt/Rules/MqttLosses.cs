@@ -23,6 +23,11 @@ internal sealed record MqttLosses
 
     private ImmutableDictionary<(DatabaseName Database, TableName Table), double> Skips { get; init; } = [];
 
+    /// <summary>The repeated publishes of QoS 2 that the node had to judge without knowing all, with the client and the time of the last.</summary>
+    private (long Count, string Client, double At) Doubts { get; init; } = (0, "", 0);
+
+    public MqttLosses Doubted(string client, double now) => this with { Doubts = (IsShown(Doubts.At, now) ? Doubts.Count + 1 : 1, client, now) };
+
     public MqttLosses Dropped(DroppedPublish publish)
     {
         var named = Named.RemoveAll(each => !IsShown(each.At, publish.At));
@@ -48,6 +53,12 @@ internal sealed record MqttLosses
 
         if (Others.Count > 0 && IsShown(Others.At, now))
             yield return $"Further MQTT clients have lost {Others.Count} of their publishes, which were refused and had to be acknowledged.";
+        if (Doubts.Count > 0 && IsShown(Doubts.At, now))
+        {
+            yield return $"{Doubts.Count} publishes of QoS 2 may be stored twice, or were dropped as repeats: they came again while this node could not see "
+                + $"their whole session. The last came from '{Plain(Doubts.Client)}'.";
+        }
+
         foreach (var (database, table) in Skips.Where(each => IsShown(each.Value, now)).Select(each => each.Key))
         {
             yield return $"MQTT subscribers miss records or messages of '{database}.{table}' whose keys have no topic, as with +, # or a control character. "

@@ -26,6 +26,9 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
     private readonly SemaphoreSlim _one = new(1);
     private volatile ComparisonFigures _figures = ComparisonFigures.None;
 
+    /// <summary>The tables that the last comparison with a peer could not make equal, each with the reason.</summary>
+    private volatile ImmutableDictionary<(DatabaseName Database, TableName Table, NodeName Peer), string> _unequal = [];
+
     public ComparisonFigures Figures => _figures;
 
     /// <summary>Null: the records of originals are not compared.</summary>
@@ -51,10 +54,11 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
                     foreach (var peer in peers.Of(database.Name, table.Name, inStep))
                     {
                         if (Spread?.Compares(database, table, peer) == false) continue;
+                        var head = database.Engine.Positions.Head;
                         var comparing = ComparisonRules.Of(table).CompareAsync(database, table, peer, peers, Spread, inStep, cancellation);
                         if (comparing is null) continue;
                         var verdict = await comparing.ConfigureAwait(false);
-                        Count(database.Name, table.Name, verdict);
+                        Count(database.Name, table.Name, verdict, wasQuiet: database.Engine.Positions.Head == head);
                         verdicts.Add((database.Name, table.Name, verdict));
                     }
 
@@ -76,6 +80,13 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
             _one.Release();
         }
     }
+
+    /// <summary>An alarm ends with the next comparison that finds the table equal, or with the table or the peer.</summary>
+    internal IEnumerable<string> Alarms() =>
+        from each in _unequal
+        let at = each.Key
+        where databases.Find(at.Database)?.Engine.Catalog.Find(at.Table) is not null && peers.Of(at.Database, at.Table, inStep: false).Contains(at.Peer)
+        select $"Table {at.Database}.{at.Table} is not the same on {at.Peer}: {each.Value}";
 
     /// <summary>Every database except <c>system</c>.</summary>
     public IEnumerable<IDatabaseHandle> All =>
@@ -101,11 +112,14 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
         }
     }
 
-    private void Count(DatabaseName database, TableName table, TableVerdict verdict)
+    /// <param name="wasQuiet">Nothing was written meanwhile. A busy table may differ only by the changes that are on their way.</param>
+    private void Count(DatabaseName database, TableName table, TableVerdict verdict, bool wasQuiet)
     {
         var figures = _figures with { Compared = _figures.Compared + 1 };
         if (verdict.State == TableVerdict.Differs) LogDiffers(database.Value, table.Value, verdict.Peer.Value, verdict.Error ?? "");
         if (verdict.State == TableVerdict.Failed) figures = figures with { Failed = figures.Failed + 1 };
+        else if (verdict.State != TableVerdict.Differs) _unequal = _unequal.Remove((database, table, verdict.Peer));
+        else if (wasQuiet) _unequal = _unequal.SetItem((database, table, verdict.Peer), verdict.Error ?? "");
         if (verdict.State == TableVerdict.Healed)
         {
             figures = figures with

@@ -77,22 +77,43 @@ internal static class BorderFindings
         return findings;
     }
 
+    /// <summary>The topics of a strict table that this node stores although it is outside. It costs one seek for each table under the empty name.</summary>
+    public static IEnumerable<string> TopicAlarms(SpreadTable spread)
+    {
+        if (spread is not { Definition: { IsStrict: true } table, Tables.Databases: { } databases } || !spread.Database.Engine.IsOutside(table)) yield break;
+        var prefix = $"{Outsiders.PathOf(table)}/";
+        foreach (var (database, general) in GeneralTables(databases))
+            if (HasRecords(database, general, prefix)) yield return $"The rule is strict, but the {Taken(general, prefix)}";
+    }
+
     /// <summary>Until a node hears of a table, a topic of that table is one like any other.</summary>
     private static IEnumerable<string> TakenTopics(IDatabaseDirectory databases, string prefix, CancellationToken cancellation)
     {
-        var first = KeyCodec.FromText(prefix);
-        foreach (var database in databases.All)
+        foreach (var (database, general) in GeneralTables(databases))
         {
-            using var view = database.OpenView();
-            foreach (var general in view.Catalog.Tables.Values.Where(table => table is { Exported: true, ExportPath: "", IsStrict: false }))
-            {
-                using var records = view.Scan(general, first);
-                if (records.MoveNext() && records.Current.Key.Span.StartsWith(first.Span))
-                    yield return $"its table '{general.Name}', which is exported under the empty name, has taken topics below '{prefix}': delete those records";
-                else if (IsLogged(database, general, first, cancellation))
-                    yield return $"its log has topics below '{prefix}' that the table '{general.Name}' has taken: wait for the end of 'logging.auditRetention'";
-            }
+            if (HasRecords(database, general, prefix))
+                yield return $"its {Taken(general, prefix)}";
+            else if (IsLogged(database, general, KeyCodec.FromText(prefix), cancellation))
+                yield return $"its log has topics below '{prefix}' that the table '{general.Name}' has taken: wait for the end of 'logging.auditRetention'";
         }
+    }
+
+    private static string Taken(TableDefinition general, string prefix) =>
+        $"table '{general.Name}', which is exported under the empty name, has taken topics below '{prefix}': delete those records";
+
+    private static IEnumerable<(IDatabaseHandle Database, TableDefinition Table)> GeneralTables(IDatabaseDirectory databases) =>
+        from database in databases.All
+        from table in database.Engine.Catalog.Tables.Values
+        where table is { Exported: true, ExportPath: "", IsStrict: false }
+        select (database, table);
+
+    private static bool HasRecords(IDatabaseHandle database, TableDefinition general, string prefix)
+    {
+        var first = KeyCodec.FromText(prefix);
+        using var view = database.OpenView();
+        if (view.Catalog.Find(general.Name) is not { } table) return false;
+        using var records = view.Scan(table, first);
+        return records.MoveNext() && records.Current.Key.Span.StartsWith(first.Span);
     }
 
     /// <summary>The log has the messages that were not retained, and the values of deleted records.</summary>

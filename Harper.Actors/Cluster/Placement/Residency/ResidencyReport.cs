@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Actors.Borders;
 using Harper.Actors.Routing;
 using Harper.Core.Keys;
 using Harper.Core.Metrics;
@@ -88,7 +89,7 @@ internal static class ResidencyReport
             yield return $"Every node must first get every record, because {outsider}. Until then nodes that keep rows get nothing of the database";
         if (table.Definition is { IsStrict: true } && table.Tables?.Peers.OutsiderOf(table) is { } stranger)
             yield return $"The rule is strict and {stranger}, so that node gets nothing of the table, and cannot serve it";
-        foreach (var alarm in table.Waits.Alarms.Concat(DoubtReport.AlarmsOf(table))) yield return alarm;
+        foreach (var alarm in table.Waits.Alarms.Concat(DoubtReport.AlarmsOf(table)).Concat(BorderFindings.TopicAlarms(table))) yield return alarm;
     }
 
     private static IEnumerable<string> Alarms(SpreadTable table, Sharing sharing, RoutedStatus? routed)
