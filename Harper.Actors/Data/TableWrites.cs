@@ -25,6 +25,9 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
 
     internal WritePipeline Pipeline => field ??= new WritePipeline(self, _keys, confirmation ?? NoConfirmation.Instance, settings.Memory);
 
+    /// <summary>Whether the node has no peers, so that no change of a record can be on its way here.</summary>
+    internal Func<bool> IsAlone { get; init; } = () => false;
+
     /// <summary>Null: the node is part of no cluster, and the writer refuses writes to agreed tables.</summary>
     internal AgreedTables? Agreed
     {

@@ -36,7 +36,7 @@ internal static partial class TestBinding
         var isKey = path is [var only] && only == table.PrimaryKey;
         var mayBeTextKey = isKey && test.Comparator is Comparator.Equals or Comparator.NotEqual && TypedValue.IsNumber(type) && table.MayHaveTextKeys;
         var coercion = mayBeTextKey ? CoercionRules.Search | CoercionRules.NumberAsText : CoercionRules.Search;
-        var mayBeCode = path.Length > 1 || table.Find(path[0]) is { Unchecked: UncheckedType.String };
+        var mayBeCode = path.Length > 1;
         var (operand, high) = test.Comparator switch
         {
             Comparator.StartsWith or Comparator.EndsWith or Comparator.Contains => (Part(name, test), null),
@@ -95,7 +95,7 @@ internal static partial class TestBinding
     }
 
     /// <summary>Where the look of the text decides, False may be a word or Python's false.</summary>
-    /// <param name="mayBeCode">Digits may also be a text, such as a postal code in a nested object or in an imported column of texts.</param>
+    /// <param name="mayBeCode">Digits may also be a text, such as a postal code in a nested object.</param>
     private static SearchOperand OfText(string name, QueryValue.Text text, string? type, CoercionRules rules, Comparator comparator, bool mayBeCode)
     {
         var isGuessed = type is null or "Any" && text.Type is null;

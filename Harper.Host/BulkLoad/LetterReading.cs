@@ -10,13 +10,16 @@ namespace Harper.Host.BulkLoad;
 /// </summary>
 internal static class LetterReading
 {
-    private const string Western = "windows-1252";
+    private const string Western = "windows-1252", Mac = "macintosh";
+
+    /// <summary>One or two odd bytes, as in an English text with a dash, show no language.</summary>
+    private const int LettersOfLanguage = 3;
 
     /// <summary>Windows code pages with Latin letters. If all of them read a text alike, it does not matter which one it is.</summary>
     private static readonly string[] Latin = [Western, "windows-1250", "windows-1254"];
 
     /// <summary>Encodings of old programs and old Macs.</summary>
-    private static readonly string[] Old = ["ibm850", "macintosh"];
+    private static readonly string[] Old = ["ibm850", Mac];
 
     /// <summary>The library often names an ISO standard if the text is in the Windows code page that grew from it.</summary>
     private static readonly Dictionary<string, string> Windows = new(StringComparer.OrdinalIgnoreCase)
@@ -29,7 +32,9 @@ internal static class LetterReading
     {
         if (IsAlikeInAllLikely(sample)) return new EncodingGuess(Western, IsSure: true);
         if (CharsetDetector.DetectFromBytes(sample).Detected is not { EncodingName: { } found, Confidence: var confidence }) return null;
-        foreach (var name in (string[])[Windows.GetValueOrDefault(found, found), found, Western])
+        // The library takes English text with a few letters of an old Mac for the rare code page of Central European Macs.
+        var showsLanguage = found != "x-mac-ce" && sample.Where(letter => letter > 127).Distinct().Count() >= LettersOfLanguage;
+        foreach (var name in showsLanguage ? [Windows.GetValueOrDefault(found, found), found, Western] : (string[])[Western])
         {
             if (Read(name, sample) is not { } text || !IsWhole(text)) continue;
             var isSame = Array.TrueForAll(Latin, other => Read(other, sample) == text);
@@ -39,7 +44,7 @@ internal static class LetterReading
             var isOnlyReading = isSame && Array.TrueForAll(Old, other => !IsWhole(Read(other, sample)!));
             return new EncodingGuess(Western, isOnlyReading || (confidence >= enough && Windows.GetValueOrDefault(found, found) == name));
         }
-        return null;
+        return IsWhole(Read(Mac, sample)!.Replace('\u00A0', ' ')) ? new EncodingGuess(Mac, IsSure: false) : null;
     }
 
     /// <summary>

@@ -76,7 +76,9 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
     {
         var (name, value) = (match.Groups["name"].Value, match.Groups["value"].Value);
         if (ImportCommand.Fields.All(field => field.Name != name)) return match.Value;
-        return ImportCommand.FlagOf(name) + (value is "" or "true" ? "" : value[0] == '\'' ? " " + value.Trim('\'') : $" '{value}'");
+        return ImportCommand.FlagOf(name) + (value is "" or "true" ? "" : value[0] == '\'' ? " " + value.Trim('\'') : " " + Quoted(value));
+
+        static string Quoted(string json) => $"'{json.Replace("'", "'\\''", StringComparison.Ordinal)}'";
     });
 
     private async Task SendAsync(string path, CancellationToken cancellation)
@@ -163,6 +165,7 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
     {
         progress.Clear();
         if (Json) Say(Terminal.Json(new { database = into.Database, table = into.Table, file = found, result }), always: true);
+        foreach (var note in result.Member("notes").Texts().Except(found.Member("notes").Texts())) Say("note: " + Terminal.Printable(WithFlags(note)));
         Say($"Loaded {Terminal.Counted(Count(result, "loaded"), "record")} into {into}.");
         if (Count(result, "refused") > 0) Say($"Left out {Terminal.Printable(WithFlags(Refusals(result)))}.");
         if (Count(result, "skipped") is not (> 0 and var skipped)) return 0;
@@ -223,7 +226,7 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
     [GeneratedRegex(@"^loaded (\d+) of (\d+) records")]
     private static partial Regex Loaded();
 
-    [GeneratedRegex(@"(?<![Cc]olumn |[Tt]able )'(?<name>[a-z_]+)'(?:: (?<value>true|'[a-z]+'|\{[^}]*\}|\[[^\]]*\])"
+    [GeneratedRegex(@"(?<![Cc]olumn |[Tt]able )'(?<name>[a-z_]+)'(?:: (?<value>true|'[a-z0-9_.,-]+'|\{[^}]*\}|\[[^\]]*\])"
         + @"|(?= (?:must|names|chooses|says|is for|what))|(?<=with '[a-z_]+'))")]
     private static partial Regex Advice();
 }

@@ -58,7 +58,12 @@ internal sealed class OperationsComposition
         };
         var configuration = new ConfigurationStore(loader, config, TimeProvider.System);
         var agreement = AgreementComposition.Create(node, loggers);
-        var writes = new TableWrites(databases, self, settings, node.Cluster.Confirmations) { Agreed = agreement.Tables, Spread = node.Cluster.Spread };
+        var writes = new TableWrites(databases, self, settings, node.Cluster.Confirmations)
+        {
+            Agreed = agreement.Tables,
+            Spread = node.Cluster.Spread,
+            IsAlone = () => node.Cluster.View.Ready.IsCompleted && node.Cluster.View.Current.Plan.Peers.Count == 0,
+        };
         var data = Data = new DataAccess(databases, settings, writes, new ComputedExpressions(), node.Cluster.Spread)
         {
             Subscribers = new(settings.Memory)
@@ -113,7 +118,7 @@ internal sealed class OperationsComposition
         _dispatcherOf = catalog => new OperationDispatcher(catalog, permissions, node.Cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>())
         {
             CatchUpAsync = data.CatchUpAsync,
-            IsAlone = () => node.Cluster.View.Ready.IsCompleted && node.Cluster.View.Current.Plan.Peers.Count == 0,
+            IsAlone = writes.IsAlone,
             Tables = new NamedTables(databases, settings.Memory),
         };
         (_agreed, _columns) = (agreement.Tables, RootFolder.ColumnsOf(config));

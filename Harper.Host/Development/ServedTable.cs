@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Core.Schema;
 using Harper.Host.CommandLine;
 
 namespace Harper.Host.Development;
@@ -25,7 +26,7 @@ internal sealed record ServedTable(string Name, string Key, IReadOnlyList<string
         }
     }
 
-    /// <summary>Declares what the table has already, so that a deployment changes none of its rules. Attributes without a type need no line.</summary>
+    /// <summary>Declares what the table has already, with the types that an import has found. Attributes without a type need no line.</summary>
     /// <param name="description">The answer of <c>describe_table</c>.</param>
     public static ServedTable Of(JsonElement description)
     {
@@ -37,7 +38,9 @@ internal sealed record ServedTable(string Name, string Key, IReadOnlyList<string
         {
             var field = attribute.GetProperty("attribute").ToString();
             var type = attribute.TryGetProperty("elements", out var elements) ? $"[{elements}]"
-                : attribute.TryGetProperty("type", out var one) ? $"{one}" : null;
+                : attribute.TryGetProperty("type", out var one) ? $"{one}"
+                // An attribute whose name cannot stand in a schema keeps its unchecked type without a line.
+                : attribute.TryGetProperty(UncheckedTypes.Field, out var found) && IsName(field) ? $"{found}" : null;
             if (field != key && (type is null || field.StartsWith("__", StringComparison.Ordinal))) continue;
             if (attribute.TryGetProperty("indexed", out var index) && index.ValueKind == JsonValueKind.Object)
                 throw new CommandFailure($"{name}.{field} has a special index, which a schema without it would drop: write the schema by hand");
@@ -56,7 +59,9 @@ internal sealed record ServedTable(string Name, string Key, IReadOnlyList<string
     private static bool Says(JsonElement described, string member) => described.TryGetProperty(member, out var value) && value.ToString() != "eventual"
         && (value.ValueKind != JsonValueKind.False || member == "replicate");
 
-    private static string Checked(string name) => !char.IsAsciiDigit(name[0]) && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_')
+    private static bool IsName(string name) => !char.IsAsciiDigit(name[0]) && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_');
+
+    private static string Checked(string name) => IsName(name)
         ? name
         : throw new CommandFailure($"{JsonSerializer.Serialize(name)} cannot stand in a schema, where a name has letters, digits and '_'");
 }

@@ -21,9 +21,9 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
     }
 
     [Theory]
-    [InlineData(false, "id:Long zip:String n:Float ok:Boolean list: more:")]
-    [InlineData(true, "id: zip: n: ok: list: more:")]
-    public async Task A_new_table_should_declare_the_types_that_were_found_and_take_further_files(bool isUntyped, string types)
+    [InlineData(false, "id:Long zip:String n:String ok:Boolean list: more:String", "\"25989\"")]
+    [InlineData(true, "id: zip: n: ok: list: more:", "25989")]
+    public async Task A_new_table_should_declare_the_types_that_were_found_and_take_further_files(bool isUntyped, string types, string zip)
     {
         var table = $"found_{isUntyped}";
         foreach (var text in (string[])["id,zip,n,ok,list\n1,01067,1.5,true,[1]\n2,10001,N/A,false,[]\n", "id,zip,n,more\n3,25988,N/A,x\n4,25989,many,y\n"])
@@ -32,7 +32,7 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
                 .RunAsync(fixture.Write("found.csv", text), TableChoice.Of(table, null), null, [], default));
             Assert.True(code == 0, said);
             if (said.Contains("Made table")) Assert.Matches($"id +│ {(isUntyped ? "Float" : "Long")} ", said);
-            else Assert.Equal(isUntyped ? "" : "zip n", string.Join(' ', Regex.Matches(said, @"(?<=')\w+(?=' is read as)")));
+            else Assert.Equal(isUntyped ? "" : "n", string.Join(' ', Regex.Matches(said, @"(?<=')\w+(?=' widens)")));
         }
 
         var described = await fixture.Node.DoAsync($$"""{"operation": "describe_table", "table": "{{table}}"}""");
@@ -41,7 +41,7 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
 
         // The types refuse and convert nothing, so a script that imports and then writes stores what it always did.
         await fixture.Node.DoAsync($$"""{"operation": "insert", "table": "{{table}}", "records": [{"id": "x", "zip": 1, "n": "2"}]}""");
-        Assert.Equal("""[{"zip":"10001","n":null},{"zip":25989,"n":"many"},{"zip":1,"n":"2"}]""",
+        Assert.Equal($$"""[{"zip":"10001","n":null},{"zip":{{zip}},"n":"many"},{"zip":1,"n":"2"}]""",
             await fixture.SelectAsync($"SELECT zip, n FROM {table} WHERE id IN (2, 4, 'x') ORDER BY id"));
     }
 
@@ -66,7 +66,7 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
     [Theory]
     [InlineData("id,n\n1,2\n2,3,4\n", "line 3 has 3 values")]
     [InlineData("[{\"id\": 1}, {\"id\": ", "The JSON is broken")]
-    [InlineData("[{\"id\": 1}, {\"id\": 2, \"a/b\": 1}]", "nothing was loaded, because of 1 line")]
+    [InlineData("[{\"id\": 1}, 7]", "nothing was loaded, because of 1 line")]
     [InlineData("id,n\n", "no records")]
     [InlineData("", "is empty")]
     [InlineData("%PDF-1.4", "a PDF document")]
@@ -99,10 +99,38 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
     }
 
     [Fact]
-    public async Task The_remedy_for_a_column_without_a_name_should_be_given_once()
+    public async Task A_header_with_slashes_and_gaps_should_load_twice_into_the_same_columns()
     {
-        var (_, said) = await ImportAsync(fixture.Write("unnamed.csv", "id,n,\n1,2,3\n4,5,6\n"));
-        Assert.Equal((2, 1), (Regex.Count(said, "does not name"), Regex.Count(said, "name it there")));
+        var (code, said) = await ImportAsync(fixture.Write("speeds.csv", "car/no,km/h,\n1,50,x\n"));
+        Assert.True(code == 0, said);
+        Assert.Contains("'km/h' as 'km_h', because a name cannot have a slash or a backtick: --columns chooses other names", said, StringComparison.Ordinal);
+        Assert.Equal(0, (await ImportAsync(fixture.Write("speeds.csv", "car/no,km/h,\n2,60,y\n"))).Code);
+        Assert.Equal("""[{"car_no":1,"km_h":50,"column_3":"x"},{"car_no":2,"km_h":60,"column_3":"y"}]""",
+            await fixture.SelectAsync("SELECT car_no, km_h, column_3 FROM speeds"));
+    }
+
+    [Fact]
+    public async Task The_second_row_of_a_header_should_not_count_for_the_types()
+    {
+        var (code, said) = await ImportAsync(fixture.Write("tiers.csv", "sku,Sales,\n,Q1,Q2\nx1,4,5\n"), options: new() { ["skip_refused"] = true });
+        Assert.True(code == 0, said);
+        Assert.Equal("""[{"Sales":4,"column_3":5}]""", await fixture.SelectAsync("SELECT Sales, column_3 FROM tiers"));
+    }
+
+    [Fact]
+    public async Task Ids_that_are_objects_should_not_be_said_to_repeat()
+    {
+        var (_, said) = await ImportAsync(fixture.Write("mongo.json", """{"_id":{"$oid":"a1"}} {"_id":{"$oid":"a2"}}"""));
+        Assert.Equal(["note: In 2 of 2 records '_id' is an object or a list, so it is not the key"],
+            said.Split('\n').Where(line => line.StartsWith("note", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task The_remedy_for_an_encoding_should_be_an_option_of_the_command()
+    {
+        var path = fixture.Folder.Below("polish.csv");
+        File.WriteAllBytes(path, Harper.Core.BulkLoad.TextEncodings.Find("windows-1250")!.GetBytes("id,name\n1,Łódź\n2,Kraków\n3,Gdańsk\n"));
+        Assert.Contains("say --encoding windows-1250;", (await ImportAsync(path)).Said, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -143,8 +171,9 @@ public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<Comman
         await ImportAsync(path);
         var again = await fixture.SelectAsync("SELECT id, version, part, word, land, n FROM parts_again");
         Assert.Equal(Records, Regex.Unescape(again));
-        await ImportAsync(path, options: new() { ["action"] = "upsert", ["quotes"] = "any" });
-        Assert.Equal("""[{"part":-12},{"part":-12}]""", await fixture.SelectAsync("SELECT part FROM parts_again"));
+        var copy = new FileInfo(path).CopyTo(fixture.Folder.Below("parts_any.xlsx")).FullName;
+        Assert.Contains("were read as numbers", (await ImportAsync(copy, options: new() { ["quotes"] = "any" })).Said, StringComparison.Ordinal);
+        Assert.Equal("""[{"part":-12},{"part":-12}]""", await fixture.SelectAsync("SELECT part FROM parts_any"));
     }
 
     [Fact]

@@ -166,6 +166,7 @@ public sealed class WorkbookSpecs(CommandNode fixture) : IClassFixture<CommandNo
     [InlineData(",,,/,Sales 2024,,/,sku,name,n/,x1,a,5", """[{"sku":"x1","name":"a","n":5}]""", "Line 2 stands above the header")]
     [InlineData(",Sales,,,/,sku,,n,/,x1,,5,", """[{"sku":"x1","n":5}]""", "Line 1 stands above the header")]
     [InlineData("Sales,,/sku,2023,2024/x1,4,5", """[{"sku":"x1","2023":4,"2024":5}]""", "Line 1 stands above the header")]
+    [InlineData("Sales,,/as,,planned/sku,name,n/x1,a,5/x2,b,6", """[{"sku":"x1","name":"a","n":5},{"sku":"x2","name":"b","n":6}]""", "Line 1 stands above")]
     [InlineData(",sku,n/0,x1,5", """[{"column_1":0,"sku":"x1","n":5}]""", "Column 1 has no name")]
     [InlineData(",sku,name/ann,x1,a", """[{"column_1":"ann","sku":"x1","name":"a"}]""", "Column 1 has no name")]
     [InlineData("sku,Sales,/,Q1,Q2/x1,4,5", null, "the header seems to have two rows")]

@@ -54,10 +54,14 @@ public sealed class CsvBatchesSpecs
     }
 
     [Fact]
-    public void A_column_name_that_breaks_the_name_rule_should_cancel_the_load()
+    public void A_column_name_that_breaks_the_name_rule_should_be_replaced() => Assert.Equal("""[{"id":1,"a_b":2}]""", Load(Dynamic, "id,a/b\n1,2\n"));
+
+    [Fact]
+    public void The_remedy_for_a_column_without_a_name_should_be_given_once()
     {
-        var refused = Assert.Throws<OperationError>(() => Load(Dynamic, "id,a/b\n1,2\n"));
-        Assert.Equal("Invalid column name 'a/b', cancelling load operation", refused.Message);
+        var reading = CsvReading.First(CsvColumns.Read(["id", ""], Dynamic, LoadOptions.None), Dynamic, new CsvLayout(), LoadOptions.None);
+        var refused = new CsvBatches(Dynamic, 10, 1 << 20).Read([new CsvRow(["1", "2"], 2), new CsvRow(["3", "4"], 3)], reading).Single().Refused;
+        Assert.Equal([true, false], refused.Select(line => line.Problem.Contains("name it there", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -88,6 +88,21 @@ public sealed class DevSpecs(OneNode fixture) : IClassFixture<OneNode>, IDisposa
     }
 
     [Fact]
+    public async Task An_application_for_an_imported_table_should_keep_the_types_that_were_found()
+    {
+        var (node, describe) = (fixture.Node, new { operation = "describe_table", table = "towns" });
+        (string Name, string Type)[] found = [("code", "String"), ("people", "Float"), ("is big", "Boolean")];
+        var attributes = found.Select(column => new { name = column.Name, unchecked_type = column.Type, indexed = true });
+        await node.DoAsync(new { operation = "create_table", table = "towns", primary_key = "code", attributes, dynamic = true });
+
+        var app = New("javascript", ServedTable.Of(JsonElement.Parse((await node.DoAsync(describe)).ToJsonString())));
+        await node.DoAsync(new { operation = "deploy_component", package = app });
+
+        Assert.Equal(["code:String:", "people:Float:", "is big::Boolean"],
+            (await node.DoAsync(describe))["attributes"]!.AsArray().Select(one => $"{one!["attribute"]}:{one["type"]}:{one["unchecked_type"]}"));
+    }
+
+    [Fact]
     public void A_wrong_wish_should_be_refused_with_its_remedy_and_write_nothing()
     {
         var (app, data) = (New("javascript"), _folder.Below("data"));

@@ -26,6 +26,7 @@ public sealed class ColumnTypeSpecs : IDisposable
     [InlineData("True|None|Null", """["True","None","Null"]""", "")]
     [InlineData("7|6.02E+23", "[7,6.02e23]", "")]
     [InlineData("7|n/a|#REF!", "[7,null,null]", "were loaded as null, the first in line 3: 'n/a'")]
+    [InlineData("$52000.5|$7|-$3", """["$52000.5","$7","-$3"]""", "with a sign such as $ or %, the first in line 2: '$52000.5'")]
     [InlineData("TRUE||false", "[true,null,false]", "")]
     [InlineData("[1]||{}|[x]", """[[1],null,{},"[x]"]""", "line 5: '[x]'")]
     [InlineData("Ann|NULL|\\N", """["Ann","NULL",null]""", "line 3")]
@@ -51,6 +52,28 @@ public sealed class ColumnTypeSpecs : IDisposable
     [InlineData("7|n/a|NULL|NULL", """ "nulls":[]""", """["7","n/a","NULL","NULL"]""")]
     public async Task Options_should_decide_the_type(string cells, string options, string values) =>
         AssertValues(values, await _node.LoadAsync(Column(cells), options));
+
+    [Theory]
+    [InlineData("10115|01067", """ "types":{"v":"Float"}""", "lost leading zeros, a plus or last digits, the first in line 3: '01067'")]
+    [InlineData("7|=\"007\"", """ "types":{"v":"Int"}""", "lost leading zeros or a plus, the first in line 3")]
+    [InlineData("+4930123456", """ "types":{"v":"Long"}""", "the first in line 2: '+4930123456'")]
+    [InlineData("1|12345678901234567891", """ "types":{"v":"Float"}""", "the first in line 3: '12345678901234567891'")]
+    [InlineData("true|0", """ "types":{"v":"Boolean"}""", "lost their spelling, the first in line 3: '0'")]
+    [InlineData("7|-99", """ "nulls":["-99"]""", "were loaded as null in column 'v' (1), the first in line 3: '-99'")]
+    [InlineData("1.234|7", """ "decimal":"," """, "read with separated thousands, because the decimal mark is ','")]
+    [InlineData("Zoë", """ "encoding":"windows-1252" """, "Line 2 seems to be UTF-8, '0,Zoë', and was read as windows-1252")]
+    public async Task An_option_that_changes_a_value_should_name_it(string cells, string options, string note)
+    {
+        var load = await _node.LoadAsync(Column(cells), options);
+        Assert.True(load.IsComplete, load.Message);
+        Assert.Contains(note, load.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("windows-1252", "He joined the æM team|Others did not")]
+    [InlineData("macintosh", "I have some knowledge\u00A0of it|Not much\u00A0")]
+    public async Task An_English_text_with_an_odd_letter_should_not_be_taken_for_Central_European(string encoding, string cells) => Assert.Contains(
+        $"may be {encoding}:", (await _node.LoadAsync(TextEncodings.Find(encoding)!.GetBytes(Column(cells)))).Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("1|2.5", """{"v":"Int"}""", "line 3 column 'v': '2.5' is no Int")]

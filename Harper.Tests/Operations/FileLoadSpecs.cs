@@ -172,7 +172,6 @@ public sealed class FileLoadSpecs : IDisposable
 
     [Theory]
     [InlineData("id,name\n1,Ann,Smith\n", "line 2 has 3 values, and the header names 2 columns: there is none for 'Smith'")]
-    [InlineData("id,name,\n1,Ann,Smith\n", "line 2 has 'Smith' in column 3, which the header does not name")]
     [InlineData("id,name\n1,Ann\n,Bob\n", "line 3 has no value in column 'id', which is the table's key")]
     [InlineData("id,name\n1,\"Ann\n2,Bob\n3,Cy\n", "Line 2 has a quote at '\"Ann' that does not end where its value does")]
     [InlineData("id,name\n1,\"3\" pipe, long\"\n", "Line 2 has a quote at '")]

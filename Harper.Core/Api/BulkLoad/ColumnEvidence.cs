@@ -10,9 +10,9 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
     public static readonly string[] NullWords = ["NULL", "null"];
 
     private readonly Dictionary<NumberMarks, CellTally> _marks = [];
-    private CellTally _numbers, _flags, _containers, _broken, _texts, _missing, _nulls, _spaced, _colliding;
+    private CellTally _numbers, _flags, _containers, _broken, _texts, _missing, _nulls, _spaced, _colliding, _amounts, _changed, _namedNulls;
     private readonly HashSet<(bool HasPoints, DateOrder Order)> _dates = [];
-    private bool _groupsByPoint, _groupsByComma;
+    private bool _groupsByPoint, _groupsByComma, _hasOtherThanDates;
 
     public CsvColumn Column { get; } = column;
 
@@ -44,15 +44,26 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
 
     public long Nulls => _nulls.Count;
 
+    public bool WantsDates => Column.Type == "Date" || Column is { Type: null, Unchecked: UncheckedType.Date };
+
+    /// <summary>Counts a cell that loses something by an option or by its declared type, whether it stands in quotes or not.</summary>
+    public void NoteChange(string cell, in CsvRow row)
+    {
+        if (cell.Length == 0 || Column.Name is null) return;
+        if (options.Nulls?.Contains(cell) == true) _namedNulls.Add(cell, row);
+        else if (Column.Type is { } type && ToldTypes.Changes(cell, type, Column.IsTold)) _changed.Add(cell, row);
+    }
+
     public void Add(string cell, in CsvRow row)
     {
         if (cell.Length == 0 || Column.Name is null || options.Nulls?.Contains(cell) == true) return;
-        if (Column.Type == "Date")
+        if (WantsDates)
         {
             var (hasPoints, order) = (SpelledDate.HasPoints(cell), SpelledDate.OrderOf(cell));
             if (order != DateOrder.Unknown) _dates.Add((hasPoints, order));
             IsOdd |= hasPoints || order != DateOrder.Unknown;
-            return;
+            if (Column.Type is not null) return;
+            _hasOtherThanDates |= !SpelledDate.IsDate(cell) && !CellCoercion.IsNull(cell) && !string.IsNullOrWhiteSpace(cell);
         }
         if (Column.Type is not (null or "Any") && !TypedValue.IsNumber(Column.Type)) return;
         var marks = char.IsLetter(cell[0]) ? NumberMarks.None : CellCoercion.MarksOf(cell, isDeclared: Column.Type is not (null or "Any"));
@@ -85,6 +96,26 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
         return rules with { DoubtsPoints = layout.Separator == ';' };
     }
 
+    /// <summary>
+    /// Reads a column by the type that earlier files have given it, so that 10115 is a text beside 01067. Null: the cells decide, and the table follows them.
+    /// </summary>
+    /// <param name="textNulls">The words that are null in a column of texts.</param>
+    public CellRules? AsInTable(CellRules rules, FrozenSet<string> textNulls)
+    {
+        var asTexts = rules with { Kind = ColumnKind.String, Nulls = textNulls };
+        return (Column.Type is null ? Column.Unchecked : UncheckedType.None) switch
+        {
+            UncheckedType.None => null,
+            UncheckedType.String => asTexts,
+            UncheckedType.Date => _hasOtherThanDates ? asTexts : rules with { Type = "Date", IsTold = true },
+            UncheckedType.Boolean => SheetTexts == 0 && _flags.Count == Values ? rules with { Kind = ColumnKind.Boolean } : asTexts,
+            _ when SheetTexts > 0 || _numbers.Count < Values => asTexts,
+
+            // Among the table's numbers, a word such as n/a is a missing one even if the file has no number.
+            _ => Values == 0 ? rules with { Kind = ColumnKind.Float } : null,
+        };
+    }
+
     /// <summary>Gives a column without a declared type the one that fits all its values. Text fits every value, and loses nothing.</summary>
     /// <param name="textNulls">The words that are null in a column of texts.</param>
     /// <param name="cells">Reads the column again.</param>
@@ -111,23 +142,18 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
     {
         var name = Column.Name;
         var keep = $"say 'types': {{\"{name}\": \"String\"}} to keep every cell as it is";
-        if (IsNumeric && Column.Type is null or "Any" && Unclear(rules) is { Count: > 0 } unclear)
-        {
-            var what = rules.Kind == ColumnKind.String ? "All values" : unclear.Counted("value");
-            yield return $"{what} of column '{name}' stayed text, the first in line {unclear.Line}: {CellCoercion.Unclear(unclear.Cell)}";
-        }
-        else if (rules.Kind == ColumnKind.String && IsNumeric && _colliding.Count > 0)
-        {
-            yield return $"The keys in column '{name}' stayed text, because as numbers some would equal others, {_colliding.First}";
-        }
-        else if (rules.Kind == ColumnKind.String && Misfits() is var (type, misfits) && misfits.Count > 0 && rules.StoredKeys?.AreTexts is null)
-        {
-            yield return $"Column '{name}' was loaded as text, because it has {misfits.Counted("value")} among its {type}s that cannot be one, {misfits.First}."
-                + " 'types' chooses another type, and 'nulls' names words that mean null";
-        }
-        if (IsNumeric && rules.HasThousands && options.Decimal is null && !HasPoints && !HasCommas
+        if (_changed.Count > 0)
+            yield return $"As {Column.Type}, {_changed.Counted("value")} of column '{name}' lost {ToldTypes.LossOf(Column.Type!)}, {_changed.First}"
+                + (Column.IsTold ? $": {keep}" : "");
+        if (_namedNulls.Count > 0)
+            yield return $"The words that 'nulls' names were loaded as null in column '{name}' ({_namedNulls.Count}), {_namedNulls.First}";
+        if (rules.Type == "Date") yield break;
+        // Where the table has texts already, nothing in the file is the cause.
+        foreach (var cause in Column is { Type: null, Unchecked: UncheckedType.String } ? [] : WhyText(rules)) yield return cause;
+        if (IsNumeric && rules.HasThousands && rules.Kind != ColumnKind.String && !HasPoints && !HasCommas
             && _marks.GetValueOrDefault(rules.HasDecimalCommas ? NumberMarks.PointOrThousands : NumberMarks.CommaOrThousands) is { Count: > 0 } grouped)
-            yield return $"Numbers of column '{name}' were read with separated thousands, by the marks of other numbers, {grouped.First}";
+            yield return $"Numbers of column '{name}' were read with separated thousands, "
+                + $"{(options.Decimal is null ? "by the marks of other numbers" : $"because the decimal mark is '{options.Decimal}'")}, {grouped.First}";
         if (_missing.Count > 0 && (rules.Kind is ColumnKind.Float or ColumnKind.Boolean or ColumnKind.Json || IsOnlyMissing(rules)))
             yield return $"Words for a missing value in column '{name}' ({_missing.Count}) were loaded as null, {_missing.First}: {keep}";
         if (rules.Kind == ColumnKind.Json && _broken.Count > 0)
@@ -139,6 +165,29 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
                 : $"'{_nulls.Cell}' in line {_nulls.Line} of column '{name}' stayed text: say 'nulls': [\"{_nulls.Cell}\"] if it means null";
         }
         if (_spaced.Count > 0) yield return $"{_spaced.Counted("value")} of column '{name}' begin or end with a space, {_spaced.First}";
+    }
+
+    private IEnumerable<string> WhyText(CellRules rules)
+    {
+        var name = Column.Name;
+        if (IsNumeric && Column.Type is null or "Any" && Unclear(rules) is { Count: > 0 } unclear)
+        {
+            var what = rules.Kind == ColumnKind.String ? "All values" : unclear.Counted("value");
+            yield return $"{what} of column '{name}' stayed text, the first in line {unclear.Line}: {CellCoercion.Unclear(unclear.Cell)}";
+        }
+        else if (rules.Kind == ColumnKind.String && IsNumeric && _colliding.Count > 0)
+        {
+            yield return $"The keys in column '{name}' stayed text, because as numbers some would equal others, {_colliding.First}";
+        }
+        else if (rules.Kind == ColumnKind.String && _amounts.Count > 0 && (_amounts.Count + _numbers.Count) * 2 > Values && _numbers.Count * 2 < Values)
+        {
+            yield return $"Column '{name}' was loaded as text, because it has {_amounts.Counted("number")} with a sign such as $ or %, {_amounts.First}";
+        }
+        else if (rules.Kind == ColumnKind.String && Misfits() is var (type, misfits) && misfits.Count > 0 && rules.StoredKeys?.AreTexts is null)
+        {
+            yield return $"Column '{name}' was loaded as text, because it has {misfits.Counted("value")} among its {type}s that cannot be one, {misfits.First}."
+                + " 'types' chooses another type, and 'nulls' names words that mean null";
+        }
     }
 
     private bool IsOnlyMissing(CellRules rules) => Values == 0 && rules is { Kind: ColumnKind.Any, Type: null or "Any", QuotedIsText: false };
@@ -172,6 +221,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
         else
         {
             _texts.Add(cell, row);
+            if (SpelledNumber.IsAmount(cell)) _amounts.Add(cell, row);
             if (char.IsWhiteSpace(cell[0]) || char.IsWhiteSpace(cell[^1])) _spaced.Add(cell, row);
         }
     }

@@ -11,7 +11,7 @@ public sealed class CsvBatches(TableDefinition table, int maxRecords, int maxByt
 {
     private const int MaxShown = 60;
 
-    /// <summary>The header's names, checked against the name rule (R-SCH-09), with the types of declared attributes.</summary>
+    /// <summary>The header's names, made to follow the name rule (R-SCH-09), with the types of declared attributes.</summary>
     public (string Name, string? Type)[] Header(string[] row) => [.. CsvColumns.Read(row, table, LoadOptions.None).All.Select(column => (column.Name ?? "", column.Type))];
 
     /// <summary>Checks the header and counts the records, without encoding them.</summary>
@@ -74,7 +74,7 @@ public sealed class CsvBatches(TableDefinition table, int maxRecords, int maxByt
     private string? ProblemOf(in CsvRow row, CsvReading reading, ref bool isExplained)
     {
         var columns = reading.Columns.All;
-        if (reading.Columns.SecondLine is > 0 and var second && row.Line == second && columns.Any(column => column is { Name: null, IsLeftOut: false }))
+        if (reading.Columns.SecondLine is > 0 and var second && row.Line == second)
             return "has names for columns that the line above leaves without one, so the header seems to have two rows: make them one. "
                 + "If it is a record, name those columns";
         if (!reading.GenerateKeys && reading.KeyIndex is >= 0 and var key && (key >= row.Cells.Length || string.IsNullOrWhiteSpace(row.Cells[key])))
@@ -94,7 +94,7 @@ public sealed class CsvBatches(TableDefinition table, int maxRecords, int maxByt
                 isExplained = true;
                 return $"has '{Short(cell)}' in column {i + 1}, which the header does not name{remedy}";
             }
-            if (column.Type is not null && CellCoercion.ProblemOf(cell, reading.Rules[i], row.Quoted?[i] ?? false) is { } problem)
+            if (reading.Rules[i].Type is not null && CellCoercion.ProblemOf(cell, reading.Rules[i], row.Quoted?[i] ?? false) is { } problem)
                 return $"column '{column.Name}': {problem}";
         }
         return null;

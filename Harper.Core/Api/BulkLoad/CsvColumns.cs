@@ -15,12 +15,15 @@ public readonly record struct CsvColumn(string? Name, string? Type, bool IsLeftO
 
     /// <summary>The caller named the type, so the load checks the cells itself.</summary>
     internal bool IsTold { get; init; }
+
+    /// <summary>The type that earlier files have given the attribute.</summary>
+    internal UncheckedType Unchecked { get; init; }
 }
 
-/// <summary>The columns of a CSV file, read from its header. Names are checked, and a repeated name gets a number.</summary>
+/// <summary>The columns of a CSV file, read from its header. A name that is missing, repeated or not fit for an attribute is replaced.</summary>
 public sealed class CsvColumns
 {
-    private const int MaxNameLength = 250, MaxShown = 20;
+    private const int MaxShown = 20;
 
     private CsvColumns(ImmutableArray<CsvColumn> all, ImmutableArray<string> notes) => (All, Notes) = (all, notes);
 
@@ -35,24 +38,30 @@ public sealed class CsvColumns
     public IEnumerable<string> Names => All.Where(column => column.Name is not null).Select(column => column.Name!);
 
     /// <summary>Reads the columns from a header. Without a table only their names are known, which is enough to check the caller's rights.</summary>
-    /// <exception cref="OperationError">400: a name breaks the name rule (R-SCH-09).</exception>
+    /// <exception cref="OperationError">400: the option <c>columns</c> does not fit the header, or breaks the name rule (R-SCH-09).</exception>
     public static CsvColumns Read(string[] header, TableDefinition? table, LoadOptions options) => Read(header, table, options, UnnamedColumns.None);
 
     internal static CsvColumns Read(string[] header, TableDefinition? table, LoadOptions options, UnnamedColumns unnamed)
     {
         var (columns, notes) = (ImmutableArray.CreateBuilder<CsvColumn>(header.Length), ImmutableArray.CreateBuilder<string>());
         var written = Array.ConvertAll(header, Clean);
-        foreach (var index in options.Columns.ContainsKey("") ? [] : unnamed.Labels)
+        var numbered = new List<int>();
+        foreach (var index in options.Columns.ContainsKey("") ? [] : unnamed.Used)
         {
             for (written[index] = UnnamedColumns.NameOf(index); header.Contains(written[index]);) written[index] += "_";
-            if (!options.Columns.ContainsKey(written[index]))
-                notes.Add($"Column {index + 1} has no name, as in files of pandas and R, and was loaded as '{written[index]}': "
-                    + $"say 'columns': {{\"{written[index]}\": null}} to leave it out");
+            if (!options.Columns.ContainsKey(written[index])) numbered.Add(index);
         }
+        if (numbered is [var first, ..])
+            notes.Add((numbered.Count == 1
+                ? $"Column {first + 1} has no name, and was loaded as '{written[first]}'"
+                : $"{numbered.Count} columns have no name, and were loaded as {Listed(numbered.Select(index => written[index]))}")
+                + $": say 'columns': {{\"{written[first]}\": \"a name\"}}, where null leaves it out");
         foreach (var unknown in options.Columns.Keys.Where(name => !written.Contains(name)))
             throw OperationError.Bad($"'columns' names '{unknown}', which is no column of the file. It has {Listed(written)}");
         var taken = new HashSet<string>(written.Where(name => !options.Columns.ContainsKey(name)), StringComparer.Ordinal);
         var seen = new HashSet<string>(StringComparer.Ordinal);
+        var names = new ColumnNames();
+        bool IsTaken(string name) => taken.Contains(name) || seen.Contains(name);
         var key = table is null ? null : KeyUnderAnotherName(written, table, options);
         if (key is not null) notes.Add($"Column '{key}' was loaded as the table's key '{table!.PrimaryKey}'");
         foreach (var cell in written)
@@ -62,27 +71,27 @@ public sealed class CsvColumns
                 columns.Add(new CsvColumn(null, null, IsLeftOut: true));
                 continue;
             }
-            name ??= cell == key ? table!.PrimaryKey : cell;
+            if (name is { Length: > 0 } && AttributeNames.Problem(name) is { } problem)
+                throw OperationError.Bad($"'columns' says '{CsvBatches.Short(name)}' for column '{CsvBatches.Short(cell)}': {problem}");
+            name ??= cell == key ? table!.PrimaryKey : cell.Length == 0 || ColumnNames.IsFit(cell) ? cell : names.Rename(cell, IsTaken);
             if (name.Length == 0)
             {
                 columns.Add(default);
                 continue;
             }
-            if (name.Length > MaxNameLength || name.AsSpan().ContainsAny('/', '`')) throw OperationError.Bad($"Invalid column name '{name}', cancelling load operation");
             if (!seen.Add(name))
             {
-                var again = 1;
-                while (taken.Contains($"{name}_{again}") || seen.Contains($"{name}_{again}")) again++;
-                notes.Add($"Column {columns.Count + 1} is called '{name}' like one before it, and was loaded as '{name}_{again}'");
-                name = $"{name}_{again}";
+                var again = ColumnNames.Numbered(name, IsTaken);
+                notes.Add($"Column {columns.Count + 1} is called '{name}' like one before it, and was loaded as '{again}'");
+                name = again;
                 seen.Add(name);
             }
             var attribute = table?.Find(name);
             if (table is not null && attribute is null && table.Attributes.FirstOrDefault(known => known.Name != table.PrimaryKey && Letters(known.Name) == Letters(name)) is { } like && !written.Contains(like.Name))
                 notes.Add($"Column '{name}' is a new attribute, beside the table's '{like.Name}': if they are one, say 'columns': {{\"{cell}\": \"{like.Name}\"}}");
-            columns.Add(new CsvColumn(name, attribute?.Type) { Written = cell });
+            columns.Add(new CsvColumn(name, attribute?.Type) { Written = cell, Unchecked = attribute?.Unchecked ?? UncheckedType.None });
         }
-        return new CsvColumns(columns.DrainToImmutable(), notes.DrainToImmutable()) { SecondLine = unnamed.SecondLine };
+        return new CsvColumns(columns.DrainToImmutable(), [.. names.Notes, .. notes]) { SecondLine = numbered.Count > 0 ? unnamed.SecondLine : 0 };
     }
 
     /// <summary>The columns with the types that the caller named.</summary>

@@ -9,7 +9,11 @@ public sealed record CsvHeader(CsvLayout Layout, CsvRow Row, CsvColumns Columns,
     /// <param name="sample">The first characters of the text.</param>
     /// <param name="table">Null: the table does not exist, and the caller wants only the names.</param>
     /// <returns>Null: the text is empty.</returns>
-    public static CsvHeader? Find(ICsvReader csv, string sample, bool isWhole, TableDefinition? table, LoadOptions options)
+    public static CsvHeader? Find(ICsvReader csv, string sample, bool isWhole, TableDefinition? table, LoadOptions options) =>
+        Find(csv, sample, isWhole, table, options, openWhole: null);
+
+    /// <param name="openWhole">Opens the whole text; null: only the sample may show columns, because the caller's rights were checked by it.</param>
+    internal static CsvHeader? Find(ICsvReader csv, string sample, bool isWhole, TableDefinition? table, LoadOptions options, Func<TextReader>? openWhole)
     {
         var search = new CsvLayoutSearch(csv, table?.PrimaryKey ?? "id", options);
         var layout = search.Find(sample, isWhole);
@@ -23,8 +27,14 @@ public sealed record CsvHeader(CsvLayout Layout, CsvRow Row, CsvColumns Columns,
         var names = layout.IsGuarded ? Array.ConvertAll(rows[^1].Cells, FormulaGuard.Remove) : rows[^1].Cells;
         var above = rows.Take(layout.RowsAbove).Where(row => !row.Cells[0].StartsWith("sep=", StringComparison.OrdinalIgnoreCase));
         var unnamed = Array.Exists(names, string.IsNullOrWhiteSpace)
-            ? UnnamedColumns.Of(names, [.. search.Rows(sample, isWhole, layout).Skip(layout.RowsAbove + 1)])
+            ? UnnamedColumns.Of(names, [.. search.Rows(sample, isWhole, layout).Skip(layout.RowsAbove + 1)], AllRows())
             : UnnamedColumns.None;
         return new CsvHeader(layout, rows[^1], CsvColumns.Read(names, table, options, unnamed), [.. above]);
+
+        IEnumerable<CsvRow> AllRows()
+        {
+            using var whole = openWhole?.Invoke() ?? new StringReader(isWhole ? sample : "");
+            foreach (var row in csv.Read(whole, layout).Where(row => !row.IsBlank).Skip(layout.RowsAbove + 1)) yield return row;
+        }
     }
 }

@@ -119,9 +119,14 @@ public sealed class CsvLayoutSearch(ICsvReader csv, string key, LoadOptions opti
         }
         if (first >= rows.Count) return (first, false);
         var usual = rows.Skip(first).GroupBy(Filled).MaxBy(group => group.Count())!.Key;
-        if (Filled(rows[first]) != 1 || usual == 1) return (first, false);
-        var below = rows.FindIndex(first, row => Filled(row) > 1);
-        return below > 0 && below < first + MaxRowsAbove && NamesColumns(rows, below) ? (below, false) : (first, false);
+        var (below, full) = (rows.FindIndex(first, row => Filled(row) > 1), rows.FindIndex(first, row => Filled(row) >= usual));
+        if (Filled(rows[first]) == 1 && usual > 1 && MayBeHeader(below)) return (below, false);
+
+        // Remarks above a table may fill several cells. Only the numbers below a row of words prove that it is no record.
+        var hasNumbers = rows.Skip(full + 1).Any(row => Array.Exists(row.Cells, cell => SpelledNumber.Read(cell) != NumberMarks.None));
+        return (Filled(rows[first]) * 2 < usual && MayBeHeader(full) && hasNumbers ? full : first, false);
+
+        bool MayBeHeader(int index) => index > 0 && index < first + MaxRowsAbove && NamesColumns(rows, index);
     }
 
     /// <summary>Whether a row has only names or successive years, apart from the columns before the table and those that have no value at all.</summary>

@@ -27,7 +27,8 @@ public sealed class CsvSurvey
 
     public void Add(in CsvRow row)
     {
-        if (row.IsBlank) return;
+        // The second row of a header is refused, so its names say nothing about the types.
+        if (row.IsBlank || (_first.Columns.SecondLine is > 0 and var second && row.Line == second)) return;
         // The last row waits, because a row of totals says nothing about the types of the columns.
         if (_last.Cells is not null) Weigh(_last);
         if (row.Cells.Length < _evidence.Length && _short++ == 0) _firstShort = row.Line;
@@ -52,12 +53,15 @@ public sealed class CsvSurvey
         ImmutableArray<CellRules> rules = [.. _evidence.Select((column, i) =>
         {
             var spelled = column.Rules(_first.Rules[i] with { QuotedIsText = quotedIsText }, _layout, fileHasCommas);
+            if (column.AsInTable(spelled, textNulls) is { } known) return known;
             return showsTypes ? spelled : column.Typed(spelled, textNulls, again.Where(row => Counts(row, i)).Select(row => (row.Cells[i], row)));
         })];
         var notes = ImmutableArray.CreateBuilder<string>();
         for (var i = 0; i < _evidence.Length; i++) notes.AddRange(_evidence[i].Notes(rules[i]));
         if (_layout.WithQuotes && !_hasBare && _options.QuotedIsText is null && rules.Any(rule => rule.Kind is ColumnKind.Float or ColumnKind.Boolean))
             notes.Add("Every value stands in quotes, and those that look like numbers were read as numbers: say 'quotes': 'text' to keep them as they are");
+        if (_options is { IsOfSheet: true, QuotedIsText: false })
+            notes.Add("Texts that look like numbers, such as 1.10 or (12), were read as numbers where their column has no other values: 'quotes' chooses that");
         if (_short > 0) notes.Add($"{(_short == 1 ? "1 row has" : $"{_short} rows have")} fewer values than the header names columns, the first in line {_firstShort}");
         if (total is not null) notes.Add($"The last row, in line {_last.Line}, was loaded as a record like the others, although it begins with '{total}'");
         var changesKeys = _first.KeyIndex >= 0 && rules[_first.KeyIndex].Kind switch
@@ -71,6 +75,7 @@ public sealed class CsvSurvey
             Rules = rules,
             Notes = notes.DrainToImmutable(),
             IsSpecial = quotedIsText || changesKeys || _evidence.Any(column => column.IsOdd)
+                || rules.Where((rule, i) => rule.Type != _first.Rules[i].Type).Any()
                 || rules.Any(rule => rule.HasDecimalCommas || rule.DoubtsPoints || rule.Dates != DateOrder.Unknown),
         };
     }
@@ -79,13 +84,14 @@ public sealed class CsvSurvey
     {
         for (var i = 0; i < _evidence.Length; i++)
         {
+            if (i < row.Cells.Length) _evidence[i].NoteChange(row.Cells[i], row);
             if (Counts(row, i)) _evidence[i].Add(row.Cells[i], row);
             else if (_options.IsOfSheet && i < row.Cells.Length) _evidence[i].SheetTexts++;
         }
     }
 
     private bool Counts(in CsvRow row, int column) =>
-        column < row.Cells.Length && (_options.QuotedIsText != true || row.Quoted?[column] != true || _evidence[column].Column.Type == "Date");
+        column < row.Cells.Length && (_options.QuotedIsText != true || row.Quoted?[column] != true || _evidence[column].WantsDates);
 
     /// <summary>A program that writes a word for null does so throughout its file, whereas a single NULL may be a name.</summary>
     private FrozenSet<string> NullsOfTexts() =>

@@ -1,6 +1,8 @@
 using System.Text.Json;
+using Harper.Core.Json;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
+using Harper.Core.Values;
 
 namespace Harper.Core.BulkLoad;
 
@@ -17,7 +19,12 @@ internal sealed class FileColumns(string? key)
 
     public long Records { get; private set; }
 
+    private bool WantsOnlyTypes { get; init; }
+
     public IEnumerable<string> Names => _columns.Keys;
+
+    /// <summary>Tries no key, and passes over the columns for which a table has no room.</summary>
+    public static FileColumns ForTypes() => new(null) { WantsOnlyTypes = true };
 
     /// <param name="records">A JSON list of objects.</param>
     public void Add(ReadOnlySpan<byte> records)
@@ -53,6 +60,17 @@ internal sealed class FileColumns(string? key)
         _ => null,
     };
 
+    /// <summary>The narrowest type that holds all values of a column.</summary>
+    public UncheckedType NarrowestType(string name) => _columns[name].Narrowest;
+
+    /// <summary>The type of a column that is new in its table. Whole numbers are a Float, as in a new table, and JSON or a mixture gets none.</summary>
+    public UncheckedType FirstType(string name) => _columns[name] switch
+    {
+        { Type: "Any" or "Json" } or { HasBytes: true } => UncheckedType.None,
+        { Narrowest: UncheckedType.Int or UncheckedType.Long } => UncheckedType.Float,
+        var column => column.Narrowest,
+    };
+
     /// <summary>How many records have no value in a key.</summary>
     public long Lacking(string name) => Records - (_columns.GetValueOrDefault(name)?.Filled ?? 0);
 
@@ -65,18 +83,11 @@ internal sealed class FileColumns(string? key)
 
     public IEnumerable<string> NotesOnKeys(string? chosen) =>
         from column in _columns
-        where column.Value.Repeated > 0 && (column.Key == chosen || CsvColumns.AreAlike(column.Key, "id"))
-        select $"In {column.Value.Repeated} of {Records} records '{column.Key}' repeats an earlier value, so "
-            + (column.Key == chosen ? "only one record of each such key is kept" : "it is not the key");
-
-    /// <summary>Names the columns whose values a table takes although it declares another type for them.</summary>
-    public IEnumerable<string> NotesOnTypes(TableDefinition? table, Func<string, string> typeOf) =>
-        from column in _columns
-        let declared = table?.Find(column.Key)?.Unchecked.Name()
-        let read = typeOf(column.Key)
-        where declared is not null && column.Value.Type is not null && !ToldTypes.Suits(read, declared)
-        select $"Column '{column.Key}' is read as {read}, but the table declares {declared}, which PostgreSQL's clients expect: "
-            + $"say 'types': {{\"{column.Key}\": \"{declared}\"}} to load only such values";
+        where column.Key == chosen ? column.Value.Repeated > 0 : CsvColumns.AreAlike(column.Key, "id") && column.Value is { Repeated: > 0 } or { Nested: > 0 }
+        select column.Key != chosen && column.Value.Nested > 0
+            ? $"In {column.Value.Nested} of {Records} records '{column.Key}' is an object or a list, so it is not the key"
+            : $"In {column.Value.Repeated} of {Records} records '{column.Key}' repeats an earlier value, so "
+                + (column.Key == chosen ? "only one record of each such key is kept" : "it is not the key");
 
     private Column Find(ref Utf8JsonReader json)
     {
@@ -90,6 +101,7 @@ internal sealed class FileColumns(string? key)
             throw OperationError.Bad($"Record {Records} has a name that is no valid text");
         }
         if (_columns.TryGetValue(name, out var known)) return known;
+        if (WantsOnlyTypes) return _columns.Count == MaxColumns ? new Column() : _columns[name] = new Column();
         if (_columns.Count == MaxColumns) throw OperationError.Bad($"The records have more than {MaxColumns} different attributes");
         var isTried = key is not null ? name == key
             : !name.StartsWith("__", StringComparison.Ordinal) && !UnnamedColumns.IsOfLabels(name)
@@ -115,6 +127,13 @@ internal sealed class FileColumns(string? key)
 
         public bool HasLongNumbers { get; private set; }
 
+        public bool HasBytes { get; private set; }
+
+        /// <summary>The objects and lists in a column that is tried as the key.</summary>
+        public long Nested { get; private set; }
+
+        public UncheckedType Narrowest { get; private set; }
+
         public void Add(ref Utf8JsonReader json)
         {
             if (json.TokenType == JsonTokenType.Null) return;
@@ -127,9 +146,16 @@ internal sealed class FileColumns(string? key)
             };
             Type = Type is null || Type == type ? type : "Any";
             HasLongNumbers |= type == "Float" && !(json.TryGetDouble(out var size) && Math.Abs(size) <= CellCoercion.MaxExact);
+            if (Narrowest != UncheckedType.String) Narrowest = Narrowest.Widened(NarrowestOf(ref json));
             if (Seen is null || json.ValueSpan.Trim((byte)' ').IsEmpty) return;
             Filled++;
             IsUnfit |= type is "Boolean" or "Json" || json.ValueSpan.Length > MaxKeyBytes;
+            if (type == "Json")
+            {
+                Nested++;
+                return;
+            }
+
             var hash = HashOf(json.ValueSpan);
             if (type == "Float" && json.TryGetDouble(out var number))
             {
@@ -139,6 +165,21 @@ internal sealed class FileColumns(string? key)
                 if (Math.Abs(number) <= CellCoercion.MaxExact) hash = BitConverter.DoubleToInt64Bits(number);
             }
             if (Seen.Count < MaxRemembered ? !Seen.Add(hash) : Seen.Contains(hash)) Repeated++;
+        }
+
+        private UncheckedType NarrowestOf(ref Utf8JsonReader json)
+        {
+            if (json.TokenType is JsonTokenType.True or JsonTokenType.False) return UncheckedType.Boolean;
+            if (ExactValue.Is(ref json))
+            {
+                HasBytes |= new ValueReader(ExactValue.Read(json.ValueSpan)).Kind != ValueKind.Date;
+                return HasBytes ? UncheckedType.String : UncheckedType.Date;
+            }
+
+            if (json.TokenType != JsonTokenType.Number) return UncheckedType.String;
+            if (json.TryGetDouble(out var number) && Math.Abs(number) <= CellCoercion.MaxExact)
+                return !double.IsInteger(number) ? UncheckedType.Float : number is >= int.MinValue and <= int.MaxValue ? UncheckedType.Int : UncheckedType.Long;
+            return json.ValueSpan.ContainsAny(".eE"u8) ? UncheckedType.Float : UncheckedType.BigInt;
         }
 
         /// <summary>FNV-1a with 64 bits, so that a million different texts do not meet by chance.</summary>

@@ -11,7 +11,7 @@ public sealed class LoadAccount(long loaded = 0, long skipped = 0, long refused 
     /// <summary>The most lines that are listed. Further ones are only counted.</summary>
     public const int MaxNamed = 100;
 
-    private const int MaxNotes = 20, MaxNotesInMessage = 3, MaxProblem = 500;
+    private const int MaxNotes = 100, MaxNotesInMessage = 3, MaxProblem = 500;
 
     private readonly List<RefusedLine> _refused = [];
     private readonly List<int> _skipped = [];
@@ -48,7 +48,11 @@ public sealed class LoadAccount(long loaded = 0, long skipped = 0, long refused 
         _refused.Add(line with { Problem = problem.Length > MaxProblem ? problem[..MaxProblem] + "..." : problem });
     }
 
-    public void Note(IEnumerable<string> notes) => _notes.AddRange(notes.Take(MaxNotes - _notes.Count));
+    public void Note(IEnumerable<string> notes) => _notes.AddRange(notes);
+
+    /// <summary>The first notes, and how many were left out.</summary>
+    internal static IEnumerable<string> Shortened(List<string> notes) =>
+        notes.Count <= MaxNotes ? notes : notes.Take(MaxNotes).Append($"{Count(notes.Count - MaxNotes)} more notes were left out");
 
     /// <summary>The account of a load that was only checked and wrote nothing.</summary>
     public LoadAccount WithoutLoaded()
@@ -106,7 +110,7 @@ public sealed class LoadAccount(long loaded = 0, long skipped = 0, long refused 
         if (_notes.Count > 0)
         {
             json.WriteStartArray("notes");
-            foreach (var note in _notes) json.WriteStringValue(note);
+            foreach (var note in Shortened(_notes)) json.WriteStringValue(note);
             json.WriteEndArray();
         }
         json.WriteEndObject();

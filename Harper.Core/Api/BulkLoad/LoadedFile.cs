@@ -32,8 +32,10 @@ public sealed class LoadedFile
         var isPacked = FileKinds.IsGzip(head);
         if (isPacked) head = Head(new UnpackedStream(open()));
         FileKinds.RefuseOthers(head);
-        if ((Marked(head) ?? (options.Encoding is { } named ? TextEncodings.Find(named) : null)) is { } told) return new LoadedFile(open, isPacked, told, null);
+        if (Marked(head) is { } marked) return new LoadedFile(open, isPacked, marked, null);
         using var all = isPacked ? new UnpackedStream(open()) : open();
+        if (options.Encoding is { } named && TextEncodings.Find(named) is { } told)
+            return new LoadedFile(open, isPacked, told, told.IsSingleByte ? new Utf8Check(all).NoteOnReading(told) : null);
         var (encoding, note) = new Utf8Check(all).Find(libraries, declared);
         return new LoadedFile(open, isPacked, encoding, note);
     }

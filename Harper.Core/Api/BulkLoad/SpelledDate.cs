@@ -1,4 +1,5 @@
 using System.Globalization;
+using Harper.Core.Schema;
 
 namespace Harper.Core.BulkLoad;
 
@@ -21,6 +22,9 @@ internal static class SpelledDate
 
     /// <summary>Whether the date exists only in the other order.</summary>
     public static bool Contradicts(string cell, DateOrder order) => order != DateOrder.Unknown && OrderOf(cell) is not DateOrder.Unknown and var own && own != order;
+
+    /// <summary>Whether the cell is a date in ISO 8601, or in figures with the day or the month first.</summary>
+    public static bool IsDate(string cell) => (ToIso(cell, OrderOf(cell)) ?? cell) is [_, _, _, _, '-', ..] iso && TypedValue.TryDate(iso, out _);
 
     /// <summary>The date in ISO 8601; null: the cell is no such date.</summary>
     public static string? ToIso(string cell, DateOrder order)

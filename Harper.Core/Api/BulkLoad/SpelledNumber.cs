@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Harper.Core.BulkLoad;
 
 /// <summary>How the point and the comma are used in a cell that is a number.</summary>
@@ -49,6 +51,15 @@ public static class SpelledNumber
         if (marks is NumberMarks.None or NumberMarks.Whole or NumberMarks.PointOrThousands) return isOdd && marks != NumberMarks.None ? marks | NumberMarks.Odd : marks;
         var isPlain = !isOdd && marks == NumberMarks.Point && body[..length].IndexOf(',') < 0 && body[0] != '.' && body[length - 1] != '.';
         return isPlain ? marks : marks | NumberMarks.Odd;
+    }
+
+    /// <summary>Whether the cell is a number with the sign of a currency or of percent, such as <c>$52000.5</c>, <c>-$3</c> or <c>12 %</c>.</summary>
+    internal static bool IsAmount(string cell)
+    {
+        var text = cell.AsSpan().Trim(" -()");
+        return text.Length > 1 && (IsUnit(text[0]) ? Read(text[1..]) : IsUnit(text[^1]) ? Read(text[..^1]) : NumberMarks.None) != NumberMarks.None;
+
+        static bool IsUnit(char sign) => sign == '%' || char.GetUnicodeCategory(sign) == UnicodeCategory.CurrencySymbol;
     }
 
     /// <summary>Writes the number as in JSON and returns its length; 0: with this decimal mark the cell is no number.</summary>

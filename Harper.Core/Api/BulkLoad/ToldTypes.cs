@@ -40,6 +40,28 @@ internal static class ToldTypes
         told == declared || (TypedValue.IsNumber(told) && TypedValue.IsNumber(declared))
         || (told is "String" or "ID" && declared is "String" or "ID");
 
+    /// <summary>Whether a cell loses something as a value of a type, as 01067 does as a number.</summary>
+    /// <param name="isTold">False: the table declares the type, and its check takes fewer spellings.</param>
+    public static bool Changes(string cell, string type, bool isTold)
+    {
+        var text = cell.AsSpan().Trim(" =\"'");
+        return type switch
+        {
+            "Boolean" => isTold && !CellCoercion.IsFlag(cell) && CellCoercion.FlagOf(cell) is not null,
+            "Date" => isTold && text.Length is > 0 and not 8 && !text.ContainsAnyExceptInRange('0', '9'),
+            "Float" when IsRounded(text) => true,
+            _ => isTold && TypedValue.IsNumber(type) && text is ['+', ..] or ['0', >= '0' and <= '9', ..] or ['-', '0', >= '0' and <= '9', ..],
+        };
+    }
+
+    /// <summary>What the cells lose for which <see cref="Changes"/> holds.</summary>
+    public static string LossOf(string type) => type switch
+    {
+        "Boolean" or "Date" => "their spelling",
+        "Float" => "leading zeros, a plus or last digits",
+        _ => "leading zeros or a plus",
+    };
+
     /// <summary>Writes a cell that is not null as a value of its column's type. False: it is none.</summary>
     /// <param name="json">Null: the cell is only checked.</param>
     public static bool TryWrite(Utf8JsonWriter? json, string cell, in CellRules rules)
@@ -67,6 +89,11 @@ internal static class ToldTypes
                 return false;
         }
     }
+
+    private static bool IsRounded(ReadOnlySpan<char> text) =>
+        text.Length is > 15 and <= MaxDigits
+        && BigInteger.TryParse(text, NumberStyles.Integer | NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out var whole)
+        && BigInteger.Abs(whole) > (long)CellCoercion.MaxExact;
 
     private static string? TypeOf(string name) => name.ToUpperInvariant() switch
     {

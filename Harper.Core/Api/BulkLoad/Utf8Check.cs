@@ -13,10 +13,29 @@ internal sealed class Utf8Check(Stream bytes)
     private readonly MemoryStream _sample = new();
     private int _line = 1;
     private int _firstLine;
-    private bool _hasUtf8;
+
+    /// <summary>The first line that has letters beyond ASCII in UTF-8; null: there is none.</summary>
+    private (int Number, byte[] Bytes)? _utf8Line;
 
     /// <exception cref="OperationError">400: the file is not UTF-8, and only the caller can tell its encoding.</exception>
     public (Encoding Encoding, string? Note) Find(ICsvReader libraries, string? declared)
+    {
+        LookThrough();
+        if (_sample.Length == 0) return (TextEncodings.Find("utf-8")!, null);
+        var isDeclared = declared is not null && TextEncodings.Find(declared) is { } named && named.CodePage != Encoding.UTF8.CodePage;
+        return Guess(isDeclared ? new EncodingGuess(declared!, IsSure: true) : libraries.GuessEncoding(_sample.ToArray()));
+    }
+
+    /// <summary>Names a line whose letters the caller's encoding seems to garble; null: there is none.</summary>
+    public string? NoteOnReading(Encoding told)
+    {
+        LookThrough();
+        return _utf8Line is var (number, line)
+            ? $"Line {number} seems to be UTF-8, '{Shown(Encoding.UTF8, line)}', and was read as {told.WebName}: '{Shown(told, line)}'"
+            : null;
+    }
+
+    private void LookThrough()
     {
         var block = new byte[BlockBytes];
         var held = 0;
@@ -33,17 +52,13 @@ internal sealed class Utf8Check(Stream bytes)
             all[whole..].CopyTo(block);
             held = all.Length - whole;
         }
-        if (_sample.Length == 0) return (TextEncodings.Find("utf-8")!, null);
-        var isDeclared = declared is not null && TextEncodings.Find(declared) is { } named && named.CodePage != Encoding.UTF8.CodePage;
-        return Guess(isDeclared ? new EncodingGuess(declared!, IsSure: true) : libraries.GuessEncoding(_sample.ToArray()));
     }
 
     private void Look(ReadOnlySpan<byte> lines)
     {
-        if (_firstLine == 0 && Utf8.IsValid(lines))
+        if (_firstLine == 0 && (_utf8Line is null ? Ascii.IsValid(lines) : Utf8.IsValid(lines)))
         {
             _line += lines.Count((byte)'\n');
-            _hasUtf8 |= !Ascii.IsValid(lines);
             return;
         }
         while (!lines.IsEmpty && _sample.Length < SampleBytes)
@@ -55,7 +70,7 @@ internal sealed class Utf8Check(Stream bytes)
                 if (_firstLine == 0) _firstLine = _line;
                 _sample.Write(line);
             }
-            else _hasUtf8 |= !Ascii.IsValid(line);
+            else if (_utf8Line is null && !Ascii.IsValid(line)) _utf8Line = (_line, line.ToArray());
             if (end > 0) _line++;
             lines = lines[line.Length..];
         }
@@ -72,10 +87,11 @@ internal sealed class Utf8Check(Stream bytes)
     private (Encoding Encoding, string? Note) Guess(EncodingGuess? guess)
     {
         var (line, place) = (FirstLine(), $"Line {_firstLine.ToString(CultureInfo.InvariantCulture)}");
-        if (_hasUtf8)
+        if (_utf8Line is not null)
             throw OperationError.Bad($"{place} has a byte that is not UTF-8, unlike the other lines: '{Shown(Encoding.UTF8, line)}'. Mend that line, or say with 'encoding' what the whole file is");
         if (guess is not { } found || TextEncodings.Find(found.Name) is not { } encoding)
-            throw OperationError.Bad($"{place} is not UTF-8: '{Shown(Encoding.UTF8, line)}'. Say with 'encoding' what the file is, for example 'windows-1252', or save it as 'CSV UTF-8'");
+            throw OperationError.Bad($"{place} is not UTF-8: '{Shown(Encoding.UTF8, line)}'. "
+                + "Say with 'encoding' what the file is, for example 'windows-1252' or 'macintosh', or save it as 'CSV UTF-8'");
         return found.IsSure
             ? (encoding, $"The file is not UTF-8 and was read as {encoding.WebName}: line {_firstLine.ToString(CultureInfo.InvariantCulture)} is '{Shown(encoding, line)}'")
             : throw OperationError.Bad($"{place} is not UTF-8, and may be {encoding.WebName}: '{Shown(encoding, line)}'. If that is right, say 'encoding': '{encoding.WebName}'; else give the right one, or save the file as 'CSV UTF-8'");

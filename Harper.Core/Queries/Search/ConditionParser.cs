@@ -66,7 +66,8 @@ public static class ConditionParser
 
     /// <summary>The declared type of the attribute at a path, or of the elements if it is a list; null: there is none.</summary>
     public static string? ValueType(ImmutableArray<string> path, TableDefinition table) =>
-        path.Length > 1 || table.Find(path[0]) is not { } attribute ? null : attribute.Type == AttributeTypes.Array ? attribute.Elements : attribute.Type;
+        path.Length > 1 || table.Find(path[0]) is not { } attribute ? null
+        : attribute.Type == AttributeTypes.Array ? attribute.Elements : attribute.ComparedType;
 
     private static SearchCondition.Comparison Bind(QueryCondition.Test test, TableDefinition table) => test.Near is not null
         ? throw Operations.OperationError.Bad("A condition cannot have a 'target' here")

@@ -32,7 +32,7 @@ public static class SchemaAnnouncement
             if (catalog?.Find(table.Table) is { } known && (known.SchemaDefined || HasAll(known, table)) && !(table.Options?.Born > known.Born)
                 && DeclaredRule.Of(table.Options?.NestedTypes).At <= DeclaredRule.Of(known.NestedTypes).At
                 && !(table.Options?.Ruled > known.Ruled) && !TellsOfAgreement(known, table) && !(table.Options is { IsRouted: true } && known.Routing is null)
-                && !(table.Options?.DroppedUpTo > known.DroppedUpTo)
+                && !(table.Options?.DroppedUpTo > known.DroppedUpTo) && !TellsOfWiderType(known, table)
                 && !(table.Options is { Began: > 0 and var began } && began < known.Began) && ResidencyOf(table.Options)?.Supersedes(known.Residency) != true) continue;
             edits.Add(new SchemaEdit.EnsureTable(Spec(table), Declared: false));
         }
@@ -78,6 +78,9 @@ public static class SchemaAnnouncement
 
     private static bool TellsOfAgreement(TableDefinition known, AnnouncedTable table) => table.Options is { } options && Commit.AgreementRules.IsNews(
         known, options.AgreedSince, options.Ruled, table.Attributes.Where(attribute => attribute.IsUnique).Select(attribute => attribute.Name));
+
+    private static bool TellsOfWiderType(TableDefinition known, AnnouncedTable table) => table.Options is { } options && table.Attributes.Any(
+        attribute => known.TakesWiderType(attribute.Name, UncheckedTypes.Of(attribute.Unchecked), options.Born, attribute.Born));
 
     private static bool HasAll(TableDefinition known, AnnouncedTable table)
     {

@@ -21,8 +21,9 @@ internal sealed record FormerValues(ImmutableSortedSet<string> Here, ImmutableSo
 
     private static bool AreAllInDoubt => Threshold.AttributesInDoubt.Detours(1) > 0;
 
-    /// <summary>The attributes in which old values were seen that should be updated.</summary>
-    public static IEnumerable<string> ToUpdate(TableDefinition table) => table.Former.Seen.Where(name => TypeOf(table, name) is not null);
+    /// <summary>The attributes in which old values were seen that should be updated. Keys without a checked type may have both forms for good.</summary>
+    public static IEnumerable<string> ToUpdate(TableDefinition table) =>
+        table.Former.Seen.Where(name => TypeOf(table, name) is not null && (name != table.PrimaryKey || table.KeyType is not null));
 
     public static bool NeedLook(TableDefinition table) =>
         table.Former is { IsUnsearched: true } || table.Former.Here.Count > table.Former.Seen.Count || ToUpdate(table).Any();

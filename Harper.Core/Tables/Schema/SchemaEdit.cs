@@ -94,6 +94,9 @@ public abstract record SchemaEdit
     /// <summary>Builds the index of an attribute, unless it has one.</summary>
     internal sealed record AddIndex(TableName Table, string Attribute) : SchemaEdit;
 
+    /// <summary>Widens the unchecked type of an attribute to hold such values too. A table without a schema gets an attribute that it lacks.</summary>
+    internal sealed record WidenType(TableName Table, string Attribute, UncheckedType Type) : SchemaEdit;
+
     /// <summary>Asks for an index over several attributes or over a computed one, or takes that wish back.</summary>
     internal sealed record WantIndex(TableName Table, ImmutableArray<string> Attributes, bool IsWanted) : SchemaEdit;
 

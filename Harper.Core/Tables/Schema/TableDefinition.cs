@@ -27,11 +27,18 @@ public sealed record AttributeDefinition(
     /// <summary>No two records may have the same value. Only an agreed table can keep that promise.</summary>
     internal bool IsUnique { get; init; }
 
-    /// <summary>Stands in place of <see cref="Type"/> for readers that need one. No write is refused or converted for it.</summary>
+    /// <summary>Stands in place of <see cref="Type"/> for readers that need one. No write is refused for it, and a load widens it.</summary>
     internal UncheckedType Unchecked { get; init; }
 
     /// <summary>The type of its column in SQL's catalog, whether writes are checked against it or not.</summary>
     internal string? ShownType => Type ?? Unchecked.Name();
+
+    /// <summary>The type in which queries compare its values. Every value has a form as a text, so an unchecked String counts too.</summary>
+    internal string? ComparedType => Unchecked == UncheckedType.String ? ShownType : Type;
+
+    /// <summary>Itself, if it has a checked type or its unchecked one holds such values already.</summary>
+    internal AttributeDefinition WidenedTo(UncheckedType type) =>
+        Type is null && Unchecked.Widened(type) is var wider && wider != Unchecked ? this with { Unchecked = wider } : this;
 }
 
 /// <summary>A table as of one commit. It is immutable: requests are encoded against it, and only the committer makes the next one.</summary>
@@ -154,6 +161,10 @@ public sealed record TableDefinition
     private AttributeLookup Names { get; } = new();
 
     public AttributeDefinition? Find(string attribute) => Names.Find(Attributes, attribute);
+
+    /// <summary>Whether a peer's unchecked type widens that of an attribute here. What was dropped and made anew keeps its own.</summary>
+    internal bool TakesWiderType(string attribute, UncheckedType type, double tableBorn, double attributeBorn) =>
+        type != UncheckedType.None && tableBorn >= Born && Find(attribute) is { } own && attributeBorn >= own.Born && own.WidenedTo(type) != own;
 
     /// <summary>The declared type of the primary key; null: none.</summary>
     public string? KeyType => Find(PrimaryKey)?.Type;

@@ -138,7 +138,8 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
         attribute is not ({ IsPrimaryKey: true } or { Name: CreateTableArguments.CreatedTime or CreateTableArguments.UpdatedTime }
             or { Born: > 0, Nullable: true, Assigned: AssignedTime.None });
 
-    private static AttributeDefinition Left(AttributeDefinition attribute) => new(0, attribute.Name) { Born = attribute.Born, HasLeft = true };
+    private static AttributeDefinition Left(AttributeDefinition attribute) =>
+        new(0, attribute.Name) { Born = attribute.Born, HasLeft = true, Unchecked = attribute.Unchecked };
 
     private static DeclaredTable WithPathOf(TableDefinition? now, DeclaredTable table) =>
         table with { Spec = table.Spec with { Exported = now?.Exported ?? false, ExportPath = now?.ExportPath, HasNoTopics = now?.HasNoTopics ?? false } };

@@ -31,6 +31,9 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
     /// <summary>Null: the node sets the time of creation. Only a super_user may date records back.</summary>
     private GivenCreation? _creation;
 
+    /// <summary>Null: the table has no unchecked types.</summary>
+    private LoadedTypes? _types;
+
     /// <summary>What the caller calls the file. The job's result then names it and the table.</summary>
     public string? FileName { get; init; }
 
@@ -62,6 +65,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         var database = databases.Require(arguments.Database, 400);
         var table = database.Require(arguments.Table, 400);
         _creation = caller.SuperUser ? GivenCreation.Of(table) : null;
+        _types = ColumnWidening.AppliesTo(table) ? new LoadedTypes(database, table, writes, caller) : null;
         return Recognise(csv, input, table, WithKeysOf(database, table, arguments.Options));
     }
 
@@ -76,9 +80,9 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         if (options.Types.Count > 0 && JsonBatches.IsJson(sample.Text))
             throw OperationError.Bad("'types' is for CSV, and the file is JSON, whose values have their own types: leave it out, or declare the attributes");
         if (JsonBatches.IsJson(sample.Text))
-            return input.File is { } file ? new JsonRecordFile(file, ChunkRecords, ChunkBytes) : throw OperationError.Bad("'data' is JSON and not CSV: send its records with insert or upsert");
+            return input.File is { } file ? new JsonRecordFile(file, options, ChunkRecords, ChunkBytes) : throw OperationError.Bad("'data' is JSON and not CSV: send its records with insert or upsert");
         if (JsonBatches.LineAbove(sample.Text) is { } above) throw OperationError.Bad($"The file is JSON but for the line '{above}' above it: take that line out, and what belongs to it below");
-        return CsvHeader.Find(csv, sample.Text, sample.IsWhole, table, options) is { } header
+        return CsvHeader.Find(csv, sample.Text, sample.IsWhole, table, options, input.File is null ? null : input.OpenText) is { } header
             ? new CsvRecordFile(csv, input, header, table, options, ChunkRecords, ChunkBytes)
             : null;
     }
@@ -121,7 +125,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         account.Note(arguments.Notes);
         if (input.File?.Note is { } note) account.Note([note]);
         account.Note(_check.Derived.Notes);
-        if (!_check.Withholds) account.Note(input.Notes.Concat(file.Notes));
+        List<string> conversions = [];
         try
         {
             foreach (var batch in file.Batches())
@@ -136,6 +140,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
                 memory?.Remember(memory.Progress with { Starts = 0, Batches = batches, Loaded = account.Loaded, Skipped = account.Skipped, Refused = account.Refused });
                 progress.Report($"loaded {account.Total} of {total} records");
             }
+            if (_types is not null) conversions = await _types.ConvertAsync(stopping).ConfigureAwait(false);
         }
         catch (OperationError partly) when (partly.Case == WriteCase.Partial)
         {
@@ -149,6 +154,8 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
         }
         finally
         {
+            account.Note((_types?.Notes ?? []).Concat(conversions));
+            if (!_check.Withholds) account.Note(input.Notes.Concat(file.Notes));
             Keep(file, input, account, progress);
         }
         return account.Message();
@@ -157,6 +164,7 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
     private async Task WriteAsync(RecordBatch batch, LoadAccount account, bool isAgain, CancellationToken stopping)
     {
         if (batch.Refused.Length > 0) batch = _check.Sift(batch, account);
+        if (_types is not null) await _types.WidenAsync(batch).ConfigureAwait(false);
         while (batch.Count > 0)
         {
             try

@@ -102,7 +102,7 @@ internal sealed class UploadOperations(Uploads uploads, IWorkbooks workbooks, IC
         {
             var (input, options) = upload.Open(choice, given, workbooks, csv, cancellation);
             if (table is not null) options = RecordLoad.WithKeysOf(databases.Require(database, 400), table, options);
-            var found = new UploadSurvey(csv, writes, input, options, table, key).Run();
+            var found = new UploadSurvey(csv, writes, input, options, table, key) { OpenView = () => databases.Require(database, 400).OpenView() }.Run();
             if (upload.Sheet is { } sheet)
                 (found["format"], found["sheet"], found["sheets"]) = ("xlsx", sheet.Name, JsonSerializer.SerializeToNode(sheet.All));
             return JsonSerializer.SerializeToElement(found);

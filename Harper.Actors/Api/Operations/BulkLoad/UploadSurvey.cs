@@ -8,6 +8,7 @@ using Harper.Core.BulkLoad;
 using Harper.Core.Identity;
 using Harper.Core.Json;
 using Harper.Core.Operations;
+using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
@@ -22,6 +23,9 @@ internal sealed class UploadSurvey(ICsvReader csv, TableWrites writes, LoadInput
 
     private static readonly JsonDocumentOptions Deep = new() { MaxDepth = OperationFields.MaxDepth + 1 };
 
+    /// <summary>Opens the database of <c>table</c>.</summary>
+    public required Func<IReadView> OpenView { get; init; }
+
     public JsonObject Run()
     {
         try
@@ -31,8 +35,8 @@ internal sealed class UploadSurvey(ICsvReader csv, TableWrites writes, LoadInput
                 ?? throw OperationError.Bad("The file is empty");
             var (columns, account) = Read(file);
 
-            // The first pass guesses each cell by itself. A new table declares the types that the cells have once their whole column is known.
-            if (file.Learn() || account.Refused > 0 || (table is null && columns.HasMixed)) (columns, account) = Read(file);
+            // The first pass guesses each cell by itself. A table gets the types that the cells have once their whole column is known.
+            if (file.Learn() || account.Refused > 0 || (table is null ? columns.HasMixed : ColumnWidening.AppliesTo(table))) (columns, account) = Read(file);
             return Describe(file, columns, account);
         }
         catch (DecoderFallbackException wrong)
@@ -81,8 +85,7 @@ internal sealed class UploadSurvey(ICsvReader csv, TableWrites writes, LoadInput
         string TypeOf(string name) => types.GetValueOrDefault(name) is { } type and not "Any" ? type : table?.Find(name)?.Type ?? columns.TypeOf(name);
         var names = types.Keys.Union(columns.Names).ToList();
         var chosen = table?.PrimaryKey ?? key ?? (options.GenerateKeys ? null : columns.ProposeKey(TypeOf));
-        var notes = input.Notes.Concat(file.Notes).Prepend(input.File?.Note).Concat(columns.NotesOnKeys(chosen))
-            .Concat(columns.NotesOnTypes(table, TypeOf)).OfType<string>().Take(PreviewRecords);
+        var notes = NotesOnTypes(columns).Concat(input.Notes).Concat(file.Notes).Prepend(input.File?.Note).Concat(columns.NotesOnKeys(chosen));
         found["encoding"] = input.File?.Encoding.WebName;
         found["records"] = columns.Records + account.Refused;
         found["columns"] = JsonSerializer.SerializeToNode(names.Select(name => new { name, type = TypeOf(name) }));
@@ -99,11 +102,18 @@ internal sealed class UploadSurvey(ICsvReader csv, TableWrites writes, LoadInput
         }
 
         found["table_exists"] = table is not null;
-        found["notes"] = JsonSerializer.SerializeToNode(notes);
+        found["notes"] = JsonSerializer.SerializeToNode(LoadAccount.Shortened([.. notes.OfType<string>()]));
         found["preview"] = Preview(file);
         if (table is null && key is not null && !options.GenerateKeys && !options.SkipRefused && columns.Lacking(key) is > 0 and var lacking)
             throw OperationError.Bad($"{lacking} of {columns.Records} records have no value in '{key}', which is to be the key");
         return found;
+    }
+
+    private List<string> NotesOnTypes(FileColumns columns)
+    {
+        if (table is null || !ColumnWidening.AppliesTo(table)) return [];
+        using var view = OpenView();
+        return [.. ColumnWidening.Notes(ColumnWidening.For(columns, view, table), table)];
     }
 
     private static string FreeKey(List<string> names)

@@ -18,7 +18,7 @@ internal static class DeclaredTypes
     {
         var derived = table.Derived.Find(field.Name);
         var attribute = derived is null ? table.Find(field.Name) : null;
-        var name = derived is null ? attribute?.Type : NameOf(derived);
+        var name = derived is null ? attribute?.ComparedType : NameOf(derived);
         var type = name is null or "Any" ? null : NotPlain.GetValue(table, Read).GetValueOrDefault(field.Name) ?? new FieldType(name, false);
         // A computed value is not converted to its type, so a time or a number may be a text.
         var kind = name == "Date" ? attribute is null ? TimeKind.Mixed : TimeKind.Number

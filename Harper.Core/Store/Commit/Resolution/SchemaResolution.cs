@@ -36,6 +36,7 @@ internal static class SchemaResolution
         SchemaEdit.EndTable end => TableLives.End(group, new(end.Table, end.Version, end.Born)),
         SchemaEdit.CreateAttribute create => CreateAttribute(group, create),
         SchemaEdit.AddIndex index => WithTable(group, index.Table, table => TableRules.AddIndex(group, table, index.Attribute)),
+        SchemaEdit.WidenType widen => WithTable(group, widen.Table, table => TableRules.Widen(group, table, widen.Attribute, widen.Type)),
         SchemaEdit.WantIndex index => WithTable(group, index.Table, table => DeclaredIndexing.Ask(group, table, index.Attributes, index.IsWanted)),
         SchemaEdit.DropAttribute drop => DropAttribute(group, drop),
         SchemaEdit.Spread spread => WithTable(group, spread.Table, table => ResidencyResolution.Spread(group, table, spread.Rule)),
@@ -108,6 +109,9 @@ internal static class SchemaResolution
         // Keeps the newest time of creation, because peers that hear of the table from this node need it.
         if (spec.Born > table.Definition.Born) TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Born = spec.Born } });
         MissedRows.BeginEarlier(group, table, spec.Began);
+        foreach (var attribute in spec.Attributes)
+            if (table.Definition.TakesWiderType(attribute.Name, attribute.Unchecked, spec.Born, attribute.Born))
+                TableRules.Widen(group, table, attribute.Name, attribute.Unchecked);
         if (table.Stored.Declared) return null;
         TableRules.Follow(group, table, spec);
         foreach (var attribute in spec.Attributes)

@@ -22,6 +22,14 @@ internal static class TableRules
         if (table.Stored.Declared) NoteChange(group, table);
     }
 
+    /// <summary>The rules do not become the newest by this: peers merge unchecked types, so that two nodes may widen at the same time.</summary>
+    public static void Widen(CommitGroup group, TableState table, string attribute, UncheckedType type)
+    {
+        if (table.Definition.Find(attribute) is { } present) Alter(group, table, present, present.WidenedTo(type));
+        else if (!table.Definition.SchemaDefined && table.Stored.LastAttributeId < DynamicAttributes.MaxAttributes)
+            TableChanges.AddAttribute(group, table, new AttributeDefinition(0, attribute, Indexed: true) { Unchecked = type });
+    }
+
     /// <summary>Makes the present rules the newest, so that peers without a declaration of their own follow them.</summary>
     public static void NoteChange(CommitGroup group, TableState table) => TableChanges.Become(group, table, table.Stored with
     {

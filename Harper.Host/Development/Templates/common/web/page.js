@@ -84,9 +84,13 @@ find('#person button').onclick = () => {
 
 find('#add').onsubmit = (event) => {
   event.preventDefault();
-  const holdsNumbers = (name) => records.some((record) => typeof record[name] === 'number');
+  const holds = (name, type) => records.some((record) => typeof record[name] === type);
+  const valueOf = (name, text) => {
+    if (holds(name, 'number') && !Number.isNaN(Number(text))) return Number(text);
+    return holds(name, 'boolean') && ['true', 'false'].includes(text) ? text === 'true' : text;
+  };
   const entries = [...new FormData(event.target)].filter(([, text]) => text !== '').map(([field, text]) => [field.slice('field '.length), text]);
-  const record = Object.fromEntries(entries.map(([name, text]) => [name, holdsNumbers(name) && !Number.isNaN(Number(text)) ? Number(text) : text]));
+  const record = Object.fromEntries(entries.map(([name, text]) => [name, valueOf(name, text)]));
   report(harper.table(TABLE).insert(record).then(() => event.target.reset()));
 };
 
