@@ -14,6 +14,9 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
 
     private static readonly string[] Members = ["a new node", "a node that is removed", "a node that is replaced", "members that come and go"];
 
+    /// <summary>The model does not know what a drop or a restore leaves of these.</summary>
+    private static readonly string[] NotWithDrops = [.. Members, "a leaf", "an edge", "expiry", "messages", "locks"];
+
     private static readonly Field[] Groupable = [Shop.Name, Shop.Count, Shop.Open];
 
     public static readonly Feature[] All =
@@ -78,6 +81,17 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
             Without = ["a new node", "a node that is replaced", "members that come and go"],
             Around = (_, steps) => [steps[0], new BucketBegins(), .. steps.Skip(1)],
         },
+        new("undos and drops", 250, UseTickets, _ => new NoteMoment(), Undo.Draw, Undo.Draw, Drop.Draw, Drop.Draw, GenerateKey, ChangeSchema)
+        {
+            GoesBySeed = true,
+            Without = NotWithDrops,
+            Opening = [GenerateKey, _ => new NoteMoment()],
+            Ending = [GenerateKey, Undo.Draw],
+            Around = (_, steps) => [steps[0], new BucketBegins(), .. steps.Skip(1)],
+        },
+
+        // Its seeds are among those of the feature before, whose moments it needs.
+        new("restores", 1250, Nothing, Restore, Restore) { GoesBySeed = true, Ending = [Restore, GenerateKey, Undo.Draw] },
         new("a leaf", 25, dice => dice.Nodes += $"{RealCluster.Leaf}{RealCluster.Leaf}")
         {
             Without = [.. Members, "an edge"],
@@ -154,6 +168,12 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
     private static Stop Stop(Dice dice) => new(dice.Node());
 
     private static Deploy Deploy(Dice dice) => new(dice.Node(), dice.Pick(Enum.GetValues<Release>()));
+
+    private static void UseTickets(Dice dice) => dice.Tables.Add(Shop.Ticket);
+
+    private static Deploy ChangeSchema(Dice dice) => new(dice.Node(), dice.Pick(Release.First, Release.ItemsNeedNames, Release.PlainIsIndexed));
+
+    private static Restore Restore(Dice dice) => new(dice.Below(3));
 
     private static Search Search(Dice dice) => new(dice.Node(), dice.Query(dice.Table()));
 

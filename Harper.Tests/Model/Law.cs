@@ -37,6 +37,9 @@ internal enum Law
     LocksHaveOneHolder,
     /// <summary>A restore from the bucket has the writes of all nodes up to its moment, and no others.</summary>
     MomentsComeBack,
+
+    /// <summary>An undo brings back the records of its moment, and replaces none of a table that was made anew. One that is refused changes nothing.</summary>
+    UndosKeepNewRecords,
     NoInputGives500,
 }
 

@@ -24,6 +24,7 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
     [InlineData(1, "questions after a start", "near vectors", "many records")]
     [InlineData(3, "spread tables", "near vectors", "many records", "open records", "counters", "counts and groups")]
     [InlineData(1, "a bucket", "cuts", "records that move", "stored blobs")]
+    [InlineData(1, "undos and drops")]
     [InlineData(2, "row rules", "records that move", "strict tables", "agreed tables", "subscribers")]
     [InlineData(2, "cuts", "locks")]
     [InlineData(3, "a leaf", "messages", "counters")]
@@ -39,6 +40,10 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
         for (var seed = 0; seed < SampledAttribute.Share(histories); seed++)
             if (await searcher.SearchAsync(Feature.History(seed, features)) is { } story) Assert.Fail($"Seed {seed}:\n{story}");
     }
+
+    [LongRunFact]
+    public Task Undos_drops_and_restores_in_any_order_should_keep_the_laws() =>
+        Nodes_that_come_and_go_should_keep_the_laws(20, "undos and drops", "restores", "spread tables", "agreed tables");
 
     [LongRunFact]
     [Sampled]

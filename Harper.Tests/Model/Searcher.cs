@@ -35,6 +35,7 @@ public class Searcher : IAsyncDisposable
     {
         steps = Lower.Fitted(steps);
         if (await RunAsync(steps, Wait.Seconds / 2) is not { } first) return null;
+        if (Environment.GetEnvironmentVariable("HARPER_MODEL_SHRINK") == "false") return Story(steps, first);
         var shrunk = await ShrinkAsync(steps, first.Law);
         await DisposeAsync();
         return await RunAsync(shrunk, Wait.Seconds / 2) is { } again

@@ -66,6 +66,18 @@ internal sealed class ExpectedCluster(string names)
         foreach (var node in Connected) _known[node].UnionWith(all);
     }
 
+    /// <summary>Gives what makes all nodes know exactly what has been done up to now.</summary>
+    public Action Save()
+    {
+        var saved = _facts.ToList();
+        return () =>
+        {
+            _facts.Clear();
+            _facts.AddRange(saved);
+            foreach (var node in Nodes.ToList()) _known[node] = [.. Enumerable.Range(0, saved.Count)];
+        };
+    }
+
     public Release ReleaseAt(char node) => Known(node).OfType<Deployment>().LastOrDefault()?.Release ?? Release.First;
 
     public void Deploy(char node, Release release) => Learn(node, new Deployment(release));

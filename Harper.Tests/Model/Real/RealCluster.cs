@@ -45,8 +45,7 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
         try
         {
             foreach (var name in FirstNodes) await cluster.AddAsync(name);
-            foreach (var name in FirstNodes) await cluster[name].UntilAllVoteAsync(FirstNodes.Length);
-            await cluster.UntilRoutedAsync(Shop.Tables, isProven: true);
+            await cluster.UntilReadyAsync();
             return cluster;
         }
         catch
@@ -62,7 +61,7 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
         var node = _nodes[name] = new RealNode(name, AddressOf(name), Clock, routes) { Hubs = name == Leaf ? string.Join(',', Hubs.Select(AddressOf)) : null };
         if (_linked.Add(name)) Links.Open(node.Address);
         await node.StartAsync();
-        if (_nodes.Count == 1) await FurnishAsync(node);
+        if (_nodes.Count == 1) await FurnishAsync(node, Release.First);
         else await JoinAsync(node);
         await Clerk.HireAsync(node);
         await AsTenant.HireAsync(node);
@@ -75,6 +74,32 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
         await node!.DisposeAsync();
         foreach (var other in _nodes.Values) await other.UntilAllVoteAsync(_nodes.Count);
         await UntilRoutedAsync(Shop.Tables, isProven: true);
+    }
+
+    /// <summary>Makes the tables that were dropped.</summary>
+    public async Task FurnishAgainAsync(char name, Release release)
+    {
+        await FurnishAsync(this[name], release);
+        await Wait.UntilAsync(
+            () => _nodes.Values.All(node => Shop.Tables.All(table => node.Data?.Engine.Catalog.Find(new(table.Name))?.Find(Shop.Open.Name) is not null)),
+            "all nodes have all tables");
+        await UntilReadyAsync();
+    }
+
+    /// <summary>Replaces all nodes: the first by a restore, and the others by empty ones of the same names.</summary>
+    public async Task RestoreAsync(string url, double until, string cluster, Release release)
+    {
+        IsSpent = true;
+        var first = this['a'];
+        await Task.WhenAll(_nodes.Values.Select(node => node == first ? node.StopAsync() : node.DisposeAsync().AsTask()));
+        foreach (var name in FirstNodes[1..]) _nodes.Remove(name);
+        await first.RestoreAsync(url, until, cluster);
+        await first.StartAsync();
+
+        // The bucket gets an application a moment after its deployment.
+        await DeployAsync(first, release);
+        foreach (var name in FirstNodes[1..]) await AddAsync(name);
+        await UntilReadyAsync();
     }
 
     public async Task AddEdgeAsync()
@@ -175,15 +200,22 @@ internal sealed class RealCluster(bool routes) : IAsyncDisposable
         await Links.DisposeAsync();
     }
 
-    private static async Task FurnishAsync(RealNode node)
+    private static async Task FurnishAsync(RealNode node, Release release)
     {
-        await DeployAsync(node, Release.First);
+        await DeployAsync(node, release);
         foreach (var table in new[] { Shop.Loose.Name, Shop.LooseCopy.Name })
         {
-            await node.DoAsync(new { operation = "create_table", table, primary_key = "id" });
-            foreach (var field in Shop.Fields.Where(field => field.NeedsNoType))
+            var known = node.Data!.Engine.Catalog.Find(new(table));
+            if (known is null) await node.DoAsync(new { operation = "create_table", table, primary_key = "id" });
+            foreach (var field in Shop.Fields.Where(field => field.NeedsNoType && known?.Find(field.Name) is null))
                 await node.DoAsync(new { operation = "create_attribute", table, attribute = field.Name });
         }
+    }
+
+    private async Task UntilReadyAsync()
+    {
+        foreach (var name in FirstNodes) await this[name].UntilAllVoteAsync(FirstNodes.Length);
+        await UntilRoutedAsync(Shop.Tables, isProven: true);
     }
 
     private string AddressOf(char name) => $"{_prefix}.{name - 'a' + 2}";

@@ -2,12 +2,16 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Harper.Actors.Buckets;
 using Harper.Actors.Databases;
 using Harper.Actors.Routing;
 using Harper.Client;
+using Harper.Core.Buckets;
 using Harper.Core.Identity;
+using Harper.Host.Buckets;
 using Harper.Host.Composition;
 using Harper.Host.Configuration;
+using Harper.Storage.Rocks;
 using Harper.Tests.Buckets;
 using Harper.Tests.Model.Expected;
 using Harper.Tests.Support;
@@ -55,7 +59,7 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
     /// <summary>Null: the table is not routed here.</summary>
     public RoutedTable? Routed(Table table) => Data is { } data ? _host!.Data!.RoutedOf(data, new TableName(table.Name)) : null;
 
-    public Harper.Actors.Buckets.BucketFeature Bucket => _host!.Bucket;
+    public BucketFeature Bucket => _host!.Bucket;
 
     /// <summary>Null: it dials all nodes.</summary>
     public string? Hubs { get; init; }
@@ -70,6 +74,25 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
     }
 
     public async Task StartAsync()
+    {
+        _host = await HarperHost.StartAsync(new HarperConfigLoader(Settings(), []) { Clock = clock }, TextWriter.Null, TextWriter.Null, default);
+        _http = new HttpClient(new SocketsHttpHandler { UseCookies = false, UseProxy = false, MaxResponseDrainSize = 0 }) { Timeout = Wait.Deadline };
+        Connect();
+    }
+
+    /// <summary>Throws the files of the stopped node away, and fills its folder from a bucket.</summary>
+    public async Task RestoreAsync(string url, double until, string cluster)
+    {
+        Directory.Delete(Folder.Below("hdb"), recursive: true);
+        var settings = Settings();
+        settings["STORAGE_BUCKET_PASSPHRASE"] = TestBucket.Passphrase;
+        using var stores = new RocksStoreFactory(RocksSettings.Default);
+        var tools = new RebuildTools(stores, BucketModule.OpenReplica, (_, _, _) => { });
+        var wish = new RestoreWish(new NodeName(address), Shop.ShardOf(name)) { Until = until, Cluster = cluster, CrossesBorders = true };
+        await new BucketRestore(new HarperConfigLoader(settings, []).Load().Config!, tools, [url], wish, joins: false, TextWriter.Null).RunAsync(default);
+    }
+
+    private Dictionary<string, string> Settings()
     {
         var environment = new Dictionary<string, string>
         {
@@ -89,9 +112,7 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
             ["REPLICATION_URL"] = CuttableLinks.UrlOf(address),
         };
         if (Hubs is not null) environment["REPLICATION_HUBS"] = Hubs;
-        _host = await HarperHost.StartAsync(new HarperConfigLoader(environment, []) { Clock = clock }, TextWriter.Null, TextWriter.Null, default);
-        _http = new HttpClient(new SocketsHttpHandler { UseCookies = false, UseProxy = false, MaxResponseDrainSize = 0 }) { Timeout = Wait.Deadline };
-        Connect();
+        return environment;
     }
 
     /// <summary>The same node as another user asks it, until it stops.</summary>

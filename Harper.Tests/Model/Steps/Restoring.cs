@@ -18,31 +18,79 @@ using Xunit;
 
 namespace Harper.Tests.Model.Steps;
 
+/// <summary>What the model had at a moment to which a history can go back.</summary>
+/// <param name="Cluster">A chain of the cluster that ran then.</param>
+/// <param name="Lives">A number for each table that was made anew, which changes each time.</param>
+/// <param name="Rewind">Sets the model back to the moment.</param>
+internal sealed record NotedMoment(
+    double Time, string Cluster, Dictionary<Table, Dictionary<string, RecordValues>> Tables, Dictionary<Table, int> Lives, Action Rewind)
+{
+    public Dictionary<string, RecordValues> RecordsOf(Table table) => Tables.GetValueOrDefault(table) ?? [];
+}
+
 /// <summary>The bucket of one history, and the moments that are restored from it at the end.</summary>
 internal sealed class KeptMoments(World world) : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly List<(double Time, Dictionary<Table, IReadOnlyDictionary<string, RecordValues>> Tables)> _moments = [];
+    private readonly List<NotedMoment> _moments = [];
+    private int _lastLife;
+
+    public bool HasAny => _moments.Count > 0;
+
+    /// <summary>A chain of the cluster that runs now.</summary>
+    public string Cluster { get; private set; } = "";
+
+    public Dictionary<Table, int> Lives { get; private set; } = [];
+
+    /// <summary>The records that an undo has written.</summary>
+    public HashSet<(Table, string)> Undone { get; } = [];
+
+    private string Url => "file://" + _folder.Path;
 
     private IEnumerable<RealNode> Nodes => world.Expected.Nodes.Where(world.Expected.Runs).Select(node => world.Real[node]);
 
     public async Task BeginAsync()
     {
-        foreach (var node in Nodes) await node.DoAsync(new TestBucket("file://" + _folder.Path).Naming);
+        foreach (var node in Nodes) await node.DoAsync(new TestBucket(Url).Naming);
+        await UntilWrittenAsync();
+        Cluster = world.Real['a'].Bucket.Word.Chain!;
+    }
+
+    /// <summary>Waits until the bucket has the present moment.</summary>
+    public async Task UntilWrittenAsync()
+    {
         foreach (var node in Nodes)
+        {
             await Wait.UntilAsync(async () => (await node.DoAsync(new { operation = "bucket_status" })).Member("state").ValueEquals("following"), "a base");
+            await node.Bucket.ReachAsync(world.Real.Clock.NowMs, default).WaitAsync(Wait.Deadline);
+        }
+    }
+
+    public NotedMoment Before(int back) => _moments[Math.Max(0, _moments.Count - 1 - back)];
+
+    public void NoteMadeAnew(Table table) => Lives[table] = ++_lastLife;
+
+    /// <summary>The restored cluster writes to the same prefix, so that later steps can go back to the moments of both.</summary>
+    public async Task RestoreAsync(NotedMoment moment)
+    {
+        await UntilWrittenAsync();
+        moment.Rewind();
+        Lives = new(moment.Lives);
+        await world.Real.RestoreAsync(Url, moment.Time, moment.Cluster, world.Expected.ReleaseAt('a'));
+        await world.UntilPlacedAsync();
+        await BeginAsync();
     }
 
     /// <summary>A moment holds what all nodes have once they have met without a further write.</summary>
     public async Task NoteAsync()
     {
         world.Real.Clock.Move(TimeSpan.FromSeconds(1));
-        var time = world.Real.Clock.NowMs;
+        var time = Math.Floor(world.Real.Clock.NowMs);
         world.Real.Clock.Move(TimeSpan.FromSeconds(1));
         await new Heal().RunAsync(world);
         await world.ReplicateAsync();
-        _moments.Add((time, world.Expected.Tables.ToDictionary(table => table, IReadOnlyDictionary<string,
-            RecordValues> (table) => world.Expected.Search('a', new Query(table)))));
+        var tables = world.Expected.Tables.ToDictionary(table => table, table => world.Expected.Search('a', new Query(table)));
+        _moments.Add(new NotedMoment(time, Cluster, tables, new(Lives), world.Expected.Save()));
     }
 
     public async Task AuditAsync()
@@ -54,9 +102,9 @@ internal sealed class KeptMoments(World world) : IAsyncDisposable
         var tools = new RebuildTools(stores, BucketModule.OpenReplica, (_, _, _) => { });
         try
         {
-            foreach (var (time, tables) in _moments)
+            foreach (var (time, chain, tables, _, _) in _moments)
             {
-                var wish = new RestoreWish(new NodeName("restored"), null) { Until = time, Database = "data", CrossesBorders = true };
+                var wish = new RestoreWish(new NodeName("restored"), null) { Until = time, Cluster = chain, Database = "data", CrossesBorders = true };
                 var cluster = await StoredCluster.FindAsync([bucket], wish, default);
                 var plan = (await cluster.PlanAsync(wish, default)).Databases[0];
                 using var replica = await new DatabaseRebuild(cluster, plan, tools, default).WholeAsync(_folder.Below("restored"), acceptsLoss: false, []);
@@ -97,7 +145,7 @@ internal sealed class KeptMoments(World world) : IAsyncDisposable
 
 internal sealed record BucketBegins : Step
 {
-    public override bool Applies(World world) => world.Expected.IsWhole;
+    public override bool Applies(World world) => world is { Expected.IsWhole: true, Moments: null };
 
     public override Task RunAsync(World world) => (world.Moments = new KeptMoments(world)).BeginAsync();
 
