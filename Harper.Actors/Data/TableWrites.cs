@@ -94,6 +94,8 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
 
     internal WriteList NewList() => new(settings.MaxTransactionRecords, settings.MaxTransactionBytes, settings.Memory);
 
+    internal GeneratedKeys Keys => _keys;
+
     internal IKeySource KeysOf(IDatabaseHandle database, TableDefinition table) => _keys.For(database, table);
 
     public void Add(WriteArguments arguments, IDatabaseHandle database, WriteList writes)

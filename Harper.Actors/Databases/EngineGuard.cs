@@ -81,6 +81,10 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     IEnumerable<Core.Storage.Layout.StoredTable> IDatabaseEngine.StoredTables => engine.StoredTables;
 
+    double IDatabaseEngine.GeneratedTo(TableDefinition table, double first) => engine.GeneratedTo(table, first);
+
+    IEnumerable<UsedKey> IDatabaseEngine.GeneratedKeys(double now) => engine.GeneratedKeys(now);
+
     Core.Journal.JournalMark? IDatabaseEngine.Journal => engine.Journal;
 
     Core.Journal.JournalEntry? IDatabaseEngine.ReadJournal(long number) => Reading(() => engine.ReadJournal(number));

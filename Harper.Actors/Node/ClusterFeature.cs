@@ -97,6 +97,7 @@ public sealed class ClusterFeature
     private readonly PeerClocks _clocks = new();
     private volatile Func<IEnumerable<string>>[] _alarms = [];
     private Action<Utf8JsonWriter>? _sections;
+    private readonly List<Func<Core.Identity.NodeName, string?>> _removalWarnings = [];
     private DatabaseComparison? _comparison;
 
     public ClusterFeature(ClusterParts parts)
@@ -193,6 +194,7 @@ public sealed class ClusterFeature
         var removal = new NodeRemoval(membership, _calls, Board, Spread, _parts.Loggers.CreateLogger<NodeRemoval>())
         {
             Retire = Consensus.RetireAsync,
+            Losses = leaving => _removalWarnings.Select(warning => warning(leaving)).OfType<string>(),
             Drains = new DrainWatch(Life, Spread.Peers.KnowsDraining),
         };
         return new ClusterOperations(
@@ -228,6 +230,9 @@ public sealed class ClusterFeature
 
     /// <summary>Lets another part of the node write its own members into <c>cluster_status</c>. Called while the node starts.</summary>
     internal void AddStatus(Action<Utf8JsonWriter> section) => _sections += section;
+
+    /// <summary>Lets another part of the node say in the answer of a removal what it loses with that member. Called while the node starts.</summary>
+    internal void AddRemovalWarning(Func<Core.Identity.NodeName, string?> warning) => _removalWarnings.Add(warning);
 
     /// <summary>Lets another part of the node raise alarms in <c>cluster_status</c>. Called while the node starts.</summary>
     public void AddAlarms(Func<IEnumerable<string>> source) => _alarms = [.. _alarms, source];

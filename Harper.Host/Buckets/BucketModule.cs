@@ -86,6 +86,7 @@ internal sealed class BucketModule : INodeModule
         node.Operations.Add(new BucketOperations(bucket, node.Running.Jobs, node.JobData));
         node.Status.Add(() => BucketReport.Of(bucket) is { } report ? [report.AsPart()] : []);
         node.Cluster.AddAlarms(() => BucketReport.Of(bucket)?.Alarms ?? []);
+        node.Cluster.AddRemovalWarning(leaving => BucketReport.WithoutMember(bucket, leaving));
         node.Cluster.AddStatus(status => BucketReport.Of(bucket)?.WriteTo(status));
         node.Monitoring.AddMetrics(reading => BucketReport.Of(bucket)?.AddTo(reading));
     }

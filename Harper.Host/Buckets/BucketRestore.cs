@@ -7,6 +7,7 @@ using Harper.Actors.Databases;
 using Harper.Core.Buckets;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Storage;
 using Harper.Host.CommandLine;
 using Harper.Host.Composition;
 using Harper.Host.Configuration;
@@ -54,11 +55,22 @@ internal sealed class BucketRestore(HarperConfig config, RebuildTools tools, IRe
             Say([joins ? "Start this node and let it join. Its peers send what came later"
                 : "Start this node, and let further ones join it with empty folders"]);
         }
+        catch (Exception failure) when (failure is InvalidDataException or IOException or StoreException && File.Exists(BegunFile))
+        {
+            throw Unfinished(failure);
+        }
         finally
         {
             if (!File.Exists(BegunFile)) Directory.Delete(_work, recursive: true);
         }
     });
+
+    private CommandFailure Unfinished(Exception failure)
+    {
+        var done = _folders.FindDatabases(tools.Stores).Select(name => $"'{name}'").DefaultIfEmpty("none");
+        return new CommandFailure($"{failure.Message.TrimEnd('.')}. Finished databases: {string.Join(", ", done)}. No node starts on {config.RootPath} yet: "
+            + "the same command goes on once the cause is removed, and one with another --until begins anew");
+    }
 
     private async Task WithBucketsAsync(IBucket? cache, Func<List<SealedBucket>, Task> work)
     {
@@ -108,7 +120,7 @@ internal sealed class BucketRestore(HarperConfig config, RebuildTools tools, IRe
         if (joins) NewIdentity.OfJoiner(replica, tables);
         Say([name.IsSystem ? $"Users and roles are those of {first.Chain.Node}" : BucketCheck.Summary(replica.Engine)]);
         Keep(cluster, plan);
-        Finish(replica, plan);
+        Finish(replica, cluster, plan);
     }
 
     private async Task EndAsync(StoredCluster cluster, MomentPlan plan, CancellationToken cancellation)
@@ -117,7 +129,7 @@ internal sealed class BucketRestore(HarperConfig config, RebuildTools tools, IRe
         {
             var store = tools.Stores.Open(BackupCheck.Emptied(ScratchOf(DatabaseName.System), tools.Stores));
             using var system = new Replica(tools.Open(store, DatabaseName.System, wish.Self, plan.Moment), plan.Moment);
-            Finish(system, plan);
+            Finish(system, cluster, plan);
         }
 
         ConsensusFolder.SetAside(ConsensusFolder.In(config.RootPath), tools.Stores);
@@ -137,10 +149,10 @@ internal sealed class BucketRestore(HarperConfig config, RebuildTools tools, IRe
     private void Keep(StoredCluster cluster, MomentPlan plan) =>
         PrivateFiles.Write(BegunFile, JsonSerializer.Serialize(new Begun(Command, plan.Moment, cluster.Chains[0].Newest.Chain, plan.Notes)));
 
-    private void Finish(Replica replica, MomentPlan plan)
+    private void Finish(Replica replica, StoredCluster cluster, MomentPlan plan)
     {
         var name = replica.Engine.Name;
-        if (name.IsSystem) NewIdentity.OfSystem(replica, wish.Self, plan.Names, Now);
+        if (name.IsSystem) NewIdentity.OfSystem(replica, wish.Self, plan.Names, cluster.UsedKeys, Now);
         replica.Add(new CommitRequest.BeginLife(joins));
         replica.Dispose();
         if (Directory.Exists(_folders.FolderOf(name))) Directory.Delete(_folders.FolderOf(name));

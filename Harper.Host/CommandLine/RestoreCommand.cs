@@ -32,9 +32,10 @@ internal static class RestoreCommand
                 else await UnpackAsync(Open(from, config, output), database, folders, stores, found, cancellation).ConfigureAwait(false);
                 if (found.Count == 0) throw new CommandFailure(database is null ? "the backup holds no database" : $"the backup holds no database '{database}'");
                 foreach (var name in found) DemandWhole(name, StoreMending.PendingOf(folders.FolderOf(name)), stores, cancellation);
+                new ReplacedKeys(folders, stores, new NodeName(config.NodeName)).Keep(found);
                 // The log would bring decisions into databases that lack those before them.
                 ConsensusFolder.SetAside(ConsensusFolder.In(config.RootPath), stores);
-                foreach (var name in found) Replace(name, folders, stores, output);
+                ReplaceAll(found, folders, stores, output);
             }
             finally
             {
@@ -116,6 +117,22 @@ internal static class RestoreCommand
         catch (StoreException damage)
         {
             throw new InvalidDataException($"database '{name}' of the backup cannot be read: {damage.Message}", damage);
+        }
+    }
+
+    private static void ReplaceAll(List<DatabaseName> names, DatabaseFolders folders, RocksStoreFactory stores, TextWriter output)
+    {
+        for (var done = 0; done < names.Count; done++)
+        {
+            try
+            {
+                Replace(names[done], folders, stores, output);
+            }
+            catch (Exception failure) when (failure is StoreException or IOException or UnauthorizedAccessException)
+            {
+                throw new CommandFailure($"database '{names[done]}' cannot be put back: {failure.Message.TrimEnd('.')}. "
+                    + $"{done} of {names.Count} databases are put back: remove the cause, and run the same command before the node starts");
+            }
         }
     }
 

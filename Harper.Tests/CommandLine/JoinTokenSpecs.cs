@@ -111,6 +111,29 @@ public sealed class JoinTokenSpecs
             calls.CallAsync(token.Url, token.Authorization, JsonSerializer.SerializeToUtf8Bytes(call), Wait.Deadline, default);
     }
 
+    [Fact]
+    public async Task A_successor_whose_first_start_failed_should_be_told_to_replace_the_node_again()
+    {
+        await using var one = await new LocalNode($"{_prefix}.20").StartAndWaitAsync();
+        var (hostname, first) = ($"{_prefix}.21", await TokenAsync(one));
+        var calls = new PeerCalls(new WebSocketTransport(), new NodeName(hostname), new PeerSocketSettings());
+        await JoinAsync(first);
+
+        var refusal = await Assert.ThrowsAsync<PeerCallException>(async () => await JoinAsync(await TokenAsync(one)));
+        Assert.Contains($"harper replace_node hostname={hostname}", refusal.Message, StringComparison.Ordinal);
+        Assert.EndsWith("'harper replace_node'", Harper.Core.Membership.Admission.Cut(JoinTokens.Unknown), StringComparison.Ordinal);
+        var token = (await one.CallAsync(new { operation = "replace_node", hostname })).GetProperty("token").GetString()!;
+        await using var successor = new LocalNode(hostname);
+        successor.Start("--join", token);
+        await successor.WaitUntilAnsweringAsync();
+        await Wait.UntilAsync(
+            async () => (await successor.CallAsync(new { operation = "cluster_status" })).GetProperty("connections").GetArrayLength() == 1, "it has joined");
+
+        Task<JsonElement> JoinAsync(JoinToken given) => calls.CallAsync(
+            given.Url, given.Authorization,
+            JsonSerializer.SerializeToUtf8Bytes(new { operation = "add_node_back", hostname, url = $"ws://{hostname}:9933" }), Wait.Deadline, default);
+    }
+
     private LocalNode Secure(int number, params (string, string)[] settings)
     {
         var node = new LocalNode($"{_prefix}.{number}", [("REPLICATION_PORT", ""), ("REPLICATION_SECUREPORT", "9933"), .. settings]);

@@ -116,11 +116,18 @@ internal sealed class BucketOperations(BucketFeature bucket, IJobs jobs, DataAcc
             using var past = replica.Engine.OpenView(Parts.Now);
             using var unexpired = replica.Engine.OpenView(undo.Until);
             var work = new TableUndo(undo, past, unexpired, data, call.Caller, reading.Progress, ends);
-            await work.RunAsync(Parts.Node.Databases, reading.Wish).ConfigureAwait(false);
+            var own = plan.Databases[0].Sources.Find(source => source.Chain.Node == Parts.Node.Self.Value)?.Chain.Living(undo.Database.Value, undo.Until)
+                .FirstOrDefault(table => table.Name == undo.Table);
+            await work.RunAsync(Parts.Node.Databases, reading.Wish, own, SharedUntil(undo, reading.Cluster)).ConfigureAwait(false);
             reading.Progress.Keep(work.Tally.ToJson([.. plan.Notes, .. work.Notes()]));
             return work.Tally.Message;
         });
     }
+
+    /// <inheritdoc cref="TableLineage.SharedUntil"/>
+    private double SharedUntil(UndoArguments undo, StoredCluster past) =>
+        undo.Cluster is null || past.Chains.Any(chain => chain.Newest.Chain == bucket.Word.Chain) ? double.PositiveInfinity
+        : Math.Min(NewIdentity.BeginningOf(Parts.Era), past.Chains.Max(chain => chain.Newest.Mark));
 
     /// <summary>What does not replicate must come from this node's own chain, since another node may have other records under the same name.</summary>
     private async Task<MomentPlan> PlanAsync(UndoArguments undo, Reading reading, CancellationToken cancellation)

@@ -3,6 +3,7 @@ using Harper.Actors.Cluster;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations.Status;
 using Harper.Core.Buckets;
+using Harper.Core.Identity;
 using Harper.Core.Metrics;
 using Harper.Core.Schema;
 
@@ -46,6 +47,14 @@ internal sealed record BucketReport(string Url, string State, double LagMs, stri
             ObjectsWritten = writer?.Bucket.Puts ?? 0,
             BytesWritten = writer?.Bucket.PutBytes ?? 0,
         };
+    }
+
+    /// <summary>What the bucket would lack once a member has left; null: nothing.</summary>
+    public static string? WithoutMember(BucketFeature bucket, NodeName leaving)
+    {
+        var writers = bucket.Peers.Heard.Append(new(bucket.Parts.Node.Self, bucket.Word)).Where(each => each.Key != leaving);
+        return bucket.Naming?.Url is not { } url || writers.Any(each => each.Value.HasUsers) ? null
+            : $"No node that stays is known to write users, keys and applications to {url}: run set_bucket on one that has them";
     }
 
     public PartStatus AsPart() => Alarms is [var first, ..] ? new("bucket", PartStatus.Error, first) : new("bucket");

@@ -29,6 +29,8 @@ public static class SchemaAnnouncement
         foreach (var table in announced)
         {
             if (LocalTables.IsLocal(database, table.Table)) continue;
+            if (database.IsSystem && table.Options?.UsedKeys is { } text && catalog?.Find(SystemTables.Nodes)?.UsedKeys is { } own
+                && own.With(UsedKeys.Parse(text).All) is var all && all != own) edits.Add(new SchemaEdit.NoteUsedKeys(all));
             if (catalog?.Find(table.Table) is { } known && (known.SchemaDefined || HasAll(known, table)) && !(table.Options?.Born > known.Born)
                 && DeclaredRule.Of(table.Options?.NestedTypes).At <= DeclaredRule.Of(known.NestedTypes).At
                 && !(table.Options?.Ruled > known.Ruled) && !TellsOfAgreement(known, table) && !(table.Options is { IsRouted: true } && known.Routing is null)
@@ -70,6 +72,7 @@ public static class SchemaAnnouncement
                 HasNoTopics = table.HasNoTopics,
                 AgreedSince = table.AgreedSince,
                 DroppedUpTo = table.DroppedUpTo,
+                UsedKeys = table.UsedKeys.ToText(),
             }
             : null);
 

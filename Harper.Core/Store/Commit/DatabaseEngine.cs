@@ -134,7 +134,13 @@ public sealed class DatabaseEngine : IDatabaseEngine
         lock (_changing) return ReferenceEquals(catalog, _catalog) && !state.Blobs.Any;
     }
 
-    double IDatabaseEngine.GeneratedTo(TableDefinition table, double first) => _state.ById.GetValueOrDefault(table.Id)?.KeyMarks.Of(first) ?? 0;
+    double IDatabaseEngine.GeneratedTo(TableDefinition table, double first) =>
+        _state.ById.Values.Where(life => life.Name == table.Name).Select(life => life.KeyMarks.Of(first)).Append(0).Max();
+
+    IEnumerable<UsedKey> IDatabaseEngine.GeneratedKeys(double now) =>
+        from table in _state.ById.Values
+        from mark in table.KeyMarks.All
+        select new UsedKey(Name.Value, table.Name.Value, mark, Math.Floor(table.Stored.DroppedAt ?? now));
 
     public LogStretch ReadLog(double after, int maxBytes) => _log.Read(after, _positions.Head, maxBytes);
 

@@ -59,8 +59,13 @@ public interface IDatabaseEngine : IDisposable
 
     IReadView OpenView(double now);
 
-    /// <summary>The greatest key that this node has generated for a table in the range that begins at <paramref name="first"/>; 0: none is known.</summary>
+    /// <summary>
+    /// The greatest key that this node has generated for any table of this name, in the range that begins at <paramref name="first"/>; 0: none is known.
+    /// </summary>
     internal double GeneratedTo(TableDefinition table, double first) => 0;
+
+    /// <summary>The same for all ranges and all tables, also dropped ones. It can still be asked after the database was closed.</summary>
+    internal IEnumerable<UsedKey> GeneratedKeys(double now) => [];
 
     /// <summary>Reads one record without the cost of a snapshot. False: ask a view, because none was found, the schema has changed, or it may name blobs.</summary>
     bool TryReadLatest(DatabaseCatalog catalog, TableDefinition table, RecordKey key, double now, out VisibleRecord record)

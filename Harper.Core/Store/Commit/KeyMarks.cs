@@ -1,5 +1,6 @@
 using Harper.Core.Keys;
 using Harper.Core.Storage.Layout;
+using static Harper.Core.Schema.UsedKeys;
 
 namespace Harper.Core.Commit;
 
@@ -13,6 +14,8 @@ internal sealed class KeyMarks
 
     /// <summary>The marks differ from the stored ones.</summary>
     public bool HaveMoved { get; private set; }
+
+    public IReadOnlyList<double> All => _marks;
 
     /// <summary>The mark of the range that has this key; 0: there is none.</summary>
     public double Of(double key) => Array.Find(_marks, mark => RangeOf(mark) == RangeOf(key));
@@ -41,7 +44,4 @@ internal sealed class KeyMarks
     {
         while (parser.Left > 0) _marks = [.. _marks, parser.Double()];
     }
-
-    /// <summary>The first key of the range: those for Int have 20 bits and lie below all others, which have 32.</summary>
-    private static long RangeOf(double key) => (long)key & (key <= int.MaxValue ? -1L << 20 : -1L << 32);
 }

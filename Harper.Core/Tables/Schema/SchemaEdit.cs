@@ -82,6 +82,9 @@ public abstract record SchemaEdit
     /// <summary>Carries out a drop that the cluster has decided at a version, of the table that was made at <paramref name="Born"/>.</summary>
     internal sealed record EndTable(TableName Table, double Version, double Born) : SchemaEdit;
 
+    /// <summary>Adds to <see cref="TableDefinition.UsedKeys"/>, in the database <c>system</c>.</summary>
+    internal sealed record NoteUsedKeys(UsedKeys Keys) : SchemaEdit;
+
     /// <summary>Sets <see cref="TableDefinition.WasDroppedAlone"/>, unless another table has the name by now.</summary>
     internal sealed record MarkDroppedAlone(TableName Table, int Id, bool Value) : SchemaEdit;
 

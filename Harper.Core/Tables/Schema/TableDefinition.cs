@@ -100,6 +100,9 @@ public sealed record TableDefinition
     /// <summary>The cluster has decided at this version to drop a table of this name, so no change up to it counts on any node. 0: it never has.</summary>
     internal double DroppedUpTo { get; init; }
 
+    /// <summary>Only the table of nodes has these, for all tables of the cluster. So they outlast a dropped database, and reach a node that joins.</summary>
+    internal UsedKeys UsedKeys { get; init; } = UsedKeys.None;
+
     internal bool IsEndedByDecision => DroppedUpTo > 0 && DroppedUpTo >= Born;
 
     /// <summary>An agreed table of this name was dropped on this node alone, and this one has not been found equal to that of the others since.</summary>

@@ -45,7 +45,9 @@ internal static class BucketCheck
             tools.Stores.Remove(scratch);
         }
 
-        return [.. said, .. cluster.Chains.SelectMany(chain => GapsOf(chain.Newest)), .. plan.Problems, .. plan.Notes];
+        foreach (var chain in cluster.Chains) said.AddRange(await GapsAsync(chain, cancellation).ConfigureAwait(false));
+        said.AddRange(cluster.Others.Select(heads => $"Another cluster was not checked, which --cluster can name: {StoredCluster.Describe(heads)}"));
+        return [.. said, .. plan.Problems, .. plan.Notes];
     }
 
     public static string Summary(IDatabaseEngine database) =>
@@ -54,10 +56,24 @@ internal static class BucketCheck
     private static string Named(List<string> faults) =>
         string.Join("; ", faults.Take(MostNamed)) + (faults.Count > MostNamed ? $"; and {faults.Count - MostNamed} more" : "");
 
-    private static IEnumerable<string> GapsOf(ChainHead head) =>
-        from bases in head.Bases.Where(each => each.Database != ChainBase.Applications).GroupBy(each => each.Database)
-        from next in bases.DistinctBy(each => each.Run).Skip(1)
-        select $"It lacks '{bases.Key}' of {head.Node} between {MomentPlan.Text(next.Since)} and {MomentPlan.Text(next.Time + 1)}";
+    /// <summary>The times between two runs of a database. Its making, a first copy and a drop end a run too, and are no damage.</summary>
+    private static async Task<List<string>> GapsAsync(StoredChain chain, CancellationToken cancellation)
+    {
+        var gaps = new List<string>();
+        foreach (var bases in chain.Newest.Bases.Where(each => each.Database != ChainBase.Applications).GroupBy(each => each.Database))
+        {
+            foreach (var next in bases.DistinctBy(each => each.Run).Skip(1))
+            {
+                var (name, moment) = (bases.Key, Math.BitIncrement(next.Since));
+                var around = await chain.AtAsync(moment, moment, cancellation).ConfigureAwait(false);
+                var wasEmpty = around.Before is { } before && before.Databases.GetValueOrDefault(name) is null or { Through.IsEmpty: true };
+                if (wasEmpty || around.Head.Dropped.ContainsKey(name)) continue;
+                gaps.Add($"It lacks '{name}' of {around.Node} between {MomentPlan.Text(next.Since)} and {MomentPlan.Text(next.Time + 1)}");
+            }
+        }
+
+        return gaps;
+    }
 
     private static async Task<long> ReadAllAsync(StoredChain chain, List<string> faults, RebuildProgress progress, CancellationToken cancellation)
     {

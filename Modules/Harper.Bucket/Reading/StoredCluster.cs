@@ -1,4 +1,5 @@
 using Harper.Core.Buckets;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Buckets;
 
@@ -8,7 +9,17 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<StoredCluster
     /// <summary>A restore leaves out more than this only when its moment is named.</summary>
     private const int MostSkippedMs = 60_000, MostSkippedSegments = 15;
 
+    /// <summary>A hint goes back segment by segment so often, and then in larger steps.</summary>
+    private const int SmallStepsBack = 8;
+
     public IReadOnlyList<StoredChain> Chains => chains;
+
+    /// <summary>The newest heads of each other cluster in the bucket, such as the one from before a restore.</summary>
+    public List<List<ChainHead>> Others { get; private init; } = [];
+
+    /// <summary>The keys that any cluster of the bucket has generated, up to its last segment.</summary>
+    public UsedKeys UsedKeys => UsedKeys.None.With(
+        Others.SelectMany(heads => heads).Concat(chains.Select(chain => chain.Newest)).SelectMany(head => UsedKeys.Parse(head.UsedKeys).All));
 
     /// <summary>What is wrong with the former chains of which no head can be read.</summary>
     public IEnumerable<string> Unreadable => unread.Where(each => each.Matters).Select(each => each.Damage);
@@ -52,8 +63,14 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<StoredCluster
 
         if (found.Count == 0)
             throw new InvalidDataException(unread.Count > 0 ? "the passphrase does not open this bucket" : "no node has written to this bucket");
-        return new StoredCluster(Choose(MomentPlan.Clusters(found.Values.Select(chain => chain.Newest)), wish).ConvertAll(head => found[head.Chain]), unread);
+        var clusters = MomentPlan.Clusters(found.Values.Select(chain => chain.Newest));
+        var chosen = Choose(clusters, wish);
+        return new StoredCluster(chosen.ConvertAll(head => found[head.Chain]), unread) { Others = clusters.FindAll(heads => heads != chosen) };
     }
+
+    /// <summary>The id that <c>--cluster</c> takes, with the nodes and the times of that cluster.</summary>
+    public static string Describe(List<ChainHead> heads) => $"{heads[0].Chain} ({string.Join(", ", heads.Select(head => head.Node).Distinct())}, "
+        + $"from {MomentPlan.Text(heads[0].Began)} to {MomentPlan.Text(heads.Max(head => head.Mark))})";
 
     /// <summary>Plans the moment that is wished for, or the last whole one.</summary>
     public async Task<MomentPlan> PlanAsync(RestoreWish wish, CancellationToken cancellation)
@@ -66,7 +83,9 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<StoredCluster
         var first = chains.SelectMany(chain => chain.Newest.Bases).Where(each => each.Database == (wish.Database ?? each.Database))
             .Min(each => (double?)each.Time);
         var why = plan.Moment < first ? $"the oldest base is of {MomentPlan.Text(first.Value + 1)}"
-            : string.Join("; ", plan.Problems) + await HintAsync(wish with { AcceptsLoss = false, Until = plan.Moment }, cancellation).ConfigureAwait(false);
+            : string.Join("; ", plan.Problems) + await HintAsync(plan, wish with { AcceptsLoss = false }, cancellation).ConfigureAwait(false);
+        if (Others.FindAll(heads => Spans(heads, plan.Moment)) is [_, ..] having)
+            why += $". Another cluster of the bucket has that moment: add --cluster {string.Join(" or --cluster ", having.Select(Describe))}";
         throw new InvalidDataException($"{MomentPlan.Text(plan.Moment)} cannot be restored: {string.Join("; ", Unreadable.Append(why))}");
     }
 
@@ -94,13 +113,13 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<StoredCluster
     private static List<ChainHead> Choose(List<List<ChainHead>> clusters, RestoreWish wish)
     {
         var fitting = wish.Cluster is { } id ? clusters.FindAll(heads => heads.Exists(head => head.Chain == id))
-            : clusters.Count > 1 && wish.Until is { } until ? clusters.FindAll(heads => heads[0].Began <= until && heads.Exists(head => head.Mark >= until))
+            : clusters.Count > 1 && wish.Until is { } until ? clusters.FindAll(heads => Spans(heads, until))
             : clusters;
         if (fitting is [var only]) return only;
-        throw new InvalidDataException("say which cluster of the bucket is meant, with --cluster: " + string.Join("; ", clusters.Select(heads =>
-            $"{heads[0].Chain} ({string.Join(", ", heads.Select(head => head.Node).Distinct())}, "
-            + $"from {MomentPlan.Text(heads[0].Began)} to {MomentPlan.Text(heads.Max(head => head.Mark))})")));
+        throw new InvalidDataException("say which cluster of the bucket is meant, with --cluster: " + string.Join("; ", clusters.Select(Describe)));
     }
+
+    private static bool Spans(List<ChainHead> heads, double moment) => heads[0].Began <= moment && heads.Exists(head => head.Mark >= moment);
 
     private async Task<MomentPlan> LatestAsync(RestoreWish wish, CancellationToken cancellation)
     {
@@ -121,12 +140,26 @@ internal sealed class StoredCluster(List<StoredChain> chains, List<StoredCluster
         return newest!;
     }
 
-    private async Task<string> HintAsync(RestoreWish wish, CancellationToken cancellation)
+    /// <summary>Names the nearest whole moment before a refused one. A later one would hold the mistake that is to be taken back.</summary>
+    private async Task<string> HintAsync(MomentPlan refused, RestoreWish wish, CancellationToken cancellation)
     {
         try
         {
-            var last = await LatestAsync(wish, cancellation).ConfigureAwait(false);
-            return last.Problems.Count == 0 ? $". The last whole moment is {MomentPlan.Text(last.Moment)}, which --until can name" : "";
+            var (moment, ends) = (refused.Moment, MomentPlan.Candidates(chains.Select(chain => chain.Newest)).ToList());
+            for (var step = 0; ; step++)
+            {
+                var around = await Task.WhenAll(chains.Select(chain => chain.AtAsync(moment, moment, cancellation))).ConfigureAwait(false);
+                if (step > 0 && new MomentPlan(around, moment, wish) is { Problems.Count: 0 } plan
+                    && !refused.Existing.Except(plan.Databases.Select(database => database.Name.Value)).Any())
+                {
+                    var lost = (refused.Moment - moment) / 1000;
+                    return $". The last whole moment is {MomentPlan.Text(moment)}, {lost:0.###} s earlier, which --until can name";
+                }
+
+                var marks = around.Where(_ => step < SmallStepsBack).Select(chain => chain.Before?.Mark ?? 0);
+                moment = ends.Concat(marks).Select(Math.Floor).Where(time => time < moment).Append(0).Max();
+                if (moment == 0) return "";
+            }
         }
         catch (InvalidDataException broken)
         {

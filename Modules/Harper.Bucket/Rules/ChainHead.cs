@@ -41,6 +41,9 @@ internal sealed record ChainHead(string Chain, string Node, double Began)
     /// <summary>The other chains of the cluster, also those that have ended.</summary>
     public ImmutableHashSet<string> Known { get; init; } = [];
 
+    /// <summary>The <see cref="Schema.UsedKeys"/> of the node so far, which a restore of an earlier moment must not give again; null: none.</summary>
+    public string? UsedKeys { get; init; }
+
     /// <summary>A base whose run ends while it is written enters the head as one that has ended.</summary>
     public bool Has(ChainBase taken) => Bases.Exists(each => each with { Ended = null } == taken);
 }

@@ -98,9 +98,12 @@ internal sealed class MomentPlan
             if (peer is { Chain: { } id, IsElsewhere: false } && cluster.All(chain => chain.Head.Chain != id && !(chain.Node == node && Reaches(chain))))
                 Problems.Add($"the objects of {node} below {id}/ are missing, or have another passphrase");
         foreach (var ended in _chains.Where(chain => chain.Head.Mark < Moment)) JudgeEnd(ended);
-        foreach (var chain in _reaching)
-            foreach (var (name, _) in chain.Head.Dropped.Where(drop => drop.Value > Moment && IsWanted(drop.Key)))
-                Problems.Add($"{chain.Node} dropped the database '{name}' with the end of its log: choose {Text(chain.Before?.Mark ?? 0)} or earlier");
+        Problems.AddRange(
+            from chain in _reaching
+            from drop in chain.Head.Dropped
+            where drop.Value > Moment && IsWanted(drop.Key)
+            group chain.Node by drop.Key into nodes
+            select $"{string.Join(", ", nodes)} dropped the database '{nodes.Key}' with the end of its log");
 
         foreach (var name in _chains.SelectMany(chain => chain.Head.Databases.Keys).Distinct().Where(IsWanted).Order(StringComparer.Ordinal))
             if (!new DatabaseName(name).IsSystem) PlanDatabase(name);

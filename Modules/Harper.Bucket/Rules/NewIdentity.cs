@@ -1,3 +1,4 @@
+using System.Globalization;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Journal;
@@ -21,9 +22,10 @@ internal static class NewIdentity
     private static readonly string[] Inherited = [SystemTables.NodesName, "hdb_user", "hdb_role", "hdb_shared_account", "hdb_info", "hdb_dataloader_hash"];
 
     /// <summary>Every former node counts as removed. So a survivor is not let in, and comes back only with empty databases (rule 25).</summary>
-    public static void OfSystem(Replica system, NodeName self, IEnumerable<string> former, double now)
+    public static void OfSystem(Replica system, NodeName self, IEnumerable<string> former, UsedKeys used, double now)
     {
         foreach (var table in SystemTables.All) system.Edit(new SchemaEdit.EnsureTable(table, Declared: true));
+        system.Edit(new SchemaEdit.NoteUsedKeys(used.WithMargin()));
         Empty(system, table => !Inherited.Contains(table.Name.Value));
         var own = KeyCodec.FromText(self.Value);
         var removals = system.Rows(SystemTables.Nodes).SelectMany(rows => rows).Select(row => row.Key)
@@ -39,6 +41,10 @@ internal static class NewIdentity
     /// <summary>Names the last restore from which a cluster stems; empty: none.</summary>
     public static string EraOf(NodeRecords records) =>
         records.Removed.Select(name => name.Value).Where(name => name.StartsWith(EraMark, StringComparison.Ordinal)).Max(StringComparer.Ordinal) ?? "";
+
+    /// <summary>When the restore of an era took place; 0: there was none.</summary>
+    public static double BeginningOf(string era) =>
+        era.Length > EraMark.Length && double.TryParse(era.AsSpan(EraMark.Length), CultureInfo.InvariantCulture, out var time) ? time : 0;
 
     /// <summary>Whether a new node may take the database, and go on from its vector alone.</summary>
     public static bool MaySeed(RestoreSource source, List<TableDefinition> tables) => source.Base.Database != DatabaseName.System.Value

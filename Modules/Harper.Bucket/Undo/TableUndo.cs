@@ -1,22 +1,17 @@
-using System.Buffers;
-using System.Collections.Immutable;
-using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Jobs;
 using Harper.Actors.Operations;
 using Harper.Core.Buckets;
 using Harper.Core.Commit;
-using Harper.Core.Conflicts;
-using Harper.Core.Json;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
 using Harper.Core.Reading;
 using Harper.Core.Records;
-using Harper.Core.Residency;
 using Harper.Core.Schema;
 using Harper.Core.Search;
+using Harper.Core.Storage;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 
@@ -24,7 +19,7 @@ namespace Harper.Actors.Buckets;
 
 /// <summary>
 /// Writes the records of a rebuilt table into the running cluster, as a client would. A record counts if it met the condition then, or meets it now. Records
-/// that are equal are not written, so an undo that was cut off can be run again.
+/// that are equal are not written, so an undo that was cut off can be run again. All records are checked before the first is written.
 /// </summary>
 /// <param name="past">The rebuilt database, without the records that have expired by now.</param>
 /// <param name="unexpired">The same with those that had not expired at its moment.</param>
@@ -37,38 +32,46 @@ internal sealed class TableUndo(
         ?? throw OperationError.NotFound($"There was no table '{undo.Database}.{undo.Table}' at {MomentPlan.Text(undo.Until)}");
 
     private TableDefinition? _target;
+    private TableLineage _lineage = new(IsMadeAnew: false, double.PositiveInfinity);
+    private UndoCheck? _check;
 
-    public UndoTally Tally { get; } = new(undo);
+    public UndoTally Tally { get; private set; } = new(undo with { IsPreview = true });
 
-    /// <summary>What a preview could not check.</summary>
+    /// <summary>What the operator should know beside the tally.</summary>
     public IEnumerable<string> Notes()
     {
-        if (!undo.IsPreview || _target is null) yield break;
-        if (Tally.Attributes.Count > 0) yield return "The records were not checked against the schema, because it lacks attributes that the undo makes again";
-        if (_target.HasUnique)
-        {
-            yield return "Only the undo itself finds out whether another record has taken a unique value of "
-                + string.Join(", ", _target.Attributes.Where(attribute => attribute.IsUnique).Select(attribute => attribute.Name));
-        }
+        if (_lineage.IsMadeAnew) yield return "The table was made anew after that moment, so one key may name two different records";
+        if (_check?.TakenValue is { } taken) yield return taken;
     }
 
-    public async Task RunAsync(IDatabaseDirectory databases, RestoreWish here)
+    /// <param name="own">The table as this node had it at the moment; null: it had none.</param>
+    /// <param name="sharedUntil">See <see cref="TableLineage"/>.</param>
+    public async Task RunAsync(IDatabaseDirectory databases, RestoreWish here, TableDefinition? own, double sharedUntil)
     {
         _target = databases.Find(undo.Database)?.Engine.Catalog.Find(undo.Target);
         var now = databases.Find(undo.Database)?.Engine.Catalog.FindInLog(undo.Table);
         var (existed, condition) = (_target is not null, ConditionOf());
         if (_target is not null && (undo.Into is not null || _target.PrimaryKey != _table.PrimaryKey))
             throw new OperationError(409, $"Another table '{undo.Target}' exists: name a new one with 'into'");
-        if (_target is null && !undo.IsPreview) _target = await CreateAsync(databases, now).ConfigureAwait(false);
 
         // An undo of some records puts no rules on all the others.
-        if (existed && condition is null) await MakeAttributesAgainAsync(databases.Find(undo.Database)!).ConfigureAwait(false);
+        var lacking = existed && condition is null ? LackingAttributes(_target!) : [];
+        Tally.Attributes = lacking.ConvertAll(attribute => attribute.Name);
         Tally.ShowsRecords = _table.Allows(TableFeature.ForeignBucket) && now?.Allows(TableFeature.ForeignBucket) != false;
-        if (existed) await data.CatchUpAsync(undo.Database, undo.Target, cancellation).ConfigureAwait(false);
+        if (_target is not null)
+        {
+            _lineage = new TableLineage(TableLineage.WasMadeAnew(_table, own, _target), sharedUntil);
+            _check = new UndoCheck(_table, _target with { Attributes = [.. _target.Attributes, .. lacking] }, Tally.ShowsRecords);
+            await data.CatchUpAsync(undo.Database, undo.Target, cancellation).ConfigureAwait(false);
+        }
 
-        // Newer records go first, because one may have taken the unique value of a record that comes back.
-        if (existed) await SetBackAsync(OnlyNowAsync(condition, here), exists: true).ConfigureAwait(false);
-        await SetBackAsync(Then(condition).ToAsyncEnumerable(), existed).ConfigureAwait(false);
+        if (existed || undo.IsPreview) await CheckAsync(BatchesAsync(condition, here, existed), existed).ConfigureAwait(false);
+        if (undo.IsPreview) return;
+
+        Tally = new UndoTally(undo) { Attributes = Tally.Attributes, ShowsRecords = Tally.ShowsRecords };
+        if (existed) await MakeAttributesAgainAsync(databases.Require(undo.Database, 404), lacking).ConfigureAwait(false);
+        else _target = await CreateAsync(databases, now).ConfigureAwait(false);
+        await WriteAsync(BatchesAsync(condition, here, existed), existed).ConfigureAwait(false);
     }
 
     private static (RecordKey Key, int Bytes) Named(VisibleRecord record) => (new RecordKey(record.Key.Span.ToArray()), record.Record.Values.Length);
@@ -94,14 +97,16 @@ internal sealed class TableUndo(
     }
 
     /// <summary>An attribute without rules comes back with the records of a table that learns from them.</summary>
-    private async Task MakeAttributesAgainAsync(IDatabaseHandle database)
-    {
-        var target = _target!;
-        var lacking = _table.Attributes.Where(attribute => !attribute.IsWriteTime
+    private List<AttributeDefinition> LackingAttributes(TableDefinition target) =>
+    [
+        .. _table.Attributes.Where(attribute => !attribute.IsWriteTime
             && target.Find(attribute.Name) is null && target.Derived.Find(attribute.Name) is null
-            && (target.SchemaDefined || attribute is { Type: not null } or { IsUnique: true } or { Nullable: false })).ToList();
-        Tally.Attributes = lacking.ConvertAll(attribute => attribute.Name);
-        if (undo.IsPreview || lacking.Count == 0) return;
+            && (target.SchemaDefined || attribute is { Type: not null } or { IsUnique: true } or { Nullable: false })),
+    ];
+
+    private async Task MakeAttributesAgainAsync(IDatabaseHandle database, List<AttributeDefinition> lacking)
+    {
+        if (lacking.Count == 0) return;
         var edits = lacking.Select(attribute => new SchemaEdit.CreateAttribute(undo.Target, attribute.Name) { Rules = attribute });
         await CommitAsync(database, new CommitRequest.Schema([.. edits])).ConfigureAwait(false);
         _target = database.Engine.Catalog.Find(undo.Target);
@@ -119,65 +124,135 @@ internal sealed class TableUndo(
             if (condition?.Matches(records.Current.Record) != false) yield return Named(records.Current);
     }
 
-    private async IAsyncEnumerable<(RecordKey Key, int Bytes)> OnlyNowAsync(SearchCondition? condition, RestoreWish here)
+    private async IAsyncEnumerable<VisibleRecord> NowAsync()
     {
         using var session = data.Open(caller);
         using var records = session.Search(session.Table(undo.Database, undo.Target, Grants.Read), new SearchQuery(null), cancellation);
-        while (await records.MoveNextAsync().ConfigureAwait(false))
-        {
-            var now = records.Current;
-            if (condition?.Matches(now.Record) == false || !BucketRules.IsInReach(_table, now, here)) continue;
-            if (!past.TryRead(_table, now.Key, out var then) || condition?.Matches(then.Record) == false) yield return Named(now);
-        }
+        while (await records.MoveNextAsync().ConfigureAwait(false)) yield return records.Current;
     }
 
-    private async Task SetBackAsync(IAsyncEnumerable<(RecordKey Key, int Bytes)> records, bool exists)
+    private IAsyncEnumerable<(RecordKey Key, int Bytes)> OnlyNowAsync(SearchCondition? condition, RestoreWish here) => NowAsync()
+        .Where(now => condition?.Matches(now.Record) != false && BucketRules.IsInReach(_table, now, here))
+        .Where(now => !past.TryRead(_table, now.Key, out var then) || condition?.Matches(then.Record) == false)
+        .Select(Named);
+
+    /// <summary>Newer records go first, because one may have taken the unique value of a record that comes back.</summary>
+    private IAsyncEnumerable<List<KeyName>> BatchesAsync(SearchCondition? condition, RestoreWish here, bool exists) =>
+        (exists ? BatchesAsync(OnlyNowAsync(condition, here)) : AsyncEnumerable.Empty<List<KeyName>>())
+        .Concat(BatchesAsync(Then(condition).ToAsyncEnumerable()));
+
+    private static async IAsyncEnumerable<List<KeyName>> BatchesAsync(IAsyncEnumerable<(RecordKey Key, int Bytes)> records)
     {
         var (keys, bytes) = (new List<KeyName>(), 0L);
         await foreach (var (key, length) in records.ConfigureAwait(false))
         {
             keys.Add(new KeyName(key));
             if ((bytes += length) < MostBytes && keys.Count < MostRecords) continue;
-            await SetBackAsync(keys, exists).ConfigureAwait(false);
+            yield return keys;
             (keys, bytes) = ([], 0);
         }
 
-        await SetBackAsync(keys, exists).ConfigureAwait(false);
+        if (keys.Count > 0) yield return keys;
     }
 
-    private async Task SetBackAsync(List<KeyName> keys, bool exists)
+    /// <summary>Goes through the whole undo without a write. This is all that a preview does.</summary>
+    private async Task CheckAsync(IAsyncEnumerable<List<KeyName>> batches, bool exists)
     {
-        await Task.Yield();
-        cancellation.ThrowIfCancellationRequested();
-        using var session = data.Open(caller);
-        var access = _target is null ? null : session.Table(undo.Database, undo.Target, Grants.All);
-        var present = exists ? await FindAsync(session, access!, keys).ConfigureAwait(false) : [];
+        await foreach (var keys in batches.ConfigureAwait(false))
+        {
+            var changes = await CompareAsync(keys, exists).ConfigureAwait(false);
+            foreach (var change in changes.Where(change => change.Writes)) _check?.NoteWrite(change.Key, change.Then);
+            Count(changes);
+        }
 
-        // A preview prepares the writes too, so that it is refused as the undo would be. It cannot do so for a table or attributes that the undo would make.
-        var isChecked = !undo.IsPreview || (exists && Tally.Attributes.Count == 0);
+        if (_check is null) return;
+        if (_check.BrokenRule is { } broken) throw new OperationError(409, broken);
+        if (_check.ComparesValues)
+            await foreach (var record in NowAsync().ConfigureAwait(false)) _check.NoteStaying(record);
+        if (_check.TakenValue is { } taken && !undo.IsPreview) throw new OperationError(409, taken);
+    }
+
+    /// <summary>A write can fail although it was checked: a node goes away, the disk fills up, or a client or a deployment comes between.</summary>
+    private async Task WriteAsync(IAsyncEnumerable<List<KeyName>> batches, bool exists)
+    {
+        List<KeyName> open = [];
         try
         {
-            foreach (var (key, _) in keys)
+            await foreach (var keys in batches.ConfigureAwait(false))
             {
-                var now = present.GetValueOrDefault(key);
-                var then = past.TryRead(_table, key, out var record) ? record : now is null ? null : Renewed(key);
-                var change = then is null ? undo.DeletesNewer ? UndoTally.Deleted : UndoTally.Kept
-                    : now is null ? UndoTally.Restored
-                    : IsSame(then.Value, now.Value) ? UndoTally.Unchanged : UndoTally.Reverted;
-                Tally.Count(change, key, then, now);
-                if (!isChecked || change is UndoTally.Kept or UndoTally.Unchanged) continue;
-                session.WritesTo(access!).MaySplit = true;
-                if (then is null) session.Delete(access!, new KeyName(key));
-                else await PutAsync(session, access!, then.Value).ConfigureAwait(false);
+                try
+                {
+                    await WriteAsync(open = keys, exists).ConfigureAwait(false);
+                }
+                catch (OperationError refused) when (refused.Status < 500 && keys.Count > 1)
+                {
+                    // Only single writes show which record it is.
+                    foreach (var key in keys) await WriteAsync(open = [key], exists: true).ConfigureAwait(false);
+                }
+
+                open = [];
+            }
+        }
+        catch (Exception failure) when (failure is OperationError or OperationCanceledException or IOException or StoreException)
+        {
+            var place = open is [var first, ..] ? $" at the {UndoCheck.NameOf(first.Key, Tally.ShowsRecords)}" : "";
+            var unsure = open.Count > 0 && failure is not OperationError { Status: < 500 } ? $", and perhaps some of the {open.Count} from there on" : "";
+            throw new OperationError(409, $"The undo stopped{place}: {failure.Message.TrimEnd('.')}. {Tally.Written} records were written{unsure}. "
+                + (undo.Into is { } into ? $"Remove the cause, drop the table '{into}', and run the undo again"
+                    : "Remove the cause and run the same undo again, which leaves out what is done"));
+        }
+    }
+
+    private async Task WriteAsync(List<KeyName> keys, bool exists)
+    {
+        var changes = await CompareAsync(keys, exists).ConfigureAwait(false);
+        using var session = data.Open(caller);
+        var access = session.Table(undo.Database, undo.Target, Grants.All);
+        var records = new PastRecords(_table, access.Definition);
+        try
+        {
+            foreach (var change in changes.Where(change => change.Writes))
+            {
+                session.WritesTo(access).MaySplit = true;
+                if (change.Then is { } then) await PutAsync(session, access, records, then).ConfigureAwait(false);
+                else session.Delete(access, new KeyName(change.Key));
             }
 
-            if (!undo.IsPreview) await session.CommitAsync(cancellation: cancellation).ConfigureAwait(false);
+            await session.CommitAsync(cancellation: cancellation).ConfigureAwait(false);
         }
         finally
         {
             session.Discard();
         }
 
+        Count(changes);
+    }
+
+    private async Task<List<RecordChange>> CompareAsync(List<KeyName> keys, bool exists)
+    {
+        await Task.Yield();
+        cancellation.ThrowIfCancellationRequested();
+        var present = exists ? await FindAsync(keys).ConfigureAwait(false) : [];
+        return keys.ConvertAll(name => ChangeOf(name.Key, present.GetValueOrDefault(name.Key)));
+    }
+
+    private RecordChange ChangeOf(RecordKey key, VisibleRecord? now)
+    {
+        var found = past.TryRead(_table, key, out var record) ? record : now is null ? null : Renewed(key);
+        if (found is not { } then) return new(undo.DeletesNewer ? UndoTally.Deleted : UndoTally.Kept, key, null, now);
+        then = then with { Key = key, Record = Owned(then) };
+        if (now is not { } present) return new(UndoTally.Restored, key, then, null);
+        if (IsSame(then, present)) return new(UndoTally.Unchanged, key, then, now);
+
+        // An earlier undo has given a record the time of its creation back.
+        var isAnother = _lineage.MayBeAnother(present) && !(CreationOf(_table, then) is { } created && created == CreationOf(_target!, present));
+        return new(isAnother && !undo.DeletesNewer ? UndoTally.Conflicting : UndoTally.Reverted, key, then, now) { IsAnother = isAnother };
+    }
+
+    private void Count(List<RecordChange> changes)
+    {
+        foreach (var change in changes) Tally.Count(change.Kind, change.Key, change.Then, change.Now);
+        Tally.Replaced += changes.Count(change => change is { IsAnother: true, Writes: true });
         progress.Report(Tally.Message);
     }
 
@@ -186,25 +261,17 @@ internal sealed class TableUndo(
         unexpired.TryRead(_table, key, out var record) && past.ReadRow(_table, key)?.ExpirySource != ExpirySource.Field && OwnTime(record) is null
             ? record : null;
 
-    private async Task<Dictionary<RecordKey, VisibleRecord?>> FindAsync(DataSession session, TableAccess access, List<KeyName> keys)
+    private async Task<Dictionary<RecordKey, VisibleRecord?>> FindAsync(List<KeyName> keys)
     {
-        var found = new Dictionary<RecordKey, VisibleRecord?>();
+        using var session = data.Open(caller);
+        var (access, found) = (session.Table(undo.Database, undo.Target, Grants.Read), new Dictionary<RecordKey, VisibleRecord?>());
         using var records = session.Find(access, keys);
         for (var left = keys.Count; left > 0; left--)
-            if (await records.NextAsync(cancellation).ConfigureAwait(false) is { } record) found[Named(record).Key] = record with { Record = Owned(record) };
+            if (await records.NextAsync(cancellation).ConfigureAwait(false) is { } record) Keep(Named(record).Key, record);
         return found;
+
+        void Keep(RecordKey key, VisibleRecord record) => found[key] = record with { Key = key, Record = Owned(record) };
     }
-
-    /// <summary>The values of a dropped attribute stay in the rows, and to write one would bring the attribute back.</summary>
-    private static bool IsDropped(TableDefinition table, string name) => !table.SchemaDefined && table.Find(name) is null
-        && name != Placement.Attribute && !(DynamicAttributes.WasFull(table) && DynamicAttributes.IsUnlisted(table, name));
-
-    /// <summary>Under a schema that assigns no times, their usual names are names like any other.</summary>
-    private static bool IsPlainTime(TableDefinition table, string name) => name is CreateTableArguments.CreatedTime or CreateTableArguments.UpdatedTime
-        && table.SchemaDefined && table.Find(name)?.Assigned is null or AssignedTime.None;
-
-    private static ImmutableArray<string> WrittenOf(TableDefinition table, VisibleRecord record) =>
-        [.. record.Record.Shape.Names.Where(name => (ConflictRule.IsWritten(table, name) || IsPlainTime(table, name)) && !IsDropped(table, name))];
 
     private static double? CreationOf(TableDefinition table, VisibleRecord record)
     {
@@ -213,7 +280,7 @@ internal sealed class TableUndo(
     }
 
     private bool IsSame(VisibleRecord then, VisibleRecord now) =>
-        RecordTag.Of(then.Record, WrittenOf(_table, then)) == RecordTag.Of(now.Record, WrittenOf(_target!, now))
+        RecordTag.Of(then.Record, PastRecords.WrittenOf(_table, then.Record)) == RecordTag.Of(now.Record, PastRecords.WrittenOf(_target!, now.Record))
         && (CreationOf(_target!, now) is not { } created || CreationOf(_table, then) is not { } former || created == former || BlobValue.Files(then.Record) is not null)
         && (now.ExpiresAt == then.ExpiresAt || (OwnTime(then) is null && now.ExpiresAt == now.Version + (_target!.ExpirationSeconds * 1000)));
 
@@ -228,24 +295,42 @@ internal sealed class TableUndo(
             ? null : then.ExpiresAt,
     };
 
-    private async Task PutAsync(DataSession session, TableAccess access, VisibleRecord record)
+    private async Task PutAsync(DataSession session, TableAccess access, PastRecords records, VisibleRecord record)
     {
-        // No client can name a stored content, so such a record goes to the writer as it was.
-        if (BlobValue.Files(record.Record) is { } files)
+        var files = BlobValue.Files(record.Record);
+        if (files is null && !records.HasFormerValues(record.Record) && TryPutAsClient(session, access, records, record)) return;
+
+        // No client can send a stored content, a value of a former type, or a record that its table only tolerates. These go to the writer as they were.
+        if (records.ObjectionTo(record) is { } objection) throw OperationError.Bad(objection);
+        foreach (var piece in (files ?? []).SelectMany(past.ReadPieces))
+            await CommitAsync(access.Database, CommitRequest.LooseBlob.Restored(piece)).ConfigureAwait(false);
+        var kept = record.Record.Shape.Names.Where(name => PastRecords.IsDropped(_table, name))
+            .Aggregate(record.Record, (value, name) => RecordBuilder.Without(value, name, new ShapeCache(4)));
+        session.WritesTo(access).Add(new LocalWrite(undo.Target, record.Key, WriteMode.Put, kept, ExpiresAt: OwnTime(record)));
+    }
+
+    private bool TryPutAsClient(DataSession session, TableAccess access, PastRecords records, VisibleRecord record)
+    {
+        try
         {
-            foreach (var piece in undo.IsPreview ? [] : files.SelectMany(past.ReadPieces))
-                await CommitAsync(access.Database, CommitRequest.LooseBlob.Restored(piece)).ConfigureAwait(false);
-            var kept = record.Record.Shape.Names.Where(name => IsDropped(_table, name))
-                .Aggregate(Owned(record), (value, name) => RecordBuilder.Without(value, name, new ShapeCache(4)));
-            session.WritesTo(access).Add(new LocalWrite(undo.Target, Named(record).Key, WriteMode.Put, kept, ExpiresAt: OwnTime(record)));
-            return;
+            session.Write(access, WriteMode.Put, new KeyName(record.Key), records.JsonOf(record.Record));
+        }
+        catch (OperationError refused) when (refused.Status == 400)
+        {
+            return false;
         }
 
-        var bytes = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(bytes, new JsonWriterOptions { Encoder = ExactValue.EncoderWithBlobs }))
-            JsonRecordWriter.Write(record.Record, new JsonSelection([.. WrittenOf(_table, record)], absentAsNull: false), json);
-        session.Write(access, WriteMode.Put, new KeyName(Named(record).Key), bytes.WrittenMemory);
         if (OwnTime(record) is { } expires) session.ExpireLastWrite(access, expires);
         if (CreationOf(_table, record) is { } time) session.WritesTo(access).KeepCreation(session.WritesTo(access).Count - 1, time);
+        return true;
+    }
+
+    /// <param name="Kind">One of the words of <see cref="UndoTally"/>.</param>
+    private sealed record RecordChange(string Kind, RecordKey Key, VisibleRecord? Then, VisibleRecord? Now)
+    {
+        /// <summary>The two records may have only their key in common.</summary>
+        public bool IsAnother { get; init; }
+
+        public bool Writes => Kind is UndoTally.Restored or UndoTally.Reverted or UndoTally.Deleted;
     }
 }

@@ -19,6 +19,7 @@ internal sealed class ChainWriter
     private readonly ChainFiles _files;
     private readonly DatabaseFollower _follower;
     private readonly BaseTaking _bases;
+    private readonly OtherClusters _others;
 
     /// <summary>The bundles of blobs since this writer began, which no head names.</summary>
     private readonly List<Bundle> _blobs = [];
@@ -34,6 +35,7 @@ internal sealed class ChainWriter
         (_parts, Naming, _peers, Bucket, _tidiedAt) = (parts, naming, peers, parts.Open(naming), parts.Now);
         _follower = new DatabaseFollower(parts, parts.IsInPlace && naming.IsInPlace);
         (_files, _bases) = (new ChainFiles(parts, Bucket, naming.Url!), new BaseTaking(parts, Bucket, _follower, wake));
+        _others = new OtherClusters(parts, Bucket);
         CompleteAt = parts.Node.Databases.All.Min(DatabaseFollower.OldestWaiting) ?? parts.Now;
     }
 
@@ -78,6 +80,7 @@ internal sealed class ChainWriter
         if (isNews || changes.Count > 0 || BucketPeers.Differ(head, before) || before.Mark < new[] { wanted, _newest, _ownNewest, now - UpkeepEveryMs }.Max())
         {
             head = _parts.Retention.Trim(hasSchema ? head with { SchemaAt = head.Number } : head, _bases.Begun);
+            head = head with { UsedKeys = UsedKeys.Parse(head.UsedKeys).With(databases.SelectMany(one => one.Engine.GeneratedKeys(now))).ToText() };
             var schema = hasSchema ? Segment.SchemaOf(databases.Select(database => database.Engine)) : default;
             _catalogs = [];
             await _files.KeepAsync(new Segment(head, schema, changes), cancellation).ConfigureAwait(false);
@@ -87,7 +90,9 @@ internal sealed class ChainWriter
         }
 
         CompleteAt = Math.Min(now, reached);
-        Troubles = [.. databases.Select(_follower.RefusalOf).Concat(LeftOut()).Append(_bases.Failure).Append(_upkeepFailure).OfType<string>()];
+        _others.LookIfDue(_head, cancellation);
+        string?[] failures = [_bases.Failure, _upkeepFailure, _others.TroubleBeside(_head)];
+        Troubles = [.. databases.Select(_follower.RefusalOf).Concat(LeftOut()).Concat(failures).OfType<string>()];
         _peers.Owe(Math.Min(_ownNewest, _head.Mark));
         return double.IsFinite(reached);
     }
@@ -95,7 +100,7 @@ internal sealed class ChainWriter
     /// <summary>Waits for the work beside the rounds, which must have been cancelled.</summary>
     public async Task CloseAsync()
     {
-        await Task.WhenAll(_bases.Running, _upkeep ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_bases.Running, _others.Running, _upkeep ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Bucket.Dispose();
     }
 

@@ -21,6 +21,9 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
     /// <summary>Takes a node out of the voters.</summary>
     public Func<NodeName, CancellationToken, Task> Retire { get; init; } = (_, _) => Task.CompletedTask;
 
+    /// <summary>Says what other parts of the node lose with a member.</summary>
+    public Func<NodeName, IEnumerable<string>> Losses { get; init; } = _ => [];
+
     public required DrainWatch Drains { get; init; }
 
     /// <summary>All other nodes that have a record.</summary>
@@ -32,6 +35,13 @@ internal sealed partial class NodeRemoval(MembershipClient membership, PeerCalls
     public async Task<string?> RemoveAsync(NodeName name, RemovalOptions options, CancellationToken cancellation)
     {
         await membership.View.Ready.WaitAsync(cancellation).ConfigureAwait(false);
+        var warnings = Losses(name).ToList();
+        if (await TakeOutAsync(name, options, cancellation).ConfigureAwait(false) is { } givenUp) warnings.Insert(0, givenUp);
+        return warnings.Count == 0 ? null : string.Join(". ", warnings);
+    }
+
+    private async Task<string?> TakeOutAsync(NodeName name, RemovalOptions options, CancellationToken cancellation)
+    {
         var snapshot = membership.View.Current;
         if (name == snapshot.Settings.Self) return await LeaveAsync(snapshot, options, cancellation).ConfigureAwait(false);
         if (Drains.HasLeftMeanwhile(name)) return null;

@@ -79,7 +79,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     {
         DatabaseLookup.RefuseSystem(arguments.Database);
         if (!IsForThisNode(call) && Data is not null) await Data.DecideDropAsync(arguments.Database, null, cancellation).ConfigureAwait(false);
-        return await databases.DropAsync(arguments.Database).ConfigureAwait(false)
+        return await KeepingKeysAsync(databases.Find(arguments.Database), null, () => databases.DropAsync(arguments.Database)).ConfigureAwait(false)
             ? OperationAnswer.Message($"successfully deleted '{arguments.Database}'")
             : throw OperationError.NotFound($"database '{arguments.Database}' does not exist");
     }
@@ -107,11 +107,15 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
             : Data is not null && !await Data.DecideDropAsync(arguments.Database, arguments.Table, cancellation).ConfigureAwait(false);
         SchemaEdit[] mark = isAlone && database.Engine.Catalog.Find(arguments.Table) is { } table
             ? [new SchemaEdit.MarkDroppedAlone(table.Name, table.Id, true)] : [];
-        var dropped = await database.CommitAsync(new CommitRequest.Schema([.. mark, new SchemaEdit.DropTable(arguments.Table)])).ConfigureAwait(false);
+        var drop = new CommitRequest.Schema([.. mark, new SchemaEdit.DropTable(arguments.Table)]);
+        var dropped = await KeepingKeysAsync(database, arguments.Table, () => database.CommitAsync(drop)).ConfigureAwait(false);
         if (!HasEnded()) DatabaseLookup.OrThrow<CommitResult.SchemaChanged>(dropped);
         return OperationAnswer.Message($"successfully deleted table '{arguments.Database}.{arguments.Table}'")
             with { ForPeers = isAlone ? call.Fields.With(Undecided, "true") : null };
     }
+
+    private Task<T> KeepingKeysAsync<T>(IDatabaseHandle? database, Core.Identity.TableName? table, Func<Task<T>> drop) =>
+        database is null || Data is null ? drop() : Data.Writes.Keys.KeepOverAsync(database, table, drop);
 
     private async ValueTask<OperationAnswer> CreateAttributeAsync(AttributeArguments arguments)
     {

@@ -17,7 +17,9 @@ namespace Harper.Actors.Cluster;
 /// </summary>
 internal sealed class JoinTokens(MembershipView members, CertificateView? certificates, IClock clock)
 {
-    public const string Unknown = "the join token has expired, was used, or is older than the node's last start: 'harper token' gives a new one";
+    /// <summary>It must fit into the 123 bytes with which a socket is closed.</summary>
+    public const string Unknown = "the join token has expired, was used, or predates a restart: run 'harper token', or for a successor 'harper replace_node'";
+
     public const string OnlyToJoin = "a join token serves only to join";
 
     private const int MaxOpen = 1000, UsualSeconds = 15 * 60, MaxSeconds = 24 * 60 * 60;
@@ -98,7 +100,8 @@ internal sealed class JoinTokens(MembershipView members, CertificateView? certif
                 if (IsOver || (_user is { } user && user != (node, request))) throw new OperationError(403, Unknown);
                 if (_user is not null) return;
                 if (isMember)
-                    throw new OperationError(403, $"{node} is a member already, and a token gives nobody its name: choose another, or remove_node first");
+                    throw new OperationError(403, $"{node} is a member already, and a token gives nobody its name: choose another, "
+                        + $"or take the token of 'harper replace_node hostname={node}' if this node is its successor");
                 _user = (node, request);
                 Volatile.Write(ref _endMs, Math.Min(_endMs, clock.NowMs + RepeatMs));
             }

@@ -30,6 +30,9 @@ internal static class GreatestKeys
         var range = new KeyRange(parser.Double(), parser.Double());
         using var view = routed.Table.Database.OpenView();
         var table = routed.Table.In(view.Catalog) ?? throw OperationError.NotFound("it has dropped the table");
-        return Task.FromResult<ReadOnlyMemory<byte>>(new ByteBuilder(8).Double(GeneratedKeys.AfterGreatest(view, table, range)).WrittenMemory);
+
+        // A write that was forwarded into a strict place has left its mark there, and not on the node that generated its key.
+        var next = Math.Max(GeneratedKeys.AfterGreatest(view, table, range), routed.Table.Database.Engine.GeneratedTo(table, range.First) + 1);
+        return Task.FromResult<ReadOnlyMemory<byte>>(new ByteBuilder(8).Double(next).WrittenMemory);
     }
 }

@@ -2,19 +2,22 @@ using System.Collections.Concurrent;
 using System.Text;
 using Harper.Actors.Databases;
 using Harper.Actors.Routing;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
+using Harper.Core.Storage;
 using Harper.Core.Transactions;
 
 namespace Harper.Actors.Operations.Data;
 
 /// <summary>
 /// Generates keys for records that have none: GUIDs where the key is a String or ID, else increasing integers from this node's own range (R-DAT-05). The
-/// committer refuses a counted key that is taken, and stores the greatest one, after which the counter goes on at the next start.
+/// committer refuses a counted key that is taken, and stores the greatest one, after which the counter goes on at the next start. Over a drop or a
+/// restore it goes on after the <see cref="UsedKeys"/>.
 /// </summary>
 public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
 {
@@ -55,6 +58,20 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
         return hasMoved;
     }
 
+    /// <summary>Runs a drop, and stores the greatest keys that go with it where they outlast the database and this node.</summary>
+    /// <param name="table">Null: the whole database is dropped.</param>
+    internal async Task<T> KeepOverAsync<T>(IDatabaseHandle database, TableName? table, Func<Task<T>> drop)
+    {
+        await NoteAsync(Marks().Concat(GreatestInRows(database, table))).ConfigureAwait(false);
+        var outcome = await drop().ConfigureAwait(false);
+
+        // Writes went on until the drop.
+        await NoteAsync(Marks()).ConfigureAwait(false);
+        return outcome;
+
+        IEnumerable<UsedKey> Marks() => database.Engine.GeneratedKeys(database.Now).Where(key => table is not { } only || key.Table == only.Value);
+    }
+
     /// <summary>Whether the counter of a routed table has heard from a holder of every record since the start.</summary>
     internal bool KnowsGreatest(TableDefinition table) => Find(table) is { } counter && counter.Asked == Range(counter.IsNarrow);
 
@@ -90,6 +107,39 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
         return !reader.MoveNext() || reader.Kind is KeyElementKind.Null or KeyElementKind.Boolean ? 0
             : reader.Kind == KeyElementKind.Number ? reader.Number : double.PositiveInfinity;
     }
+
+    private Task NoteAsync(IEnumerable<UsedKey> keys) =>
+        UsedKeys.None.With(keys) is { All.IsEmpty: false } used && databases.Find(DatabaseName.System) is { } system
+            ? system.CommitAsync(new CommitRequest.Schema([new SchemaEdit.NoteUsedKeys(used)]))
+            : Task.CompletedTask;
+
+    /// <summary>The rows also show the keys of a member that is away, and that may come back without its disk.</summary>
+    private List<UsedKey> GreatestInRows(IDatabaseHandle database, TableName? only)
+    {
+        var (names, found) = (_names.Read(), new List<UsedKey>());
+        try
+        {
+            using var view = database.OpenView();
+            found.AddRange(
+                from table in view.Catalog.Tables.Values
+                where (only is null || table.Name == only) && table.KeyType is not ("String" or "ID")
+                from node in names.Append(self).Distinct()
+                let range = table.KeyType == "Int" ? KeyRange.ForInt(node, names) : KeyRange.ForLong(node, names)
+                let next = AfterGreatest(view, table, range)
+                where next > range.First
+                select new UsedKey(database.Name.Value, table.Name.Value, next - 1, Math.Floor(database.Now)));
+        }
+        catch (StoreException)
+        {
+            // A damaged table can be dropped too.
+        }
+
+        return found;
+    }
+
+    private double GreatestUsed(IDatabaseHandle database, TableDefinition table, KeyRange range) => Math.Max(
+        database.Engine.GeneratedTo(table, range.First),
+        databases.Find(DatabaseName.System)?.Engine.Catalog.Find(Nodes)?.UsedKeys.GreatestOf(database.Name, table.Name, range.First) ?? 0);
 
     private Counter? Find(TableDefinition table) => _counters.GetValueOrDefault((table.Incarnation, table.Find(table.PrimaryKey)?.Type == "Int"));
 
@@ -158,7 +208,8 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
         {
             using var view = Database.OpenView();
             var definition = view.Catalog.Find(table) ?? throw OperationError.Bad($"Table '{Database.Name}.{table}' does not exist");
-            if (range != _range) (_next, _range) = (Math.Max(AfterGreatest(view, definition, range), Database.Engine.GeneratedTo(definition, range.First) + 1), range);
+            if (range != _range)
+                (_next, _range) = (Math.Max(AfterGreatest(view, definition, range), owner.GreatestUsed(Database, definition, range) + 1), range);
             _freeBelow = double.PositiveInfinity;
             using var rows = view.ScanRows(definition, KeyCodec.FromNumber(_next - 1));
             while (_next <= range.Last && rows.MoveNext())

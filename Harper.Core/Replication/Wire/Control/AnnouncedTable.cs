@@ -73,4 +73,7 @@ public sealed record AnnouncedOptions(
 
     /// <inheritdoc cref="Schema.TableDefinition.DroppedUpTo"/>
     internal double DroppedUpTo { get; init; }
+
+    /// <inheritdoc cref="Schema.TableDefinition.UsedKeys"/>
+    internal string? UsedKeys { get; init; }
 }

@@ -77,6 +77,7 @@ internal static class TableOptionMembers
                 case "types": options = options with { NestedTypes = reader.Text(member) }; break;
                 case "ruled": options = options with { Ruled = reader.Time(member) }; break;
                 case "dropped": options = options with { DroppedUpTo = reader.Time(member) }; break;
+                case "usedKeys": options = options with { UsedKeys = reader.Text(member) }; break;
                 case "agreed": options = options with { AgreedSince = reader.Time(member) }; break;
                 case "residency": options = options with { Residency = reader.Text(member) }; break;
                 case "routed": options = options with { IsRouted = reader.Boolean(member) }; break;
@@ -116,7 +117,7 @@ internal static class TableOptionMembers
             (options.EvictionSeconds is null ? 0 : 1) + (options.ScanIntervalSeconds is null ? 0 : 1) + (options.Born > 0 ? 1 : 0) + (options.Began > 0 ? 1 : 0) +
             (options.ExportPath is null ? 0 : 1) + (options.Derived is null ? 0 : 1) + (options.Residency is null ? 0 : 2) + (options.IsRouted ? 1 : 0) +
             (options.NestedTypes is null ? 0 : 1) + (options.Ruled > 0 ? 1 : 0) + (options.AgreedSince > 0 ? 1 : 0) + (options.HasNoTopics ? 1 : 0) +
-            (options.ResidencyLifts > 0 ? 1 : 0) + (options.DroppedUpTo > 0 ? 1 : 0));
+            (options.ResidencyLifts > 0 ? 1 : 0) + (options.DroppedUpTo > 0 ? 1 : 0) + (options.UsedKeys is null ? 0 : 1));
         to.Member("incarnation", options.Incarnation.ToString());
         to.Member("sealed", options.Sealed);
         to.Member("audit", options.Audit);
@@ -133,6 +134,7 @@ internal static class TableOptionMembers
         if (options.NestedTypes is { } types) to.Member("types", types);
         if (options.Ruled > 0) to.Member("ruled", options.Ruled);
         if (options.DroppedUpTo > 0) to.Member("dropped", options.DroppedUpTo);
+        if (options.UsedKeys is { } used) to.Member("usedKeys", used);
         if (options.AgreedSince > 0) to.Member("agreed", options.AgreedSince);
         if (options.IsRouted) to.Member("routed", true);
         if (options.ResidencyLifts > 0) to.Member("lifts", options.ResidencyLifts);

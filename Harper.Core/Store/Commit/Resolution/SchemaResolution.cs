@@ -32,6 +32,7 @@ internal static class SchemaResolution
         SchemaEdit.EnsureTable { Declared: true } ensure => Declare(group, ensure.Table),
         SchemaEdit.EnsureTable ensure => Announce(group, ensure.Table),
         SchemaEdit.DropTable drop => WithTable(group, drop.Table, table => TableChanges.Drop(group, table)),
+        SchemaEdit.NoteUsedKeys used => WithTable(group, Membership.SystemTables.Nodes, table => TableChanges.NoteUsedKeys(group, table, used.Keys)),
         SchemaEdit.MarkDroppedAlone mark => TableLives.Mark(group, mark),
         SchemaEdit.EndTable end => TableLives.End(group, new(end.Table, end.Version, end.Born)),
         SchemaEdit.CreateAttribute create => CreateAttribute(group, create),

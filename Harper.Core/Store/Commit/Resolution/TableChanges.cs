@@ -97,6 +97,12 @@ internal static class TableChanges
         group.OnUndo(() => table.Become(before));
     }
 
+    public static void NoteUsedKeys(CommitGroup group, TableState table, UsedKeys keys)
+    {
+        var all = table.Definition.UsedKeys.With(keys.All);
+        if (all != table.Definition.UsedKeys) Become(group, table, table.Stored with { Definition = table.Definition with { UsedKeys = all } });
+    }
+
     /// <summary>Adds the attribute under the next id. Rows may hold values of it already: then its index is built from them.</summary>
     public static void AddAttribute(CommitGroup group, TableState table, AttributeDefinition attribute) => AddAttributes(group, table, [attribute]);
 

@@ -39,11 +39,16 @@ internal static class TableCodec
     /// <summary>Stands among the dropped attributes for <see cref="TableDefinition.DroppedUpTo"/>, where earlier versions keep it without effect.</summary>
     private const string WholeTable = "\0/table";
 
+    /// <summary>Begins the name under which <see cref="TableDefinition.UsedKeys"/> stand there in the same way.</summary>
+    private const string UsedKeysMark = "\0/keys";
+
     public static void Write(ByteBuilder to, StoredTable table)
     {
         var definition = table.Definition;
         if (definition.DroppedUpTo > 0)
             table = table with { DroppedAttributes = table.DroppedAttributes.Add(new DroppedAttribute(WholeTable, new(0, definition.DroppedUpTo))) };
+        if (definition.UsedKeys.ToText() is { } used)
+            table = table with { DroppedAttributes = table.DroppedAttributes.Add(new DroppedAttribute(UsedKeysMark + used, default)) };
         to.Text(definition.Name.Value).Text(definition.PrimaryKey).Guid(definition.Incarnation);
         to.Byte((byte)((definition.SchemaDefined ? SchemaDefined : 0) | (definition.Sealed ? Sealed : 0) | (definition.Audit ? Audit : 0)
             | (definition.Exported ? Exported : 0) | (table.Declared ? Declared : 0) | (definition.IsThinned ? Thinned : 0)
@@ -94,6 +99,8 @@ internal static class TableCodec
         var (born, began) = ReadLives(ref parser, dropped, attributes);
         var ended = dropped.FirstOrDefault(each => each.Name == WholeTable);
         if (ended is not null) dropped.Remove(ended);
+        var used = dropped.FirstOrDefault(each => each.Name.StartsWith(UsedKeysMark, StringComparison.Ordinal));
+        if (used is not null) dropped.Remove(used);
         // A table that an earlier version stored ends here.
         var exportPath = parser.Left > 0 ? parser.Text() : null;
         var derived = parser.Left > 0 ? parser.Text() : null;
@@ -127,6 +134,7 @@ internal static class TableCodec
             Born = born,
             Began = began,
             DroppedUpTo = ended?.Life.At ?? 0,
+            UsedKeys = UsedKeys.Parse(used?.Name[UsedKeysMark.Length..]),
             Attributes = attributes.ToImmutable(),
         };
         return new StoredTable(definition, (flags & Declared) != 0, lastAttributeId, dropped.ToImmutable(), droppedAt);
