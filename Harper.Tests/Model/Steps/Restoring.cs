@@ -33,14 +33,13 @@ internal sealed class KeptMoments(World world) : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
     private readonly List<NotedMoment> _moments = [];
+    private Dictionary<Table, int> _lives = [];
     private int _lastLife;
 
     public bool HasAny => _moments.Count > 0;
 
     /// <summary>A chain of the cluster that runs now.</summary>
     public string Cluster { get; private set; } = "";
-
-    public Dictionary<Table, int> Lives { get; private set; } = [];
 
     /// <summary>The records that an undo has written.</summary>
     public HashSet<(Table, string)> Undone { get; } = [];
@@ -68,14 +67,16 @@ internal sealed class KeptMoments(World world) : IAsyncDisposable
 
     public NotedMoment Before(int back) => _moments[Math.Max(0, _moments.Count - 1 - back)];
 
-    public void NoteMadeAnew(Table table) => Lives[table] = ++_lastLife;
+    public void NoteMadeAnew(Table table) => _lives[table] = ++_lastLife;
+
+    public bool IsMadeAnew(Table table, NotedMoment since) => since.Lives.GetValueOrDefault(table) != _lives.GetValueOrDefault(table);
 
     /// <summary>The restored cluster writes to the same prefix, so that later steps can go back to the moments of both.</summary>
     public async Task RestoreAsync(NotedMoment moment)
     {
         await UntilWrittenAsync();
         moment.Rewind();
-        Lives = new(moment.Lives);
+        _lives = new(moment.Lives);
         await world.Real.RestoreAsync(Url, moment.Time, moment.Cluster, world.Expected.ReleaseAt('a'));
         await world.UntilPlacedAsync();
         await BeginAsync();
@@ -90,7 +91,7 @@ internal sealed class KeptMoments(World world) : IAsyncDisposable
         await new Heal().RunAsync(world);
         await world.ReplicateAsync();
         var tables = world.Expected.Tables.ToDictionary(table => table, table => world.Expected.Search('a', new Query(table)));
-        _moments.Add(new NotedMoment(time, Cluster, tables, new(Lives), world.Expected.Save()));
+        _moments.Add(new NotedMoment(time, Cluster, tables, new(_lives), world.Expected.Save()));
     }
 
     public async Task AuditAsync()

@@ -32,7 +32,7 @@ internal sealed record Undo(char Node, Table Table, int Back, bool DeletesNewer)
         var (expected, moments) = (world.Expected, world.Moments!);
         var moment = moments.Before(Back);
         var (then, now) = (moment.RecordsOf(Table), expected.Search(Node, new Query(Table)));
-        var isMadeAnew = moment.Lives.GetValueOrDefault(Table) != moments.Lives.GetValueOrDefault(Table);
+        var isMadeAnew = moments.IsMadeAnew(Table, moment);
         var isOfFormerCluster = moment.Cluster != moments.Cluster;
         var (inBoth, keepsNewer) = (then.Keys.Where(now.ContainsKey).ToList(), !DeletesNewer);
 
@@ -44,6 +44,8 @@ internal sealed record Undo(char Node, Table Table, int Back, bool DeletesNewer)
         if (isOfFormerCluster) request = request.Add("cluster", Json.Of(moment.Cluster));
         if (await World.AttemptAsync(() => world.Real[Node].JobAsync(request)) is { } refusal)
         {
+            // No node lies in all places of the strict table, so none may read what is older than the rule of that table.
+            if (moments.IsMadeAnew(Shop.Vault, moment) && refusal.Answer.Contains("got its strict rule", StringComparison.Ordinal)) return;
             if (!MayBeRefused(coming, now, expected.ReleaseAt(Node))) throw refusal;
         }
         else
