@@ -18,8 +18,9 @@ internal sealed record Lower(IReadOnlyDictionary<Threshold, int> Values) : Step
             .ToDictionary(threshold => threshold, threshold => dice.Pick(TinyThresholds.ValuesOf(threshold))));
     }
 
-    /// <summary>A node that joins and a device do not try a write again, so their histories keep the usual queue of writes.</summary>
-    public static List<Step> Fitted(List<Step> steps) => !steps.Exists(step => step is LeafJoins or EdgeJoins or Join or DeviceSubscribes) ? steps
+    /// <summary>A node that joins, an undo and a device do not try a write again, so their histories keep the usual queue of writes.</summary>
+    public static List<Step> Fitted(List<Step> steps) =>
+        !steps.Exists(step => step is LeafJoins or EdgeJoins or Join or DeviceSubscribes or BucketStep) ? steps
         : steps.ConvertAll(step => step is Lower lower ? new Lower(lower.Values.Where(each => each.Key != Threshold.WaitingWrites).ToDictionary()) : step);
 
     public override bool Applies(World world) => world.Real.HasProcessToItself;
