@@ -355,3 +355,27 @@ step('the first record of a new table should be found by what was typed, and tab
   await see('No tables yet');
   assert.deepEqual(await one.call('describe_all'), {});
 });
+
+step('a second file should widen a column of the first, so that a text finds the records of both', async () => {
+  const roads = { database: 'data', table: 'roads' };
+  const zipType = async () => (await one.call('describe_table', roads)).attributes.find(({ attribute }) => attribute === 'zip').unchecked_type;
+  async function load(line, note) {
+    await page.locator('input[type=file]').setInputFiles({ name: 'roads.csv', mimeType: 'text/csv', buffer: Buffer.from(`id,zip,km/h\n${line}\n`) });
+    await see(note);
+    await push('Import 1 record');
+    await see('Successfully loaded 1 of 1');
+    await push('Import another file');
+  }
+
+  await page.goto(`${one.url}#/import`);
+  await load('1,10115,50', "Loaded 'km/h' as 'km_h'");
+  assert.equal(await zipType(), 'Float');
+  await load('2,01067,60', "Column 'zip' widens from Float to String");
+  assert.equal(await zipType(), 'String');
+  assert.deepEqual(await sql('SELECT id, zip, km_h FROM roads ORDER BY id'), [{ id: 1, zip: '10115', km_h: 50 }, { id: 2, zip: '01067', km_h: 60 }]);
+  for (const [id, zip] of [[1, '10115'], [2, '01067']]) {
+    assert.deepEqual(await sql(`SELECT id FROM roads WHERE zip = '${zip}'`), [{ id }]);
+    assert.deepEqual(await one.call('search_by_value', { ...roads, search_attribute: 'zip', search_value: zip, get_attributes: ['id'] }), [{ id }]);
+  }
+  await one.call('drop_database', { database: 'data' });
+});

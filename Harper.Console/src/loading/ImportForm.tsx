@@ -49,11 +49,12 @@ export function ImportForm({ name, upload, paused, onStart }: { name: string; up
 
   async function start(field: (name: string) => string) {
     if (!survey.data) throw new Error(survey.error ?? 'The node is still reading the file. Try again in a moment.');
-    const { primary_key: primaryKey, generate_keys: generates, columns, refused } = survey.data;
+    const { primary_key: primaryKey, generate_keys: generates, columns, attributes, refused } = survey.data;
     if (refused > 0 && !field('skip')) throw new Error('Some lines cannot be loaded. Choose other types, mend the file, or leave these lines out.');
-    const attributes = columns.map(({ name, type }) => ({ name, type: type === 'Json' ? 'Any' : type, indexed: name !== primaryKey }));
-    if (!target && !made.current.has(`${database}.${table}`))
-      await ask({ operation: 'create_table', database, table, primary_key: primaryKey, ...(field('declare') && { attributes }) });
+    const checked = columns.map(({ name, type }) => ({ name, type: type === 'Json' ? 'Any' : type, indexed: name !== primaryKey }));
+    // Unchecked types let a later file widen a column, where it would otherwise mix numbers and texts.
+    const schema = field('declare') ? { attributes: checked } : { attributes, dynamic: true };
+    if (!target && !made.current.has(`${database}.${table}`)) await ask({ operation: 'create_table', database, table, primary_key: primaryKey, ...schema });
     made.current.add(`${database}.${table}`);
     const load = { operation: 'import_upload', ...reading, database, table, action, generate_keys: generates, skip_refused: refused > 0 };
     onStart({ job: (await ask<{ job_id: string }>(load)).job_id, database, table });

@@ -10,6 +10,8 @@ export interface Survey {
   refused: number;
   refused_lines: { line: number; problem: string }[];
   columns: { name: string; type: string }[];
+  /** What `create_table` takes for this file. Absent if the table exists. */
+  attributes?: { name: string; unchecked_type: string | null; indexed: boolean }[];
   primary_key: string;
   generate_keys: boolean;
   table_exists: boolean;
