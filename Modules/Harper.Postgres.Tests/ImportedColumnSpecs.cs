@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Harper.Core.BulkLoad;
 using Harper.Core.Schema;
 using Harper.Tests.Support;
 using Xunit;
@@ -73,12 +72,19 @@ public sealed class ImportedColumnSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
-    public async Task A_column_in_which_an_earlier_version_has_mixed_types_should_be_found()
+    public async Task A_column_with_a_stray_text_should_compare_numbers_until_a_load_widens_it()
     {
-        await Kennel.CreateAsync(kennel.Node, "mixed", "id:Long zip:Float* n:Float* ok:Boolean* none:Float*", Imported);
-        await SqlAsync(kennel.Node, "INSERT INTO mixed (id, zip, n, ok) VALUES (1, 10115, 1, true), ('A2', '01067', NULL, 1), (3, NULL, 2.5, false)");
-        using var view = kennel.Node.Databases.Find(new("data"))!.OpenView();
-        Assert.Equal(["id", "zip", "ok"], ColumnWidening.ForStored(view, view.Catalog.Find(new("mixed"))!).Select(edit => edit.Attribute));
+        await Kennel.CreateAsync(kennel.Node, "mixed", "id:Long zip:Float*", Imported);
+        await SqlAsync(kennel.Node, "INSERT INTO mixed (id, zip) VALUES (1, 10115), (2, '01067')");
+        Assert.Equal("""[{"id":1}]""", await FoundAsync("zip > 9999"));
+
+        await LoadAsync(kennel.Node, "mixed", "id,zip\n2,01067\n");
+
+        Assert.Contains("zip:String", TypesOf(kennel.Node, "mixed"), StringComparison.Ordinal);
+        Assert.Equal("""[{"id":1}]""", await FoundAsync("zip = '10115'"));
+
+        async Task<string> FoundAsync(string condition) =>
+            (await kennel.Node.CallAsync(new { operation = "sql", sql = $"SELECT id FROM data.mixed WHERE {condition}" })).GetRawText();
     }
 
     [Fact]

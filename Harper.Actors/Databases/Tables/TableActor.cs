@@ -3,7 +3,6 @@ using Akka.Event;
 using Harper.Actors.Databases;
 using Harper.Actors.Describe;
 using Harper.Actors.Node;
-using Harper.Core.BulkLoad;
 using Harper.Core.Commit;
 using Harper.Core.Schema;
 using static Harper.Actors.Tables.TableProtocol;
@@ -48,7 +47,6 @@ internal sealed class TableActor : DescribedActor, IWithTimers
 
     protected override void PreStart()
     {
-        WidenTypes();
         Schedule();
         StartPlacement();
     }
@@ -78,17 +76,6 @@ internal sealed class TableActor : DescribedActor, IWithTimers
     {
         if (Context.Child(Placement).IsNobody() && _services.Placement?.Invoke(_database.Name, _definition) is { } props)
             Context.Watch(Context.ActorOf(props, Placement));
-    }
-
-    /// <summary>An earlier version has loaded files without widening the types of their columns. This comes before the look, which ends that state.</summary>
-    private void WidenTypes()
-    {
-        if (!_definition.Former.IsUnsearched || !ColumnWidening.AppliesTo(_definition)) return;
-        using var view = _database.OpenView();
-        if (ColumnWidening.ForStored(view, _definition) is not [_, ..] edits) return;
-        var names = string.Join(", ", edits.Select(edit => edit.Attribute));
-        _log.Info("Columns of {0}.{1} hold values of several types, and widen to String: {2}", _database.Name, _definition.Name, names);
-        _ = _database.CommitAsync(new CommitRequest.Schema([.. edits]));
     }
 
     /// <summary>A value of a former type may be updated at any time, so the look goes on until none is left.</summary>

@@ -1,7 +1,6 @@
 using Harper.Core.Keys;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
-using Harper.Core.Values;
 
 namespace Harper.Core.BulkLoad;
 
@@ -29,17 +28,8 @@ internal static class ColumnWidening
 
         bool IsBlank(string name, AttributeDefinition? attribute) =>
             !table.SchemaDefined && table.Derived.Find(name) is null && !name.StartsWith("__", StringComparison.Ordinal)
-            && (attribute is null || (attribute is { Type: null, IsPrimaryKey: false } && EndsOf(view, table, attribute) is []));
+            && (attribute is null || (attribute is { Type: null, IsPrimaryKey: false } && HasNoValues(view, table, attribute)));
     }
-
-    /// <summary>The edits for a table into which an earlier version has loaded files without widening, such as texts into a column of numbers.</summary>
-    public static List<SchemaEdit.WidenType> ForStored(IReadView view, TableDefinition table) =>
-    [
-        .. from attribute in table.Attributes
-           where attribute.Unchecked is not (UncheckedType.None or UncheckedType.String or UncheckedType.Date)
-           where EndsOf(view, table, attribute)?.Exists(kind => !Fits(kind, attribute.Unchecked)) == true
-           select new SchemaEdit.WidenType(table.Name, attribute.Name, UncheckedType.String),
-    ];
 
     /// <param name="table">The table before the edits.</param>
     public static IEnumerable<string> Notes(IEnumerable<SchemaEdit.WidenType> edits, TableDefinition table) =>
@@ -49,23 +39,11 @@ internal static class ColumnWidening
         select $"Column '{edit.Attribute}' widens from {before} to {edit.Type.Name()}, so that the values of this file fit"
             + (edit.Type == UncheckedType.String ? ". All its values are then compared and sorted as texts" : "");
 
-    private static bool Fits(ValueKind kind, UncheckedType type) =>
-        type == UncheckedType.Boolean ? kind == ValueKind.Boolean : kind is ValueKind.Number or ValueKind.BigInteger;
-
-    /// <summary>
-    /// The kinds of the least and the greatest value, which show a mixture because keys and indexes order values by their kinds. Null: it would take a scan, or
-    /// other nodes.
-    /// </summary>
-    private static List<ValueKind>? EndsOf(IReadView view, TableDefinition table, AttributeDefinition attribute)
+    /// <summary>False also where it would take a scan, or other nodes, to know.</summary>
+    private static bool HasNoValues(IReadView view, TableDefinition table, AttributeDefinition attribute)
     {
-        if (attribute is { Indexed: false, IsPrimaryKey: false } || !table.Allows(TableFeature.IndexAlone)) return null;
-        var kinds = new List<ValueKind>();
-        foreach (var descending in (bool[])[false, true])
-        {
-            using var records = attribute.IsPrimaryKey ? view.Scan(table, null, descending) : view.ScanIndex(table, attribute, NotNull, descending);
-            if (records.MoveNext() && RecordReader.TryFind(records.Current.Record, attribute.Name, out var value)) kinds.Add(new ValueReader(value).Kind);
-        }
-
-        return kinds;
+        if (!attribute.Indexed || !table.Allows(TableFeature.IndexAlone)) return false;
+        using var records = view.ScanIndex(table, attribute, NotNull);
+        return !records.MoveNext();
     }
 }

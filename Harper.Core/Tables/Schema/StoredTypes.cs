@@ -16,8 +16,6 @@ internal sealed class StoredTypes
         var (nested, types) = (FieldType.Of(table), new Dictionary<string, FieldType>(StringComparer.Ordinal));
         foreach (var attribute in table.Attributes)
         {
-            // Earlier versions did not count unchecked types, so their tables are looked through once.
-            if (attribute.Unchecked != UncheckedType.None) Hash += StableHash.Of(attribute.Name);
             if (attribute is not { ComparedType: { } name, Assigned: AssignedTime.None or AssignedTime.ExpiresAt }) continue;
             var type = (nested?.GetValueOrDefault(attribute.Name) ?? new FieldType(name, false)).Innermost;
             if (table.Derived.Find(attribute.Name) is not null || (type.Fields is null && type.Name != "ID" && !DeclaredForm.Converts(type.Name))) continue;
