@@ -202,15 +202,16 @@ public sealed class RoutingLifeSpecs
             new { operation = "search_by_value", table = "dog", attribute = "name", value = "dog*" },
             new { operation = "search_by_id", table = "dog", ids = Enumerable.Range(0, Rows), get_attributes = (string[])["id"] },
         ];
+        bool IsWithOthers(int id) => cluster.Nodes[..2].Exists(node => RoutedCluster.Stored(node, id) is not null);
         foreach (var (node, read) in cluster.Nodes.SelectMany(node => reads.Select(read => (node, read))))
         {
             // The node that no longer sends may still ask the others.
             JsonElement answer = default;
             var refusal = await Record.ExceptionAsync(async () => answer = await node.CallAsync(read));
-            var routed = RoutedCluster.Routed(node);
-            if (node != cluster[2] && refusal is null)
-                Assert.Fail($"{node.Name} answers {read} with {answer}. Loss: {routed.Routing?.Loss}. Members: {string.Join(' ', routed.Members)}");
-            if (node != cluster[2]) Assert.Contains($"lie only on {cluster[2].Name}", refusal?.Message, StringComparison.Ordinal);
+
+            // Now and then the third node has handed its rows to the second between the two closings. A read by keys then finds them all.
+            var mayAnswer = node == cluster[2] || (read == reads[2] && refusal is null && Enumerable.Range(0, Rows).All(IsWithOthers));
+            if (!mayAnswer) Assert.Contains($"lie only on {cluster[2].Name}", refusal?.Message, StringComparison.Ordinal);
             else if (refusal is null) Assert.Equal(Rows, read == reads[0] ? answer[0].EnumerateObject().Single().Value.GetInt32() : answer.GetArrayLength());
         }
 
