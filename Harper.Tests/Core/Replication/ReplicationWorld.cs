@@ -131,8 +131,12 @@ internal sealed class ReplicationWorld : SimulatedNetwork
     {
         var node = _nodes[Chance.Next(_nodes.Count)];
         WriteNow(node);
-        for (var i = Chance.Next(40 * _nodes.Count * _nodes.Count); i > 0; i--) Move();
-        Kill(node);
+        var written = node.Engine.Positions.Head;
+
+        // The node syncs when it confirms a write of a peer, so it must not live on once a peer has its own.
+        bool IsElsewhere() => _nodes.Exists(peer => peer != node && peer.Engine.Positions.Through.GetValueOrDefault(node.Self) >= written);
+        for (var i = Chance.Next(80 * _nodes.Count * _nodes.Count); i > 0 && !IsElsewhere(); i--) Move();
+        Kill(node, keepsNothingUnsynced: true);
         var kept = node.Engine.Positions.Head;
         WriteNow(node);
         foreach (var peer in _nodes) peer.CommitSome(Chance.Next(2));
@@ -379,11 +383,11 @@ internal sealed class ReplicationWorld : SimulatedNetwork
     private static bool IsOn(SimulatedSession session, (int Low, int High) link) =>
         (session.Receiver.Index, session.Sender.Index) == link || (session.Sender.Index, session.Receiver.Index) == link;
 
-    private void Kill(SimulatedNode node)
+    private void Kill(SimulatedNode node, bool keepsNothingUnsynced = false)
     {
         Note($"{node.Self} is killed");
         foreach (var session in Sessions.Where(session => session.Receiver == node || session.Sender == node).ToList()) session.Close("killed");
-        node.Kill(node.Unsynced == 0 ? 0 : Chance.Next(node.Unsynced + 1));
+        node.Kill(node.Unsynced == 0 || keepsNothingUnsynced ? 0 : Chance.Next(node.Unsynced + 1));
         Residency?.Killed(node);
     }
 
