@@ -26,7 +26,10 @@ public sealed partial class RuledRoadShapeSpecs
         "UnstoredRecord",
 
         // They show only the types of columns.
-        "SqlHost", "PgTable",
+        "SqlHost", "PgTable", "UploadOperations", "UploadSurvey",
+
+        // It looks whether a column is empty, and rewrites records only for a super_user.
+        "LoadedTypes",
 
         // No caller with a rule reaches them.
         "Modules/Harper/Bucket", "Operations/Cluster", "Operations/Comparison", "DeleteBeforeOperation", "ExportOperations", "LogWalk",
