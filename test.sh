@@ -45,7 +45,8 @@ esac; done
 [ $tier != first ] || [[ ${#folders[@]} = 0 && $# = 0 && -z ${HARPER_LONG:-} ]] || tier=all
 case $tier in
   quick) selection+=(--filter-not-trait Starts=Processes --filter-not-trait Starts=Smoke);;
-  first) selection+=(--filter-not-trait Starts=Processes); export HARPER_SAMPLE=1;;
+  # Without processes the nodes wait more than they work, so it takes more classes at a time to keep two cores busy.
+  first) selection+=(--filter-not-trait Starts=Processes --max-threads 8); export HARPER_SAMPLE=1;;
   slow) selection+=(--filter-trait Starts=Processes --filter-trait Histories=Sampled);;
 esac
 [ -n "${HARPER_LONG:-}" ] || [ $# != 0 ] || selection+=(--filter-not-trait Run=Long)

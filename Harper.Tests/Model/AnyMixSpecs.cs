@@ -21,10 +21,11 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
 
     /// <summary><c>HARPER_MODEL_SEEDS=FIRST,COUNT</c> runs other seeds than the usual ones.</summary>
     [Fact]
+    [Sampled]
     public async Task Any_mix_of_features_should_keep_the_laws()
     {
         var asked = Seeds?.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture)).ToArray();
-        var (first, count) = asked is null ? (0, LongRun.Scale(100, 100_000)) : (asked[0], asked[1]);
+        var (first, count) = asked is null ? (0, SampledAttribute.Share(LongRun.Scale(100, 100_000))) : (asked[0], asked[1]);
         var (done, stories) = (0, new List<string>());
         var shape = "";
 

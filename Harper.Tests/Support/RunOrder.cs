@@ -11,7 +11,7 @@ namespace Harper.Tests.Support;
 /// <summary>Starts the longest classes first, so that none of them runs alone at the end. The order is the same in every run.</summary>
 internal sealed class RunOrder : ITestCollectionOrderer
 {
-    private static readonly string[] Longest = ["ModelSpecs", ".PackageSpecs", ".CopySpecs", ".V5RecoverySpecs", ".ConvergenceSpecs"];
+    private static readonly string[] Longest = ["ModelSpecs", ".PackageSpecs", ".CopySpecs", ".V5RecoverySpecs", ".ConvergenceSpecs", ".SmokeSpecs"];
 
     private static readonly string[] Long =
         [".Cluster.", ".Components.", ".Installing.", ".Interop.", ".Residency.", ".Routing.", ".Security.", ".V5.", ".WebConsole."];

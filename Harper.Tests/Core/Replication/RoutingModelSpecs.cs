@@ -77,7 +77,7 @@ public sealed class RoutingModelSpecs
 
     [Fact]
     public Task An_edge_should_get_a_write_that_was_out_of_reach_when_its_record_entered_the_filter() =>
-        CheckAsync(new(ByKey[..1]) { Attaches = [Attaching.Edge], HidesWrite = true });
+        CheckAsync(new(ByKey[..1]) { Attaches = [Attaching.Edge], HidesWrite = true }, 0, 1);
 
     [Fact]
     public Task Attached_edges_should_neither_hear_of_other_records_nor_take_them() =>
