@@ -9,7 +9,8 @@ using Microsoft.Net.Http.Headers;
 namespace Harper.Host.Http;
 
 /// <summary>Answers with the static files of components, before the resources and without a log-in.</summary>
-internal sealed class StaticEndpoint(RequestFront front, RunningComponents components, ResourceDirectory resources, Rest.IDataPath[] paths, RequestDelegate next)
+internal sealed class StaticEndpoint(
+    RequestFront front, RunningComponents components, ResourceDirectory resources, Rest.IDataPath[] paths, RequestDelegate next)
 {
     /// <summary>A shorter file fits into one packet as it is.</summary>
     private const int CompressedFrom = 1200;

@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Harper.Tests.Architecture;
 
-/// <summary>Keeps the decisions about a write with its typed result (ADR 19). The compiler says what is a text, so no name of a variable can hide one.</summary>
+/// <summary>Keeps the decisions about a write with its typed result (ADR 19). The compiler says what is a text, whatever it is called.</summary>
 public sealed partial class WriteShapeSpecs
 {
     private static readonly string[] Searches = ["Contains", "StartsWith", "EndsWith", "IndexOf", "LastIndexOf", "IsMatch", "Match", "Matches"];

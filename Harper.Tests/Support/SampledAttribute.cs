@@ -17,7 +17,8 @@ public sealed class SampledAttribute : Attribute, ITraitAttribute
     public static int Share(int histories)
     {
         var running = TestContext.Current;
-        Assert.True((running.TestMethod?.Traits ?? running.TestClass?.Traits)?.ContainsKey(Trait), "Put [Sampled] on this spec, or no run has all its histories.");
+        var traits = running.TestMethod?.Traits ?? running.TestClass?.Traits;
+        Assert.True(traits?.ContainsKey(Trait), "Put [Sampled] on this spec, or no run has all its histories.");
         return TakesSample ? (histories + 3) / 4 : histories;
     }
 

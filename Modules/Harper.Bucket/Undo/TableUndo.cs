@@ -281,7 +281,8 @@ internal sealed class TableUndo(
 
     private bool IsSame(VisibleRecord then, VisibleRecord now) =>
         RecordTag.Of(then.Record, PastRecords.WrittenOf(_table, then.Record)) == RecordTag.Of(now.Record, PastRecords.WrittenOf(_target!, now.Record))
-        && (CreationOf(_target!, now) is not { } created || CreationOf(_table, then) is not { } former || created == former || BlobValue.Files(then.Record) is not null)
+        && (CreationOf(_target!, now) is not { } created || CreationOf(_table, then) is not { } former || created == former
+            || BlobValue.Files(then.Record) is not null)
         && (now.ExpiresAt == then.ExpiresAt || (OwnTime(then) is null && now.ExpiresAt == now.Version + (_target!.ExpirationSeconds * 1000)));
 
     /// <summary>Null: the table or a field gives the time of expiry, so it must move with later writes.</summary>

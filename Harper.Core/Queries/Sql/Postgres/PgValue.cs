@@ -44,7 +44,9 @@ internal abstract class PgValue
         value switch { double number => number, BigInteger whole => (double)whole, _ => throw Misfit(value, "a number") };
 
     public static double Narrowed(double number, PgType type) =>
-        (type == PgType.Float4 ? (float)number : number) is var kept && double.IsFinite(kept) && (kept != 0 || number == 0) ? kept : throw PgError.OutOfRange(type);
+        (type == PgType.Float4 ? (float)number : number) is var kept && double.IsFinite(kept) && (kept != 0 || number == 0)
+            ? kept
+            : throw PgError.OutOfRange(type);
 
     public static string Text(object value) => value as string ?? SqlValue.Text(value)!;
 

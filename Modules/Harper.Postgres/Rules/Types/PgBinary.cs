@@ -38,7 +38,8 @@ internal static class PgBinary
         PgForm.Numeric => ReadNumeric(bytes),
         PgForm.Bytes => Convert.ToHexStringLower(bytes),
         PgForm.Uuid => new Guid(bytes, bigEndian: true).ToString(),
-        PgForm.Time when type == PgType.Time => ReadInt64BigEndian(bytes) is >= 0 and <= TimeUnits.Day and var clock ? PgTime.Value(clock) : throw Malformed(type),
+        PgForm.Time when type == PgType.Time =>
+            ReadInt64BigEndian(bytes) is >= 0 and <= TimeUnits.Day and var clock ? PgTime.Value(clock) : throw Malformed(type),
         PgForm.Time =>
             PgTime.Value(long.CreateSaturating(Epoch + (type == PgType.Date ? (Int128)ReadInt32BigEndian(bytes) * TimeUnits.Day : ReadInt64BigEndian(bytes)))),
         PgForm.Interval => new PgInterval(ReadInt32BigEndian(bytes[12..]), ReadInt32BigEndian(bytes[8..]), ReadInt64BigEndian(bytes)),
