@@ -56,6 +56,16 @@ public sealed class CallerValueSpecs
     public void A_claim_that_is_a_number_should_equal_its_digits_but_a_literal_only_its_own_kind(string rule, string stored, bool passes) =>
         Assert.Equal(passes, Passes(rule, new(1, "who", null), "ann", stored));
 
+    [Theory]
+    [InlineData("who != 7", "\"7\"", false)]
+    [InlineData("who != 7", "7", false)]
+    [InlineData("who != '7'", "7", false)]
+    [InlineData("who != true", "\"true\"", false)]
+    [InlineData("who != 7", "\"007\"", true)]
+    [InlineData("who != true", "\"false\"", true)]
+    public void A_hidden_value_should_stay_hidden_when_a_load_widens_its_column_to_texts(string rule, string stored, bool passes) =>
+        Assert.Equal(passes, Passes(rule, new(1, "who", null) { Unchecked = UncheckedType.String }, "ann", stored));
+
     private static bool Passes(string read, AttributeDefinition attribute, string user, string stored)
     {
         var table = new TableDefinition { Id = 1, Name = new("T"), PrimaryKey = "id", Incarnation = Guid.Empty, Attributes = [attribute] };

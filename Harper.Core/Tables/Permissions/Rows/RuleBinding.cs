@@ -62,6 +62,10 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
 
     private static CoercionRules RulesFor(TableDefinition table, string name, string? type, RuleOperator how, RuleOperand constant)
     {
+        // A load may have widened the column, and so turned the 7 that "!= 7" hides into "7".
+        if (how == RuleOperator.NotEqual && table.Find(name) is { Type: null, Unchecked: UncheckedType.String })
+            return CoercionRules.RowRule | CoercionRules.AllSpellings;
+
         // A name is always a text, and the provider chooses the kind of a claim. Neither says how an attribute without a type holds the user 7.
         if (type is null or "Any")
             return constant is RuleOperand.Literal ? CoercionRules.RowRule : CoercionRules.RowRule | CoercionRules.TextAsNumber | CoercionRules.NumberAsText;
