@@ -37,7 +37,7 @@ internal static class ColumnWidening
         let before = table.Find(edit.Attribute)?.Unchecked.Name()
         where before is not null
         select $"Column '{edit.Attribute}' widens from {before} to {edit.Type.Name()}, so that the values of this file fit"
-            + (edit.Type == UncheckedType.String ? ". All its values are then compared and sorted as texts" : "");
+            + (edit.Type == UncheckedType.String ? ". All its values are then compared and sorted as texts, so quote the constants of its rules by row" : "");
 
     /// <summary>False also where it would take a scan, or other nodes, to know.</summary>
     private static bool HasNoValues(IReadView view, TableDefinition table, AttributeDefinition attribute)
