@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Builds, and runs specs. Run by root, it installs what they need on a bare Debian machine with the .NET SDK.
 #
-#   ./test.sh            every spec that runs inside the process, and three with real processes: ten minutes on two cores. Simulations take a sample of their histories
+#   ./test.sh            every spec that runs inside the process, and three with real processes: ten minutes on two cores.
+#                        Simulations take a sample of their histories
 #   ./test.sh --slow     the rest: all those histories, and the specs that start nodes, originals, servers or a browser. Builds every project, with analyzers
 #   ./test.sh NAME...    all specs of a module (Mqtt, Bucket, Postgres) or of a folder of Harper.Tests, for example Sql or Core/Wire
 #   ./test.sh --core     the pure core and the simulation
@@ -24,7 +25,8 @@ choose() {
   [ -d "$folder" ] || folder=Modules/Harper.${name/Buckets/Bucket}.Tests
   local spec; spec=$(find "$folder/" -name '*Specs.cs' -print -quit 2>/dev/null)
   if [ -z "$name" ] || [ -z "$spec" ]; then
-    echo "There are no specs named '$1'. There are:" $(find Harper.Tests Modules -name '*Specs.cs' | cut -d / -f 2 | sed -E 's/^Harper\.|\.Tests$//g' | sort -u) >&2
+    echo "There are no specs named '$1'. There are:" \
+      $(find Harper.Tests Modules -name '*Specs.cs' | cut -d / -f 2 | sed -E 's/^Harper\.|\.Tests$//g' | sort -u) >&2
     exit 2
   fi
   local space=Harper.Tests.${name//\//.}
