@@ -90,6 +90,25 @@ public sealed class UsedKeySpecs : BucketNodes
         await GenerateAsync(successor, "plain");
     }
 
+    [Theory]
+    [InlineData("drop_table")]
+    [InlineData("drop_database")]
+    public async Task The_drop_of_an_agreed_table_should_keep_a_key_that_only_its_rows_show(string operation)
+    {
+        var (a, b) = (await Node().StartAndWaitAsync(), await Node().StartAndWaitAsync());
+        await JoinAsync(b, a);
+        var create = new { operation = "create_table", table = "agreed", primary_key = "id", consistency = "cluster" };
+        await a.CallAsync(create);
+
+        // Stands for a key that was decided by a leader which is lost, or of an earlier version.
+        var unmarked = await GenerateAsync(a, "agreed") + 10;
+        await a.CallAsync(new { operation = "insert", table = "agreed", records = new[] { new { id = unmarked } } });
+        await a.CallAsync(new { operation, database = "data", table = "agreed", replicated = true });
+        await a.CallAsync(create);
+
+        Assert.True(await GenerateAsync(a, "agreed") > unmarked);
+    }
+
     [Fact]
     public async Task A_restored_cluster_should_give_no_key_of_the_former_one_also_not_of_a_later_table()
     {

@@ -78,10 +78,15 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     private async ValueTask<OperationAnswer> DropDatabaseAsync(DatabaseArguments arguments, OperationCall call, CancellationToken cancellation)
     {
         DatabaseLookup.RefuseSystem(arguments.Database);
-        if (!IsForThisNode(call) && Data is not null) await Data.DecideDropAsync(arguments.Database, null, cancellation).ConfigureAwait(false);
-        return await KeepingKeysAsync(databases.Find(arguments.Database), null, () => databases.DropAsync(arguments.Database)).ConfigureAwait(false)
+        return await KeepingKeysAsync(databases.Find(arguments.Database), null, DropAsync).ConfigureAwait(false)
             ? OperationAnswer.Message($"successfully deleted '{arguments.Database}'")
             : throw OperationError.NotFound($"database '{arguments.Database}' does not exist");
+
+        async Task<bool> DropAsync()
+        {
+            if (!IsForThisNode(call) && Data is not null) await Data.DecideDropAsync(arguments.Database, null, cancellation).ConfigureAwait(false);
+            return await databases.DropAsync(arguments.Database).ConfigureAwait(false);
+        }
     }
 
     private async ValueTask<OperationAnswer> CreateTableAsync(CreateTableArguments arguments)
@@ -103,17 +108,23 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         // The decision of the cluster may have dropped the table here before the operation was passed on to this node.
         bool HasEnded() => Core.Agreement.TableDrop.HasEnded(database.Engine.Catalog, arguments.Table);
         if (database.Engine.Catalog.Find(arguments.Table) is null && !(IsForThisNode(call) && HasEnded())) database.Require(arguments.Table, 404);
-        var isAlone = IsForThisNode(call) ? call.Origin != CallOrigin.Socket || call.Fields.Has(Undecided)
-            : Data is not null && !await Data.DecideDropAsync(arguments.Database, arguments.Table, cancellation).ConfigureAwait(false);
-        SchemaEdit[] mark = isAlone && database.Engine.Catalog.Find(arguments.Table) is { } table
-            ? [new SchemaEdit.MarkDroppedAlone(table.Name, table.Id, true)] : [];
-        var drop = new CommitRequest.Schema([.. mark, new SchemaEdit.DropTable(arguments.Table)]);
-        var dropped = await KeepingKeysAsync(database, arguments.Table, () => database.CommitAsync(drop)).ConfigureAwait(false);
+        var isAlone = false;
+        var dropped = await KeepingKeysAsync(database, arguments.Table, DropAsync).ConfigureAwait(false);
         if (!HasEnded()) DatabaseLookup.OrThrow<CommitResult.SchemaChanged>(dropped);
         return OperationAnswer.Message($"successfully deleted table '{arguments.Database}.{arguments.Table}'")
             with { ForPeers = isAlone ? call.Fields.With(Undecided, "true") : null };
+
+        async Task<CommitResult> DropAsync()
+        {
+            isAlone = IsForThisNode(call) ? call.Origin != CallOrigin.Socket || call.Fields.Has(Undecided)
+                : Data is not null && !await Data.DecideDropAsync(arguments.Database, arguments.Table, cancellation).ConfigureAwait(false);
+            SchemaEdit[] mark = isAlone && database.Engine.Catalog.Find(arguments.Table) is { } table
+                ? [new SchemaEdit.MarkDroppedAlone(table.Name, table.Id, true)] : [];
+            return await database.CommitAsync(new CommitRequest.Schema([.. mark, new SchemaEdit.DropTable(arguments.Table)])).ConfigureAwait(false);
+        }
     }
 
+    /// <summary>The decision of the cluster belongs into <paramref name="drop"/>, because it removes the rows that show the keys.</summary>
     private Task<T> KeepingKeysAsync<T>(IDatabaseHandle? database, Core.Identity.TableName? table, Func<Task<T>> drop) =>
         database is null || Data is null ? drop() : Data.Writes.Keys.KeepOverAsync(database, table, drop);
 
