@@ -26,6 +26,24 @@ public sealed class UsedKeySpecs : BucketNodes
         Assert.Equal(UsedKeys.None, UsedKeys.Parse("[null"));
     }
 
+    [Theory]
+    [InlineData((1L << 31) - 1, false)]
+    [InlineData(1L << 31, true)]
+    public async Task A_table_that_is_made_anew_should_begin_again_only_when_half_of_its_keys_are_used(long used, bool beginsAgain)
+    {
+        var node = await Node().StartAndWaitAsync();
+        await CreateAsync(node, "sale");
+        var first = await GenerateAsync(node, "sale");
+        var greatest = UsedKeys.RangeOf(first) + used;
+        await WriteAsync(node, $"INSERT INTO data.sale (id) VALUES ({greatest})");
+
+        await node.CallAsync(new { operation = "drop_table", table = "sale" });
+        await CreateAsync(node, "sale");
+        _given.Clear();
+
+        Assert.Equal(beginsAgain ? first : greatest + 1, await GenerateAsync(node, "sale"));
+    }
+
     [Fact]
     public async Task A_key_should_not_be_given_again_after_a_drop_or_a_restart()
     {

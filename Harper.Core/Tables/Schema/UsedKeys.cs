@@ -41,9 +41,18 @@ internal sealed record UsedKeys
     /// <summary>Null: there are none.</summary>
     public string? ToText() => All.IsEmpty ? null : JsonSerializer.Serialize(All);
 
-    /// <summary>The greatest used key of the range that begins at <paramref name="first"/>; 0: there is none.</summary>
-    public double GreatestOf(DatabaseName database, TableName table, double first) =>
-        All.FirstOrDefault(key => key.Database == database.Value && key.Table == table.Value && RangeOf(key.Greatest) == RangeOf(first))?.Greatest ?? 0;
+    /// <summary>The key after which a table goes on in the range that begins at <paramref name="first"/>; 0: it begins at the start.</summary>
+    /// <param name="born">
+    /// When the table was created. Once its dropped predecessors have used half of the range, it begins at the start again. Otherwise a job that drops and
+    /// loads a table each night would run out of keys.
+    /// </param>
+    public double GreatestOf(DatabaseName database, TableName table, double first, double born = 0)
+    {
+        var used = All.FirstOrDefault(key => key.Database == database.Value && key.Table == table.Value && RangeOf(key.Greatest) == RangeOf(first));
+        if (used is null) return 0;
+        var isHalfUsed = used.Greatest - RangeOf(first) >= SizeOfRange(first) / 2;
+        return isHalfUsed && used.NotedAt < born ? 0 : used.Greatest;
+    }
 
     public UsedKeys With(IEnumerable<UsedKey> more) => new(
     [

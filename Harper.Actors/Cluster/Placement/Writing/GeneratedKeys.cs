@@ -139,7 +139,7 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
 
     private double GreatestUsed(IDatabaseHandle database, TableDefinition table, KeyRange range) => Math.Max(
         database.Engine.GeneratedTo(table, range.First),
-        databases.Find(DatabaseName.System)?.Engine.Catalog.Find(Nodes)?.UsedKeys.GreatestOf(database.Name, table.Name, range.First) ?? 0);
+        databases.Find(DatabaseName.System)?.Engine.Catalog.Find(Nodes)?.UsedKeys.GreatestOf(database.Name, table.Name, range.First, table.Born) ?? 0);
 
     private Counter? Find(TableDefinition table) => _counters.GetValueOrDefault((table.Incarnation, table.Find(table.PrimaryKey)?.Type == "Int"));
 
