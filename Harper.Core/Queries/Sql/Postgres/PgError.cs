@@ -41,6 +41,7 @@ internal static class PgError
         400 when Says(error, "gives several rows") => "21000",
         400 when Says(error, Ungrouped) => "42803",
         400 when Says(error, "needs a whole number") => "22023",
+        400 when Says(error, "is required (") => "23502",
         400 when Says(error, "Invalid SQL") || Says(error, "One transaction cannot") => NotServedState,
         400 => "22000",
         401 => "28P01",
