@@ -30,12 +30,18 @@ public sealed class ProviderSettingSpecs
     [InlineData("urn:zitadel:iam:org:project:1:roles", """{"urn:zitadel:iam:org:project:1:roles": {"staff": {"2": "shop.example"}}}""", "reader")]
     [InlineData("roles", """{"roles": {"007": false, "staff": true}}""", "reader")]
     [InlineData("roles", """{"roles": {"guest": {"staff": "staff"}, "staff": null, "007": "no"}}""", null)]
+    [InlineData("roles", """{"roles": {"staff": {}, "007": {"granted": false}}}""", null)]
     public void The_first_listed_value_of_the_claim_should_give_the_role(string claim, string claims, string? role)
     {
         var rules = Load("roleClaim", claim).Config!.Authentication.Oidc!.Rules;
         if (role is null) Assert.Throws<TokenRefusal>(() => rules.RoleOf(JsonElement.Parse(claims)));
         else Assert.Equal(role, rules.RoleOf(JsonElement.Parse(claims)));
     }
+
+    [Theory]
+    [InlineData("10.0.0.7", true), InlineData("::ffff:172.18.0.2", true), InlineData("93.184.216.34", false)]
+    public void Keys_in_clear_text_should_come_only_from_a_private_address(string address, bool isAllowed) =>
+        Assert.Equal(isAllowed, new Harper.Core.Outside.OutboundPolicy([], "") { IsPrivateOnly = true }.Allows(System.Net.IPAddress.Parse(address)));
 
     [Theory]
     [InlineData("""{"_claim_names": {"groups": "src1"}}""", "too many groups"), InlineData("""{"hasgroups": true}""", "too many groups")]

@@ -41,8 +41,10 @@ internal sealed record ClaimRules(string UserClaim, ImmutableArray<string> RoleC
             ?? throw new TokenRefusal($"authentication.oidc.roles has no role for its claim '{name}', which is {claim.GetRawText()}");
     }
 
-    /// <summary>Zitadel writes <c>{"staff": {"ORGANIZATION": "DOMAIN"}}</c>. A key such as that of <c>{"admin": false}</c> grants nothing.</summary>
-    private static bool IsGranted(JsonProperty role) => role.Value.ValueKind is JsonValueKind.Object or JsonValueKind.True;
+    /// <summary>Zitadel writes <c>{"staff": {"ORGANIZATION": "DOMAIN"}}</c>. Any other value but true grants nothing.</summary>
+    private static bool IsGranted(JsonProperty role) => role.Value.ValueKind == JsonValueKind.True
+        || (role.Value.ValueKind == JsonValueKind.Object && role.Value.EnumerateObject().ToList() is [_, ..] grants
+            && grants.TrueForAll(grant => grant.Value.ValueKind == JsonValueKind.String));
 
     private static TokenRefusal Missing(JsonElement claims, string name)
     {

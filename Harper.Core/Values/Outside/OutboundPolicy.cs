@@ -26,6 +26,9 @@ public sealed record OutboundPolicy(ImmutableArray<IPNetwork> Allowed, string Se
         }.Select(IPNetwork.Parse),
     ];
 
+    /// <summary>Turns the rule round, for what is fetched in clear text: only addresses that are not public are allowed.</summary>
+    internal bool IsPrivateOnly { get; init; }
+
     /// <summary>What is wrong with a URL, checked before its host name is resolved; null when nothing is wrong.</summary>
     public static string? ProblemOf(string url)
     {
@@ -40,12 +43,13 @@ public sealed record OutboundPolicy(ImmutableArray<IPNetwork> Allowed, string Se
     {
         if (Allowed.Any(network => network.Contains(address))) return true;
         if (Embedded(address) is { } inner) return Allows(inner);
-        return Array.TrueForAll(Special, network => !network.Contains(address));
+        return Array.Exists(Special, network => network.Contains(address)) == IsPrivateOnly;
     }
 
     /// <summary>Why the node does not connect, for the caller who gave the URL and for the operator.</summary>
-    public string RefusalOf(string host, IEnumerable<IPAddress> addresses) =>
-        $"{host} is at {string.Join(", ", addresses)}, which is not a public address; if that is meant, name its network in {Setting}";
+    public string RefusalOf(string host, IEnumerable<IPAddress> addresses) => IsPrivateOnly
+        ? $"{host} is at {string.Join(", ", addresses)}, which is a public address; use https: in {Setting}"
+        : $"{host} is at {string.Join(", ", addresses)}, which is not a public address; if that is meant, name its network in {Setting}";
 
     /// <summary>The IPv4 address inside an IPv6 address that leads to it: mapped, compatible, translated (NAT64), 6to4.</summary>
     private static IPAddress? Embedded(IPAddress address)

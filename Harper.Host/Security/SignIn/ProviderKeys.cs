@@ -22,6 +22,7 @@ internal sealed partial class ProviderKeys(string issuer, string? keysUrl, strin
 
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5), Pause = TimeSpan.FromSeconds(1);
     private static readonly OutboundPolicy Anywhere = new([new IPNetwork(IPAddress.Any, 0), new IPNetwork(IPAddress.IPv6Any, 0)], "");
+    private static readonly OutboundPolicy PrivateOnly = new([], "authentication.oidc.keysUrl") { IsPrivateOnly = true };
 
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -105,7 +106,8 @@ internal sealed partial class ProviderKeys(string issuer, string? keysUrl, strin
     {
         using var fetch = new GuardedFetch();
         using var body = new MemoryStream();
-        var request = new FetchRequest(url, new Uri(url).Host == new Uri(keysUrl ?? issuer).Host ? Anywhere : elsewhere)
+        var named = OidcConfig.IsSafe(keysUrl ?? issuer) ? Anywhere : PrivateOnly;
+        var request = new FetchRequest(url, new Uri(url).Host == new Uri(keysUrl ?? issuer).Host ? named : elsewhere)
         {
             MaxBytes = MaxBytes,
             Timeout = Deadline,
