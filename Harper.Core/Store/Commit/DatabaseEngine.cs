@@ -135,7 +135,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
     }
 
     double IDatabaseEngine.GeneratedTo(TableDefinition table, double first) =>
-        _state.ById.Values.Where(life => life.Name == table.Name).Select(life => life.KeyMarks.Of(first)).Append(0).Max();
+        _state.ById.Values.Where(life => life.Name == table.Name && life.Stored.DroppedAt is null).Select(life => life.KeyMarks.Of(first)).Append(0).Max();
 
     IEnumerable<UsedKey> IDatabaseEngine.GeneratedKeys(double now) =>
         from table in _state.ById.Values

@@ -60,7 +60,7 @@ public interface IDatabaseEngine : IDisposable
     IReadView OpenView(double now);
 
     /// <summary>
-    /// The greatest key that this node has generated for any table of this name, in the range that begins at <paramref name="first"/>; 0: none is known.
+    /// The greatest key that this node has generated for the table since it was made, in the range that begins at <paramref name="first"/>; 0: none is known.
     /// </summary>
     internal double GeneratedTo(TableDefinition table, double first) => 0;
 

@@ -137,9 +137,12 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
         return found;
     }
 
-    private double GreatestUsed(IDatabaseHandle database, TableDefinition table, KeyRange range) => Math.Max(
-        database.Engine.GeneratedTo(table, range.First),
-        databases.Find(DatabaseName.System)?.Engine.Catalog.Find(Nodes)?.UsedKeys.GreatestOf(database.Name, table.Name, range.First, table.Born) ?? 0);
+    private double GreatestUsed(IDatabaseHandle database, TableDefinition table, KeyRange range)
+    {
+        var noted = databases.Find(DatabaseName.System)?.Engine.Catalog.Find(Nodes)?.UsedKeys ?? UsedKeys.None;
+        var ofAnyLife = noted.With(database.Engine.GeneratedKeys(database.Now).Where(key => key.Table == table.Name.Value));
+        return Math.Max(database.Engine.GeneratedTo(table, range.First), ofAnyLife.GreatestOf(database.Name, table.Name, range.First, table.Born));
+    }
 
     private Counter? Find(TableDefinition table) => _counters.GetValueOrDefault((table.Incarnation, table.Find(table.PrimaryKey)?.Type == "Int"));
 
