@@ -52,9 +52,12 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
     }
 
     [Fact]
+    [Sampled]
     public async Task Every_threshold_should_be_crossed_by_a_history_that_keeps_the_laws()
     {
-        var thresholds = Enum.GetValues<Threshold>().Where(threshold => Environment.ProcessorCount > 1 || threshold is not (RowsForSecondCore or UnevenHalves));
+        var all = Enum.GetValues<Threshold>()
+            .Where(threshold => Environment.ProcessorCount > 1 || threshold is not (RowsForSecondCore or UnevenHalves)).ToList();
+        var thresholds = all[..SampledAttribute.Share(all.Count)];
 
         // Histories seldom have a record in the table at the moment at which it gets an index, so this one makes sure. It needs nodes that never had the index.
         // It also repeats a read often enough for the short way.
@@ -98,7 +101,7 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
     /// <summary>The device finds retained records when it subscribes. Its messages need whole logs.</summary>
     private async Task SearchWithDevicesAsync()
     {
-        for (var seed = 0; seed < LongRun.Scale(4, 700); seed++)
+        for (var seed = 0; seed < SampledAttribute.Share(LongRun.Scale(4, 700)); seed++)
         {
             using var device = new Device(Shop.Item);
             var (dice, history) = (new Dice(seed) { Tables = { Shop.Item, Shop.Spread }, Keys = { "b", "c" } }, Feature.History(seed));

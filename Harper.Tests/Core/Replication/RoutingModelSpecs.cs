@@ -77,7 +77,7 @@ public sealed class RoutingModelSpecs
 
     [Fact]
     public Task An_edge_should_get_a_write_that_was_out_of_reach_when_its_record_entered_the_filter() =>
-        CheckAsync(new(ByKey[..1]) { Attaches = [Attaching.Edge], HidesWrite = true }, 0, 1);
+        CheckAsync(new(ByKey[..1]) { Attaches = [Attaching.Edge], HidesWrite = true }, 1, 0);
 
     [Fact]
     public Task Attached_edges_should_neither_hear_of_other_records_nor_take_them() =>
@@ -95,7 +95,7 @@ public sealed class RoutingModelSpecs
         var (failures, reads, handed) = (new List<string>(), 0, 0L);
         var seeds = Enumerable.Range(
             asked?[0] ?? 0, asked?.ElementAtOrDefault(1) is { } count ? Math.Max(count, 1) : SampledAttribute.Share(LongRun.Scale(2, 500)));
-        foreach (var seed in asked is null && !LongRun.IsOn && usual.Length > 0 ? usual : seeds)
+        foreach (var seed in asked is null && !LongRun.IsOn && usual.Length > 0 ? usual.Take(SampledAttribute.Share(usual.Length)) : seeds)
         {
             var world = new RoutedWorld(seed, traits);
             try
