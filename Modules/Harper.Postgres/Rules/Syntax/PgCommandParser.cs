@@ -8,14 +8,8 @@ internal sealed class PgCommandParser(PgTokens tokens)
 {
     private static readonly string[] Refused =
     [
-        "grant", "revoke", "comment on", "vacuum", "analyze", "analyse", "listen", "notify", "lock table", "lock", "do", "call", "refresh materialized view",
-        "reindex", "cluster", "checkpoint", "load", "import foreign schema", "reassign owned", "security label",
-    ];
-
-    private static readonly string[] Qualifiers =
-    [
-        "or", "replace", "global", "local", "temp", "temporary", "unlogged", "unique", "materialized", "recursive", "foreign", "data", "default", "event",
-        "constraint", "text", "search", "access", "large", "trusted", "procedural",
+        "grant", "revoke", "listen", "notify", "lock table", "lock", "do", "call", "refresh materialized view",
+        "cluster", "load", "import foreign schema", "reassign owned", "security label",
     ];
 
     /// <summary>Null: the statement is none of these.</summary>
@@ -49,19 +43,8 @@ internal sealed class PgCommandParser(PgTokens tokens)
 
     private void RefuseOthers()
     {
-        if (tokens.IsAny("create", "alter", "drop"))
-            throw PgError.NotServed(NameOfDefinition(), "use a schema file, or operations such as create_table", tokens.At);
-        tokens.Refuse("truncate", "use DELETE");
         tokens.Refuse("merge", "use INSERT with ON CONFLICT");
         foreach (var command in Refused) tokens.Refuse(command);
-    }
-
-    /// <summary>The words up to the kind of object, such as CREATE OR REPLACE VIEW.</summary>
-    private string NameOfDefinition()
-    {
-        var last = 1;
-        while (last < 5 && Qualifiers.Contains(tokens[last].Value)) last++;
-        return string.Join(' ', Enumerable.Range(0, last + 1).Select(ahead => SqlText.Short(tokens[ahead].Value))).TrimEnd().ToUpperInvariant();
     }
 
     private string NameAfter(string optional)

@@ -35,6 +35,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
         "prepare" => tokens.Is("transaction") ? throw PgError.NotServed("PREPARE TRANSACTION")
             : new Prepare(tokens.Name().Value, tokens.Before("as", tokens.Is("(") ? tokens.Enclosed(() => PgTypeParser.Type(tokens)) : []), Whole(ReadOrWrite)),
         "execute" => new Execute(tokens.Name().Value, tokens.Is("(") ? tokens.Enclosed(_queries.Terms.Parse) : []),
+        _ when PgDefinitionParser.IsAt(tokens) => new PgDefinitionParser(tokens, _queries).Parse(),
         _ => new PgCommandParser(tokens).Parse() ?? ReadOrWrite(),
     });
 

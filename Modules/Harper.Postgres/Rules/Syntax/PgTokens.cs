@@ -87,6 +87,18 @@ internal sealed class PgTokens
         return [.. path];
     }
 
+    /// <summary>The name of a table or of another object, perhaps after that of its schema.</summary>
+    public PgName[] ObjectPath() => IsAtName ? Path() : throw Unexpected();
+
+    /// <summary>The text from this offset to the end of the last token that was taken.</summary>
+    public string TextFrom(int at) => _text[at..this[-1].End];
+
+    public PgExpression Expression(Func<PgTerm> parse)
+    {
+        var (at, term) = (At, parse());
+        return new PgExpression(at, term, TextFrom(at));
+    }
+
     public string Text() => Current.Kind == TokenKind.Text ? Take().Value : throw Unexpected();
 
     public int Count() => Current.Kind == TokenKind.Number && int.TryParse(Current.Value, out _) ? int.Parse(Take().Value) : throw Unexpected();

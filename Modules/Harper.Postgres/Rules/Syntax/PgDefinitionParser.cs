@@ -1,0 +1,260 @@
+using Harper.Core.Operations;
+using Harper.Core.Sql.Syntax;
+using static Harper.Core.Sql.Postgres.PgDefinition;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Parses the statements that create, alter and drop. <see cref="PgTableParser"/> reads what stands within a table.</summary>
+internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
+{
+    /// <summary>The words that stand between the verb and the last word of a kind, as in CREATE OR REPLACE TRUSTED LANGUAGE.</summary>
+    private static readonly string[] Qualifiers =
+    [
+        "or", "replace", "global", "local", "temp", "temporary", "unlogged", "unique", "materialized", "recursive", "foreign", "data", "default", "event",
+        "constraint", "text", "search", "access", "large", "trusted", "procedural",
+    ];
+
+    private readonly PgTableParser _tables = new(tokens, queries.Terms);
+    private readonly PgSequenceParser _sequences = new(tokens);
+    private readonly int _start = tokens.Place;
+
+    public static bool IsAt(PgTokens tokens) =>
+        tokens.IsAny("create", "alter", "drop", "truncate", "comment", "vacuum", "analyze", "analyse", "reindex", "checkpoint");
+
+    public PgDefinition Parse() => tokens.Take().Value switch
+    {
+        "create" => Creation(),
+        "alter" => Alteration(),
+        "drop" => Dropping(),
+        "truncate" => Truncation(),
+        "comment" => Commenting(),
+        "vacuum" => Maintenance("VACUUM"),
+        "reindex" => Reindexing(),
+        "checkpoint" => new Maintain("CHECKPOINT", []),
+        _ => Maintenance("ANALYZE"),
+    };
+
+    /// <summary>Names the statement up to its kind of object, such as CREATE OR REPLACE FUNCTION.</summary>
+    private OperationError Refused()
+    {
+        if (tokens.IsAtEnd) return tokens.Unexpected();
+        tokens.Place = _start;
+        var last = tokens.Is("comment") ? 2 : 1;
+        while (last < 5 && Qualifiers.Contains(tokens[last].Value)) last++;
+        var words = Enumerable.Range(0, last + 1).Select(ahead => SqlText.Short(tokens[ahead].Value));
+        var remedy = tokens[last].Value is "role" or "user" or "group" or "privileges" or "policy" ? "use the node's own users and roles" : null;
+        return PgError.NotServed(string.Join(' ', words).TrimEnd().ToUpperInvariant(), remedy, tokens.At);
+    }
+
+    private PgKind Kind() => tokens.TakeAny("table", "index", "sequence", "type", "view", "schema", "database") is { } word
+        ? Enum.Parse<PgKind>(word, ignoreCase: true) : throw Refused();
+
+    private PgDefinition Creation()
+    {
+        if (tokens.Take("or", "replace", "view")) return View(replaces: true);
+        if (tokens.Take("unique", "index")) return Index(isUnique: true);
+
+        // An unlogged table promises less than any table here keeps.
+        tokens.Take("unlogged");
+        var kind = Kind();
+        if (kind == PgKind.Index) return Index(isUnique: false);
+        var isConditional = kind is PgKind.Table or PgKind.Sequence or PgKind.Schema && tokens.Take("if", "not", "exists");
+        PgDefinition created = kind switch
+        {
+            PgKind.Table => Table(tokens.ObjectPath()),
+            PgKind.Sequence => new CreateSequence(tokens.ObjectPath(), _sequences.Options()),
+            PgKind.Type => Enumeration(tokens.ObjectPath()),
+            PgKind.View => View(replaces: false),
+            PgKind.Schema => Schema(),
+            _ => Database(tokens.Name().Value),
+        };
+        return created with { IsConditional = isConditional };
+    }
+
+    private PgDefinition Table(PgName[] name)
+    {
+        tokens.Refuse("partition of");
+        tokens.Refuse("of", name: "a table of a composite type");
+        var namesOnly = !tokens.Is("(") || tokens[2].Is(",") || tokens[2].Is(")");
+        if (!namesOnly || tokens.Is("(", ")")) return new CreateTable(name, _tables.Parts(), TableOptions());
+        var (columns, options) = (tokens.Names(), TableOptions());
+        tokens.Expect("as").Refuse("execute", name: "CREATE TABLE AS EXECUTE");
+        var (query, isEmpty) = (queries.Parse(), tokens.Take("with", "no", "data"));
+        if (!isEmpty) tokens.Take("with", "data");
+        return new CreateTableAs(name, columns, options, query, HasData: !isEmpty);
+    }
+
+    private List<PgOption> TableOptions()
+    {
+        tokens.Refuse("inherits");
+        tokens.Refuse("partition by");
+        if (!tokens.Take("using", "heap")) tokens.Refuse("using", name: "a table with an access method");
+        tokens.Take("without", "oids");
+        var options = _tables.Storage();
+        tokens.Refuse("on commit");
+        return options;
+    }
+
+    private CreateIndex Index(bool isUnique)
+    {
+        var (isConcurrent, isConditional) = (tokens.Take("concurrently"), tokens.Take("if", "not", "exists"));
+        var name = tokens.Is("on") && !isConditional ? null : tokens.Name().Value;
+        tokens.Expect("on").Take("only");
+        var (table, method) = (tokens.ObjectPath(), tokens.Take("using") ? tokens.Name().Value : "btree");
+        var index = new CreateIndex(name, table, isUnique, tokens.Enclosed(IndexPart))
+        {
+            IsConcurrent = isConcurrent,
+            IsConditional = isConditional,
+            Method = method,
+            Included = _tables.Included(),
+            AreNullsEqual = _tables.AreNullsEqual(),
+        };
+        _tables.Storage();
+        return index with { Where = tokens.Take("where") ? tokens.Expression(queries.Terms.Parse) : null };
+    }
+
+    private PgIndexPart IndexPart()
+    {
+        var value = tokens.Is("(") ? tokens.Expect("(").Before(")", tokens.Expression(queries.Terms.Parse)) : tokens.Expression(queries.Terms.Operand);
+        _tables.Collation();
+        var operators = tokens.IsAtName && !tokens.Is("nulls") ? tokens.Path()[^1].Value : null;
+        var isDescending = tokens.TakeAny("asc", "desc") == "desc";
+        return new PgIndexPart(value, operators, isDescending, tokens.Take("nulls", "first") || (!tokens.Take("nulls", "last") && isDescending));
+    }
+
+    private CreateEnum Enumeration(PgName[] name)
+    {
+        if (!tokens.Take("as", "enum")) throw PgError.NotServed("CREATE TYPE other than AS ENUM", at: tokens.At);
+        return new CreateEnum(name, tokens.Take("(", ")") ? [] : tokens.Enclosed(tokens.Text));
+    }
+
+    private CreateView View(bool replaces)
+    {
+        var (name, columns) = (tokens.ObjectPath(), tokens.Names());
+        if (_tables.Storage().Find(option => option.Name is not ("security_barrier" or "security_invoker")) is { } other)
+            throw PgError.NotServed($"a view with {SqlText.Short(other.Name)}");
+        var (at, query) = (tokens.Expect("as").At, queries.Parse());
+        var view = new CreateView(name, columns, query, tokens.TextFrom(at), replaces);
+        tokens.Refuse("with", name: "a view WITH CHECK OPTION");
+        return view;
+    }
+
+    private CreateDatabase Schema()
+    {
+        var name = tokens.Take("authorization") || tokens.IsAtName ? tokens.Name().Value : throw tokens.Unexpected();
+        if (tokens.Take("authorization")) tokens.Label();
+        tokens.Refuse("create", "send the statements one by one", "CREATE SCHEMA with statements within it");
+        return new CreateDatabase(PgKind.Schema, name);
+    }
+
+    /// <summary>A locale is passed over, since <c>pg_database</c> tells that all texts are ordered by their code points.</summary>
+    private CreateDatabase Database(string name)
+    {
+        tokens.Take("with");
+        while (!tokens.IsAtEnd)
+        {
+            var (at, option) = (tokens.At, tokens.Take("connection", "limit") ? "connection_limit" : tokens.Label().Value);
+            tokens.Take("=");
+            var value = _tables.OptionValue().ToLowerInvariant();
+            var isKept = option switch
+            {
+                "template" => value is "template0" or "template1" or "default",
+                "encoding" => value is "utf8" or "utf-8" or "unicode" or "default",
+                "connection_limit" => value == "-1",
+                _ => option is "owner" or "tablespace" or "strategy" or "locale" or "lc_collate" or "lc_ctype" or "locale_provider",
+            };
+            if (!isKept) throw PgError.NotServed($"CREATE DATABASE with {SqlText.Short(option).ToUpperInvariant()} {SqlText.Short(value)}", at: at);
+        }
+
+        return new CreateDatabase(PgKind.Database, name);
+    }
+
+    private Alter Alteration()
+    {
+        var (kind, isConditional) = (Kind(), tokens.Take("if", "exists"));
+        var name = kind == PgKind.Table ? TablePath() : tokens.ObjectPath();
+        tokens.Refuse("set schema", "each schema is a database of its own");
+        var steps = kind is PgKind.Table or PgKind.View or PgKind.Index ? tokens.List(_tables.Step) : [_tables.StepOfAny() ?? StepOf(kind)];
+        return new Alter(kind, name, steps) { IsConditional = isConditional };
+    }
+
+    private PgAlteration StepOf(PgKind kind)
+    {
+        if (kind == PgKind.Sequence) return tokens.IsAtEnd ? throw tokens.Unexpected() : new PgAlteration.SetSequence(_sequences.Options());
+        if (kind == PgKind.Database && tokens.TakeAny("set", "reset") is { } verb)
+        {
+            var name = string.Join('.', tokens.Path());
+            tokens.TakeAny("to", "=");
+            return new PgAlteration.SetOptions([new(name, verb == "reset" || tokens.Take("default") ? null : string.Join(", ", tokens.List(_tables.OptionValue)))]);
+        }
+
+        if (kind != PgKind.Type) throw PgError.NotServed($"this ALTER {kind.ToString().ToUpperInvariant()}", at: tokens.At);
+        if (tokens.Take("rename", "value")) return new PgAlteration.RenameLabel(tokens.Before("to", tokens.Text()), tokens.Text());
+        var (isConditional, label, side) = (tokens.Expect("add", "value").Take("if", "not", "exists"), tokens.Text(), tokens.TakeAny("before", "after"));
+        return new PgAlteration.AddLabel(label, side is null ? null : tokens.Text(), side == "before") { IsConditional = isConditional };
+    }
+
+    private Drop Dropping()
+    {
+        var kind = Kind();
+        var (isConcurrent, isConditional) = (kind == PgKind.Index && tokens.Take("concurrently"), tokens.Take("if", "exists"));
+        var names = tokens.List(tokens.ObjectPath);
+        if (kind == PgKind.Database && !tokens.Take("with", "(", "force", ")")) tokens.Take("(", "force", ")");
+        return new Drop(kind, names, _tables.Cascades()) { IsConditional = isConditional, IsConcurrent = isConcurrent };
+    }
+
+    private Truncate Truncation()
+    {
+        tokens.Take("table");
+        var (names, restarts) = (tokens.List(TablePath), tokens.Take("restart", "identity"));
+        if (!restarts) tokens.Take("continue", "identity");
+        return new Truncate(names, restarts, _tables.Cascades());
+    }
+
+    /// <summary>No table inherits, so ONLY and the star say nothing.</summary>
+    private PgName[] TablePath()
+    {
+        tokens.Take("only");
+        var path = tokens.ObjectPath();
+        tokens.Take("*");
+        return path;
+    }
+
+    private Comment Commenting()
+    {
+        if (tokens.Expect("on").Take("constraint"))
+        {
+            var constraint = tokens.Before("on", tokens.Name());
+            return new Comment(PgKind.Constraint, tokens.ObjectPath(), constraint, Words());
+        }
+
+        var (kind, path) = (tokens.Take("column") ? PgKind.Column : Kind(), tokens.ObjectPath());
+        if (kind != PgKind.Column) return new Comment(kind, path, null, Words());
+        return path.Length > 1 ? new Comment(kind, path[..^1], path[^1], Words()) : throw PgError.Syntax("column name must be qualified");
+
+        string? Words() => tokens.Expect("is").Take("null") || tokens.Text() is not [_, ..] words ? null : words;
+    }
+
+    private Maintain Maintenance(string tag)
+    {
+        if (tokens.Is("(")) _tables.Options();
+        while (tokens.IsAny("full", "freeze", "verbose", "analyze", "analyse")) tokens.Take();
+        return new Maintain(tag, tokens.IsAtEnd ? [] : tokens.List(Target));
+
+        PgName[] Target()
+        {
+            var path = tokens.ObjectPath();
+            tokens.Names();
+            return path;
+        }
+    }
+
+    private Maintain Reindexing()
+    {
+        if (tokens.Is("(")) _tables.Options();
+        var kind = Kind();
+        tokens.Take("concurrently");
+        var name = tokens.ObjectPath();
+        return new Maintain("REINDEX", kind is PgKind.Table or PgKind.Index ? [name] : []);
+    }
+}

@@ -1,0 +1,268 @@
+using Harper.Core.Sql.Syntax;
+using static Harper.Core.Sql.Postgres.PgAlteration;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Parses columns and constraints, and the steps of ALTER TABLE.</summary>
+internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
+{
+    private static readonly string[] Copied = ["comments", "compression", "constraints", "defaults", "generated", "identity", "indexes", "statistics", "storage"];
+
+    /// <summary>No table has triggers, policies of PostgreSQL's kind or a log to choose, so these steps ask for what holds already.</summary>
+    private static readonly string[][] Needless =
+    [
+        ["enable", "trigger", "all"], ["enable", "trigger", "user"], ["disable", "trigger", "user"], ["disable", "row", "level", "security"],
+        ["no", "force", "row", "level", "security"], ["set", "logged"], ["set", "unlogged"], ["set", "without", "oids"], ["set", "without", "cluster"],
+        ["replica", "identity", "default"], ["replica", "identity", "full"], ["replica", "identity", "nothing"],
+    ];
+
+    private readonly PgSequenceParser _sequences = new(tokens);
+
+    private bool IsAtConstraint => tokens.IsAny("constraint", "primary", "unique", "check", "foreign") || tokens.Is("exclude", "using") || tokens.Is("exclude", "(");
+
+    public List<PgAlteration> Parts() => tokens.Take("(", ")") ? []
+        : tokens.Enclosed<PgAlteration>(() => tokens.Take("like") ? Likeness() : IsAtConstraint ? TableConstraint() : Column());
+
+    /// <summary>A step that every kind of object takes; null: something else comes next.</summary>
+    public PgAlteration? StepOfAny()
+    {
+        if (tokens.Take("rename", "to")) return new Rename(tokens.Name().Value);
+        if (!tokens.Take("owner", "to")) return null;
+        tokens.Label();
+        return new Ignored();
+    }
+
+    public PgAlteration Step()
+    {
+        if (StepOfAny() is { } common) return common;
+        if (Array.Exists(Needless, words => tokens.Take(words))) return new Ignored();
+        if (tokens.Take("rename", "constraint")) return new RenameConstraint(tokens.Before("to", tokens.Name()), tokens.Name().Value);
+        if (tokens.Take("validate", "constraint")) return new ValidateConstraint(tokens.Name());
+        if (tokens.Take("alter", "constraint")) return Deferral(tokens.Name());
+        if (tokens.Take("drop", "constraint")) return IfExists(() => new DropConstraint(tokens.Name(), Cascades()));
+        if (tokens.Take("cluster", "on") || tokens.Take("set", "tablespace") || tokens.Take("replica", "identity", "using", "index"))
+        {
+            tokens.Name();
+            return new Ignored();
+        }
+
+        if (tokens[1].Is("(") && tokens.TakeAny("set", "reset") is not null) return new SetOptions(Options());
+        RefuseOtherSteps();
+        var verb = tokens.TakeAny("add", "drop", "alter", "rename") ?? throw tokens.Unexpected();
+        if (verb == "add" && IsAtConstraint) return TableConstraint();
+        tokens.Take("column");
+        return verb switch
+        {
+            "add" => tokens.Take("if", "not", "exists") ? Column() with { IsConditional = true } : Column(),
+            "drop" => IfExists(() => new DropColumn(tokens.Name(), Cascades())),
+            "rename" => new RenameColumn(tokens.Before("to", tokens.Name()), tokens.Name().Value),
+            _ => ColumnStep(tokens.Name()),
+        };
+    }
+
+    public bool Cascades() => tokens.TakeAny("cascade", "restrict") == "cascade";
+
+    public List<PgName> Included() => tokens.Take("include") ? tokens.Enclosed(tokens.Name) : [];
+
+    public bool AreNullsEqual() => !tokens.Take("nulls", "distinct") && tokens.Take("nulls", "not", "distinct");
+
+    /// <summary>The options after WITH, and a tablespace, which is passed over.</summary>
+    public List<PgOption> Storage()
+    {
+        var options = tokens[1].Is("(") && tokens.Take("with") ? Options() : [];
+        if (tokens.Take("tablespace") || tokens.Take("using", "index", "tablespace")) tokens.Name();
+        return options;
+    }
+
+    public List<PgOption> Options() => tokens.Enclosed(() =>
+    {
+        var name = string.Join('.', tokens.Path());
+        tokens.Take("=");
+        return new PgOption(name, tokens.IsAny(",", ")") ? null : OptionValue());
+    });
+
+    public string OptionValue() => tokens.TakeAny("-", "+") + (tokens.Current.Kind is TokenKind.Symbol or TokenKind.End ? throw tokens.Unexpected() : tokens.Take().Value);
+
+    public bool Collation()
+    {
+        var at = tokens.At;
+        if (!tokens.Take("collate")) return false;
+        return tokens.Path()[^1].Value is "default" or "C" or "POSIX" or "ucs_basic" ? true
+            : throw PgError.NotServed("COLLATE", "texts are ordered by their code points", at);
+    }
+
+    private void RefuseOtherSteps()
+    {
+        tokens.Refuse("disable trigger", "constraints always hold, so defer them or order the rows");
+        tokens.Refuse("enable row level security", "give the role a rule by row");
+        tokens.Refuse("force row level security", "give the role a rule by row");
+        if (tokens.IsAny("enable", "disable", "attach", "detach", "inherit", "no", "of", "not", "set"))
+            throw PgError.NotServed(SqlText.Short($"ALTER TABLE with {tokens.Current.Value} {tokens[1].Value}").ToUpperInvariant(), at: tokens.At);
+    }
+
+    private PgAlteration IfExists(Func<PgAlteration> step) => tokens.Take("if", "exists") ? step() with { IsConditional = true } : step();
+
+    private PgAlteration ColumnStep(PgName column)
+    {
+        if (tokens.Take("type") || tokens.Take("set", "data", "type"))
+        {
+            var type = Type();
+            Collation();
+            return new SetType(column, type, tokens.Take("using") ? tokens.Expression(terms.Parse) : null);
+        }
+
+        if (tokens.Take("set", "default")) return new SetDefault(column, tokens.Expression(terms.Parse));
+        if (tokens.Take("drop", "default")) return new SetDefault(column, null);
+        if (tokens.Take("set", "not", "null")) return new SetRequired(column, IsRequired: true);
+        if (tokens.Take("drop", "not", "null")) return new SetRequired(column, IsRequired: false);
+        if (tokens.Take("add", "generated")) return new AddIdentity(column, Identity());
+        if (tokens.Take("drop", "identity")) return IfExists(() => new DropIdentity(column));
+        tokens.Refuse("drop expression");
+        if (tokens.Take("set", "statistics") || tokens.Take("set", "storage") || tokens.Take("set", "compression")) OptionValue();
+        else if (tokens[1].Is("(") && tokens.TakeAny("set", "reset") is not null) Options();
+        else return IdentityChange(column);
+        return new Ignored(column);
+    }
+
+    private SetIdentity IdentityChange(PgName column)
+    {
+        var change = new SetIdentity(column, null, new PgSequenceOptions());
+        do
+        {
+            if (!tokens.Is("restart")) tokens.Expect("set");
+            change = tokens.Take("generated") ? change with { IsAlways = IsAlways() }
+                : change with { Options = _sequences.With(change.Options) ?? throw tokens.Unexpected() };
+        }
+        while (tokens.IsAny("set", "restart"));
+        return change;
+    }
+
+    private Like Likeness()
+    {
+        var like = new Like(tokens.ObjectPath(), []);
+        while (tokens.TakeAny("including", "excluding") is { } verb)
+        {
+            var named = tokens.Take("all") ? Copied : [tokens.TakeAny(Copied) ?? throw tokens.Unexpected()];
+            if (verb == "including") like.Included.UnionWith(named);
+            else like.Included.ExceptWith(named);
+        }
+
+        return like;
+    }
+
+    private PgTerm.Cast Type() => PgTypeParser.CastOf(new PgTerm.Default(tokens.At), tokens);
+
+    private AddColumn Column()
+    {
+        var (name, at) = (tokens.Name(), tokens.At);
+        var serial = tokens.TakeAny("smallserial", "serial2", "serial", "serial4", "bigserial", "serial8") switch
+        {
+            "smallserial" or "serial2" => PgType.Int2,
+            "serial" or "serial4" => PgType.Int4,
+            "bigserial" or "serial8" => PgType.Int8,
+            _ => null,
+        };
+        var column = new AddColumn(name.Value, serial is null ? Type() : new PgTerm.Cast(at, new PgTerm.Default(at), serial)) { IsSerial = serial is not null };
+        while (!tokens.IsAtEnd && !tokens.IsAny(",", ")")) column = WithRule(column, name);
+        return column;
+    }
+
+    private AddColumn WithRule(AddColumn column, PgName own)
+    {
+        if (Collation()) return column;
+        var (at, name) = (tokens.At, tokens.Take("constraint") ? tokens.Name().Value : null);
+        if (tokens.Is("not", "null") || tokens.Is("null"))
+        {
+            var isRequired = tokens.Before("null", tokens.Take("not"));
+            return column.IsRequired == !isRequired ? throw Twice("conflicting NULL/NOT NULL declarations") : column with { IsRequired = isRequired };
+        }
+
+        if (tokens.Take("default"))
+            return column.Default is null ? column with { Default = tokens.Expression(terms.Operand) } : throw Twice("multiple default values specified");
+        if (tokens.Take("generated")) return column.Identity is null ? column with { Identity = Identity() } : throw Twice("multiple identity specifications");
+        AddConstraint constraint = tokens.Take("references") ? Reference(name, [own]) : tokens.Take("check") ? Check(name) : Key(name, [own]);
+        return column with { Constraints = [.. column.Constraints, WithTiming(constraint)] };
+
+        Exception Twice(string what) => PgError.Syntax($"{what} for column \"{column.Name}\"", at);
+    }
+
+    private bool IsAlways() => !tokens.Take("by", "default") && tokens.Before("always", true);
+
+    private PgIdentity Identity()
+    {
+        var isAlways = tokens.Before("as", IsAlways());
+        tokens.Refuse("(", "compute the value in a view", "a generated column");
+        return new PgIdentity(isAlways, tokens.Expect("identity").Take("(") ? tokens.Before(")", _sequences.Options()) : new PgSequenceOptions());
+    }
+
+    private AddConstraint TableConstraint()
+    {
+        var name = tokens.Take("constraint") ? tokens.Name().Value : null;
+        tokens.Refuse("exclude", name: "an EXCLUDE constraint");
+        return WithTiming(tokens.Take("foreign", "key") ? Reference(name, tokens.Before("references", tokens.Enclosed(tokens.Name)))
+            : tokens.Take("check") ? Check(name) : Key(name, null));
+    }
+
+    private AddCheck Check(string? name)
+    {
+        var check = new AddCheck(name, tokens.Expect("(").Before(")", tokens.Expression(terms.Parse)));
+        tokens.Take("no", "inherit");
+        return check;
+    }
+
+    /// <param name="columns">Null: they follow.</param>
+    private AddKey Key(string? name, List<PgName>? columns)
+    {
+        var isPrimary = tokens.Take("primary", "key") || tokens.Before("unique", false);
+        if (columns is null && tokens.Take("using", "index")) return new AddKey(name, isPrimary, []) { Index = tokens.Name() };
+        var areNullsEqual = !isPrimary && AreNullsEqual();
+        var key = new AddKey(name, isPrimary, columns ?? tokens.Enclosed(tokens.Name)) { AreNullsEqual = areNullsEqual, Included = Included() };
+        Storage();
+        return key;
+    }
+
+    private AddForeignKey Reference(string? name, List<PgName> columns)
+    {
+        var key = new AddForeignKey(name, columns, tokens.ObjectPath(), tokens.Is("(") ? tokens.Enclosed(tokens.Name) : []);
+        tokens.Refuse("match partial");
+        if (!tokens.Take("match", "simple")) key = key with { MatchesFully = tokens.Take("match", "full") };
+        while (true)
+        {
+            if (tokens.Take("on", "delete")) key = key with { OnDelete = Action() };
+            else if (tokens.Take("on", "update")) key = key with { OnUpdate = Action() };
+            else return key;
+        }
+    }
+
+    private PgAction Action()
+    {
+        if (tokens.Take("no", "action")) return PgAction.NoAction;
+        if (tokens.Take("restrict")) return PgAction.Restrict;
+        if (tokens.Take("cascade")) return PgAction.Cascade;
+        var action = tokens.Expect("set").Take("null") ? PgAction.SetNull : tokens.Before("default", PgAction.SetDefault);
+        tokens.Refuse("(", name: "SET NULL or SET DEFAULT of some columns of a foreign key");
+        return action;
+    }
+
+    private AddConstraint WithTiming(AddConstraint constraint)
+    {
+        var (at, skipsRows, timing) = (tokens.At, tokens.Take("not", "valid"), Deferral(default));
+        skipsRows |= tokens.Take("not", "valid");
+        if (constraint is AddCheck && timing.IsDeferrable) throw PgError.Of(PgError.NotServedState, "CHECK constraints cannot be marked DEFERRABLE", at);
+        if (constraint is AddKey && skipsRows) throw PgError.Of(PgError.NotServedState, "keys cannot be marked NOT VALID", at);
+        return constraint with { IsDeferrable = timing.IsDeferrable, IsDeferred = timing.IsDeferred, SkipsRows = skipsRows };
+    }
+
+    private SetDeferral Deferral(PgName name)
+    {
+        var (at, isDeferrable, isDeferred) = (tokens.At, default(bool?), false);
+        while (tokens.IsAny("deferrable", "initially") || tokens.Is("not", "deferrable"))
+        {
+            if (tokens.Take("initially")) isDeferred = tokens.Take("deferred") || tokens.Before("immediate", false);
+            else isDeferrable = tokens.Before("deferrable", !tokens.Take("not"));
+        }
+
+        return isDeferred && isDeferrable == false ? throw PgError.Syntax("constraint declared INITIALLY DEFERRED must be DEFERRABLE", at)
+            : new SetDeferral(name, isDeferrable ?? isDeferred, isDeferred);
+    }
+}
