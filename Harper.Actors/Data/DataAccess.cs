@@ -102,10 +102,7 @@ public sealed class DataAccess(
     }
 
     /// <summary>Refuses a job that changes a schema before it writes, if its writes could not get the confirmations that are due by default.</summary>
-    internal void RequirePeers(DatabaseName database, TableName table)
-    {
-        if (Writes.Pipeline.DefaultConfirmations is > 0 and var required) Writes.Pipeline.RequirePeers(database, table, required);
-    }
+    internal void RequirePeers(DatabaseName database, TableName table) => Writes.Pipeline.Confirmations.RequirePeers(database, table);
 
     /// <summary>A program that puts a node together can name the spread tables only here, and its writes need them too.</summary>
     private static TableWrites? Joined(TableWrites? writes, SpreadTables? spread)

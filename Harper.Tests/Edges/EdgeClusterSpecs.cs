@@ -71,6 +71,13 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
         Assert.Equal([200, 504, 200, 504], alone);
         await hub.CallAsync(new { operation = "delete", table = "orders", ids = new[] { 2 }, replicatedConfirmation = 1 });
 
+        // A repeat changes nothing, and is no safer than its first attempt.
+        foreach (var node in new[] { hub, edge }) node.Data.Writes.Pipeline.Confirmations.ByDefault = 1;
+        int[] again = [await PutAsync(hub, 1, "lisbon"), await PutAsync(hub, 3, "porto"), await PutAsync(edge, 4, "lisbon"), await PutAsync(edge, 5, "faro")];
+        Assert.Equal([200, 504, 200, 504], again);
+        await hub.CallAsync(new { operation = "delete", table = "orders", ids = new[] { 2 } });
+        foreach (var node in new[] { hub, edge }) node.Data.Writes.Pipeline.Confirmations.ByDefault = 0;
+
         await third.CallAsync(new { operation = "add_node", hostname = Hub, authorization = Credentials });
         await HasAsync(third, 1, 3, 4);
         Assert.Equal((200, true), (await PutAsync(hub, 6, "porto"), third.Has("orders", 6)));

@@ -18,7 +18,7 @@ public sealed class DefaultConfirmationSpecs
         await cluster.UntilProvenAsync("single");
         await cluster.UntilStreamingAsync();
         var (holder, outside) = (cluster[0], cluster[2]);
-        foreach (var node in cluster.Nodes) node.Data.Writes.Pipeline.DefaultConfirmations = 1;
+        foreach (var node in cluster.Nodes) node.Data.Writes.Pipeline.Confirmations.ByDefault = 1;
 
         await holder.InsertAsync("dog", 1, "by a holder");
         Assert.NotNull(RoutedCluster.Stored(cluster[1], 1));
@@ -42,7 +42,7 @@ public sealed class DefaultConfirmationSpecs
         await cluster.UntilStreamingAsync();
         var (node, own) = (cluster[0], new NodeName(First));
         await node.InsertAsync("probe", 7, "first attempt");
-        node.Data.Writes.Pipeline.DefaultConfirmations = 1;
+        node.Data.Writes.Pipeline.Confirmations.ByDefault = 1;
 
         var repeat = await node.CallAsync(new { operation = "insert", table = "probe", records = new[] { new { id = 7 } } });
 
@@ -58,7 +58,7 @@ public sealed class DefaultConfirmationSpecs
         await cluster.UntilStreamingAsync();
         var (node, insert) = (cluster[0], new { operation = "insert", table = "dog", records = new[] { new { id = 7 } } });
         await node.CallAsync(insert);
-        node.Data.Writes.Pipeline.DefaultConfirmations = 1;
+        node.Data.Writes.Pipeline.Confirmations.ByDefault = 1;
 
         Assert.Equal(1, (await node.CallAsync(insert)).GetProperty("skipped_hashes").GetArrayLength());
         Assert.NotNull(RoutedCluster.Stored(cluster[1], 7));

@@ -22,6 +22,9 @@ public interface IWriteConfirmation
     /// <summary>The peers that get the changes of a table, with those that are away. Null: the members are not known yet.</summary>
     internal List<Node.MemberPresence>? ReceiversOf(DatabaseName database, TableName table) => [];
 
+    /// <summary>The peers that get only some rows of a table, each with the condition that those meet.</summary>
+    internal Dictionary<NodeName, Core.Edges.RowCondition> FiltersOf(DatabaseName database, TableName table) => [];
+
     /// <summary>See <see cref="ConfirmationWish.Bystanders"/>. Null: every peer gets the write.</summary>
     internal List<HashSet<NodeName>>? BystandersOf(Databases.IDatabaseHandle database, Core.Records.Stamp written) => null;
 }

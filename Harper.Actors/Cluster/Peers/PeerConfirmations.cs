@@ -63,6 +63,8 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
     Task IWriteConfirmation.WaitAmongAsync(
         DatabaseName database, double position, ConfirmationWish wish, List<(List<NodeName> Peers, int Needed)> groups, CancellationToken cancellation)
     {
+        foreach (var (peers, needed) in groups)
+            if (position > 0 && peers.Count < needed) throw TooFewGetIt(needed, peers.Count);
         return position <= 0 ? Task.CompletedTask : WaitAsync(database, new Waiter(wish.Nodes, Fewest), wish, cancellation);
 
         int Fewest()
@@ -86,6 +88,19 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
         // The plan has no link for a database that may not flow, and none yet for one that was made just now.
         DatabaseLink LinkOf(NodeName peer) =>
             known.Plan.Find(peer)?.Links.GetValueOrDefault(database) ?? known.LinkWith(peer, new LocalDatabase(database, []));
+    }
+
+    Dictionary<NodeName, RowCondition> IWriteConfirmation.FiltersOf(DatabaseName database, TableName table)
+    {
+        var filters = new Dictionary<NodeName, RowCondition>();
+        if (members is not MembershipView view) return filters;
+        foreach (var (name, peer) in view.Current.Plan.Peers)
+        {
+            var filter = peer.Links.GetValueOrDefault(database)?.Rows?.Filter;
+            if (filter?.ConditionOf(table, toEdge: filter.Edge == name) is { } condition) filters[name] = condition;
+        }
+
+        return filters;
     }
 
     /// <summary>The log is read only if a link keeps something back.</summary>
@@ -136,11 +151,13 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
         }
     }
 
+    private static OperationError TooFewGetIt(int nodes, int getting) => new(504,
+        $"Cannot confirm replication to {nodes} node(s): directions and filters on rows let only {getting} get this write. "
+            + "It is stored on this node; ask for fewer confirmations");
+
     private async Task WaitAsync(DatabaseName database, Waiter waiter, ConfirmationWish wish, CancellationToken cancellation)
     {
-        if (wish.Bystanders is not null && Count(database, position: 0, wish) is var getting && getting < wish.Nodes)
-            throw new OperationError(504, $"Cannot confirm replication to {wish.Nodes} node(s): directions and filters on rows let only {getting} get "
-                + "this write. It is stored on this node; ask for fewer confirmations");
+        if (wish.Bystanders is not null && Count(database, position: 0, wish) is var getting && getting < wish.Nodes) throw TooFewGetIt(wish.Nodes, getting);
         var limit = wish.Timeout is { } asked && asked < deadline ? asked : deadline;
         _waiting[waiter] = database;
         try

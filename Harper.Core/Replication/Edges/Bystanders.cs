@@ -1,5 +1,6 @@
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
@@ -16,6 +17,16 @@ internal static class Bystanders
             .Select(logged => links.Where(each => !Gets(each.Peer, each.Link, logged)).Select(each => each.Peer).ToHashSet())
             .Distinct(HashSet<NodeName>.CreateSetComparer()),
     ];
+
+    /// <summary>
+    /// The peers whose confirmation shows that they have a row as it is here, and how many of them must confirm. A deleted row no longer says who had it. So
+    /// peers without a filter count for it, or else all must confirm.
+    /// </summary>
+    public static (List<NodeName> Peers, int Needed) WitnessesOf(Row? row, List<NodeName> peers, Dictionary<NodeName, RowCondition> filters, int required)
+    {
+        var getting = peers.FindAll(peer => !filters.TryGetValue(peer, out var filter) || filter.Matches(row));
+        return row is { Alive: true } || getting.Count >= required ? (getting, required) : (peers, peers.Count);
+    }
 
     /// <summary>Only a routed table lacks this feature.</summary>
     private static bool HasHolders(TableDefinition table) => !table.Allows(TableFeature.ConflictList);

@@ -34,7 +34,7 @@ internal sealed class NodeCalls(ApplicationSource source, ScriptServices service
         {
             files = source.Files, env = source.Environment, mark = values.Mark, hostname = services.NodeName, isolate,
             isolates = services.Settings.MaxIsolates, maxMemory = services.Settings.MaxMemory, logLevel = (int)log.Least, timeout = services.Settings.Timeout.TotalMilliseconds,
-            confirmations = services.Data.Writes.Pipeline.DefaultConfirmations,
+            confirmations = services.Data.Writes.Pipeline.Confirmations.ByDefault,
         });
         host["now"] = (in _) => Stopwatch.GetElapsedTime(_began).TotalMilliseconds;
         host["log"] = Log;

@@ -62,8 +62,8 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
     /// <summary>Stands for <c>replication.confirmation</c>, so that a history needs no restart.</summary>
     public int DefaultConfirmations
     {
-        get => _host!.Data!.Writes.Pipeline.DefaultConfirmations;
-        set => _host!.Data!.Writes.Pipeline.DefaultConfirmations = value;
+        get => _host!.Data!.Writes.Pipeline.Confirmations.ByDefault;
+        set => _host!.Data!.Writes.Pipeline.Confirmations.ByDefault = value;
     }
 
     public BucketFeature Bucket => _host!.Bucket;

@@ -6,8 +6,6 @@ using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Residency;
-using Harper.Core.SignIn;
-using Harper.Core.Transactions;
 
 namespace Harper.Actors.Writing;
 
@@ -25,13 +23,12 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
 
     private const int FirstPauseMs = 2, LongestPauseMs = 200;
 
-    private WritePolicy[] _policies = [];
+    private WritePolicy[] _policies = [new LastingNames()];
 
     /// <summary>Null: the node is part of no cluster, so no plan names another node.</summary>
     public WriteForwarding? Forwarding { get; set; }
 
-    /// <summary>How many peers confirm a write that names no number (<c>replication.confirmation</c>).</summary>
-    public int DefaultConfirmations { get; set; }
+    public ConfirmationStage Confirmations { get; } = new(self, confirmation);
 
     /// <summary>The clock of the deadline, in milliseconds. A simulation has its own, as it has its own pauses.</summary>
     public Func<double> Now { get; init; } = static () => Environment.TickCount64;
@@ -58,7 +55,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
         try
         {
             var policies = PoliciesOf(database, writes);
-            if (WithDefault(database, writes, wish).Nodes == 0 && IsForWriterAlone(policies, writes)
+            if (Confirmations.WithDefault(database, writes, wish).Nodes == 0 && IsForWriterAlone(policies, writes)
                 && WriteResult.Of(await database.CommitAsync(writes.ToRequest(user)).ConfigureAwait(false)) is { Case: not WriteCase.Replan } result)
                 return result.OrThrow();
             return (await RunAsync(new PendingWrite(database, writes, user, wish, cancellation), policies).ConfigureAwait(false)).OrThrow();
@@ -73,7 +70,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     public Task<CommitResult> CommitForWritersTurnAsync(IDatabaseHandle database, WriteList writes, string? user, ConfirmationWish wish = default)
     {
         var policies = PoliciesOf(database, writes);
-        return WithDefault(database, writes, wish).Nodes == 0 && IsForWriterAlone(policies, writes)
+        return Confirmations.WithDefault(database, writes, wish).Nodes == 0 && IsForWriterAlone(policies, writes)
             ? database.CommitForWritersTurnAsync(writes.ToRequest(user))
             : WrittenAsync(RunAsync(new PendingWrite(database, writes, user, wish, default), policies));
 
@@ -85,10 +82,9 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     public async Task<WriteResult> RunAsync(PendingWrite write, WritePolicy[]? policies = null)
     {
         var (split, setBackAt, patience) = ((SplitWrite?)null, double.PositiveInfinity, ReplanMs);
-        if (DefaultConfirmations > 0) write = write with { Wish = WithDefault(write.Database, write.Writes, write.Wish) };
+        if (Confirmations.ByDefault > 0) write = write with { Wish = Confirmations.WithDefault(write.Database, write.Writes, write.Wish) };
         try
         {
-            if (write.Database.Name == DatabaseName.Access) RefuseFreeingNames(write.Writes);
             TravellingRights.Resolve(write.Database, write.Writes);
             for (var pause = 0; ; pause = Math.Clamp(2 * pause, FirstPauseMs, LongestPauseMs))
             {
@@ -124,18 +120,6 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
     /// <summary>All stages but the decision are empty for such a write, so it needs no plan and allocates nothing here.</summary>
     public bool IsForWriterAlone(IDatabaseHandle database, WriteList writes) => IsForWriterAlone(PoliciesOf(database, writes), writes);
 
-    /// <summary>Refuses a table of which too few peers get the changes now. A job asks this before it prepares its writes.</summary>
-    /// <returns>The peers that are away.</returns>
-    public List<NodeName> RequirePeers(DatabaseName database, TableName table, int required)
-    {
-        var peers = confirmation.ReceiversOf(database, table) ?? throw DefaultConfirmation.Passing(required, $"{database}.{table}", there: 0, away: []);
-        List<NodeName> away = [.. peers.Where(peer => peer.IsPaused || peer.AwaySinceMs is not null).Select(peer => peer.Name)];
-        return DefaultConfirmation.RefusalOf(required, $"{database}.{table}", peers.Count, away) is { } refusal ? throw refusal : away;
-    }
-
-    private ConfirmationWish WithDefault(IDatabaseHandle database, WriteList writes, ConfirmationWish wish) =>
-        DefaultConfirmations > 0 && DefaultConfirmation.TablesOf(database.Engine.Catalog, writes).Count > 0 ? wish.Under(DefaultConfirmations) : wish;
-
     private static bool IsForWriterAlone(WritePolicy[] policies, WriteList writes) => policies.Length == 0 && writes.Count > 0 && !writes.MixesKeys;
 
     private bool IsHere(WritePart? part) => part is null || (part.Nodes is [var first, ..] && first == self);
@@ -167,9 +151,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
         var (mayBeStored, result) = (false, default(WriteResult));
         try
         {
-            HashSet<NodeName>? away = write.Wish.Required == 0 ? null : [.. DefaultConfirmation.TablesOf(write.Database.Engine.Catalog, write.Writes)
-                .SelectMany(table => RequirePeers(write.Database.Name, table, write.Wish.Required))];
-            confirmation.Check(write.Database.Name, write.Wish);
+            var away = Confirmations.RequirePeers(write);
             if (write.Writes.Count == 0) return WriteResult.Nothing;
             if (write.Writes.MixesKeys) keys.ReplaceTaken(write.Database, write.Writes);
             using (var room = new FetchRoom(memory))
@@ -185,7 +167,7 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
             if (result.Written is { } written)
             {
                 write.Writes.Release();
-                if (write.Wish.Nodes > 0) await ConfirmAsync(policies, write, written).ConfigureAwait(false);
+                if (write.Wish.Nodes > 0) await Confirmations.WaitAsync(policies, write, written).ConfigureAwait(false);
             }
 
             if (result.Cause != ReplanCause.KeyTaken) return result;
@@ -206,53 +188,11 @@ internal sealed class WritePipeline(NodeName self, GeneratedKeys keys, IWriteCon
         return write.Database.CommitAsync(request);
     }
 
-    private Task ConfirmAsync(WritePolicy[] policies, PendingWrite write, CommitResult.Written written)
-    {
-        // An insert that is repeated after a 504 changes nothing, and yet tells its client that the record is safe.
-        if (written.Stamp.Version <= 0 && write.Wish.Required > 0)
-        {
-            var last = write.Database.Engine.Positions.Through.GetValueOrDefault(self);
-            return confirmation.WaitAmongAsync(write.Database.Name, last, write.Wish, [.. WitnessesOf(policies, write)], write.Cancellation);
-        }
-
-        if (confirmation.BystandersOf(write.Database, written.Stamp) is [_, ..] bystanders)
-            write = write with { Wish = write.Wish with { Bystanders = bystanders } };
-        foreach (var policy in policies)
-            if (policy.ConfirmAsync(write, written, confirmation) is { } confirming) return confirming;
-
-        // A local write's version is its position in the log, and positions are what peers confirm.
-        return confirmation.WaitAsync(write.Database.Name, written.Stamp.Version, write.Wish, write.Cancellation);
-    }
-
-    /// <summary>The groups of peers that get the records of a write, and how many of each must confirm. With unknown holders, all present must.</summary>
-    private IEnumerable<(List<NodeName> Peers, int Needed)> WitnessesOf(WritePolicy[] policies, PendingWrite write)
-    {
-        var required = write.Wish.Required;
-        foreach (var table in DefaultConfirmation.TablesOf(write.Database.Engine.Catalog, write.Writes))
-        {
-            var receivers = confirmation.ReceiversOf(write.Database.Name, table) ?? [];
-            var all = receivers.ConvertAll(peer => peer.Name);
-            List<NodeName> present = [.. receivers.Where(peer => !peer.IsPaused && peer.AwaySinceMs is null).Select(peer => peer.Name)];
-            yield return (all, required);
-            foreach (var holders in policies.SelectMany(policy => policy.HoldersOf(write, table)).Distinct(HashSet<NodeName>.CreateSetComparer()))
-                yield return all.FindAll(holders.Contains) is var getting && getting.Count >= required ? (getting, required) : (present, present.Count);
-        }
-    }
-
     /// <summary>False: the key that was taken has been told to the caller, so it must stay.</summary>
     private async Task<bool> ReplaceKeysAsync(WritePolicy[] policies, PendingWrite write)
     {
         var hasReplaced = false;
         foreach (var policy in policies) hasReplaced |= await policy.ReplaceKeysAsync(write).ConfigureAwait(false);
         return keys.ReplaceTaken(write.Database, write.Writes) || hasReplaced;
-    }
-
-    private static void RefuseFreeingNames(WriteList writes)
-    {
-        for (var at = 0; at < writes.Count; at++)
-        {
-            if (writes[at].Table == Person.Table && writes[at] is { Mode: WriteMode.Delete } or { ExpiresAt: not null })
-                throw new OperationError(403, Person.NamesStay).Unwritten();
-        }
     }
 }
