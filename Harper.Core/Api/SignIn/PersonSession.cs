@@ -7,6 +7,9 @@ internal enum SessionStanding
 
     /// <summary>This node lacks the session, or the password under which it began.</summary>
     Behind,
+
+    /// <summary>Two people have signed up with its name.</summary>
+    Contested,
 }
 
 /// <summary>What the nodes store of one sign-in.</summary>

@@ -25,6 +25,9 @@ internal sealed class AccessDatabase(IDatabaseDirectory databases)
     public static readonly TableSpec Persons =
         Table(Person.Table.Value, ("created", "Float"), ("password", "String"), ("changed", "Float"), ("keptSession", "String")) with { IsAgreed = true };
 
+    /// <summary>Agreed too, since a row is written in one transaction with its person.</summary>
+    public static readonly TableSpec SignUps = Table("sign_up", ("created", "Float")) with { IsAgreed = true };
+
     /// <summary>Ordinary, so that people can sign in at a node that is cut off.</summary>
     public static readonly TableSpec Sessions = Table("session", ("changed", "Float"), ("ends", "Float"));
 
@@ -73,18 +76,30 @@ internal sealed class AccessDatabase(IDatabaseDirectory databases)
             if (Parse<T>(rows.Current) is { } row) yield return row;
     }
 
-    /// <summary>Commits what <paramref name="write"/> adds to a session, as one transaction.</summary>
-    public async Task<Stamp> WriteAsync(TableSpec table, Action<DataSession, TableAccess> write, CancellationToken cancellation)
+    public List<SignUp> SignUpsOf(string user)
     {
-        if (!Has(table))
+        var prefix = SessionTicket.IdOf(user, "");
+        return [.. Scan<SignUp>(SignUps, prefix).TakeWhile(one => one.Id.StartsWith(prefix, StringComparison.Ordinal))];
+    }
+
+    public bool IsContested(Person person) => SignUp.IsContested(person, SignUpsOf(person.Id));
+
+    /// <summary>Commits what <paramref name="write"/> adds to a session, as one transaction.</summary>
+    public Task<Stamp> WriteAsync(TableSpec table, Action<DataSession, TableAccess> write, CancellationToken cancellation) =>
+        WriteAsync([table], (session, opened) => write(session, opened[0]), cancellation);
+
+    /// <summary>The same for several tables.</summary>
+    public async Task<Stamp> WriteAsync(TableSpec[] tables, Action<DataSession, TableAccess[]> write, CancellationToken cancellation)
+    {
+        if (!Array.TrueForAll(tables, Has))
         {
             var (database, _) = await databases.CreateAsync(DatabaseName.Access).ConfigureAwait(false);
-            var making = new CommitRequest.Schema([new SchemaEdit.EnsureTable(table, Declared: true)]);
+            var making = new CommitRequest.Schema([.. tables.Select(table => new SchemaEdit.EnsureTable(table, Declared: true))]);
             await database.CommitOrThrowAsync<CommitResult.SchemaChanged>(making).ConfigureAwait(false);
         }
 
         using var session = Data.Open(Authentication.Local);
-        write(session, session.Table(DatabaseName.Access, table.Name, Grants.All));
+        write(session, Array.ConvertAll(tables, table => session.Table(DatabaseName.Access, table.Name, Grants.All)));
         return (await session.CommitAsync(default, cancellation).ConfigureAwait(false))[DatabaseName.Access].Result.Stamp;
     }
 

@@ -1,5 +1,8 @@
 using System.Net;
+using System.Security.Cryptography;
+using Harper.Actors.Data;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.SignIn;
 using Harper.Core.Time;
@@ -26,7 +29,7 @@ internal sealed class PersonAccounts(AccessDatabase database, PersonPasswords pa
             var now = Math.Floor(clock.NowMs);
             var person = new Person(user, now, await passwords.HashAsync(password, cancellation).ConfigureAwait(false), now);
             await check().ConfigureAwait(false);
-            await WriteAsync(person, WriteCondition.New, cancellation).ConfigureAwait(false);
+            await WriteAsync(person, WriteCondition.New, isNewOwner: true, cancellation).ConfigureAwait(false);
             return person;
         }
         catch (OperationError error)
@@ -50,27 +53,32 @@ internal sealed class PersonAccounts(AccessDatabase database, PersonPasswords pa
         Person.RequirePassword(password);
         var verified = await VerifyAsync(new Guesser(session.User, address, session.Id), old, cancellation).ConfigureAwait(false) ?? throw Wrong();
         var hash = await passwords.HashAsync(password, cancellation).ConfigureAwait(false);
-        await ChangeAsync(session.User, person => person == verified ? person.WithPassword(hash, clock.NowMs, session.Id) : throw Wrong(), cancellation)
-            .ConfigureAwait(false);
+        await ChangeAsync(session.User, Changed, isByOperator: false, cancellation).ConfigureAwait(false);
         return hash;
+
+        Person Changed(Person person) => person == verified ? person.WithPassword(hash, clock.NowMs, session.Id) : throw Wrong();
 
         static OperationError Wrong() => new OperationError(403, "The present password is wrong");
     }
 
-    /// <summary>Ends all sessions of the person.</summary>
+    /// <summary>Ends all sessions of the person. Of two who have signed up with this name, it goes to the one who is told the password.</summary>
     public async Task SetPasswordAsync(string user, string password, CancellationToken cancellation)
     {
         var hash = await passwords.HashAsync(Person.RequirePassword(password), cancellation).ConfigureAwait(false);
-        await ChangeAsync(user, person => person.WithPassword(hash, clock.NowMs), cancellation).ConfigureAwait(false);
+        await ChangeAsync(user, person => person.WithPassword(hash, clock.NowMs), isByOperator: true, cancellation).ConfigureAwait(false);
     }
 
-    public Task DropAsync(string user, CancellationToken cancellation) => ChangeAsync(user, person => person.WithPassword(null, clock.NowMs), cancellation);
+    public Task DropAsync(string user, CancellationToken cancellation) =>
+        ChangeAsync(user, person => person.WithPassword(null, clock.NowMs), isByOperator: true, cancellation);
 
     public async Task<bool> ExistsAsync(string user, CancellationToken cancellation) =>
         (Find(user) ?? await FindCurrentAsync(user, cancellation).ConfigureAwait(false))?.Password is not null;
 
     /// <param name="after">Null: from the first.</param>
-    public IEnumerable<Person> List(string? after) => database.Scan<Person>(AccessDatabase.Persons, after).Where(person => person.Password is not null);
+    public IEnumerable<Person> List(string? after) =>
+        database.Scan<Person>(AccessDatabase.Persons, after).Where(person => person.Password is not null || IsContested(person));
+
+    public bool IsContested(Person person) => database.IsContested(person);
 
     private static OperationError Taken(string user) => new(409, $"The name {user} is taken: choose another");
 
@@ -81,7 +89,11 @@ internal sealed class PersonAccounts(AccessDatabase database, PersonPasswords pa
         Person? person = null;
         return await passwords.VerifyAsync(guesser, password, FindHashAsync, cancellation).ConfigureAwait(false) ? person : null;
 
-        async Task<string?> FindHashAsync() => (person = await FindCurrentAsync(guesser.User, cancellation).ConfigureAwait(false))?.Password;
+        async Task<string?> FindHashAsync()
+        {
+            person = await FindCurrentAsync(guesser.User, cancellation).ConfigureAwait(false);
+            return person is not null && IsContested(person) ? throw SignUp.Contested(person.Id) : person?.Password;
+        }
     }
 
     /// <summary>Asks the cluster first, so that a password counts on all nodes as soon as it is set. A node that is cut off goes by what it has.</summary>
@@ -95,15 +107,30 @@ internal sealed class PersonAccounts(AccessDatabase database, PersonPasswords pa
 
     private Task CatchUpAsync(CancellationToken cancellation) => database.Data.CatchUpAsync(DatabaseName.Access, AccessDatabase.Persons.Name, cancellation);
 
-    private async Task ChangeAsync(string user, Func<Person, Person> change, CancellationToken cancellation)
+    private async Task ChangeAsync(string user, Func<Person, Person> change, bool isByOperator, CancellationToken cancellation)
     {
         await CatchUpAsync(cancellation).ConfigureAwait(false);
         var (person, unchanged) = database.Read<Person>(AccessDatabase.Persons, user);
-        if (person?.Password is null) throw OperationError.NotFound($"There is no person {user}: see list_people");
-        await WriteAsync(change(person), unchanged, cancellation).ConfigureAwait(false);
+
+        // The row of a dropped person may have replaced that of a namesake, who can still be given the name.
+        var endsContest = isByOperator && person is not null && IsContested(person);
+        if (person is null || (person.Password is null && !endsContest)) throw OperationError.NotFound($"There is no person {user}: see list_people");
+        await WriteAsync(change(person), unchanged, isNewOwner: endsContest, cancellation).ConfigureAwait(false);
     }
 
-    private async Task WriteAsync(Person person, WriteCondition condition, CancellationToken cancellation) => await database.WriteAsync(
-        AccessDatabase.Persons, (session, table) => session.Write(table, WriteMode.Put, null, AccessDatabase.JsonOf(person), condition), cancellation)
-        .ConfigureAwait(false);
+    /// <param name="isNewOwner">The person's sign-up becomes the only one of its name.</param>
+    private async Task WriteAsync(Person person, WriteCondition condition, bool isNewOwner, CancellationToken cancellation)
+    {
+        await database.WriteAsync([AccessDatabase.Persons, AccessDatabase.SignUps], Write, cancellation).ConfigureAwait(false);
+
+        void Write(DataSession session, TableAccess[] tables)
+        {
+            var (persons, signUps) = (tables[0], tables[1]);
+            session.Write(persons, WriteMode.Put, null, AccessDatabase.JsonOf(person), condition);
+            if (!isNewOwner) return;
+            foreach (var former in database.SignUpsOf(person.Id)) session.Delete(signUps, KeyCodec.FromText(former.Id));
+            var id = SessionTicket.IdOf(person.Id, RandomNumberGenerator.GetHexString(16, lowercase: true));
+            session.Write(signUps, WriteMode.Put, null, AccessDatabase.JsonOf(new SignUp(id, person.Created)));
+        }
+    }
 }

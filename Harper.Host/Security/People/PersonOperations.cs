@@ -24,7 +24,8 @@ internal sealed class PersonOperations(PersonAccounts accounts) : IOperationFami
         if (limit > LargestPage) check.Problem($"'limit' may be {LargestPage} at most: ask for the next page with 'after'");
         check.Throw();
         var after = call.Fields.Text("after") is { } name ? PersonName.Require(name) : null;
-        var people = accounts.List(after).Take(limit).Select(person => new { name = person.Id, created = person.Created }).ToList();
+        var people = accounts.List(after).Take(limit)
+            .Select(person => new { name = person.Id, created = person.Created, contested = accounts.IsContested(person) }).ToList();
         return new OperationAnswer(200, json => JsonSerializer.Serialize(json, people));
     }
 

@@ -29,7 +29,8 @@ internal sealed class PersonSessions(AccessDatabase database, string? role, IClo
     /// <summary>Whether names with <see cref="PersonName.Mark"/> belong to people, here or on other nodes.</summary>
     public bool IsInUse => role is not null || database.Has(AccessDatabase.Persons);
 
-    public Person? Find(string user) => database.Find<Person>(AccessDatabase.Persons, user);
+    /// <summary>Whether somebody has this name, and nobody else had it.</summary>
+    public bool IsOwned(string user) => Find(user) is { Password: not null } person && !database.IsContested(person);
 
     public async Task<(string Token, double Ends)> BeginAsync(Person person, TimeSpan life, CancellationToken cancellation)
     {
@@ -60,6 +61,7 @@ internal sealed class PersonSessions(AccessDatabase database, string? role, IClo
         var checkedAt = database.Version;
         var (standing, session) = Judge(ticket);
         if (standing == SessionStanding.Ended) throw new TokenRefusal("its session has ended") { Answer = new(401, Ended) };
+        if (standing == SessionStanding.Contested) throw new TokenRefusal("two people have its name") { Answer = SignUp.Contested(ticket.User) };
         if (standing == SessionStanding.Behind)
             throw new OperationError(503, "This node has not received the session yet: try again, or ask another node") { RetryAfterSeconds = 1 };
         return (DateTimeOffset.FromUnixTimeMilliseconds((long)session!.Ends), Holds);
@@ -73,6 +75,8 @@ internal sealed class PersonSessions(AccessDatabase database, string? role, IClo
             return true;
         }
     }
+
+    private Person? Find(string user) => database.Find<Person>(AccessDatabase.Persons, user);
 
     private bool IsStillHolding(SessionTicket ticket)
     {
@@ -92,8 +96,9 @@ internal sealed class PersonSessions(AccessDatabase database, string? role, IClo
         // Asked before the read, so that a session which arrives in between does not pass for one that has ended.
         var hasArrived = database.IsAlone || (database.Handle is { Engine.Positions.Copy: null } handle
             && (handle.VersionOf(new NodeName(ticket.Origin)) >= ticket.Version || Math.Abs(clock.NowMs - ticket.Version) >= AwaitedMs));
-        return database.Find<PersonSession>(AccessDatabase.Sessions, ticket.Id) is { } session
-            ? (session.StandingWith(Find(ticket.User), clock.NowMs), session)
-            : (hasArrived ? SessionStanding.Ended : SessionStanding.Behind, null);
+        if (database.Find<PersonSession>(AccessDatabase.Sessions, ticket.Id) is not { } session)
+            return (hasArrived ? SessionStanding.Ended : SessionStanding.Behind, null);
+        var person = Find(ticket.User);
+        return (person is not null && database.IsContested(person) ? SessionStanding.Contested : session.StandingWith(person, clock.NowMs), session);
     }
 }

@@ -56,7 +56,7 @@ internal sealed class Passes(UserStore users, ProviderTokens? provider, PersonSe
         try
         {
             return user.StartsWith(ApiKey.UserPrefix, StringComparison.Ordinal) ? OfKey(user, null)
-                : user.StartsWith(PersonName.Mark) && people.Find(user)?.Password is not null ? OfPerson(user, null, null, null)
+                : user.StartsWith(PersonName.Mark) && people.IsOwned(user) ? OfPerson(user, null, null, null)
                 : provider is not null && OfClaims(provider.Config.Rules, JsonElement.Parse(claims), null, null) is var caller && caller.User == user ? caller
                 : null;
         }
