@@ -1,0 +1,43 @@
+#!/bin/bash
+# Installs the tools whose first steps lie here once into a cache folder, and prints that folder.
+# The others come with the system, in the packages postgresql, ruby-activerecord, ruby-pg, r-cran-rpostgresql and chromium.
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+folder=${XDG_CACHE_HOME:-$HOME/.cache}/harper-for-dotnet/postgres-tools
+mkdir -p "$(dirname "$folder")"
+exec 9>"$folder.lock"
+flock 9
+
+[ -x "$folder/bin/python" ] || micromamba create -y -q -p "$folder" -c conda-forge psycopg psycopg2 asyncpg sqlalchemy alembic pandas django >&2
+[ -d "$folder/js/node_modules/drizzle-kit" ] ||
+  npm install --ignore-scripts --prefix "$folder/js" pg@8 knex@3 sequelize@6 typeorm@0.3 reflect-metadata drizzle-orm drizzle-kit playwright-core >&2
+
+# Entity Framework writes the migrations itself, as it does for its users.
+if ! cmp -s "$here/identity.csx" "$folder/identity/built"; then
+  rm -rf "$folder/identity"
+  mkdir "$folder/identity"
+  cd "$folder/identity"
+  cp "$here/identity.csx" Program.cs
+  cat >identity.csproj <<'END'
+<Project Sdk="Microsoft.NET.Sdk.Web">
+  <PropertyGroup>
+    <TargetFramework>net10.0</TargetFramework>
+    <ImplicitUsings>enable</ImplicitUsings>
+    <Nullable>enable</Nullable>
+    <RunAnalyzers>false</RunAnalyzers>
+    <UseSharedCompilation>false</UseSharedCompilation>
+  </PropertyGroup>
+  <ItemGroup>
+    <PackageReference Include="Microsoft.AspNetCore.Identity.EntityFrameworkCore" Version="10.0.15" />
+    <PackageReference Include="Microsoft.EntityFrameworkCore.Design" Version="10.0.15" />
+    <PackageReference Include="Npgsql.EntityFrameworkCore.PostgreSQL" Version="10.0.3" />
+  </ItemGroup>
+</Project>
+END
+  [ -x "$folder/ef/dotnet-ef" ] || dotnet tool install --tool-path "$folder/ef" --version 10.0.15 dotnet-ef >&2
+  dotnet build --disable-build-servers >&2
+  "$folder/ef/dotnet-ef" migrations add First --no-build >&2
+  dotnet build --disable-build-servers --no-restore >&2
+  cp Program.cs built
+fi
+echo "$folder"

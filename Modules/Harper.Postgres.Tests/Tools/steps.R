@@ -1,0 +1,12 @@
+# The first steps with R's DBI. PGHOST and its kin name the server.
+library(DBI)
+db <- dbConnect(RPostgreSQL::PostgreSQL(), host = Sys.getenv("PGHOST"), dbname = Sys.getenv("PGDATABASE"), user = Sys.getenv("PGUSER"))
+dbWriteTable(db, "mtcars", mtcars)
+dbWriteTable(db, "mtcars", mtcars, overwrite = TRUE)
+print(dbListTables(db))
+print(dbListFields(db, "mtcars"))
+print(dbGetQuery(db, "SELECT mpg, wt FROM mtcars WHERE cyl = $1 ORDER BY mpg, wt", 6))
+print(nrow(dbReadTable(db, "mtcars")))
+dbRemoveTable(db, "mtcars")
+dbDisconnect(db)
+cat("done\n")
