@@ -30,11 +30,22 @@ public sealed record AttributeDefinition(
     /// <summary>Stands in place of <see cref="Type"/> for readers that need one. No write is refused for it, and a load widens it.</summary>
     internal UncheckedType Unchecked { get; init; }
 
+    /// <summary>Narrows <see cref="Type"/>, or the type of its elements; null: it was declared with none. <see cref="As"/> sets it.</summary>
+    internal ColumnType? Column { get; init; }
+
     /// <summary>The type of its column in SQL's catalog, whether writes are checked against it or not.</summary>
     internal string? ShownType => Type ?? Unchecked.Name();
 
     /// <summary>The type in which queries compare its values. Every value has a form as a text, so an unchecked String counts too.</summary>
     internal string? ComparedType => Unchecked == UncheckedType.String ? ShownType : Type;
+
+    /// <summary>The same attribute as a column of this type.</summary>
+    internal AttributeDefinition As(ColumnType column) => this with
+    {
+        Column = column,
+        Type = column.IsArray ? Operations.AttributeTypes.Array : column.PlainType,
+        Elements = column.IsArray ? column.PlainType : null,
+    };
 
     /// <summary>Itself, if it has a checked type or its unchecked one holds such values already.</summary>
     internal AttributeDefinition WidenedTo(UncheckedType type) =>

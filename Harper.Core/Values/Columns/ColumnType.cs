@@ -1,0 +1,147 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Harper.Core.Schema;
+
+/// <summary>A type of SQL without its modifiers. The names are stored.</summary>
+internal enum TypeFamily : byte
+{
+    Boolean, SmallInt, Integer, BigInt, Real, Double, Numeric, Text, Varchar, Char, Uuid,
+    Date, Time, Timestamp, TimestampTz, Interval, Json, Jsonb, Bytea, Inet, Enum,
+}
+
+/// <summary>
+/// The type of a column, such as <c>varchar(30)</c> or <c>numeric(10,2)[]</c>. It narrows one of the types that every release and every original knows, its
+/// <see cref="PlainType"/>, and its values are plain values of that type. So a node that knows nothing of it still reads them rightly (ADR 37).
+/// </summary>
+internal sealed record ColumnType(TypeFamily Family)
+{
+    /// <summary>A float gives back every decimal of so many digits.</summary>
+    public const int FloatDigits = 15;
+
+    /// <summary>A whole number of so many digits still has a place in an index.</summary>
+    private const int WholeDigits = 290;
+
+    /// <summary>The most characters of a text, the digits of a number, or the digits after the seconds of a time; null: none was declared.</summary>
+    public int? Size { get; init; }
+
+    /// <summary>The digits after the point, of a number that has a <see cref="Size"/>.</summary>
+    public int Scale { get; init; }
+
+    public bool IsArray { get; init; }
+
+    public string EnumName { get; init; } = "";
+
+    /// <summary>Of an enum, in their order.</summary>
+    public ImmutableArray<string> Labels { get; init; } = [];
+
+    /// <summary>Itself, or the type of its elements.</summary>
+    public ColumnType Element => IsArray ? this with { IsArray = false } : this;
+
+    /// <summary>The type of the attribute that holds its values, or of that attribute's elements.</summary>
+    public string PlainType => Family switch
+    {
+        TypeFamily.Boolean => "Boolean",
+        TypeFamily.SmallInt or TypeFamily.Integer => "Int",
+        TypeFamily.Real or TypeFamily.Double => "Float",
+        TypeFamily.Numeric when Size <= FloatDigits && Scale is >= 0 and <= FloatDigits => "Float",
+        TypeFamily.Numeric when Size <= WholeDigits && Scale == 0 => "BigInt",
+        TypeFamily.BigInt => "BigInt",
+        TypeFamily.Bytea => "Bytes",
+        TypeFamily.Jsonb => "Any",
+        _ => "String",
+    };
+
+    /// <summary>It refuses or changes some values of its plain type.</summary>
+    public bool Narrows => Family is not (TypeFamily.Boolean or TypeFamily.Integer or TypeFamily.Double or TypeFamily.Text or TypeFamily.Bytea
+        or TypeFamily.Jsonb) && this is not { Family: TypeFamily.Varchar, Size: null };
+
+    /// <summary>Its values are texts that do not have its order, such as "9.50" and "10.00". They are compared by <see cref="ColumnOrder.RankOf"/>.</summary>
+    public bool IsRanked => Family is TypeFamily.Interval or TypeFamily.Inet or TypeFamily.Enum || (Family == TypeFamily.Numeric && PlainType == "String");
+
+    /// <summary>Equal values are stored alike. That is not so for 1.5 and 1.50 without a scale, or for a day and 24 hours.</summary>
+    public bool HasOneForm => !IsArray && Family is not (TypeFamily.Interval or TypeFamily.Json or TypeFamily.Jsonb)
+        && this is not { Family: TypeFamily.Numeric, Size: null };
+
+    /// <summary>Keys and indexes have its values, and in its order.</summary>
+    public bool HasKeyOrder => HasOneForm && !IsRanked && Family != TypeFamily.Bytea;
+
+    /// <summary>A column of this type can be the key of its table. Any other primary key needs a hidden one.</summary>
+    public bool CanBeKey => HasKeyOrder && Family != TypeFamily.Boolean;
+
+    /// <summary>All of it as one text, which <see cref="Parse"/> reads.</summary>
+    public string Spelling => (Family == TypeFamily.Enum ? "enum" + new JsonArray([.. Labels.Prepend(EnumName).Select(one => (JsonNode)one)]).ToJsonString()
+        : Family.ToString().ToLowerInvariant() + Modifiers) + Brackets;
+
+    private string Modifiers => Size is not { } size ? ""
+        : Family == TypeFamily.Numeric ? string.Create(CultureInfo.InvariantCulture, $"({size},{Scale})")
+        : string.Create(CultureInfo.InvariantCulture, $"({size})");
+
+    private string Brackets => IsArray ? "[]" : "";
+
+    public static ColumnType OfEnum(string name, ImmutableArray<string> labels) => new(TypeFamily.Enum) { EnumName = name, Labels = labels };
+
+    /// <summary>Null: the text is no <see cref="Spelling"/> that this version knows.</summary>
+    public static ColumnType? Parse(string? spelling) => spelling switch
+    {
+        null => null,
+        [.. var element, '[', ']'] => ParseElement(element) is { } type ? type with { IsArray = true } : null,
+        _ => ParseElement(spelling),
+    };
+
+    /// <summary>Whether each stored value of the former type is one of this type as it stands, so that a change of the type need not look at any row.</summary>
+    public bool KeepsValuesOf(ColumnType former) => IsArray == former.IsArray && (former.Family, Family) switch
+    {
+        (TypeFamily.SmallInt, TypeFamily.Integer or TypeFamily.BigInt) or (TypeFamily.Integer, TypeFamily.BigInt) => true,
+        (TypeFamily.Text or TypeFamily.Varchar, TypeFamily.Text or TypeFamily.Varchar) => Size is null || Size >= former.Size,
+        _ when Family != former.Family => false,
+        (_, TypeFamily.Enum) => former.Labels.All(Labels.Contains),
+        (_, TypeFamily.Numeric) when PlainType != former.PlainType || (Size is not null && Scale != former.Scale) => false,
+        _ => Size is null || Size >= former.Size,
+    };
+
+    public bool Equals(ColumnType? other) => other is not null
+        && (Family, Size, Scale, IsArray, EnumName) == (other.Family, other.Size, other.Scale, other.IsArray, other.EnumName)
+        && Labels.AsSpan().SequenceEqual(other.Labels.AsSpan());
+
+    public override int GetHashCode() => HashCode.Combine(Family, Size, Scale, IsArray, EnumName);
+
+    /// <summary>As PostgreSQL names it.</summary>
+    public override string ToString() => Family switch
+    {
+        TypeFamily.Double => "double precision",
+        TypeFamily.Varchar => "character varying" + Modifiers,
+        TypeFamily.Char => Size is null ? "bpchar" : "character" + Modifiers,
+        TypeFamily.Time => $"time{Modifiers} without time zone",
+        TypeFamily.Timestamp => $"timestamp{Modifiers} without time zone",
+        TypeFamily.TimestampTz => $"timestamp{Modifiers} with time zone",
+        TypeFamily.Enum => EnumName,
+        _ => Family.ToString().ToLowerInvariant() + Modifiers,
+    } + Brackets;
+
+    private static ColumnType? ParseElement(string spelling)
+    {
+        if (spelling.StartsWith("enum[", StringComparison.Ordinal)) return ParseEnum(spelling[4..]);
+        var parts = spelling.TrimEnd(')').Split('(', ',');
+        if (!Enum.TryParse<TypeFamily>(parts[0], ignoreCase: true, out var family) || !Enum.IsDefined(family)) return null;
+        var type = new ColumnType(family) { Size = NumberAt(1), Scale = NumberAt(2) ?? 0 };
+        return type.Spelling == spelling ? type : null;
+
+        int? NumberAt(int place) => int.TryParse(parts.ElementAtOrDefault(place), CultureInfo.InvariantCulture, out var number) ? number : null;
+    }
+
+    private static ColumnType? ParseEnum(string list)
+    {
+        try
+        {
+            ImmutableArray<string> names = [.. JsonElement.Parse(list).EnumerateArray().Select(name => name.GetString() ?? "")];
+            return names.IsEmpty ? null : OfEnum(names[0], names[1..]);
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+}
