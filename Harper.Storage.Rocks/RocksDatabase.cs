@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using RocksDbSharp;
 
 namespace Harper.Storage.Rocks;
@@ -104,15 +103,8 @@ internal sealed unsafe class RocksDatabase : IDisposable
         using var checkpoint = new Checkpoint(Native.Instance.rocksdb_checkpoint_object_create(Handle));
 
         // The library would pass a string in the code page of Windows, and RocksDB reads paths as UTF-8.
-        var path = Marshal.StringToCoTaskMemUTF8(folder);
-        try
-        {
-            Native.Instance.rocksdb_checkpoint_create(checkpoint.Handle, path, 0);
-        }
-        finally
-        {
-            Marshal.FreeCoTaskMem(path);
-        }
+        using var path = new RocksSafePath(folder);
+        Native.Instance.rocksdb_checkpoint_create(checkpoint.Handle, path.Handle, 0);
     }
 
     public void Dispose()

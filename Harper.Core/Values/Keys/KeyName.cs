@@ -34,8 +34,7 @@ public readonly record struct KeyName(RecordKey Key, RecordKey Sent = default)
     internal static RecordKey SentAs(ReadOnlySpan<byte> value, RecordKey key, string? type)
     {
         // The key of the float 1e23 is its exact value, 99999999999999991611392. Sent as a text, the same BigInt has a 1 with 23 zeros.
-        var digits = new ArrayBufferWriter<byte>();
-        if (type == "BigInt" && LargeNumbers.TryWriteFewDigits(value, digits)) value = digits.WrittenSpan;
+        if (type == "BigInt" && new ArrayBufferWriter<byte>() is var digits && LargeNumbers.TryWriteFewDigits(value, digits)) value = digits.WrittenSpan;
         var sent = new ArrayBufferWriter<byte>(32);
         return KeyCodec.FromValue(value, sent) && sent.WrittenCount <= RecordKey.MaxBytes && !sent.WrittenSpan.SequenceEqual(key.Span)
             ? new RecordKey(sent.WrittenSpan.ToArray()) : default;

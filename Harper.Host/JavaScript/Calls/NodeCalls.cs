@@ -77,8 +77,8 @@ internal sealed class NodeCalls(ApplicationSource source, ScriptServices service
         using var request = JsonDocument.Parse(body);
         var name = request.RootElement.TryGetProperty("operation", out var named) ? named.ToString() : "";
         if (!Operations.Contains(name)) throw new OperationError(403, $"Applications may not run the operation '{name}', only: {string.Join(", ", Operations.Order(StringComparer.Ordinal))}");
-        if (request.RootElement.EnumerateObject().Any(NamesSystem)) throw RecordCalls.ReadOnly(DatabaseName.System);
-        if (request.RootElement.EnumerateObject().Any(NamesPeople)) throw RecordCalls.ReadOnly(DatabaseName.Access);
+        RefuseNaming(DatabaseName.System, Guarded, request.RootElement);
+        RefuseNaming(DatabaseName.Access, [DatabaseName.Access.Value], request.RootElement);
         using var late = new CancellationTokenSource(services.Settings.Timeout);
         var answer = await services.Operations.RunAsync(Encoding.UTF8.GetBytes(body), caller, CallOrigin.Http, late.Token).ConfigureAwait(false);
         var buffer = new BoundedBuffer(services.Settings.MaxBodyBytes);
@@ -86,19 +86,18 @@ internal sealed class NodeCalls(ApplicationSource source, ScriptServices service
         return $"[{answer.Status},{values.ToScript(buffer.Written)}]";
     });
 
-    private static bool NamesSystem(JsonProperty field) => field.Name switch
+    /// <param name="words">A statement of SQL that has one of them may reach the database.</param>
+    private static void RefuseNaming(DatabaseName database, string[] words, JsonElement request)
     {
-        "database" or "schema" => field.Value.ToString() == "system",
-        "sql" => Array.Exists(Guarded, table => field.Value.ToString().Contains(table, StringComparison.OrdinalIgnoreCase)),
-        _ => false,
-    };
+        if (request.EnumerateObject().Any(NamesIt)) throw RecordCalls.ReadOnly(database);
 
-    private static bool NamesPeople(JsonProperty field) => field.Name switch
-    {
-        "database" or "schema" => field.Value.ToString() == DatabaseName.Access.Value,
-        "sql" => field.Value.ToString().Contains(DatabaseName.Access.Value, StringComparison.OrdinalIgnoreCase),
-        _ => false,
-    };
+        bool NamesIt(JsonProperty field) => field.Name switch
+        {
+            "database" or "schema" => field.Value.ToString() == database.Value,
+            "sql" => Array.Exists(words, word => field.Value.ToString().Contains(word, StringComparison.OrdinalIgnoreCase)),
+            _ => false,
+        };
+    }
 
     private sealed class BoundedBuffer(long maxBytes) : IBufferWriter<byte>
     {
