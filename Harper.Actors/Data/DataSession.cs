@@ -54,6 +54,9 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <summary>The caller takes generated keys only from the outcome of the commit, so one that was taken meanwhile is replaced.</summary>
     internal bool ReadsKeysAfterCommit { get; set; }
 
+    /// <summary>The changes of a schema that the session's transaction has made; null: none. Set before the first read.</summary>
+    internal (DatabaseName Database, PendingSchema Changes)? PendingSchema { get; set; }
+
     /// <summary>The newest search of the session; null: none was made.</summary>
     public RecordStream? LastSearch { get; private set; }
 
@@ -64,8 +67,11 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         if (_roles.Check(Caller, AccessDemand.Of(database, table, needed, attributes)) is { } refused) throw refused;
         var handle = _databases.Require(database, 404);
-        return new TableAccess(handle, handle.Require(table, 404), Caller);
+        return new TableAccess(handle, CatalogOf(handle).Find(table) ?? throw DatabaseLookup.NoTable(database, table, 404), Caller);
     }
+
+    /// <summary>The present catalog of a database, with the <see cref="PendingSchema"/>.</summary>
+    internal DatabaseCatalog CatalogOf(IDatabaseHandle database) => ChangesOf(database)?.Over(database.Engine.Catalog) ?? database.Engine.Catalog;
 
     /// <summary>One record; null: there is none. Its memory is valid as long as the session.</summary>
     public ValueTask<VisibleRecord?> FindAsync(TableAccess table, KeyName key, CancellationToken cancellation = default)
@@ -337,7 +343,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     TableDefinition IQueryScope.Table(DatabaseName database, TableName table) => Table(database, table, Grants.Read).Definition;
 
     TableDefinition? IQueryScope.Find(DatabaseName database, TableName table) =>
-        Caller.On(database, table).Granted.HasFlag(Grants.Read) ? _databases.Find(database)?.Engine.Catalog.Find(table) : null;
+        Caller.On(database, table).Granted.HasFlag(Grants.Read) && _databases.Find(database) is { } handle ? CatalogOf(handle).Find(table) : null;
 
     bool IQueryScope.MayRead(DatabaseName database, TableDefinition table, string attribute) =>
         Caller.On(database, table.Name).MayRead(attribute, attribute == table.PrimaryKey) && !SecretAttributes.IsSecret(database, table.Name, attribute);
@@ -422,9 +428,12 @@ public sealed class DataSession : IDisposable, IQueryScope
     private IReadView ViewOf(IDatabaseHandle database)
     {
         if (_views.TryGetValue(database.Name, out var view)) return view;
-        _views[database.Name] = view = Watch?.Over(database.OpenView()) ?? database.OpenView();
+        view = ChangesOf(database) is { } pending ? new PendingView(database.OpenView(), pending) : database.OpenView();
+        _views[database.Name] = view = Watch?.Over(view) ?? view;
         return _views[database.Name] = SessionView.Of(view, database, this, _access);
     }
+
+    private PendingSchema? ChangesOf(IDatabaseHandle database) => PendingSchema is var (name, changes) && name == database.Name ? changes : null;
 
     private void CloseViews()
     {

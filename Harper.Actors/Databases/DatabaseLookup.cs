@@ -16,7 +16,9 @@ internal static class DatabaseLookup
             ? new OperationError(503, $"Database '{name}' is closed: {reason}") { RetryAfterSeconds = 5 } : new OperationError(status, $"database '{name}' does not exist"));
 
     public static TableDefinition Require(this IDatabaseHandle database, TableName table, int status) =>
-        database.Engine.Catalog.Find(table) ?? throw new OperationError(status, $"Table '{database.Name}.{table}' does not exist");
+        database.Engine.Catalog.Find(table) ?? throw NoTable(database.Name, table, status);
+
+    public static OperationError NoTable(DatabaseName database, TableName table, int status) => new(status, $"Table '{database}.{table}' does not exist");
 
     public static void RefuseSystem(DatabaseName database)
     {

@@ -104,5 +104,6 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
 
     private IRowDictionary Names(TableDefinition table) =>
         state.ById.TryGetValue(table.Id, out var known) ? known.Shapes
+        : table is { IsPending: true, Id: 0 } ? new ShapeTable(state.Origins)
             : throw new StoreException(StoreFault.Failed, $"table '{table.Name}' is not one of database '{state.Name}'");
 }

@@ -70,6 +70,8 @@ internal static class Exclusions
             "Nothing was changed, because the directions of {table} do not allow it to {name}"),
         Refused(Uniqueness, "`@unique`", "a table that is not agreed",
             "Attribute '{name}' can be unique only if the cluster agrees on its table: give '{table}' consistency: \"cluster\""),
+        Refused(Rewriting, "a change by SQL that rewrites the rows of a table", "a table that is not agreed",
+            "The rows of '{table}' would have to be rewritten, while a node that is away may still write them: create another table and copy them"),
         Refused(SpreadingLocal, "`set_residency`", "a table that does not replicate",
             "Table '{table}' does not replicate, so its records cannot lie on other nodes"),
         Refused(FilteredComparison, "comparing the two nodes", "a filter on rows",

@@ -23,6 +23,7 @@ internal enum TableFeature
     OlderVoter,
     OneWayWrite,
     Uniqueness,
+    Rewriting,
     SpreadingLocal,
     FilteredComparison,
     EdgeOfEdge,

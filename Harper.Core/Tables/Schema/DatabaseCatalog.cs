@@ -9,6 +9,12 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
     /// <summary>Tables that were dropped here, as they last were. The log still has changes to them, for peers that have these tables (R-NRP-05).</summary>
     public FrozenDictionary<TableName, TableDefinition> Dropped { get; init; } = FrozenDictionary<TableName, TableDefinition>.Empty;
 
+    /// <summary>What SQL has declared. Each table of it is among <see cref="Tables"/>.</summary>
+    internal DatabaseSchema Schema { get; init; } = DatabaseSchema.None;
+
+    /// <summary>The <see cref="HiddenTables"/>, which replicate and which no client sees.</summary>
+    internal FrozenDictionary<TableName, TableDefinition> Hidden { get; init; } = FrozenDictionary<TableName, TableDefinition>.Empty;
+
     /// <summary>The names of the strict tables that were dropped here, also of those whose name a later table has.</summary>
     internal FrozenSet<TableName> OnceStrict { get; init; } = FrozenSet<TableName>.Empty;
 
@@ -20,7 +26,7 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
     internal bool HasRoutedTables { get; } = Tables.Values.Any(table => table.IsRouted);
 
     /// <summary>The cluster decides the writes to some table (rule 39).</summary>
-    internal bool HasAgreedTables { get; } = Tables.Values.Any(table => table.IsAgreed);
+    internal bool HasAgreedTables { get => field || Hidden.Count > 0; } = Tables.Values.Any(table => table.IsAgreed);
 
     /// <inheritdoc cref="PlacementPolicy.Of(IEnumerable{TableDefinition})"/>
     internal PlacementPolicy Policy { get; } = PlacementPolicy.Of(Tables.Values);
@@ -30,6 +36,9 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
 
     public TableDefinition? Find(TableName table) => Tables.GetValueOrDefault(table);
 
+    /// <summary>Finds a hidden table too.</summary>
+    internal TableDefinition? FindStored(TableName table) => Find(table) ?? Hidden.GetValueOrDefault(table);
+
     /// <summary>Finds the table that a log entry names, even if it was dropped here.</summary>
-    public TableDefinition? FindInLog(TableName table) => Find(table) ?? Dropped.GetValueOrDefault(table);
+    public TableDefinition? FindInLog(TableName table) => FindStored(table) ?? Dropped.GetValueOrDefault(table);
 }

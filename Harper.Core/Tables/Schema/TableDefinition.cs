@@ -102,6 +102,12 @@ public sealed record TableDefinition
     /// </summary>
     internal string? NestedTypes { get; init; }
 
+    /// <summary>What SQL has declared, from which the rest is derived; null: a schema file, an operation or a peer has made the table.</summary>
+    internal TableDeclaration? Declaration { get; init; }
+
+    /// <summary>Only the transaction that has changed the table has this definition. Its <see cref="Id"/> is 0 if no rows are stored for it.</summary>
+    internal bool IsPending { get; init; }
+
     /// <summary>When a declaration last changed the rules of the table; 0: never. A node that has no declaration of its own follows the newest.</summary>
     internal double Ruled { get; init; }
 

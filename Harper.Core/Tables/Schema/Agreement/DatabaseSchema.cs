@@ -1,0 +1,59 @@
+using System.Collections.Immutable;
+
+namespace Harper.Core.Schema;
+
+/// <summary>All that SQL has declared in one database.</summary>
+/// <param name="Declared">By the keys of their rows.</param>
+/// <param name="Versions">Of each row, also of those whose declaration was dropped.</param>
+internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declaration> Declared, ImmutableDictionary<string, double> Versions)
+{
+    public static readonly DatabaseSchema None = new(ImmutableSortedDictionary.Create<string, Declaration>(StringComparer.Ordinal), []);
+
+    public DatabaseDeclaration Database => Declared.GetValueOrDefault("database") as DatabaseDeclaration ?? new();
+
+    public IEnumerable<TableDeclaration> Tables => Declared.Values.OfType<TableDeclaration>().Where(table => table.StagedAs is null);
+
+    public IEnumerable<SequenceDeclaration> Sequences => Declared.Values.OfType<SequenceDeclaration>();
+
+    public IEnumerable<EnumDeclaration> Enums => Declared.Values.OfType<EnumDeclaration>();
+
+    public IEnumerable<ViewDeclaration> Views => Declared.Values.OfType<ViewDeclaration>();
+
+    public TableDeclaration? Table(string name) => Declared.GetValueOrDefault($"table/{name}") as TableDeclaration;
+
+    public SequenceDeclaration? Sequence(string name) => Declared.GetValueOrDefault($"sequence/{name}") as SequenceDeclaration;
+
+    public EnumDeclaration? Enum(string name) => Declared.GetValueOrDefault($"enum/{name}") as EnumDeclaration;
+
+    public ViewDeclaration? View(string name) => Declared.GetValueOrDefault($"view/{name}") as ViewDeclaration;
+
+    /// <summary>The foreign keys that point at a table, each with the table that has it.</summary>
+    public IEnumerable<(TableDeclaration Child, ForeignKeyDeclaration Key)> ReferencesTo(string table) =>
+        from child in Tables
+        from key in child.ForeignKeys
+        where key.Table == table
+        select (child, key);
+
+    /// <summary>Adds a declaration, or replaces the one of its kind and name.</summary>
+    public DatabaseSchema With(Declaration declaration) => this with { Declared = Declared.SetItem(declaration.RowKey, declaration) };
+
+    public DatabaseSchema Without(Declaration declaration) => this with { Declared = Declared.Remove(declaration.RowKey) };
+
+    /// <summary>
+    /// The first thing that a declaration names and that does not exist; null: there is none. Two transactions can bring that about, such as one that drops a
+    /// table and one that adds a foreign key to it.
+    /// </summary>
+    public string? Dangling() => (
+        from table in Tables
+        from key in table.ForeignKeys
+        where Table(key.Table)?.Indexes.Any(index => index.IsUnique && index.Parts.Select(part => part.Column!).ToHashSet().SetEquals(key.ParentColumns)) != true
+        select $"the key of '{key.Table}' to which '{key.Name}' refers").Concat(
+        from table in Tables
+        from column in table.Columns
+        where column.Sequence is not null && Sequence(column.Sequence) is null
+        select $"the sequence '{column.Sequence}'").Concat(
+        from table in Tables
+        from column in table.Columns
+        where column.Type.Family == TypeFamily.Enum && Enum(column.Type.EnumName)?.Labels.SequenceEqual(column.Type.Labels) != true
+        select $"the type '{column.Type.EnumName}' as '{table.Name}' has it").FirstOrDefault();
+}

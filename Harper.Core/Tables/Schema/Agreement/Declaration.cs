@@ -1,0 +1,96 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Harper.Core.Schema;
+
+/// <summary>
+/// Something that SQL has declared in a database. The cluster agrees on it as on a row (ADR 35). It is stored as JSON, so the names of all members that can be
+/// set are part of the format.
+/// </summary>
+[JsonDerivedType(typeof(TableDeclaration), "table")]
+[JsonDerivedType(typeof(SequenceDeclaration), "sequence")]
+[JsonDerivedType(typeof(EnumDeclaration), "enum")]
+[JsonDerivedType(typeof(ViewDeclaration), "view")]
+[JsonDerivedType(typeof(DatabaseDeclaration), "database")]
+internal abstract record Declaration(string Name)
+{
+    private static readonly JsonSerializerOptions Stored = new()
+    {
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+        Converters = { new JsonStringEnumConverter(), new SpelledType() },
+    };
+
+    public string? Comment { get; init; }
+
+    /// <summary>The key of its row, such as <c>table/users</c>.</summary>
+    internal abstract string RowKey { get; }
+
+    /// <exception cref="JsonException">The text is no declaration that this version knows.</exception>
+    public static Declaration Parse(string text) => JsonSerializer.Deserialize<Declaration>(text, Stored) ?? throw new JsonException("a declaration is empty");
+
+    public string ToText() => JsonSerializer.Serialize(this, Stored);
+
+    private sealed class SpelledType : JsonConverter<ColumnType>
+    {
+        public override ColumnType Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            ColumnType.Parse(reader.GetString()) ?? throw new JsonException($"this version does not know the type {reader.GetString()}");
+
+        public override void Write(Utf8JsonWriter writer, ColumnType value, JsonSerializerOptions options) => writer.WriteStringValue(value.Spelling);
+    }
+}
+
+/// <summary>What holds for a whole database. It has no name, because each database has one at most.</summary>
+internal sealed record DatabaseDeclaration() : Declaration("")
+{
+    /// <summary>That of the tables whose statements name none.</summary>
+    public TablePlacement Placement { get; init; } = TablePlacement.Agreed;
+
+    internal override string RowKey => "database";
+}
+
+/// <param name="Id">Names its counter. It outlasts a rename, and a sequence that is made again or restarted gets another.</param>
+internal sealed record SequenceDeclaration(string Name, string Id) : Declaration(Name)
+{
+    public TypeFamily Type { get; init; } = TypeFamily.BigInt;
+
+    public long Start { get; init; } = 1;
+
+    /// <summary>The first value under this <see cref="Id"/>, if RESTART WITH has named another than <see cref="Start"/>.</summary>
+    public long? RestartsWith { get; init; }
+
+    public long Increment { get; init; } = 1;
+
+    public long Least { get; init; } = 1;
+
+    public long Most { get; init; } = long.MaxValue;
+
+    public long Cache { get; init; } = 1;
+
+    public bool Cycles { get; init; }
+
+    /// <summary>The column with which it is dropped; null: it stands alone.</summary>
+    public ColumnName? Owner { get; init; }
+
+    internal override string RowKey => $"sequence/{Name}";
+
+    internal sealed record ColumnName(string Table, string Column);
+}
+
+internal sealed record EnumDeclaration(string Name, ImmutableArray<string> Labels) : Declaration(Name)
+{
+    internal override string RowKey => $"enum/{Name}";
+}
+
+/// <param name="Query">In PostgreSQL's dialect.</param>
+internal sealed record ViewDeclaration(string Name, string Query) : Declaration(Name)
+{
+    public ImmutableArray<ColumnDeclaration> Columns { get; init; } = [];
+
+    /// <summary>The tables and views of its database that it reads.</summary>
+    public ImmutableArray<Source> Reads { get; init; } = [];
+
+    internal override string RowKey => $"view/{Name}";
+
+    internal sealed record Source(string Name, ImmutableArray<string> Columns);
+}

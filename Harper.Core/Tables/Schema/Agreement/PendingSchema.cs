@@ -1,0 +1,82 @@
+using System.Collections.Frozen;
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Schema;
+
+/// <summary>What a transaction has changed of the schema of one database. It is immutable, so a savepoint simply keeps one.</summary>
+internal sealed class PendingSchema
+{
+    public static readonly PendingSchema None = new(ImmutableSortedDictionary.Create<string, SchemaRow>(StringComparer.Ordinal), []);
+
+    private readonly ImmutableSortedDictionary<string, SchemaRow> _rows;
+
+    /// <summary>The tables from which it has rewritten rows, each with the version at which it began to read them.</summary>
+    private readonly ImmutableDictionary<string, double> _read;
+
+    /// <summary>Encoders are kept for each definition, so the statements of a transaction should get the same ones.</summary>
+    private volatile Tuple<DatabaseCatalog, DatabaseCatalog>? _last;
+
+    private PendingSchema(ImmutableSortedDictionary<string, SchemaRow> rows, ImmutableDictionary<string, double> read) => (_rows, _read) = (rows, read);
+
+    public bool IsEmpty => _rows.IsEmpty;
+
+    /// <summary>They come first in the transaction. The leader refuses all of it if another one has changed the same declarations.</summary>
+    public IEnumerable<LocalWrite> Writes => _rows.Values.Select(row => row.ToWrite())
+        .Concat(
+            from row in _rows.Values
+            where row.Declaration is TableDeclaration { Life: { Began: 0, Stage: not null } }
+            select new SchemaRow(TableDeclaration.RowKeyOf(((TableDeclaration)row.Declaration!).Life.Stage!), null).ToWrite())
+        .Concat(_read.Select(table => SchemaRow.Unchanged(table.Key, table.Value)));
+
+    /// <summary>The catalog as the transaction sees it.</summary>
+    public DatabaseCatalog Over(DatabaseCatalog stored)
+    {
+        if (IsEmpty) return stored;
+        if (_last is { } last && ReferenceEquals(last.Item1, stored)) return last.Item2;
+        var (declared, tables) = (stored.Schema.Declared, stored.Tables.ToDictionary());
+        foreach (var row in _rows.Values)
+        {
+            declared = row.Declaration is null ? declared.Remove(row.Key) : declared.SetItem(row.Key, row.Declaration);
+            if (row.Declaration is TableDeclaration table) tables[new TableName(table.Name)] = DeclaredTables.Pending(table, RowsOf(table.Life, stored));
+            else if (row.Table is { } dropped) tables.Remove(new TableName(dropped));
+        }
+
+        var seen = new DatabaseCatalog(stored.Database, tables.ToFrozenDictionary())
+        {
+            Schema = stored.Schema with { Declared = declared },
+            Hidden = stored.Hidden,
+        };
+        return (_last = Tuple.Create(stored, seen)).Item2;
+    }
+
+    /// <summary>Takes what a statement has changed. A table without a life begins one.</summary>
+    /// <param name="before">The schema of <see cref="Over"/>, as the statement found it.</param>
+    public PendingSchema With(DatabaseSchema before, DatabaseSchema after)
+    {
+        var rows = _rows;
+        foreach (var key in before.Declared.Keys.Union(after.Declared.Keys))
+        {
+            var next = after.Declared.GetValueOrDefault(key);
+            if (Equals(next, before.Declared.GetValueOrDefault(key))) continue;
+            if (next is TableDeclaration { NeedsRewrite: true }) throw new InvalidOperationException($"The rows of '{next.Name}' were not rewritten.");
+            if (next is TableDeclaration { Life.Form: 0 } created) next = created.Emptied();
+            rows = rows.SetItem(key, new SchemaRow(key, next, rows.GetValueOrDefault(key)?.Seen ?? before.Versions.GetValueOrDefault(key)));
+        }
+
+        return new PendingSchema(rows, _read);
+    }
+
+    /// <summary>Makes the commit depend on a table having the rows that it had at a version.</summary>
+    public PendingSchema HavingRead(string table, double version) => _read.ContainsKey(table) ? this : new(_rows, _read.Add(table, version));
+
+    /// <exception cref="Operations.OperationError">412: another transaction has ended those rows.</exception>
+    private static TableDefinition? RowsOf(TableLife life, DatabaseCatalog stored) => life switch
+    {
+        { Began: 0, Stage: null } => null,
+        { Began: 0, Stage: { } stage } when stored.Hidden.GetValueOrDefault(new TableName(stage)) is { } staged => staged,
+        _ when stored.Find(new TableName(life.Table)) is { Declaration.Life: var own } table && own.Began == life.Began => table,
+        _ => throw new Operations.OperationError(412, $"Table '{life.Table}' {WriteCondition.StaleRead}"),
+    };
+}

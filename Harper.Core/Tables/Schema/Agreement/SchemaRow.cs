@@ -1,0 +1,46 @@
+using System.Text;
+using Harper.Core.Keys;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Schema;
+
+/// <summary>A row of <see cref="HiddenTables.Schema"/>, or the proposal of one.</summary>
+/// <param name="Declaration">Null: it was dropped. The row stays, so that a node which was away for long drops it too.</param>
+/// <param name="Seen">In a proposal: the version of the row that its transaction has seen, or 0 if there was none.</param>
+internal sealed record SchemaRow(string Key, Declaration? Declaration, double Seen = 0)
+{
+    private const string Declared = "declaration", SeenAt = "seen";
+
+    private static readonly ShapeCache Shapes = new(8);
+
+    /// <summary>The table that a row of this key declares; null: it declares something else.</summary>
+    public string? Table => Key.StartsWith("table/", StringComparison.Ordinal) ? Key["table/".Length..] : Key is ['~', .. var stage] ? stage : null;
+
+    public static string KeyOf(RecordKey key)
+    {
+        var value = new RecordBuffer(64);
+        KeyCodec.ToValue(key.Span, value);
+        return Encoding.UTF8.GetString(new ValueReader(value.Written).ReadText());
+    }
+
+    public static SchemaRow Read(RecordKey key, in EncodedRecord record) => new(
+        KeyOf(key),
+        RecordReader.TryFind(record, Declared, out var text) ? Schema.Declaration.Parse(Encoding.UTF8.GetString(new ValueReader(text).ReadText())) : null,
+        RecordReader.TryFind(record, SeenAt, out var seen) ? new ValueReader(seen).ReadNumber() : 0);
+
+    /// <summary>No node keeps the row of a stage that has ended, because its name never comes again.</summary>
+    public LocalWrite ToWrite()
+    {
+        var record = new RecordBuilder(Shapes);
+        record.SetText(HiddenTables.Key, Key);
+        if (Declaration is not null) record.SetText(Declared, Declaration.ToText());
+        if (Seen > 0) record.SetNumber(SeenAt, Seen);
+        var mode = Declaration is null && Table is { } table && HiddenTables.IsStage(table) ? WriteMode.Delete : WriteMode.Put;
+        return new LocalWrite(HiddenTables.Schema, KeyCodec.FromText(Key), mode, record.Build());
+    }
+
+    /// <summary>The condition that no row of a table has changed after a version.</summary>
+    public static LocalWrite Unchanged(string table, double since) =>
+        new SchemaRow(TableDeclaration.RowKeyOf(table), null, since).ToWrite() with { Mode = WriteMode.Check };
+}

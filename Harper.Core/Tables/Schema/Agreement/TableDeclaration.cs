@@ -1,0 +1,86 @@
+using System.Collections.Immutable;
+using Harper.Core.Residency;
+using Harper.Core.Values;
+
+namespace Harper.Core.Schema;
+
+/// <summary>A table as SQL has declared it.</summary>
+internal sealed record TableDeclaration(string Name) : Declaration(Name)
+{
+    /// <summary>The key of the rows where no single column is. It is no column, so SQL neither shows nor takes it.</summary>
+    public const string HiddenKey = "__id__";
+
+    /// <summary>In the order of their numbers.</summary>
+    public ImmutableArray<ColumnDeclaration> Columns { get; init; } = [];
+
+    /// <summary>The highest number that a column has had.</summary>
+    public int LastColumn { get; init; }
+
+    public ImmutableArray<IndexDeclaration> Indexes { get; init; } = [];
+
+    public ImmutableArray<CheckDeclaration> Checks { get; init; } = [];
+
+    public ImmutableArray<ForeignKeyDeclaration> ForeignKeys { get; init; } = [];
+
+    public TablePlacement Placement { get; init; } = TablePlacement.Agreed;
+
+    /// <summary>REST, GraphQL and MQTT serve it under its name.</summary>
+    public bool IsExported { get; init; }
+
+    public TableLife Life { get; init; } = TableLife.None;
+
+    /// <summary>The hidden table that this declares, while it gathers rows for the table of <see cref="Declaration.Name"/>; null: it declares that table.</summary>
+    public string? StagedAs { get; init; }
+
+    internal override string RowKey => RowKeyOf(StagedAs ?? Name);
+
+    internal IndexDeclaration? PrimaryKey => Indexes.FirstOrDefault(index => index.Role == IndexRole.PrimaryKey);
+
+    /// <summary>The attribute by which its rows are stored.</summary>
+    internal string Key => PrimaryKey is { Parts: [{ Column: { } only }], Deferral: Deferral.NotDeferrable } && Find(only) is { Type.CanBeKey: true }
+        ? only : HiddenKey;
+
+    /// <summary>
+    /// The rows of its life do not fit it any more: it has another name or key, or a column has a name under which rows hold another one. An agreed table is
+    /// also rewritten to erase a dropped column.
+    /// </summary>
+    internal bool NeedsRewrite => Life.Form != 0 && (
+        Life.Table != Name
+        || Life.Former.GetValueOrDefault(Life.Key, Life.Key) != Key
+        || Columns.Any(column => Life.Former.ContainsKey(column.Name))
+        || (Placement.IsByCluster && Life.Former.ContainsValue(null)));
+
+    /// <summary>Stages sort last, so a node hears of the table that takes one over before it hears that the stage has ended.</summary>
+    public static string RowKeyOf(string table) => HiddenTables.IsStage(table) ? $"~{table}" : $"table/{table}";
+
+    public ColumnDeclaration? Find(string column) => Columns.FirstOrDefault(one => one.Name == column);
+
+    /// <summary>Gives the column its number.</summary>
+    public TableDeclaration WithColumn(ColumnDeclaration column) =>
+        this with { Columns = Columns.Add(column with { Number = LastColumn + 1 }), LastColumn = LastColumn + 1 };
+
+    /// <summary>Replaces the column that has this one's number.</summary>
+    public TableDeclaration WithChanged(ColumnDeclaration column) =>
+        this with { Columns = [.. Columns.Select(one => one.Number == column.Number ? column : one)] };
+
+    /// <summary>The same table without its rows.</summary>
+    public TableDeclaration Emptied()
+    {
+        var columns = string.Join('\0', Columns.Select(column => $"{column.Name}\0{column.Type.Spelling}").Append(Key));
+        return this with { Life = new TableLife(Name, Key, (int)StableHash.Of(columns) | 1) };
+    }
+
+    /// <summary>A row of an earlier declaration as one of this. Columns go by their numbers, and values stay as they are.</summary>
+    public RecordBuilder Carried(in EncodedRecord row, TableDeclaration earlier, ShapeCache shapes)
+    {
+        var carried = new RecordBuilder(shapes);
+        if (Key == HiddenKey && RecordReader.TryFind(row, HiddenKey, out var key)) carried.Set(HiddenKey, key);
+        foreach (var column in Columns)
+        {
+            var source = earlier.Columns.FirstOrDefault(one => one.Number == column.Number);
+            if (source is not null && RecordReader.TryFind(row, source.Name, out var value)) carried.Set(column.Name, value);
+        }
+
+        return carried;
+    }
+}

@@ -1,0 +1,102 @@
+using System.Collections.Immutable;
+
+namespace Harper.Core.Schema;
+
+/// <summary>An expression in PostgreSQL's dialect, with the columns that it reads.</summary>
+internal sealed record DeclaredExpression(string Text, ImmutableArray<string> Columns);
+
+internal enum IdentityKind : byte { None, ByDefault, Always }
+
+/// <summary>When a constraint is judged.</summary>
+internal enum Deferral : byte { NotDeferrable, InitiallyImmediate, InitiallyDeferred }
+
+internal enum ReferentialAction : byte { NoAction, Restrict, Cascade, SetNull, SetDefault }
+
+/// <summary>What an index stands for. The last two are constraints as well.</summary>
+internal enum IndexRole : byte { Plain, UniqueIndex, UniqueConstraint, PrimaryKey }
+
+internal sealed record ColumnDeclaration(string Name, ColumnType Type)
+{
+    /// <summary>Counted from 1. It outlasts a rename, and its table does not give it again.</summary>
+    public int Number { get; init; }
+
+    public bool IsRequired { get; init; }
+
+    /// <summary>In PostgreSQL's dialect; null: it has none, or a <see cref="Sequence"/>.</summary>
+    public string? Default { get; init; }
+
+    /// <summary>The sequence whose next value is its default, as for a serial or an identity.</summary>
+    public string? Sequence { get; init; }
+
+    public IdentityKind Identity { get; init; }
+
+    /// <summary>What GENERATED ALWAYS AS … STORED computes.</summary>
+    public DeclaredExpression? Generated { get; init; }
+
+    public string? Comment { get; init; }
+}
+
+/// <summary>A column or an expression of an index. Exactly one of the two is set.</summary>
+internal sealed record IndexPart(string? Column, DeclaredExpression? Expression = null)
+{
+    public bool IsDescending { get; init; }
+
+    public bool AreNullsFirst { get; init; }
+
+    public string? OperatorClass { get; init; }
+
+    internal ImmutableArray<string> Reads => Expression?.Columns ?? [Column!];
+}
+
+/// <summary>An index, a unique constraint or a primary key.</summary>
+internal sealed record IndexDeclaration(string Name, IndexRole Role, ImmutableArray<IndexPart> Parts)
+{
+    /// <summary>The rows of a partial index.</summary>
+    public DeclaredExpression? Where { get; init; }
+
+    public bool AreNullsEqual { get; init; }
+
+    public Deferral Deferral { get; init; }
+
+    public string Method { get; init; } = "btree";
+
+    public ImmutableArray<string> Included { get; init; } = [];
+
+    public string? Comment { get; init; }
+
+    internal bool IsUnique => Role != IndexRole.Plain;
+
+    internal IEnumerable<string> Reads => Parts.SelectMany(part => part.Reads).Concat(Where?.Columns ?? []).Concat(Included);
+}
+
+internal sealed record CheckDeclaration(string Name, DeclaredExpression Condition)
+{
+    /// <summary>False: NOT VALID, so the rows from before it were not judged.</summary>
+    public bool IsValid { get; init; } = true;
+
+    public string? Comment { get; init; }
+}
+
+/// <param name="Table">The parent, in the same database.</param>
+internal sealed record ForeignKeyDeclaration(string Name, ImmutableArray<string> Columns, string Table, ImmutableArray<string> ParentColumns)
+{
+    public ReferentialAction OnDelete { get; init; }
+
+    public ReferentialAction OnUpdate { get; init; }
+
+    public bool MatchesFully { get; init; }
+
+    public Deferral Deferral { get; init; }
+
+    /// <inheritdoc cref="CheckDeclaration.IsValid"/>
+    public bool IsValid { get; init; } = true;
+
+    public string? Comment { get; init; }
+}
+
+/// <summary>Who decides the writes to a table, and where its rows lie.</summary>
+/// <param name="Residency">The rule of a spread table, as JSON.</param>
+internal sealed record TablePlacement(bool IsByCluster, string? Residency = null)
+{
+    public static readonly TablePlacement Agreed = new(true), Ordinary = new(false);
+}

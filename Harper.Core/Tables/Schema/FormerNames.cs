@@ -1,0 +1,51 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Harper.Core.Schema;
+
+/// <summary>
+/// The names that attributes had before a rename, each with the present one, or with null if the attribute was dropped. Stored rows and the writes of a node
+/// that was away still use them, so the table gives none of them to another attribute.
+/// </summary>
+internal static class FormerNames
+{
+    private const string Member = "formerNames";
+
+    public static readonly ImmutableDictionary<string, string?> None = ImmutableDictionary<string, string?>.Empty;
+
+    /// <param name="name">Null: the attribute is dropped.</param>
+    public static ImmutableDictionary<string, string?> Adding(ImmutableDictionary<string, string?> former, string old, string? name)
+    {
+        var earlier = former.Where(pair => pair.Value == old).Select(pair => pair.Key);
+        var next = former.SetItems(earlier.Append(old).Select(key => KeyValuePair.Create(key, name)));
+
+        // An attribute may get one of its own former names back.
+        return name is not null && next.GetValueOrDefault(name) == name ? next.Remove(name) : next;
+    }
+
+    /// <summary>The text for <see cref="TableDefinition.NestedTypes"/> with these names.</summary>
+    public static string? AddTo(string? nestedTypes, ImmutableDictionary<string, string?> former)
+    {
+        if (former.IsEmpty && In(nestedTypes).IsEmpty) return nestedTypes;
+        var root = JsonNode.Parse(nestedTypes ?? """{"attributes":{},"types":{}}""")!;
+        var sorted = former.OrderBy(pair => pair.Key, StringComparer.Ordinal);
+        root[Member] = new JsonObject(sorted.Select(pair => KeyValuePair.Create(pair.Key, (JsonNode?)pair.Value)));
+        return root.ToJsonString();
+    }
+
+    /// <summary>The text may come from a peer, so what cannot be understood names nothing.</summary>
+    public static ImmutableDictionary<string, string?> In(string? nestedTypes)
+    {
+        try
+        {
+            return nestedTypes?.Contains(Member, StringComparison.Ordinal) == true && JsonElement.Parse(nestedTypes).TryGetProperty(Member, out var all)
+                ? all.EnumerateObject().ToImmutableDictionary(one => one.Name, one => one.Value.GetString())
+                : None;
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException or ArgumentException)
+        {
+            return None;
+        }
+    }
+}
