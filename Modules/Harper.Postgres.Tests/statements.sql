@@ -156,3 +156,7 @@ BEGIN; INSERT INTO breed VALUES (8, 'late'); DECLARE later CURSOR WITH HOLD FOR 
 FETCH ALL FROM later; FETCH ALL FROM kept; CLOSE ALL
 DECLARE failed CURSOR WITH HOLD FOR SELECT 1; SELECT 1 / 0
 FETCH failed
+SELECT id, tags < '5', tags >= '"x"', tags -> 'a' > '0.5' FROM dog ORDER BY tags DESC, id
+SELECT j FROM unnest(ARRAY['[]', 'null', '10', '9.5', '"a"', 'true', '[[]]', '[1, 2]', '[3]', '{"b": 1}', '{"aa": 0}', '{"a": 1, "b": 0}']::jsonb[]) j ORDER BY j
+SELECT jsonb_path_query_first(tags, '$.bb."c"'), jsonb_path_query_array(tags, '$[*]'), jsonb_path_query_array(tags, '$.*'), tags @? '$[1]' FROM dog ORDER BY id
+SELECT jsonb_path_query('{"a": [{"b": 1}, {"b": [2, 3]}, 4]}', '$.a.b[last]')

@@ -18,6 +18,10 @@ internal sealed class Comparisons(PgScope scope)
     public static Typed Ordered(Typed value) => (value.Type.Element ?? value.Type).Form is not (PgForm.Json or PgForm.Record) ? value
         : throw PgError.NotServed($"ordering values of type {value.Type}", "order by a part, such as value->>'name'", value.At);
 
+    /// <summary>What the engine sorts in place of a value.</summary>
+    public Typed SortKey(Typed value) =>
+        value.Type == PgType.Jsonb ? _statement.Map("sorted", value, PgType.Record, text => PgJson.SortKey((string)text)) : Ordered(value);
+
     public Typed Compare(int at, string sign, Typed left, Typed right)
     {
         if (left.Fields is { } ones && right.Fields is { } others) return OfRows(at, sign, ones, others);
@@ -72,8 +76,8 @@ internal sealed class Comparisons(PgScope scope)
             : throw PgLowering.Undefined(at, sign == "same" ? "=" : sign, given[0], given[^1]);
         if (type == PgType.Float4 && Array.Exists(given, one => one.Form is PgForm.Whole or PgForm.Numeric)) type = PgType.Float8;
         sides = Array.ConvertAll(sides, side => side.Type.IsInteger && !IsRounded(side, type) ? side : _statement.Convert(side, type, CastPlace.Explicit));
-        if (sign is not ("=" or "<>" or "same")) Ordered(sides[0]);
-        if (type == PgType.Jsonb)
+        if (sign is not ("=" or "<>" or "same")) sides = Array.ConvertAll(sides, SortKey);
+        else if (type == PgType.Jsonb)
             return Array.ConvertAll(sides, side => _statement.Map("compared", side, type, text => PgJson.Normal(PgJson.Parse((string)text), true)));
         if (type != PgType.Numeric) return sides;
         return sides.Select(AsStored).OfType<Typed>().ToArray() is var stored && stored.Length == sides.Length ? stored : _statement.Alike(sides, sign);

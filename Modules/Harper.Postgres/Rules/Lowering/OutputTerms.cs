@@ -5,8 +5,12 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Lowers the terms of ORDER BY, GROUP BY and DISTINCT ON, which may name a column of the answer or give its number.</summary>
 internal sealed class OutputTerms(PgScope scope, List<PgOutput> outputs)
 {
-    public List<(Typed Value, Direction Direction)> Order(List<PgOrder> order) =>
-        order.ConvertAll(term => (Comparisons.Ordered(Lower(term.Value, "ORDER BY")), term.Direction));
+    /// <param name="isDistinct">The engine must then sort by the columns themselves.</param>
+    public List<(Typed Value, Direction Direction)> Order(List<PgOrder> order, bool isDistinct = false)
+    {
+        Func<Typed, Typed> keyOf = isDistinct ? Comparisons.Ordered : new Comparisons(scope).SortKey;
+        return order.ConvertAll(term => (keyOf(Lower(term.Value, "ORDER BY")), term.Direction));
+    }
 
     public Typed Lower(PgTerm term, string clause)
     {

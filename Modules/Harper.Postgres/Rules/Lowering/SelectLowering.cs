@@ -32,7 +32,8 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select)
         var where = select.Where is null ? null : scope.In("WHERE").Condition(select.Where, "WHERE").Value;
         var having = select.Having is null ? null : scope.In(null).Condition(select.Having, "HAVING").Value;
         var (terms, ofGroups) = (new OutputTerms(scope, outputs), new OutputTerms(scope.In("GROUP BY"), outputs));
-        var (order, on) = (terms.Order(select.Order), select.Distinct?.ConvertAll(term => terms.Lower(term, "DISTINCT ON")) ?? []);
+        var order = terms.Order(select.Order, isDistinct: select.Distinct is not null);
+        var on = select.Distinct?.ConvertAll(term => terms.Lower(term, "DISTINCT ON")) ?? [];
         var keys = select.Groups.Select(term => ofGroups.Lower(term, "GROUP BY")).SelectMany(key => key.Fields ?? [key]).ToList();
         Check(order.ConvertAll(term => term.Value), on, keys, terms);
         var query = Lowered.Of(outputs, from, where).Query with

@@ -31,6 +31,10 @@ internal static class PgJson
         _ => value.GetRawText(),
     };
 
+    /// <summary>A list that the engine orders as PostgreSQL orders jsonb: by kind, then by the number of items or members, and then by these.</summary>
+    public static object?[] SortKey(string text) =>
+        text == "[]" ? [] : [.. KeyOf(Parse(text))]; // PostgreSQL puts the empty array before all else, but only at the top.
+
     public static string ArrayOf(IEnumerable<string> items) => $"[{PgText.Join(", ", items)}]";
 
     public static string ObjectOf(IEnumerable<(string Name, string Value)> members) => ObjectOf(members, text => text);
@@ -63,6 +67,17 @@ internal static class PgJson
 
         return quoted.Append('"').ToString();
     }
+
+    private static IEnumerable<object?> KeyOf(JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.Null => [0d],
+        JsonValueKind.String => [1d, TextOf(value)],
+        JsonValueKind.Number => [2d, PgNumeric.Parse(value.GetRawText())],
+        JsonValueKind.Array => [4d, (double)value.GetArrayLength(), .. value.EnumerateArray().SelectMany(KeyOf)],
+        JsonValueKind.Object =>
+            [5d, (double)value.GetPropertyCount(), .. value.EnumerateObject().SelectMany(member => KeyOf(member.Value).Prepend(member.Name))],
+        _ => [3d, value.GetBoolean()],
+    };
 
     private static string ObjectOf<T>(IEnumerable<(string Name, T Value)> members, Func<T, string> textOf)
     {
