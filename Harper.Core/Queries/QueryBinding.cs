@@ -94,7 +94,7 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
     {
         if (sort.Near is { } near) return NearSearch.Term(Bind(sort.Path, near), sort.Descending);
         var path = Checked(sort.Path);
-        return table.Derived.Find(path[0]) is null && FormerValues.TypeOf(table, path[0]) is null
+        return table.Derived.Find(path[0]) is null && FormerValues.TypeOf(table, path[0]) is null && TestBinding.RankOf(table, path[0]) is null
             ? new SortTerm(path, sort.Descending) { IsKey = path is [var only] && only == table.PrimaryKey }
             : new SortTerm(path, sort.Descending) { Value = ValueOf(path) };
     }
@@ -104,6 +104,7 @@ public sealed class QueryBinding(DatabaseName database, TableDefinition table, I
     /// </summary>
     private Func<EncodedRecord, ReadOnlyMemory<byte>> ValueOf(ImmutableArray<string> path)
     {
+        if (path is [var name] && TestBinding.RankOf(table, name) is { } rank) return rank;
         if (FormerValues.TypeOf(table, path[0]) is { } type) return record => AttributePath.Within(DeclaredForm.Of(record, path[0], type), path);
         if (table.Derived.Find(path[0]) is not { } derived) return record => AttributePath.TryFind(record, path, out var value) ? value.ToArray() : default;
         if (derived.Relationship is not { } relationship)

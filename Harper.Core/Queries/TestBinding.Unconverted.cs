@@ -14,11 +14,14 @@ internal static partial class TestBinding
     /// Makes a condition find unconverted values too. For an Int, <c>zip &gt; 10000</c> becomes "that, or a text which is greater once it is converted".
     /// An index serves both branches. It comes after <see cref="SearchCondition.All"/>, which joins two bounds into one range.
     /// </summary>
-    public static SearchCondition IncludeUnconverted(SearchCondition condition, TableDefinition table) => table.Former.IsEmpty ? condition : condition switch
+    public static SearchCondition IncludeUnconverted(SearchCondition condition, TableDefinition table) => condition switch
     {
+        _ when table.Former.IsEmpty && !table.HasRanked => condition,
         SearchCondition.And all => all with { Parts = [.. all.Parts.Select(part => IncludeUnconverted(part, table))] },
         SearchCondition.Or any => any with { Parts = [.. any.Parts.Select(part => IncludeUnconverted(part, table))] },
         SearchCondition.Comparison { Operand.Class: ValueClass.Null } => condition,
+        SearchCondition.Comparison { Path: [var name], Comparator: <= Comparator.Between } test when table.Find(name)?.Column is { IsRanked: true } column =>
+            ByRank(test, column, table),
         SearchCondition.Comparison test when FormerValues.TypeOf(table, test.Path[0]) is { } type => IncludeUnconverted(test, type),
         SearchCondition.Comparison { Path: [var id] } test when FormerValues.MayHaveNumberIds(table, id) => IncludeNumbers(test),
         _ => condition,

@@ -82,7 +82,7 @@ internal static partial class TestBinding
         {
             "Int" or "Long" or "BigInt" or "Float" or "Date" => operand.Class is ValueClass.Text or ValueClass.Boolean,
             "Boolean" => operand.Class is ValueClass.Text or ValueClass.Number,
-            _ => false,
+            _ => ColumnValues.IsCastName(type) && operand.Class is not (ValueClass.Null or ValueClass.Other) && ColumnValues.Cast(operand.Value, type!) is null,
         };
         var shown = isWrong ? Encoding.UTF8.GetString(operand.ToText().Text) : "";
         // "Not the empty text" is a common way to ask for any value.

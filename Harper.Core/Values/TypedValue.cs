@@ -34,7 +34,7 @@ public static partial class TypedValue
             ("Date", ValueKind.Number) => Date(reader.ReadNumber(), into),
             ("Boolean", ValueKind.Text) => Boolean(reader.ReadText(), into),
             ("Bytes", ValueKind.Text) => Binary(reader.ReadText(), into),
-            _ => false,
+            _ => ColumnValues.IsCastName(type) && ColumnText(value, type, into),
         };
     }
 
@@ -91,6 +91,13 @@ public static partial class TypedValue
         if (!double.IsFinite(number)) return false;
         Span<byte> text = stackalloc byte[JsonNumber.MaxChars];
         new ValueWriter(into).Text(text[..JsonNumber.Write(text, number)]);
+        return true;
+    }
+
+    private static bool ColumnText(ReadOnlySpan<byte> value, string type, IBufferWriter<byte> into)
+    {
+        if (ColumnValues.Cast(value, type) is not { } text || ValueComparison.Equal(value, EncodedValue.Of(text))) return false;
+        new ValueWriter(into).Text(text);
         return true;
     }
 

@@ -13,7 +13,8 @@ internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLoca
 {
     private static readonly string[] OfTypes = ["table", "export", "sealed", "replicate", "residency", "index", "rows", "splitSegments"];
     private static readonly string[] OfFields =
-        ["primaryKey", "indexed", "unique", "createdTime", "updatedTime", "expiresAt", "relationship", "computed", "enumerable", "allow", "fullText"];
+        ["primaryKey", "indexed", "unique", "createdTime", "updatedTime", "expiresAt", "relationship", "computed", "enumerable", "allow", "fullText",
+            GraphQlDecimals.Directive];
     private static readonly string[] OfTable =
         ["table", "database", "schema", "expiration", "eviction", "scanInterval", "audit", "replicate", "replicateTo", "consistency"];
     private static readonly string[] Numbers = ["expiration", "eviction", "scanInterval"];
@@ -50,7 +51,8 @@ internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLoca
             if (GraphQlDirectives.Has(field, "unique") && GraphQlDerived.Is(field))
                 problem(field.Location, $"type {name}: @unique has no effect on {own}, which records do not store");
             // The type of a relationship may be declared elsewhere, so it is not checked.
-            if (!GraphQlDirectives.Has(field, "relationship") && !GraphQlFullText.Is(field)) CheckType(name, own, field.Type);
+            var isDecimal = GraphQlDirectives.Has(type, "table") && GraphQlDecimals.Is(field, document);
+            if (!GraphQlDirectives.Has(field, "relationship") && !GraphQlFullText.Is(field) && !isDecimal) CheckType(name, own, field.Type);
             if (!GraphQlDirectives.Has(field, "primaryKey")) continue;
             if (key is not null) problem(field.Location, $"type {name}: {own} is marked @primaryKey, but {key} is the key already: a table has one");
             key ??= own;

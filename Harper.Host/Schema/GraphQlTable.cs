@@ -55,7 +55,8 @@ internal static class GraphQlTable
             problems.Add($"type {typeName} makes no table: {Consistency.Choice}");
             return null;
         }
-        var spec = new TableSpec(new TableName(name), key.Name, WithKey(attributes, key.Name))
+        var stored = WithKey(attributes, key.Name).Select(attribute => GraphQlDecimals.Resolved(attribute, type, document, problems));
+        var spec = new TableSpec(new TableName(name), key.Name, [.. stored])
         {
             SchemaDefined = true,
             Sealed = GraphQlDirectives.Has(type, "sealed"),

@@ -86,7 +86,7 @@ public sealed class SchemaOperationSpecs : IDisposable
         Assert.Equal("""{"attribute":"n","type":"Int","indexed":true}""", table["attributes"]![1]!.ToJsonString());
         Assert.Equal("""{"attribute":"tags","type":"array","elements":"String"}""", table["attributes"]![2]!.ToJsonString());
         await RefusedAsync("""{"operation":"create_table","table":"t","primary_key":"id","attributes":[{"name":"n","type":"Integer"}]}""", 400,
-            "Unknown type 'Integer' of attribute 'n': use one of Any, BigInt, Blob, Boolean, Bytes, Date, Float, ID, Int, Long, String, or [T]");
+            "Unknown type 'Integer' of attribute 'n': use one of Any, BigInt, Blob, Boolean, Bytes, Date, Float, ID, Int, Long, String, Decimal, or [T]");
     }
 
     [Fact]

@@ -549,7 +549,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("SELECT * FROM dog FOR UPDATE", "FOR UPDATE")]
     [InlineData("SELECT age FROM dog GROUP BY ROLLUP (age)", "ROLLUP")]
     [InlineData("SELECT to_tsvector(name) FROM dog", "to_tsvector")]
-    [InlineData("SELECT '::1'::inet", "inet")]
+    [InlineData("SELECT '::1'::cidr", "cidr")]
     [InlineData("SELECT 'NaN'::float8", "NaN")]
     [InlineData("SELECT substring('ab' FROM 'a|ab')", "longer choice")]
     [InlineData("UPDATE dog SET id = id + 100", "primary key")]

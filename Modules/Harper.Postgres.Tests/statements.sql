@@ -160,3 +160,11 @@ SELECT id, tags < '5', tags >= '"x"', tags -> 'a' > '0.5' FROM dog ORDER BY tags
 SELECT j FROM unnest(ARRAY['[]', 'null', '10', '9.5', '"a"', 'true', '[[]]', '[1, 2]', '[3]', '{"b": 1}', '{"aa": 0}', '{"a": 1, "b": 0}']::jsonb[]) j ORDER BY j
 SELECT jsonb_path_query_first(tags, '$.bb."c"'), jsonb_path_query_array(tags, '$[*]'), jsonb_path_query_array(tags, '$.*'), tags @? '$[1]' FROM dog ORDER BY id
 SELECT jsonb_path_query('{"a": [{"b": 1}, {"b": [2, 3]}, 4]}', '$.a.b[last]')
+-- Padded texts, addresses, infinity, and microseconds far from 1970.
+SELECT 'a'::char(3), 'abcd'::char(3), 'a'::char(3) || 'b', length('a '::char(3)), 'a'::char(3) = 'a  ', 'a'::char(3) = 'a '::text, 'a'::char(3) LIKE 'a'
+SELECT '10.0.0.1'::inet, '10.0.0.1'::inet::text, '2001:DB8:0::1/64'::inet, '10.0.0.1'::inet < '9.0.0.1', '10.0.0.0/8'::inet < '10.0.0.0/16', ARRAY['::1'::inet]
+SELECT 'infinity'::timestamptz, '-Infinity'::date, 'infinity'::date::timestamp, born < 'infinity', to_json('infinity'::timestamp) FROM dog ORDER BY id
+SELECT t, t > '9999-12-31 23:59:59.999', t - interval '1 us' FROM unnest('{9999-12-31 23:59:59.999999,9999-12-31 23:59:59.999001,0002-01-01 00:00:00.000002}'::timestamp[]) t ORDER BY t
+SELECT '{abc,d}'::varchar(2)[], 1250::numeric(3,-2), '1999-01-01 00:00:00.5'::timestamp(0), '1.26 s'::interval(1), '{1}'::int[3]
+SELECT 1::no_such_type
+SELECT '10.1'::inet

@@ -137,7 +137,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
     {
         if (name.Length == 0) session.Forget(name);
         var statement = Parse(text) is [var only] ? only : throw PgError.Syntax("cannot insert multiple commands into a prepared statement");
-        var types = oids.Select(oid => oid == 0 ? PgType.Unknown : PgType.Find(oid) ?? throw PgError.NotServed($"a parameter of the type with OID {oid}"));
+        var types = oids.Select(oid => oid == 0 ? PgType.Unknown : PgType.Find(oid) ?? PgType.Numbered(oid));
         await _execution.PrepareAsync(name, statement, [.. types]).ConfigureAwait(false);
         _replies.Bare(PgReplies.Parsed);
     }

@@ -57,7 +57,7 @@ internal static class NamedRecord
         {
             try
             {
-                return key.Names(KeyName.Of(sent, table.Definition.KeyType).Key, table.Definition.KeyType);
+                return key.Names(KeyName.Of(sent, table.Definition.KeyCastType).Key, table.Definition.KeyType);
             }
             catch (KeyFormatException)
             {

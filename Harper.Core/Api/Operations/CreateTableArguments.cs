@@ -24,7 +24,8 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
         var declared = DeclaredAttributes(check, vectors);
         var primaryKey = declared?.FirstOrDefault(attribute => attribute.IsPrimaryKey)?.Name;
         if (fields.Has("primary_key") || primaryKey is null) primaryKey = check.RequiredName("primary_key");
-        var spec = new TableSpec(new TableName(table), primaryKey, declared is null ? Dynamic(primaryKey) : WithKey(declared, primaryKey))
+        var attributes = declared is null ? Dynamic(primaryKey) : [.. WithKey(declared, primaryKey).Select(attribute => WithDecimal(attribute, check))];
+        var spec = new TableSpec(new TableName(table), primaryKey, attributes)
         {
             SchemaDefined = check.Flag("dynamic") != true && declared is not null,
             NestedTypes = VectorDeclarations.AddTo(null, vectors),
@@ -95,6 +96,13 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
             0, name, type, isUnique || (Set(item, "indexed") ?? false), Set(item, "is_primary_key") ?? Set(item, "isPrimaryKey") ?? false,
             Set(item, "nullable") ?? true, Times(item, name), elements)
         { IsUnique = isUnique };
+    }
+
+    private static AttributeDefinition WithDecimal(AttributeDefinition attribute, FieldCheck check)
+    {
+        var resolved = Decimals.Resolved(attribute, out var problem);
+        if (problem.Length > 0) check.Problem($"attribute '{attribute.Name}': {problem}");
+        return resolved;
     }
 
     private static AttributeDefinition WithUnchecked(AttributeDefinition attribute, JsonElement item, FieldCheck check)

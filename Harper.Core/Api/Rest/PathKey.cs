@@ -24,7 +24,7 @@ public static class PathKey
         else new ValueWriter(value).Text(text);
         try
         {
-            var name = KeyName.Of(value.Written, type);
+            var name = KeyName.Of(value.Written, table.KeyCastType);
             // A URL cannot tell the number from its text, so it also names a record whose key is the text.
             return type is null or "Any" && new ValueReader(value.Written).Kind == ValueKind.Number ? name with { Sent = KeyCodec.FromText(text) } : name;
         }

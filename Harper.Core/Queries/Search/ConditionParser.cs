@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Harper.Core.Json;
-using Harper.Core.Operations;
 using Harper.Core.Queries;
 using Harper.Core.Schema;
 
@@ -66,8 +65,7 @@ public static class ConditionParser
 
     /// <summary>The declared type of the attribute at a path, or of the elements if it is a list; null: there is none.</summary>
     public static string? ValueType(ImmutableArray<string> path, TableDefinition table) =>
-        path.Length > 1 || table.Find(path[0]) is not { } attribute ? null
-        : attribute.Type == AttributeTypes.Array ? attribute.Elements : attribute.ComparedType;
+        path.Length > 1 ? null : table.Find(path[0])?.CastType;
 
     private static SearchCondition.Comparison Bind(QueryCondition.Test test, TableDefinition table) => test.Near is not null
         ? throw Operations.OperationError.Bad("A condition cannot have a 'target' here")

@@ -98,7 +98,7 @@ public sealed record RelatedTable(Relationship Relationship, TableDefinition Own
     {
         try
         {
-            return KeyName.Of(value.Span, table.KeyType);
+            return KeyName.Of(value.Span, table.KeyCastType);
         }
         catch (KeyFormatException)
         {

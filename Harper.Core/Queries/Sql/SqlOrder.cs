@@ -23,7 +23,7 @@ internal sealed class SqlOrder : IEqualityComparer<object?>
         _ => Rank(left) - Rank(right),
     };
 
-    public static bool IsNumber(object? value) => value is double or BigInteger or SqlDate;
+    public static bool IsNumber(object? value) => value is double or BigInteger or SqlDate or Postgres.PgFarTime;
 
     bool IEqualityComparer<object?>.Equals(object? x, object? y) => Compare(x, y) == 0;
 
@@ -37,7 +37,17 @@ internal sealed class SqlOrder : IEqualityComparer<object?>
         return hash.ToHashCode();
     }
 
-    private static int Rank(object? value) => value switch { null => 0, bool => 1, double or BigInteger or SqlDate => 2, string => 3, object?[] => 4, SqlObject => 5, _ => 6 };
+    private static int Rank(object? value) => value switch
+    {
+        null => 0,
+        bool => 1,
+        double or BigInteger or SqlDate => 2,
+        string => 3,
+        object?[] => 4,
+        SqlObject => 5,
+        Postgres.PgFarTime => 2,
+        _ => 6,
+    };
 
     private static object?[] Sorted(SqlObject members) =>
         [.. members.OrderBy(member => member.Key, StringComparer.Ordinal).SelectMany(member => new[] { member.Key, member.Value })];

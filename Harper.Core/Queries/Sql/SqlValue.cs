@@ -50,6 +50,7 @@ internal static class SqlValue
         bool truth => truth ? 1d : 0d,
         string { Length: > 15 and <= MaxDigits } text when BigInteger.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var whole) => Whole(whole),
         string text when double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) => Of(number),
+        Postgres.PgFarTime time => time.Place,
         _ => null,
     };
 

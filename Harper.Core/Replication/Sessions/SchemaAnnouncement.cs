@@ -67,7 +67,7 @@ public static class SchemaAnnouncement
                 ResidencyChanged = table.Residency?.Changed ?? 0,
                 ResidencyLifts = table.Residency?.Lifts ?? 0,
                 IsRouted = table.IsRouted,
-                NestedTypes = table.NestedTypes,
+                NestedTypes = KeptColumns.WithNestedTypes(table),
                 Ruled = table.Ruled,
                 HasNoTopics = table.HasNoTopics,
                 AgreedSince = table.AgreedSince,
@@ -113,7 +113,8 @@ public static class SchemaAnnouncement
             attribute.Indexed ?? (!table.SchemaDefined && !attribute.IsPrimaryKey), attribute.IsPrimaryKey, attribute.Nullable ?? true,
             AssignedTo(attribute, table.Options is not null), attribute.Elements)
         { Born = attribute.Born, HasLeft = attribute.HasLeft, IsUnique = attribute.IsUnique, Unchecked = UncheckedTypes.Of(attribute.Unchecked) });
-        var spec = new TableSpec(table.Table, key, [.. attributes]) { SchemaDefined = table.SchemaDefined };
+        var (columns, nestedTypes) = KeptColumns.Apart([.. attributes], table.Options?.NestedTypes);
+        var spec = new TableSpec(table.Table, key, columns) { SchemaDefined = table.SchemaDefined };
         return table.Options is not { } options
             ? spec
             : spec with
@@ -124,7 +125,7 @@ public static class SchemaAnnouncement
                 ExportPath = options.ExportPath, Derived = DerivedAttributes.Parse(options.Derived),
                 Residency = ResidencyOf(options),
                 IsRouted = options.IsRouted,
-                NestedTypes = options.NestedTypes,
+                NestedTypes = nestedTypes,
                 Ruled = options.Ruled,
                 HasNoTopics = options.HasNoTopics,
                 AgreedSince = options.AgreedSince,

@@ -52,7 +52,8 @@ internal static class CounterRange
             if (!Counter.TryReadAdd(reader.Value, out var amount)) continue;
             if (ReplacesValue(row, reader.Name))
                 return new(CommitRejection.InvalidValue, $"Property {reader.Name} holds no number, so nothing can be added to it: set it first");
-            if (table.Find(reader.Name)?.Type is not { } type || NumberTypes.RangeOf(type) is not { } range) continue;
+            if (table.Find(reader.Name) is not { } attribute || NumberTypes.RangeOf(attribute) is not { } range) continue;
+            var wanted = attribute.Column is { Narrows: true } column ? column.Wanted() : NumberTypes.Wanted(attribute.Type);
             if (!isRead) (visible, isRead) = (new RowOverlay(Counter.Visible(row)), true);
             var sum = visible.Get(reader.Name).Span;
             if (sum.IsEmpty || PartialRow.IsElsewhere(sum)) continue;
@@ -60,7 +61,7 @@ internal static class CounterRange
 
             // The sum is not named, because the caller's role may not read the value.
             if (amount < 0 ? number < range.Least : number > range.Most)
-                return new(CommitRejection.InvalidValue, $"Property {reader.Name} would leave its range and must be {NumberTypes.Wanted(type)}");
+                return new(CommitRejection.InvalidValue, $"Property {reader.Name} would leave its range and must be {wanted}");
         }
 
         return null;

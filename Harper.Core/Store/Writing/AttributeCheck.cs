@@ -28,6 +28,13 @@ internal static class AttributeCheck
             new ValueWriter(values).Null();
             return;
         }
+        if (attribute.Column is { Narrows: true } column)
+        {
+            var takesAdds = column is { Family: TypeFamily.SmallInt or TypeFamily.BigInt, IsArray: false } && json.TokenType == JsonTokenType.StartObject;
+            if (!takesAdds || !TryAdd(attribute, ref json, values, column.Wanted(), problems))
+                ColumnCheck.Write(attribute.Name, column, nested?.Element is { IsRequired: true }, ref json, values, problems);
+            return;
+        }
         if (nested is not null)
         {
             NestedCheck.Write(attribute, nested, ref json, values, problems);
@@ -57,9 +64,10 @@ internal static class AttributeCheck
         JsonValueReader.Read(ref json, values);
         if (Counter.TryReadAdd(values.Written[length..], out var amount))
         {
-            var (least, most) = NumberTypes.RangeOf(attribute.Type) ?? NumberTypes.RangeOf("Long")!.Value;
+            var (least, most) = NumberTypes.RangeOf(attribute) ?? NumberTypes.RangeOf("Long")!.Value;
             if (attribute.Type != "Float" && !(double.IsInteger(amount) && amount >= least && amount <= most))
-                problems.Add($"Value {amount.ToString(CultureInfo.InvariantCulture)} in property {attribute.Name} must be {(double.IsInteger(amount) ? NumberTypes.Wanted(attribute.Type == "Int" ? "Int" : "Long") : wanted)}");
+                problems.Add($"Value {amount.ToString(CultureInfo.InvariantCulture)} in property {attribute.Name} must be "
+                    + (double.IsInteger(amount) && attribute.Type != "Int" ? NumberTypes.Wanted("Long") : wanted));
             return true;
         }
         values.Remove(length, values.Length - length);

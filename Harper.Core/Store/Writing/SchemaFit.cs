@@ -73,7 +73,7 @@ internal static class SchemaFit
     }
 
     private static bool HasNewType(AttributeDefinition? old, AttributeDefinition attribute) =>
-        attribute.Type is not (null or "Any") && (attribute.Type, attribute.Elements) != (old?.Type, old?.Elements);
+        attribute.Type is not (null or "Any") && (attribute.Type, attribute.Elements, attribute.Column) != (old?.Type, old?.Elements, old?.Column);
 
     private static bool IsStricter(TableDefinition before, TableDefinition after, AttributeDefinition attribute)
     {

@@ -110,7 +110,8 @@ public sealed class TableEncoder
     /// <summary>Reads a JSON array of keys to delete.</summary>
     public void ReadKeys(ReadOnlyMemory<byte> ids, WriteList writes)
     {
-        foreach (var name in RecordKeys.ReadNames(ids, _table.KeyType)) writes.Add(new LocalWrite(_table.Name, name.Key, WriteMode.Delete, EncodedRecord.Empty), name.Sent);
+        foreach (var name in RecordKeys.ReadNames(ids, _table.KeyCastType))
+            writes.Add(new LocalWrite(_table.Name, name.Key, WriteMode.Delete, EncodedRecord.Empty), name.Sent);
     }
 
     /// <summary>
@@ -179,6 +180,7 @@ public sealed class TableEncoder
             (key, record) = WithKey(record, keys.Next());
             isRandom = keys is IRandomKeys;
         }
+        if (known is not null || isRandom) _policy.CheckKey(record);
         if (!_table.Derived.Items.IsEmpty) record = WithoutDerived(record, key, writes.Derived);
         if (mode is WriteMode.Insert or WriteMode.Put && _policy.HasRequired) _policy.CheckRequired(record.Shape);
         return new LocalWrite(_table.Name, key, mode, record, slots, expiresAt)

@@ -25,6 +25,8 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
 
     private readonly Dictionary<string, FieldType>? _nested = FieldType.Of(table);
 
+    private readonly ColumnType? _keyColumn = table.Find(table.PrimaryKey)?.Column is { Narrows: true } column ? column : null;
+
     public bool HasRequired => _required.Length > 0;
 
     /// <summary>The current record's key as the client sent it, if the key's declared type changed it; otherwise null.</summary>
@@ -68,6 +70,8 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
 
     public UsualValue UsualOf(string attribute) => Declared(attribute) switch
     {
+        { Column: { Family: TypeFamily.BigInt, IsArray: false } } => UsualValue.SmallInteger,
+        { Column.Narrows: true } => UsualValue.None,
         { Type: "String" or "ID" or null } => UsualValue.Text,
         { Type: "Int" or "Long" or "Float" } => UsualValue.SmallInteger,
         _ => UsualValue.None,
@@ -82,7 +86,8 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
         {
             var nested = _nested?.GetValueOrDefault(attribute);
             if (definition.IsPrimaryKey) WriteKey(definition, nested, ref json, values);
-            else if (!_isText || !TextValue.TryWrite(definition.Type, ref json, values)) AttributeCheck.Write(definition, nested, ref json, values, Problems);
+            else if (!_isText || definition.Column is { Narrows: true } || !TextValue.TryWrite(definition.Type, ref json, values))
+                AttributeCheck.Write(definition, nested, ref json, values, Problems);
             return;
         }
         Problems.Add($"Property {attribute} is not allowed{(IsFullText(attribute) ? ": it is a FullText field, which records do not hold" : "")}");
@@ -113,6 +118,14 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
         if (!Coercion.TryCast(written, key.Type, CoercionRules.Key, converted, out _)) return;
         values.Remove(start, written.Length);
         new ValueWriter(values).Raw(converted.WrittenSpan);
+    }
+
+    /// <summary>Checks a key that the record did not bring itself, as that of a URL.</summary>
+    public void CheckKey(in EncodedRecord record)
+    {
+        if (_keyColumn is not null && RecordReader.TryFind(record, table.PrimaryKey, out var key)
+            && ColumnCheck.ProblemOfKey(table.PrimaryKey, _keyColumn, key) is { } problem)
+            Problems.Add(problem);
     }
 
     /// <summary>Checks that a whole record has the attributes that the table requires. Null values were already refused while reading.</summary>

@@ -22,7 +22,7 @@ public static class AttributeTypes
     public static string? Problem(string attribute, string? type, string? elements)
     {
         var wrong = type == Array ? elements : type;
-        if (wrong is null || Known.Contains(wrong)) return null;
-        return $"Unknown type '{wrong}' of attribute '{attribute}': use one of {string.Join(", ", Names)}, or [T]";
+        if (wrong is null || Known.Contains(wrong) || Schema.Decimals.IsNamed(wrong)) return null;
+        return $"Unknown type '{wrong}' of attribute '{attribute}': use one of {string.Join(", ", Names)}, Decimal, or [T]";
     }
 }

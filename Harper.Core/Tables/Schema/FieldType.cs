@@ -22,6 +22,9 @@ internal sealed record FieldType(string Name, bool IsRequired)
     /// <summary>Null: this is no enumeration.</summary>
     public HashSet<string>? Values { get; private init; }
 
+    /// <summary>The type of a column whose values are compared by their ranks; null: it is none.</summary>
+    public ColumnType? Ranking { get; init; }
+
     public FieldType Innermost => Element?.Innermost ?? this;
 
     /// <summary>The types of a table's attributes that are not plain, by the attributes' names; null: it has none.</summary>
@@ -33,6 +36,7 @@ internal sealed record FieldType(string Name, bool IsRequired)
         {
             if (attribute.Type is null) continue;
             var text = spelled.GetValueOrDefault(attribute.Name) ?? (attribute.Type == AttributeTypes.Array ? $"[{attribute.Elements ?? "Any"}]" : null);
+            if (attribute.Column is { } column) text = text?.Replace(Decimals.Name, column.PlainType, StringComparison.Ordinal);
             if (text is not null) (types ??= new(StringComparer.Ordinal))[attribute.Name] = Parse(text, named, 0);
         }
         return types;

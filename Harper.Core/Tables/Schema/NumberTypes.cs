@@ -13,6 +13,9 @@ public static class NumberTypes
         _ => null,
     };
 
+    internal static (double Least, double Most)? RangeOf(AttributeDefinition attribute) =>
+        attribute.Column is { Family: TypeFamily.SmallInt, IsArray: false } ? (short.MinValue, short.MaxValue) : RangeOf(attribute.Type);
+
     /// <summary>What a value of the type must be, in the original's words; null: it is not a number type.</summary>
     public static string? Wanted(string? type) => type switch
     {

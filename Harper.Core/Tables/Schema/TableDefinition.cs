@@ -39,6 +39,9 @@ public sealed record AttributeDefinition(
     /// <summary>The type in which queries compare its values. Every value has a form as a text, so an unchecked String counts too.</summary>
     internal string? ComparedType => Unchecked == UncheckedType.String ? ShownType : Type;
 
+    /// <summary>The type to which constants are cast before they are compared with its values, or with the elements of its lists.</summary>
+    internal string? CastType => Column?.CastName() ?? (Type == Operations.AttributeTypes.Array ? Elements : ComparedType);
+
     /// <summary>The same attribute as a column of this type.</summary>
     internal AttributeDefinition As(ColumnType column) => this with
     {
@@ -129,6 +132,8 @@ public sealed record TableDefinition
 
     internal bool HasUnique => Attributes.Any(static attribute => attribute.IsUnique);
 
+    internal bool HasRanked => Attributes.Any(static attribute => attribute.Column is { IsRanked: true });
+
     /// <summary>This copy of the definition serves writes that are stored as they come.</summary>
     internal bool IsUnchecked { get; init; }
 
@@ -188,6 +193,9 @@ public sealed record TableDefinition
 
     /// <summary>The declared type of the primary key; null: none.</summary>
     public string? KeyType => Find(PrimaryKey)?.Type;
+
+    /// <summary>The type to which keys from clients are cast, so that a UUID in capitals names its record.</summary>
+    internal string? KeyCastType => Find(PrimaryKey) is { } key ? key.Column?.CastName() ?? key.Type : null;
 
     /// <summary>Whether a key of a number's type is sought as a text too. In a routed table that takes other nodes, so it needs a reason.</summary>
     internal bool MayHaveTextKeys => Routing is not { IsRouted: true, HadTextKeys: false };

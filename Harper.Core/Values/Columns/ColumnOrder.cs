@@ -8,7 +8,7 @@ namespace Harper.Core.Schema;
 /// <summary>The order and the equality of those column types whose stored values do not have them.</summary>
 internal static class ColumnOrder
 {
-    /// <summary>For a type that <see cref="ColumnType.IsRanked"/>: a text that is equal and ordered as the value is. Null: the value is none of the type.</summary>
+    /// <summary>For a type that <see cref="ColumnType.IsRanked"/>: a text that is equal and ordered as the value is. Null: it is no such value.</summary>
     public static string? RankOf(this ColumnType type, string? text) => text is null ? null : type.Family switch
     {
         TypeFamily.Numeric => DecimalText.Parse(text)?.Rank,

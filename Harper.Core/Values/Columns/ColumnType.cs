@@ -68,6 +68,9 @@ internal sealed record ColumnType(TypeFamily Family)
     /// <summary>Keys and indexes have its values, and in its order.</summary>
     public bool HasKeyOrder => HasOneForm && !IsRanked && Family != TypeFamily.Bytea;
 
+    /// <summary>Its values are numbers or short texts, which an index holds whole. So the index gives all rows in their order.</summary>
+    public bool IsSortedByIndex => HasKeyOrder && Family is not (TypeFamily.Text or TypeFamily.Varchar or TypeFamily.Char or TypeFamily.Boolean);
+
     /// <summary>A column of this type can be the key of its table. Any other primary key needs a hidden one.</summary>
     public bool CanBeKey => HasKeyOrder && Family != TypeFamily.Boolean;
 

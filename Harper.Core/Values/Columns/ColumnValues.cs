@@ -8,7 +8,7 @@ using Harper.Core.Values;
 
 namespace Harper.Core.Schema;
 
-/// <summary>Gives an encoded value the one form in which a <see cref="ColumnType"/> stores it. All here is about single values, such as an array's elements.</summary>
+/// <summary>Gives a single encoded value, or an element of an array, the one form in which a <see cref="ColumnType"/> stores it.</summary>
 internal static class ColumnValues
 {
     /// <summary>
@@ -116,8 +116,9 @@ internal static class ColumnValues
         var reader = new ValueReader(value);
         if (reader.Kind == ValueKind.Number && reader.ReadNumber() is var small && !LargeNumbers.IsLarge(small))
             return double.IsInteger(small) ? new BigInteger(small) : null;
-        return DecimalText.Parse(TextOf(value)) is { } number && BigInteger.DivRem(number.Digits, BigInteger.Pow(10, number.Scale)) is (var whole, { IsZero: true })
-            ? whole : null;
+        if (DecimalText.Parse(TextOf(value)) is not { } number) return null;
+        var (whole, fraction) = BigInteger.DivRem(number.Digits, BigInteger.Pow(10, number.Scale));
+        return fraction.IsZero ? whole : null;
     }
 
     private static string? StoredText(ColumnType type, ReadOnlySpan<byte> value)

@@ -13,8 +13,8 @@ namespace Harper.Core.Values;
 /// and differ only in their <see cref="CoercionRules"/> (ADR 29).
 /// </summary>
 /// <remarks>
-/// A new type, such as an exact decimal, needs its cast in <see cref="TypedValue"/>, and the kinds that it converts in <see cref="IsUnconverted"/>.
-/// If one constant can be stored in several ways, as a time with and without microseconds, these are a case of <see cref="Equivalents"/>.
+/// A new type needs its cast in <see cref="TypedValue"/>, and the kinds that it converts in <see cref="IsUnconverted"/>.
+/// If one constant can be stored in several ways, these are a case of <see cref="Equivalents"/>. A <see cref="ColumnType"/> brings its own cast.
 /// </remarks>
 internal static class Coercion
 {

@@ -146,7 +146,7 @@ internal sealed class ComponentRecords(DataAccess data, IDatabaseDirectory datab
     /// <summary>The stored record, if it has what the version before has loaded.</summary>
     private async Task<JsonElement?> UntouchedAsync(DataSession session, TableAccess table, JsonElement loaded, CancellationToken cancellation)
     {
-        var key = KeyName.Of(loaded.GetProperty(table.Definition.PrimaryKey), table.Definition.KeyType);
+        var key = KeyName.Of(loaded.GetProperty(table.Definition.PrimaryKey), table.Definition.KeyCastType);
         if (await session.FindAsync(table, key, cancellation).ConfigureAwait(false) is not { } found) return null;
         var stored = JsonOf(found);
         var differing = loaded.EnumerateObject().DistinctBy(attribute => attribute.Name).Where(attribute => !Has(stored, attribute.Name, attribute.Value)

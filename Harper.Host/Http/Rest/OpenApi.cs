@@ -116,6 +116,7 @@ internal static class OpenApi
         foreach (var attribute in table.Attributes)
         {
             var type = TypeOf(attribute.Type, attribute.Elements);
+            if (attribute.Column is { } column) Narrow(type["items"]?.AsObject() ?? type, column);
             if (attribute is { Nullable: true, IsPrimaryKey: false }) AllowNull(type);
             if (type["items"] is JsonObject items) AllowNull(items);
             if (attribute.IsWriteTime) type["readOnly"] = true;
@@ -131,6 +132,28 @@ internal static class OpenApi
     private static void AllowNull(JsonObject schema)
     {
         if ((string?)schema["type"] is { } type) schema["type"] = new JsonArray(type, "null");
+        schema["enum"]?.AsArray().Add(null);
+    }
+
+    private static void Narrow(JsonObject schema, ColumnType column)
+    {
+        var format = column.Family switch
+        {
+            TypeFamily.SmallInt => "int16",
+            TypeFamily.BigInt => "int64",
+            TypeFamily.Real => "float",
+            TypeFamily.Numeric => "decimal",
+            TypeFamily.Uuid => "uuid",
+            TypeFamily.Date => "date",
+            TypeFamily.Time => "time-local",
+            TypeFamily.Timestamp => "date-time-local",
+            TypeFamily.TimestampTz => "date-time",
+            TypeFamily.Interval => "duration",
+            _ => null,
+        };
+        if (format is not null) schema["format"] = format;
+        if (column is { Family: TypeFamily.Varchar or TypeFamily.Char, Size: { } most }) schema["maxLength"] = most;
+        if (column.Family == TypeFamily.Enum) schema["enum"] = new JsonArray([.. column.Labels.Select(label => (JsonNode)label)]);
     }
 
     private static JsonObject Reference(string schema) => new() { ["$ref"] = $"#/components/schemas/{schema}" };

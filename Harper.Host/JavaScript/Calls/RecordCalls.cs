@@ -306,7 +306,7 @@ internal sealed class RecordCalls : IHostCalls, IDisposable
         json.Read();
         try
         {
-            return KeyName.Of(ref json, table.Definition.KeyType);
+            return KeyName.Of(ref json, table.Definition.KeyCastType);
         }
         catch (KeyFormatException error)
         {

@@ -53,7 +53,7 @@ internal sealed class BorderOperations(IDatabaseDirectory databases, SpreadTable
         var (name, named) = TableArguments.Parse(call.Fields);
         var database = databases.Require(name, 404);
         var table = database.Require(named, 404);
-        var keys = KeysIn(call.Fields, table.KeyType);
+        var keys = KeysIn(call.Fields, table.KeyCastType);
         if (!table.IsRouted)
             throw OperationError.Bad($"Table '{name}.{named}' is not routed, so its changes go to every node: 'residency_status' says why, if it is spread");
         var spread = tables.Of(database, table);

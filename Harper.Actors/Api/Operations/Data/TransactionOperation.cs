@@ -64,7 +64,7 @@ public sealed class TransactionOperation(DataAccess data) : IOperationFamily
         json.Read();
         try
         {
-            var (key, condition) = (KeyName.Of(ref json, table.Definition.KeyType), WriteCondition.AsRead(step.Version, table.Readable));
+            var (key, condition) = (KeyName.Of(ref json, table.Definition.KeyCastType), WriteCondition.AsRead(step.Version, table.Readable));
             writes.Add(new LocalWrite(table.Definition.Name, key.Key, WriteMode.Check, EncodedRecord.Empty) { Condition = condition }, key.Sent);
         }
         catch (KeyFormatException error)

@@ -52,7 +52,7 @@ public sealed class LogOperations(IDatabaseDirectory databases, IJobs jobs) : IO
                 $"The log of 'system.{arguments.Table}' holds the hashes of passwords, and is not shown: list_users has the present users");
         if (arguments.Database == DatabaseName.Access)
             throw OperationError.Forbidden($"The log of '{arguments.Database}' holds keys and the hashes of passwords, and is not shown: see list_people");
-        var keys = arguments.Search == AuditSearch.HashValue ? RecordKeys.ReadNames(call.Fields.Raw("search_values")!.Value, table.KeyType) : [];
+        var keys = arguments.Search == AuditSearch.HashValue ? RecordKeys.ReadNames(call.Fields.Raw("search_values")!.Value, table.KeyCastType) : [];
         var readable = !call.Caller.SuperUser && new TableAccess(database, table, call.Caller).Readable is { } names
             ? new JsonSelection(names, absentAsNull: false) : null;
 

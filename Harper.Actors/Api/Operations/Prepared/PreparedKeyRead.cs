@@ -14,7 +14,7 @@ internal sealed class PreparedKeyRead(BoundTable table, TableAccess access, Json
     private const int MostKeys = 32;
     private const int MostAnswerBytes = 64 << 10;
 
-    private readonly string? _keyType = table.Definition.KeyType;
+    private readonly string? _keyType = table.Definition.KeyCastType;
 
     /// <summary>After one answer that was too long no other is tried, because each would be read twice.</summary>
     private bool _isTooLong;

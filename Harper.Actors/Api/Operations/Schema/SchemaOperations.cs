@@ -137,9 +137,11 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         var (type, elements) = AttributeTypes.Parse(arguments.Type);
         if (AttributeTypes.Problem(arguments.Attribute, type, elements) is { } unknown) throw OperationError.Bad(unknown);
         if (arguments.IsUnique) throw OperationError.Bad("'unique' is not served for create_attribute: declare it in a schema file, or in create_table");
+        var wanted = Decimals.Resolved(new AttributeDefinition(0, arguments.Attribute, type, Indexed: true, Elements: elements), out var misfit);
+        if (misfit.Length > 0) throw OperationError.Bad($"attribute '{arguments.Attribute}': {misfit}");
         if (table.Find(arguments.Attribute) is { } known && arguments.Indexed)
         {
-            if (type is not null && (type, elements) != (known.Type ?? "Any", known.Elements))
+            if (type is not null && (wanted.Type, wanted.Elements) != (known.Type ?? "Any", known.Elements))
                 throw OperationError.Bad($"attribute '{arguments.Attribute}' exists with another type: leave 'type' out, or change it in a schema file");
             if (arguments.IsReplicated)
                 throw OperationError.Bad("'create_attribute' indexes an attribute that exists on this node alone: use 'create_index' with 'replicated'");
@@ -148,7 +150,8 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         }
         if (table.Find(arguments.Attribute) is not null)
             throw OperationError.Bad($"attribute '{arguments.Attribute}' already exists in {arguments.Database}.{arguments.Table}");
-        await EditAsync(database, new SchemaEdit.CreateAttribute(arguments.Table, arguments.Attribute, arguments.Type)).ConfigureAwait(false);
+        var edit = new SchemaEdit.CreateAttribute(arguments.Table, arguments.Attribute, arguments.Type) { Rules = wanted.Column is null ? null : wanted };
+        await EditAsync(database, edit).ConfigureAwait(false);
         return OperationAnswer.Message($"attribute '{arguments.Database}.{arguments.Table}.{arguments.Attribute}' successfully created.");
     }
 

@@ -95,6 +95,7 @@ internal static class TableDescription
         json.WriteString("attribute", attribute.Name);
         if (attribute.Type is { } type) json.WriteString("type", type);
         if (attribute.Unchecked.Name() is { } expected) json.WriteString(UncheckedTypes.Field, expected);
+        if (attribute.Column is { } column) json.WriteString("column_type", column.ToString());
         if (attribute.Elements is { } elements) json.WriteString("elements", elements);
         if (attribute.IsPrimaryKey) json.WriteBoolean("is_primary_key", true);
         else VectorDeclarations.Describe(table, attribute, json);

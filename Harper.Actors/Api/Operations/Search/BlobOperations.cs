@@ -31,7 +31,7 @@ internal sealed class BlobOperations(DataAccess data) : IOperationFamily
     {
         using var session = data.Open(call.Caller);
         var table = session.Table(asked.Database, asked.Table, Grants.Read);
-        var key = RecordKeys.ReadNames((byte[])[(byte)'[', .. asked.Id.Span, (byte)']'], table.Definition.KeyType)[0];
+        var key = RecordKeys.ReadNames((byte[])[(byte)'[', .. asked.Id.Span, (byte)']'], table.Definition.KeyCastType)[0];
         var content = await FileContent.FindAsync(session, table, key, asked.Attribute, cancellation).ConfigureAwait(false)
             ?? throw OperationError.NotFound($"There is no such record, or it has no blob in '{asked.Attribute}'");
         var piece = content.Read(asked.Offset);

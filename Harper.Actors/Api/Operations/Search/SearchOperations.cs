@@ -75,7 +75,7 @@ public sealed class SearchOperations(DataAccess data) : IOperationFamily
         {
             if (arguments.Explain) throw OperationError.Bad("A search by keys has no plan to explain: it reads the record of each key");
             SearchBinding.CheckAttributes(arguments, table, []);
-            var keys = RecordKeys.ReadNames(arguments.Ids, table.KeyType, arguments.ErrorStatus);
+            var keys = RecordKeys.ReadNames(arguments.Ids, table.KeyCastType, arguments.ErrorStatus);
             var read = new KeyRead(session, access, keys, Selection, derived) { WithVersions = arguments.WithVersions };
             return OperationAnswer.Streamed(read.WriteAsync) with { Columns = columns };
         }

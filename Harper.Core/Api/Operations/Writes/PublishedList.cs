@@ -39,7 +39,7 @@ internal static class PublishedList
         json.Read();
         try
         {
-            return KeyName.Of(ref json, table.KeyType);
+            return KeyName.Of(ref json, table.KeyCastType);
         }
         catch (KeyFormatException error)
         {

@@ -18,6 +18,7 @@ internal static class DeclaredTypes
     {
         var derived = table.Derived.Find(field.Name);
         var attribute = derived is null ? table.Find(field.Name) : null;
+        if (attribute?.Column is { IsRanked: true, IsArray: false } column) return OfRanked(field, column);
         var name = derived is null ? attribute?.ComparedType : NameOf(derived);
         var type = name is null or "Any" ? null : NotPlain.GetValue(table, Read).GetValueOrDefault(field.Name) ?? new FieldType(name, false);
         // A computed value is not converted to its type, so a time or a number may be a text.
@@ -66,6 +67,11 @@ internal static class DeclaredTypes
     /// <summary>Whether a value of some kind and type can stand among those of a declared type.</summary>
     public static bool Fits(FieldType type, TimeKind kind, FieldType? own) => own is not null ? AreSame(type, own) || (IsNumber(type) && IsNumber(own))
         : kind == TimeKind.Null || (kind == TimeKind.Plain && IsNumber(type)) || (kind == TimeKind.Word && type.Name == "String");
+
+    /// <summary>This dialect computes with floats, so beyond comparing and sorting it reads an exact decimal as one.</summary>
+    private static Field OfRanked(Field field, ColumnType column) => column.Family == TypeFamily.Numeric
+        ? field with { Type = null, Time = TimeKind.Digits, Declared = new FieldType("Float", false) { Ranking = column } }
+        : field with { Declared = new FieldType(column.PlainType, false) { Ranking = column } };
 
     private static bool AreSame(FieldType? one, FieldType? other) => one?.Name == other?.Name && (one?.Element is null || AreSame(one.Element, other!.Element));
 

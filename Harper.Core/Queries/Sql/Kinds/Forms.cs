@@ -19,7 +19,8 @@ internal static class Forms
     };
 
     /// <summary>What rows are ordered, grouped and told apart by.</summary>
-    public static Expression Comparable(Expression value) => value.Time is TimeKind.Mixed or TimeKind.MixedDay ? AsTime(value) : AsNumber(value);
+    public static Expression Comparable(Expression value) =>
+        RankedValues.Comparable(value) ?? (value.Time is TimeKind.Mixed or TimeKind.MixedDay ? AsTime(value) : AsNumber(value));
 
     /// <summary>The column that a value is, by itself or in its <see cref="Comparable"/> form; null: it is none.</summary>
     public static Field? FieldIn(Expression value) => value switch

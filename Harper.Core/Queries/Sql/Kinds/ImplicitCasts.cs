@@ -48,6 +48,8 @@ internal sealed partial class ImplicitCasts(ColumnBinder binder)
     /// <param name="call">Its arguments are bound.</param>
     public Call Apply(Call call)
     {
+        if (call.IsComparison && RankedValues.Compared(call, _run.Text) is { } ranked) return ranked;
+
         // 1. Times and lengths get one unit.          born > '2024-03-10'     becomes  born > 1710028800000
         if (call.IsComparison) call = TimeComparisons.Aligned(call, _run.Text);
 

@@ -304,7 +304,7 @@ internal sealed class ColumnBinder
     {
         if (!Tables[table].Slots.TryGetValue(name, out var slot)) Tables[table].Slots[name] = slot = NewSlot();
         var attribute = Tables[table].Definition.Find(name);
-        var field = new Field(at, table, slot, name, attribute?.ComparedType);
+        var field = new Field(at, table, slot, name, attribute?.Column is { IsArray: false } ? attribute.CastType : attribute?.ComparedType);
         if (_run.IsTyped) return field.Type == "Blob" ? field : field with { Type = null };
         if (Tables[table].Rows is not { } rows) return DeclaredTypes.Of(field, Tables[table].Definition);
         return attribute is null ? field : rows.Columns[attribute.Id].Describing(field);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Harper.Core.Schema;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Nesting;
@@ -98,10 +99,19 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     /// <summary>Every value differs from a text that cannot have its type, and none is greater or less. The empty text is a common way to ask for any value.</summary>
     private void CheckTypes(Call comparison)
     {
-        if (comparison.Arguments.OfType<Field>().FirstOrDefault() is not { Type: "Int" or "Long" or "Float" or "BigInt" or "Date" or "Boolean" } field) return;
+        if (comparison.Arguments.OfType<Field>().FirstOrDefault() is not { } field) return;
+        if (ColumnValues.IsCastName(field.Type)) CheckColumnType(comparison, field);
+        if (field.Type is not ("Int" or "Long" or "Float" or "BigInt" or "Date" or "Boolean")) return;
         foreach (var literal in comparison.Arguments.OfType<Literal>())
             if (Constant(literal, field) is string text && (text.Length > 0 || comparison.Name != "<>"))
                 throw run.Text.Invalid(literal.At, $"'{SqlText.Short(text)}' cannot be compared with {field.Name}, which has the type {field.Type}");
+    }
+
+    private void CheckColumnType(Call comparison, Field field)
+    {
+        foreach (var literal in comparison.Arguments.OfType<Literal>())
+            if (literal.Value is string text && (text.Length > 0 || comparison.Name != "<>") && ColumnValues.Cast(SqlCodec.Encode(text), field.Type!) is null)
+                throw run.Text.Invalid(literal.At, $"'{SqlText.Short(text)}' cannot be compared with {field.Name}, which is {field.Type}");
     }
 
     private Formula Part(Call call, Expression part, Expression isExtract, Expression[] difference)

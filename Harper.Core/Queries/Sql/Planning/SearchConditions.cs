@@ -39,9 +39,9 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
     /// <param name="attribute">Null: the field is computed.</param>
     private static SearchCondition.Comparison? Test(Field field, Comparator comparator, object? value, AttributeDefinition? attribute)
     {
-        var isNumber = SqlOrder.IsNumber(value);
+        var isNumber = SqlOrder.IsNumber(value) && value is not Postgres.PgFarTime;
         if (!(isNumber || value is bool or string { Length: <= MaxTextChars })) return null;
-        var isByKey = comparator == Comparator.Equals && attribute is { IsPrimaryKey: true, Type: not ("BigInt" or "Date") }
+        var isByKey = comparator == Comparator.Equals && attribute is { IsPrimaryKey: true } and ({ Type: not ("BigInt" or "Date") } or { Column: not null })
             && value is double and > -Json.JsonNumber.FirstInexact and < Json.JsonNumber.FirstInexact;
 
         // SQL means the exact value of a large float, where a client's search means its shortest digits.

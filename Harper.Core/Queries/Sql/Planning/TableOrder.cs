@@ -21,7 +21,7 @@ internal static class TableOrder
         if (plan.Table.Rows is not null || term.Value is not Field field || table.Find(field.Name) is not { } attribute) return null;
         if (attribute.IsPrimaryKey && !direction.Descending && IsInKeyOrder(plan)) return query;
         // An index holds lists by their elements and only the beginning of long texts, so its order is trusted for numbers alone.
-        var isNumeric = attribute.Type is "Int" or "Long" or "Float" or "Date" || attribute.IsWriteTime;
+        var isNumeric = attribute.Type is "Int" or "Long" or "Float" or "Date" || attribute.IsWriteTime || attribute.Column is { IsSortedByIndex: true };
         var sorted = query with { Sort = [new SortTerm([field.Name], direction.Descending)], MissingLast = isNumeric && direction.NullsLast && isPage };
         var isTrusted = attribute.IsPrimaryKey || isNumeric || WantsNumbers(query.Condition, field.Name);
         return isTrusted && SearchPlanner.Plan(table, sorted).SortInMemory.IsEmpty ? sorted : null;

@@ -99,7 +99,7 @@ internal static class TableReads
 
     /// <summary>Such an attribute is taken to have no lists and objects, which would come first, so that its greatest values are found at once.</summary>
     private static bool IsNumeric(AttributeDefinition attribute) =>
-        attribute.Type is "Int" or "Long" or "Float" or "Date" || attribute.IsWriteTime;
+        attribute.Type is "Int" or "Long" or "Float" or "Date" || attribute.IsWriteTime || attribute.Column is { IsSortedByIndex: true };
 
     private static SortTerm KeyTerm(TableDefinition table, bool descending) => new([table.PrimaryKey], descending) { IsKey = true };
 

@@ -1,3 +1,5 @@
+using Harper.Core.Schema;
+
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>How the engine holds the values of a type.</summary>
@@ -18,9 +20,12 @@ internal enum PgForm : byte
     /// <summary>The text of the document.</summary>
     Json,
 
-    /// <summary>Milliseconds since 1970, or since midnight, as a date or as a double with microseconds.</summary>
+    /// <summary>Milliseconds since 1970, or since midnight, as a date, a double with microseconds, or a <see cref="PgFarTime"/>.</summary>
     Time,
     Interval,
+
+    /// <summary>A <see cref="PgRankedText"/>.</summary>
+    Ranked,
     List,
     Record,
 }
@@ -45,6 +50,7 @@ internal sealed class PgType
     public static readonly PgType Float4 = Add(700, 1021, "float4", "real", 4, 'N', PgForm.Float);
     public static readonly PgType Float8 = Add(701, 1022, "float8", "double precision", 8, 'N', PgForm.Float);
     public static readonly PgType Unknown = Add(705, 0, "unknown", null, -2, 'X', PgForm.Text);
+    public static readonly PgType Inet = Add(869, 1041, "inet", null, -1, 'I', PgForm.Ranked, new ColumnType(TypeFamily.Inet));
     public static readonly PgType Bpchar = Add(1042, 1014, "bpchar", "character", -1, 'S', PgForm.Text);
     public static readonly PgType Varchar = Add(1043, 1015, "varchar", "character varying", -1, 'S', PgForm.Text);
     public static readonly PgType Date = Add(1082, 1182, "date", null, 4, 'D', PgForm.Time);
@@ -93,6 +99,12 @@ internal sealed class PgType
 
     public (string Name, PgType Type)[] Fields { get; private init; } = [];
 
+    /// <summary>Of an enum or an address: the type of a column that knows its values and their order.</summary>
+    public ColumnType? Ranking { get; private init; }
+
+    /// <summary>The name of a type that the parser does not know, with its schema if that was written; null: the type is known.</summary>
+    public string[]? Path { get; private init; }
+
     public bool IsPreferred => this == Text || this == Float8 || this == Timestamptz || this == ObjectId;
 
     public bool IsInteger => this == Int4 || this == Int8 || this == Int2;
@@ -111,11 +123,20 @@ internal sealed class PgType
     public static PgType RecordOf(params (string Name, PgType Type)[] fields) =>
         new PgType(Record.Oid, Record.Name, null, -1, 'P', PgForm.Record) { Fields = fields }.WithArray(Record.Array.Oid);
 
+    public static PgType EnumOf(ColumnType labels, string title, int oid, int arrayOid) =>
+        new PgType(oid, labels.EnumName, title, 4, 'E', PgForm.Ranked) { Ranking = labels }.WithArray(arrayOid);
+
+    /// <summary>Stands for a type until the catalog is asked for it.</summary>
+    public static PgType Named(string[] path) => new PgType(0, path[^1], null, -1, 'X', PgForm.Text) { Path = path }.WithArray(0);
+
+    /// <summary>Stands for a type that a client names by an oid which no built-in type has.</summary>
+    public static PgType Numbered(int oid) => new(oid, "", null, -1, 'X', PgForm.Text) { Path = [] };
+
     public override string ToString() => _title;
 
-    private static PgType Add(int oid, int array, string name, string? title, short length, char category, PgForm form)
+    private static PgType Add(int oid, int array, string name, string? title, short length, char category, PgForm form, ColumnType? ranking = null)
     {
-        var type = Listed(new PgType(oid, name, title, length, category, form));
+        var type = Listed(new PgType(oid, name, title, length, category, form) { Ranking = ranking });
         if (array != 0) Listed(type.WithArray(array).Array);
         return type;
     }

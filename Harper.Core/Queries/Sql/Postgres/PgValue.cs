@@ -22,6 +22,8 @@ internal abstract class PgValue
             [BigInteger digits, double scale] => new PgNumeric(digits, (int)scale),
             [double digits, double scale] => new PgNumeric(new BigInteger(digits), (int)scale),
             [double months, double days, (double or BigInteger) and var rest] => new PgInterval((int)months, (int)days, Long(rest)),
+            [string text, string rank] => new PgRankedText(text, rank),
+            [BigInteger micros] => new PgFarTime((long)micros),
             _ => null,
         };
         if (value is not null) reader.Skip();
@@ -48,7 +50,7 @@ internal abstract class PgValue
             ? kept
             : throw PgError.OutOfRange(type);
 
-    public static string Text(object value) => value as string ?? SqlValue.Text(value)!;
+    public static string Text(object value) => value as string ?? (value as PgRankedText)?.ToString() ?? SqlValue.Text(value)!;
 
     public static OperationError Misfit(object value, string wanted) => PgError.Of(
         "22000",

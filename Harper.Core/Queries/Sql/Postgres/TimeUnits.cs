@@ -1,9 +1,11 @@
+using Harper.Core.Schema;
+
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>The units of times and intervals, in microseconds, and their names.</summary>
 internal static class TimeUnits
 {
-    public const long Second = 1_000_000, Minute = 60 * Second, Hour = 60 * Minute, Day = 24 * Hour;
+    public const long Second = TimeText.Second, Minute = TimeText.Minute, Hour = TimeText.Hour, Day = TimeText.Day;
 
     /// <summary>The one name of a unit that has several.</summary>
     public static string UnitOf(string word) => word.ToLowerInvariant() switch
@@ -21,6 +23,5 @@ internal static class TimeUnits
         var other => other.TrimEnd('s'),
     };
 
-    public static string Clock(long micros) =>
-        $"{micros / Hour:00}:{micros / Minute % 60:00}:{micros / Second % 60:00}" + (micros % Second == 0 ? "" : $".{micros % Second:000000}".TrimEnd('0'));
+    public static string Clock(long micros) => TimeText.Clock(micros);
 }

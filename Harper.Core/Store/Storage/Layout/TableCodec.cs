@@ -66,7 +66,7 @@ internal static class TableCodec
         to.Text(definition.ExportPath).Text(definition.Derived.ToText());
         if (definition.Residency is { } residency) WriteResidency(to, residency);
         else to.Text(null);
-        to.Text(definition.NestedTypes).Double(definition.Ruled);
+        to.Text(KeptColumns.WithNestedTypes(definition)).Double(definition.Ruled);
         if (definition.Indexes.IsEmpty && !definition.IsAgreed && definition.Routing is null) return;
         to.Number(definition.Indexes.Length);
         foreach (var index in definition.Indexes)
@@ -105,7 +105,8 @@ internal static class TableCodec
         var exportPath = parser.Left > 0 ? parser.Text() : null;
         var derived = parser.Left > 0 ? parser.Text() : null;
         var residency = parser.Left > 0 && parser.Text() is { } rule ? ReadResidency(ref parser, rule) : null;
-        var (nestedTypes, ruled) = parser.Left > 0 ? (parser.Text(), parser.Double()) : default;
+        var (keptTypes, ruled) = parser.Left > 0 ? (parser.Text(), parser.Double()) : default;
+        var (columns, nestedTypes) = KeptColumns.Apart(attributes.ToImmutable(), keptTypes);
         var definition = new TableDefinition
         {
             Id = id,
@@ -135,7 +136,7 @@ internal static class TableCodec
             Began = began,
             DroppedUpTo = ended?.Life.At ?? 0,
             UsedKeys = UsedKeys.Parse(used?.Name[UsedKeysMark.Length..]),
-            Attributes = attributes.ToImmutable(),
+            Attributes = columns,
         };
         return new StoredTable(definition, (flags & Declared) != 0, lastAttributeId, dropped.ToImmutable(), droppedAt);
     }

@@ -180,7 +180,9 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
 
     private FilledValue Filled(string name, RuleOperand operand, TableDefinition table)
     {
-        var type = table.Find(name)?.Type;
+        var (type, stored) = (table.Find(name)?.Type, new RecordBuffer(64));
+        if (table.Find(name)?.Column is { Narrows: true } column)
+            return new(name, ValuesOf(operand, withAny: false) is [var one] && column.TryStore(one, stored) ? stored.Written.ToArray() : []);
         return ValuesOf(operand, withAny: false) is [var given] && Coercion.Of(given, type, CoercionRules.RowRule) is { IsComparable: true, Value: var value }
             && Fits(Coercion.KindOf(value), type) ? new(name, value) : new(name, []);
     }
@@ -218,10 +220,11 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
         }
         if (table.Derived.Find(name) is not null) return RowTest.Never;
         if (right is RuleOperand.Now) return new RowTest.Timed(name, how);
+        if (RuleReview.ProblemOfColumn(table.Find(name), comparison) is { } problem) return new RowTest.Unbound(problem);
         if (right is RuleOperand.Stored(var old)) return new RowTest.AgainstOld(name, how, old);
         if (how >= RuleOperator.IsNull) return new RowTest.Comparison(name, how, Encoded(ValueOf(right)));
         if (how == RuleOperator.Has && name == table.PrimaryKey) how = RuleOperator.Equal;
-        var type = table.Find(name) is { } attribute ? attribute.Elements ?? attribute.Type : null;
+        var type = table.Find(name) is { } attribute ? attribute.Column?.CastName() ?? attribute.Elements ?? attribute.Type : null;
         var (rules, isLiteral) = (RulesFor(table, name, type, how, right), right is RuleOperand.Literal);
         return RowTest.Join(needsAll: false, ValuesOf(right, withAny).Select(value => TestOf(name, how, Coercion.Of(value, type, rules), isLiteral)));
     }

@@ -34,6 +34,14 @@ internal sealed class RuleReview(DatabaseName database, Func<TableName, TableDef
         ?? rule.Conditions.Select(each => ProblemOf(each.Value, table, [], isSearched: each.Key is RuleName.Read or RuleName.Public))
             .Concat(rule.Fills.Select(fill => ProblemOfFill(fill.Attribute, table))).FirstOrDefault(problem => problem is not null);
 
+    /// <summary>A rule compares values as they are stored. That does for the equality of labels, and to tell that a value has stayed as it was.</summary>
+    public static string? ProblemOfColumn(AttributeDefinition? attribute, RuleTerm.Comparison comparison) => (attribute?.Column, comparison) switch
+    {
+        (not { IsRanked: true }, _) or (_, { How: >= RuleOperator.IsNull } or { How: RuleOperator.Equal, Right: RuleOperand.Stored }) => null,
+        ({ Family: TypeFamily.Enum }, { How: RuleOperator.Equal or RuleOperator.NotEqual or RuleOperator.Has }) => null,
+        _ => $"a rule cannot compare {attribute!.Name} so, which has the type {attribute.Column}: use a CHECK, or a numeric of at most 15 digits",
+    };
+
     private static string? ProblemOfFill(string name, TableDefinition table) => table.Find(name) switch
     {
         null => table.SchemaDefined ? Missing(table, name) : null,
@@ -50,6 +58,7 @@ internal sealed class RuleReview(DatabaseName database, Func<TableName, TableDef
         if (comparison.Left is not RuleOperand.Stored(var name)) return null;
         var attribute = table.Find(name);
         if (attribute is null) return table.SchemaDefined ? Missing(table, name) : null;
+        if (ProblemOfColumn(attribute, comparison) is { } ofColumn) return ofColumn;
         if (comparison.Right is RuleOperand.Stored(var old)) return table.SchemaDefined && table.Find(old) is null ? Missing(table, old) : null;
         if (attribute.Type == AttributeTypes.Array && comparison.How < RuleOperator.Has) return $"{name} is a list: ask for an element, as in $user IN {name}";
         var isTimed = comparison.Right is RuleOperand.Now;

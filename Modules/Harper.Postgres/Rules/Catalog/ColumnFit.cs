@@ -87,7 +87,7 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
         .Concat(table.FullText.Select(one => one.Name));
 
     /// <summary>A sample has no computed values, even if it has all records.</summary>
-    private bool IsBeyondSample(PgColumn column) => column.IsComputed || !(column.IsGenerated || table.IsWhollySampled);
+    private bool IsBeyondSample(PgColumn column) => column.IsComputed || !(column.IsGenerated || column.IsTrusted || table.IsWhollySampled);
 
     private bool HasIndex(PgColumn computed) =>
         table.Definition.Derived.Find(computed.Name) is { Indexed: true } || table.Indexes.Exists(index => index.Columns.Contains(computed));

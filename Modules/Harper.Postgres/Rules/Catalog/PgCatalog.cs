@@ -63,6 +63,17 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     /// <summary>A stored table, or one of the catalog.</summary>
     public PgRelation? Find(PgName[] path) => SchemasOf(path).Select(schema => Find(schema, path[^1])).FirstOrDefault(found => found is not null);
 
+    public IEnumerable<PgType> EnumTypes =>
+        from catalog in Seen
+        from declared in catalog.Schema.Enums
+        select PgColumnTypes.TypeOf(ColumnType.OfEnum(declared.Name, declared.Labels), catalog.Database.Value);
+
+    public PgType? FindEnum(PgName[] path) => (
+        from schema in SchemasOf(path)
+        let declared = Seen.Find(catalog => catalog.Database.Value == schema)?.Schema.Enum(path[^1].Value)
+        where declared is not null
+        select PgColumnTypes.TypeOf(ColumnType.OfEnum(declared.Name, declared.Labels), schema)).FirstOrDefault();
+
     /// <summary>A role is not told whether a table exists that it cannot see.</summary>
     public OperationError Missing(PgName[] path, int? at = null) =>
         path is [{ Value: Own or Standard }, _] or [{ Value: ['p', 'g', '_', ..] }] ? PgError.NotServed($"the catalog table {path[^1]}", at: at)

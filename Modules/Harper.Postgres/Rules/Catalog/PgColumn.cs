@@ -5,7 +5,6 @@ using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Syntax;
-using Harper.Core.Storage.Layout;
 using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Postgres;
@@ -25,6 +24,17 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
 
     public string Name => attribute.Name;
 
+    /// <summary>That of its table, and so of its enum.</summary>
+    public string Schema { get; init; } = "";
+
+    /// <summary>Each of its values was checked when the cluster decided on it, so nothing needs to be found out about them.</summary>
+    public bool IsTrusted { get; init; }
+
+    /// <summary>Null: it has only the type of an attribute.</summary>
+    public PgStoredValues? Values => field ??= attribute.Column is { } declared ? new(declared, PgColumnTypes.TypeOf(declared, Schema)) : null;
+
+    public int Modifier => PgColumnTypes.ModifierOf(attribute.Column);
+
     public AttributeDefinition Attribute => attribute;
 
     public bool IsRequired => !attribute.Nullable || attribute.IsPrimaryKey;
@@ -42,6 +52,7 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
 
     public PgType Type => attribute.ShownType switch
     {
+        _ when attribute.Column is { } declared => PgColumnTypes.TypeOf(declared, Schema),
         "ID" or "String" => PgType.Text,
         "Int" => PgType.Int4,
         "Long" => PgType.Int8,
@@ -74,7 +85,7 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
     /// <summary>Set where the values are likely to fit. They stay bare, so that indexes serve, and this throws for a misfit in a row that is taken.</summary>
     public ColumnGuard? Guard { get; set; }
 
-    public bool IsUndeclared => attribute.ShownType is null or "Any";
+    public bool IsUndeclared => attribute is { ShownType: null or "Any", Column: null };
 
     /// <summary>This node refuses a write of a value that does not fit.</summary>
     public bool IsChecked => attribute.Type is not (null or "Any");
@@ -86,7 +97,7 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
     /// <summary>Neither a declaration nor an index tells of the values beyond the sample.</summary>
     private bool IsUnsure => !IsChecked && attribute is { Indexed: false, IsPrimaryKey: false };
 
-    private Sorts Sorts => _sorts ??= attribute.Assigned != AssignedTime.None && IsUndeclared ? Sorts.Whole : sample();
+    private Sorts Sorts => _sorts ??= attribute.Assigned != AssignedTime.None && IsUndeclared ? Sorts.Whole : IsTrusted ? Sorts.None : sample();
 
     /// <summary>The statement is about to write such values.</summary>
     public void Expect(Sorts sorts) => _sorts = Sorts | sorts;
@@ -94,15 +105,16 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
     /// <summary>Whether the values of the sample, and further ones of these sorts, can be taken as they are stored.</summary>
     public bool Fits(Sorts further) => !IsBlank && !IsUnsure && !(isComputed && Type.Form == PgForm.Time) && Type.Form switch
     {
+        _ when Values is { ComparesAsStored: false } => false,
         PgForm.Truth => HasOnly(Sorts.Truth, further),
         PgForm.Whole => HasOnly(Sorts.Whole | Sorts.Big, further),
         PgForm.Float => HasOnly(Sorts.Number, further),
         PgForm.Numeric => HasOnly(Sorts.Number | Sorts.Big, further),
         PgForm.Time => HasOnly(Sorts.Date | Sorts.Number, further),
-        _ => Type == PgType.Text && HasOnly(Sorts.Text, further),
+        _ => (Type == PgType.Text || Values is not null) && HasOnly(Sorts.Text, further),
     };
 
-    public object Read(object stored) => (Type.Form, stored) switch
+    public object Read(object stored) => Values is { } declared ? declared.Read(stored) ?? throw Misfit(stored) : (Type.Form, stored) switch
     {
         (PgForm.Text, _) => PgValue.Text(stored),
         (PgForm.Json, _) => PgJson.Normal(PgJson.Parse(Encoding.UTF8.GetString(SqlCodec.ToJson(stored).Span))),
@@ -119,12 +131,13 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
 
     public object? Stored(object? value, PgType type, PgContext context) => value is null ? null : type.Form switch
     {
+        _ when Values is { } declared => declared.Write(value),
         PgForm.Whole when value is BigInteger && attribute.Type == "Long" => throw PgError.NotServed("a Long beyond 2^53", $"declare {Name} as BigInt"),
         PgForm.Truth or PgForm.Whole or PgForm.Float or PgForm.Text => value,
         PgForm.Time when type != PgType.Time => new SqlDate(PgTime.Floor(PgTime.Of(value) + 500, 1000) / 1000),
         PgForm.Numeric when attribute.Type == "BigInt" => ((PgNumeric)value).Trimmed() is { Scale: 0 } whole && whole.Digits.GetBitLength() < 990
             ? SqlValue.Whole(whole.Digits) : throw PgError.Of("22000", $"\"{Name}\" holds whole numbers of fewer than 298 digits"),
-        PgForm.Bytes => Binary(Convert.FromHexString((string)value)),
+        PgForm.Bytes => PgStoredValues.Binary((string)value),
         _ => SqlCodec.Parsed(PgJson.Of(value, type, context)) ?? (value is "null" ? null : throw PgError.Of("22000", $"\"{Name}\" cannot store this value")),
     };
 
@@ -147,13 +160,6 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
     };
 
     public OperationError Misfit(object stored) => PgValue.Misfit(stored, $"of type {Type}, as the column \"{Name}\" is");
-
-    private static SqlOpaque Binary(byte[] content)
-    {
-        var encoded = new ByteBuilder();
-        new ValueWriter(encoded).Binary(content);
-        return new SqlOpaque(encoded.Written.ToArray());
-    }
 
     private bool HasOnly(Sorts sorts, Sorts further) => ((Sorts | further) & ~sorts) == 0;
 }

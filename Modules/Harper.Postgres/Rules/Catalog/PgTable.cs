@@ -25,7 +25,12 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
     public List<PgColumn> Columns => field ??=
     [
         .. definition.Attributes.Where(attribute => definition.Derived.Find(attribute.Name) is not { Relationship: null })
-            .Select(attribute => new PgColumn(attribute, isComputed: false, () => SortsOf(attribute)))
+            .Where(attribute => definition.Declaration is null || attribute.Name != TableDeclaration.HiddenKey)
+            .Select(attribute => new PgColumn(attribute, isComputed: false, () => SortsOf(attribute))
+            {
+                Schema = Schema,
+                IsTrusted = definition is { IsAgreed: true, Former.IsEmpty: true } && attribute.Column is not null,
+            })
             .Concat(from derived in definition.Derived.Items
                     where derived.Relationship is null
                     select new PgColumn(new(-1, derived.Name, derived.IsList ? AttributeTypes.Array : derived.Type), isComputed: true, () => Sorts.None))
@@ -81,7 +86,7 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
     /// <summary>Comes before the type of any column is asked for.</summary>
     public async ValueTask SampleAsync(PendingRows pending)
     {
-        if (_isSampled) return;
+        if (_isSampled || Columns.TrueForAll(column => column.IsTrusted)) return;
         (_sample, _isSampled) = (await ValueSample.OfAsync(database, definition, Commits, host).ConfigureAwait(false), true);
         foreach (var (name, sorts) in pending.Of(this).Undeclared) (Find(name) ?? (definition.Find(name) is null ? Add(name) : null))?.Expect(sorts);
     }

@@ -53,8 +53,11 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
     {
         ("sum" or "avg", [{ Offered.Category: 'X' } blank]) => Aggregate([_statement.Convert(blank, Float8)]),
         ("count", [var value]) => Count(value),
+        ("min" or "max", [{ Type.Category: 'D' or 'N' } value]) when StoredTerms.InOrder(value) is { } stored =>
+            _statement.Map($"read {PgColumnTypes.ModifierOf(value.Origin!.Value.Column.Attribute.Column)}",
+                Engine(call.Name.ToUpperInvariant(), value.Type, stored), value.Type, value.Origin.Value.Column.Read),
         ("min" or "max", [{ Type.Category: not ('B' or 'U') } value]) =>
-            Engine(call.Name.ToUpperInvariant(), value.Type.Category == 'S' ? Text : value.Type, Comparisons.Ordered(value)),
+            Engine(call.Name.ToUpperInvariant(), value.Type.Category == 'S' && value.Type != Bpchar ? Text : value.Type, Comparisons.Ordered(value)),
         ("bool_and" or "every" or "bool_or", [{ Type.Category: 'B' } value]) => Engine(call.Name == "bool_or" ? "MAX" : "MIN", Bool, value),
         ("sum", [{ Type.Category: 'N' or 'T' } value]) => Sum(value),
         ("avg", [{ Type.Category: 'N' or 'T' } value]) => Apply("/", value.Type.IsInteger ? Exact(Sum(value)) : Sum(Wide(value)), Count(value)),

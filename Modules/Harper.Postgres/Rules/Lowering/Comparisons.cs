@@ -26,6 +26,8 @@ internal sealed class Comparisons(PgScope scope)
     {
         if (left.Fields is { } ones && right.Fields is { } others) return OfRows(at, sign, ones, others);
         var sides = Alike(at, sign, [left, right]);
+        if (sign == "=" && scope.Clause == "WHERE" && new StoredTerms(_statement).RangeOfEquals(left, right) is { } range)
+            return Test(at, "AND", range, Test(at, sign, sides));
         return sign != "same" ? Test(at, sign, sides) : Test(at, "=", sides.Select(side => Native(at, "[]", PgType.Record, side)));
     }
 
@@ -75,10 +77,13 @@ internal sealed class Comparisons(PgScope scope)
         var type = PgCasts.Common(given) is { } common && common != PgType.Json ? common
             : throw PgLowering.Undefined(at, sign == "same" ? "=" : sign, given[0], given[^1]);
         if (type == PgType.Float4 && Array.Exists(given, one => one.Form is PgForm.Whole or PgForm.Numeric)) type = PgType.Float8;
+        if (Array.IndexOf(given, PgType.Bpchar) >= 0) type = Array.IndexOf(given, PgType.Text) >= 0 ? PgType.Text : PgType.Bpchar;
+        if (new StoredTerms(_statement).Alike(sides, type, isEquality: sign is "=" or "<>" or "same") is { } asStored) return asStored;
         sides = Array.ConvertAll(sides, side => side.Type.IsInteger && !IsRounded(side, type) ? side : _statement.Convert(side, type, CastPlace.Explicit));
         if (sign is not ("=" or "<>" or "same")) sides = Array.ConvertAll(sides, SortKey);
         else if (type == PgType.Jsonb)
             return Array.ConvertAll(sides, side => _statement.Map("compared", side, type, text => PgJson.Normal(PgJson.Parse((string)text), true)));
+        if (type == PgType.Bpchar) return Array.ConvertAll(sides, side => _statement.Convert(side, PgType.Text));
         if (type != PgType.Numeric) return sides;
         return sides.Select(AsStored).OfType<Typed>().ToArray() is var stored && stored.Length == sides.Length ? stored : _statement.Alike(sides, sign);
     }

@@ -43,6 +43,7 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     public static async ValueTask<PgLowering> OfAsync(PgStatement statement, PgContext context, PgType[] types, object?[]? values)
     {
+        for (var place = 0; place < types.Length; place++) types[place] = PgColumnTypes.Resolved(types[place], context.Catalog);
         var relations = statement.Tables.ConvertAll(context.Catalog.Find);
         foreach (var table in relations.OfType<PgTable>().Distinct())
         {

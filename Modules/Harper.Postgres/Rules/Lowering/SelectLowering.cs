@@ -39,7 +39,7 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select)
         var query = Lowered.Of(outputs, from, where).Query with
         {
             Having = having,
-            GroupBy = [.. keys.Select(terms.Engine), .. keys.SelectMany(key => key.Dependents)],
+            GroupBy = [.. keys.Select(terms.Engine), .. keys.SelectMany(key => key.Dependents.Concat(StoredTerms.BehindGroup(key)))],
         };
         query = outer.Statement.Guards.AddedTo(query, select);
 
@@ -55,6 +55,7 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select)
             Typed Outside(Typed value) => terms.PlaceOf(value) is > 0 and var place ? lifted[place - 1].Value : Lifted(value, inner.Items);
         }
 
+        if (select is { Distinct: null, Groups: [] }) order = order.ConvertAll(term => term with { Value = StoredTerms.InOrder(term.Value) ?? term.Value });
         return new Lowered(query with { Distinct = select.Distinct is [], DistinctOn = on.ConvertAll(terms.Engine), OrderBy = terms.Engine(order) }, outputs);
     }
 

@@ -71,10 +71,12 @@ internal sealed class TermLowering(PgScope scope)
 
     private Typed Cast(PgTerm.Cast cast)
     {
+        cast = cast with { Type = PgColumnTypes.Resolved(cast.Type, _statement.Context.Catalog, cast.At) };
         if (cast is { Value: PgTerm.Operator { Sign: "array" } list, Type.Element: { } element })
             return _statement.List(cast.At, cast.Type, Array.ConvertAll(list.Sides, item => Cast(cast with { Value = item, Type = element })));
         var value = _statement.Convert(scope.Lower(cast.Value), cast.Type == PgType.Unknown ? PgType.Text : cast.Type, CastPlace.Explicit);
-        return cast.Sizes is [] ? value : _statement.Map($"size {string.Join(' ', cast.Sizes)}", value, cast.Type, PgCasts.Sizing(cast.Type, cast.Sizes));
+        return cast.Sizes is [] ? value
+            : _statement.Map($"size {string.Join(' ', cast.Sizes)}", value, cast.Type, PgCasts.Sizing(cast.Type, cast.Sizes, CastPlace.Explicit));
     }
 
     private Typed SubSelect(PgTerm.Nested nested)
@@ -95,6 +97,9 @@ internal sealed class TermLowering(PgScope scope)
             : throw PgError.Of("42P18", "cannot determine type of empty array", at),
         "[]" when sides[0].Type.Element is not null => _statement.Apply(at, sign, sides[0], _statement.Convert(sides[1], PgType.Int4, CastPlace.Assignment)),
         "in" => new Comparisons(scope).In(at, sides[0], sides[1..]),
+
+        // Only a pattern sees the blanks that pad a text.
+        ['~', ..] or ['!', '~', ..] when sides[0].Type == PgType.Bpchar => Operator(at, sign, [new Typed(sides[0].Value, PgType.Text), .. sides[1..]]),
         "~~" => Like(at, sides),
         _ => Comparisons.Has(sign) ? new Comparisons(scope).Compare(at, sign, sides[0], sides[1]) : _statement.Apply(at, sign, sides),
     };

@@ -73,7 +73,7 @@ internal sealed class PgReplies
         foreach (var (column, isBinary) in columns?.Zip(PgMessage.Each(formats, columns.Length)) ?? [])
         {
             Text(to, column.Name).UInt32((uint)column.Table).UInt16((ushort)column.Place);
-            to.UInt32((uint)column.Type.Oid).UInt16((ushort)column.Type.Length).UInt32(uint.MaxValue).UInt16(isBinary ? (ushort)1 : (ushort)0);
+            to.UInt32((uint)column.Type.Oid).UInt16((ushort)column.Type.Length).UInt32((uint)column.Modifier).UInt16(isBinary ? (ushort)1 : (ushort)0);
         }
 
         End(to);
@@ -136,8 +136,9 @@ internal sealed class PgReplies
 
 /// <summary>A column of an answer as a client is told of it.</summary>
 /// <param name="Table">With <paramref name="Place"/>, its row of <c>pg_attribute</c>; 0: it is computed.</param>
-internal sealed record PgField(string Name, PgType Type, long Table = 0, int Place = 0)
+internal sealed record PgField(string Name, PgType Type, long Table = 0, int Place = 0, int Modifier = -1)
 {
     public static PgField[]? Of(Lowered? rows) => rows?.Columns.Select(output => output.Value.Origin is var (table, column)
-        ? new PgField(output.Name, output.Type, table.Oid, table.Columns.IndexOf(column) + 1) : new PgField(output.Name, output.Type)).ToArray();
+        ? new PgField(output.Name, output.Type, table.Oid, table.Columns.IndexOf(column) + 1, column.Modifier)
+        : new PgField(output.Name, output.Type)).ToArray();
 }

@@ -7,9 +7,18 @@ internal static class PgTypeParser
 {
     public static PgTerm.Cast CastOf(PgTerm value, PgTokens tokens)
     {
-        var (at, (name, sizes)) = (tokens.At, Name(tokens));
-        var type = PgType.Find(name) ?? throw PgError.NotServed($"the type {name}", at: at);
-        return new PgTerm.Cast(value.At, value, tokens.Take("[", "]") || tokens.Take("array") ? type.Array : type, sizes);
+        var path = tokens.Path();
+        var (name, sizes) = Name(path[^1], tokens);
+        var own = path is [_] or [{ Value: PgCatalog.Own }, _] ? PgType.Find(name) : null;
+        var type = own ?? PgType.Named([.. path[..^1].Select(part => part.Value), name]);
+        if (type == PgType.Interval && tokens.IsAny("year", "month", "day", "hour", "minute", "second"))
+            throw PgError.NotServed("the type interval with fields", "leave them out", tokens.At);
+
+        // PostgreSQL ignores the bounds of an array's type, and their number.
+        var isArray = tokens.Take("array");
+        for (; tokens.Take("["); isArray = true)
+            if (!tokens.Take("]")) tokens.Before("]", tokens.Count());
+        return new PgTerm.Cast(value.At, value, isArray ? type.Array : type, sizes);
     }
 
     public static PgType Type(PgTokens tokens) => CastOf(new PgTerm.Default(0), tokens).Type;
@@ -29,12 +38,12 @@ internal static class PgTypeParser
         return new PgTerm.Cast(at, new PgTerm.Constant(at, text, PgType.Unknown), type);
     }
 
-    private static (string Name, int[] Sizes) Name(PgTokens tokens)
+    private static (string Name, int[] Sizes) Name(PgName first, PgTokens tokens)
     {
-        var (name, isQuoted) = tokens.Path()[^1];
+        var (name, isQuoted) = first;
         if (name == "double") tokens.Expect("precision");
-        if (name is "character" or "char" && tokens.Take("varying")) name = "varchar";
-        int[] sizes = tokens.Is("(") ? [.. tokens.Enclosed(tokens.Count)] : [];
+        if (name is "character" or "char" or "bit" && tokens.Take("varying")) name = name == "bit" ? "varbit" : "varchar";
+        int[] sizes = tokens.Is("(") ? [.. tokens.Enclosed(() => tokens.Take("-") ? -tokens.Count() : tokens.Count())] : [];
         if (name is "time" or "timestamp" && !tokens.Take("without", "time", "zone") && tokens.Take("with", "time", "zone")) name += "tz";
         return name switch
         {

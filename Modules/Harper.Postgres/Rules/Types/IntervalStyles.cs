@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
 using static Harper.Core.Sql.Postgres.TimeUnits;
 
@@ -15,7 +16,7 @@ internal static partial class IntervalStyles
 
     public static string Text(PgInterval span, PgSettings settings) => settings["IntervalStyle"] switch
     {
-        Iso => InIso(span),
+        Iso => new IntervalText(span.Months, span.Days, span.Micros).ToString(),
         Standard => InStandard(span),
         Verbose => InVerbose(span),
         _ => span.ToString(),
@@ -29,19 +30,9 @@ internal static partial class IntervalStyles
         return isWhollyNegative ? PgInterval.Parse(spelled.Replace("-", "", StringComparison.Ordinal)).Negated() : PgInterval.Parse(spelled);
     }
 
-    /// <summary>Years, months, days, hours, minutes and seconds, each with its own sign.</summary>
-    private static decimal[] FieldsOf(PgInterval span) =>
-        [span.Months / 12, span.Months % 12, span.Days, span.Micros / Hour, span.Micros / Minute % 60, (decimal)(span.Micros % Minute) / Second];
+    private static decimal[] FieldsOf(PgInterval span) => new IntervalText(span.Months, span.Days, span.Micros).Fields;
 
     private static string Digits(decimal count) => count.ToString("0.######", CultureInfo.InvariantCulture);
-
-    /// <summary>Such as <c>P1Y2M3DT4H5M6.5S</c>.</summary>
-    private static string InIso(PgInterval span)
-    {
-        var parts = FieldsOf(span).Zip("YMDHMS", (count, unit) => count == 0 ? "" : Digits(count) + unit).ToArray();
-        var (date, clock) = (string.Concat(parts[..3]), string.Concat(parts[3..]));
-        return clock.Length > 0 ? $"P{date}T{clock}" : date.Length > 0 ? $"P{date}" : "PT0S";
-    }
 
     /// <summary>Such as <c>1-2</c> or <c>-3 4:05:06</c>. What the standard cannot say has three signs: <c>+1-2 -3 +4:05:06</c>.</summary>
     private static string InStandard(PgInterval span)

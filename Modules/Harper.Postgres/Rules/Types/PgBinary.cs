@@ -2,6 +2,7 @@ using System.Numerics;
 using System.Text;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
+using Harper.Core.Schema;
 using Harper.Core.Storage.Layout;
 using static System.Buffers.Binary.BinaryPrimitives;
 
@@ -14,6 +15,7 @@ internal static class PgBinary
     private const long Epoch = 10_957 * TimeUnits.Day;
 
     private const int Negative = 0x4000, Group = 10_000;
+    private const byte Version4 = 2, Version6 = 3;
 
     /// <summary>Writes the length and the value.</summary>
     public static void Write(object? value, PgType type, bool isBinary, PgContext context, ByteBuilder to)
@@ -30,7 +32,7 @@ internal static class PgBinary
 
     public static object Read(ReadOnlySpan<byte> bytes, PgType type, PgContext context) => type.Form switch
     {
-        not PgForm.Text when type.Length > 0 && bytes.Length != type.Length => throw Malformed(type),
+        not (PgForm.Text or PgForm.Ranked) when type.Length > 0 && bytes.Length != type.Length => throw Malformed(type),
         PgForm.Truth => bytes[0] != 0,
         PgForm.Whole => PgValue.Whole((long)new BigInteger(bytes, type.IsOid, isBigEndian: true), type),
         PgForm.Float => (type == PgType.Float4 ? ReadSingleBigEndian(bytes) : ReadDoubleBigEndian(bytes)) is var number && double.IsFinite(number)
@@ -40,6 +42,10 @@ internal static class PgBinary
         PgForm.Uuid => new Guid(bytes, bigEndian: true).ToString(),
         PgForm.Time when type == PgType.Time =>
             ReadInt64BigEndian(bytes) is >= 0 and <= TimeUnits.Day and var clock ? PgTime.Value(clock) : throw Malformed(type),
+        PgForm.Time when bytes is [0x7F, .. var ones] && !ones.ContainsAnyExcept(byte.MaxValue) => PgTime.Infinity,
+        PgForm.Time when bytes is [0x80, .. var zeros] && !zeros.ContainsAnyExcept((byte)0) => -PgTime.Infinity,
+        PgForm.Ranked when type == PgType.Inet => bytes is [_, var prefix, _, (4 or 16) and var length, .. var address] && address.Length == length
+            ? PgText.Ranked(new InetText(address.ToArray(), prefix).WithPrefix, type) : throw Malformed(type),
         PgForm.Time =>
             PgTime.Value(long.CreateSaturating(Epoch + (type == PgType.Date ? (Int128)ReadInt32BigEndian(bytes) * TimeUnits.Day : ReadInt64BigEndian(bytes)))),
         PgForm.Interval => new PgInterval(ReadInt32BigEndian(bytes[12..]), ReadInt32BigEndian(bytes[8..]), ReadInt64BigEndian(bytes)),
@@ -54,6 +60,10 @@ internal static class PgBinary
         PgForm.Float => type == PgType.Float4 ? to.UInt32(BitConverter.SingleToUInt32Bits((float)PgValue.Float(value))) : to.Double(PgValue.Float(value)),
         PgForm.Numeric => WriteNumeric((PgNumeric)value, to),
         PgForm.Bytes or PgForm.Uuid => to.Bytes(Convert.FromHexString(((string)value).Replace("-", ""))),
+        PgForm.Time when value is PgTime.Infinity => Whole(type == PgType.Date ? int.MaxValue : long.MaxValue, type.Length, to),
+        PgForm.Time when value is -PgTime.Infinity => Whole(type == PgType.Date ? int.MinValue : long.MinValue, type.Length, to),
+        PgForm.Ranked when type == PgType.Inet && InetText.Parse(PgValue.Text(value)) is var (address, prefix) =>
+            to.Byte(address.Length == 4 ? Version4 : Version6).Byte((byte)prefix).Byte(0).Byte((byte)address.Length).Bytes(address),
         PgForm.Time => Whole((PgTime.Of(value) - (type == PgType.Time ? 0 : Epoch)) / (type == PgType.Date ? TimeUnits.Day : 1), type.Length, to),
         PgForm.Interval when value is PgInterval span => Whole(span.Micros, 8, to).UInt32((uint)span.Days).UInt32((uint)span.Months),
         PgForm.List or PgForm.Record => WriteList((object?[])value, type, context, to),

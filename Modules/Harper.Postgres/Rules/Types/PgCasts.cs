@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Numerics;
+using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
 using static Harper.Core.Sql.Postgres.PgType;
 
@@ -19,6 +20,9 @@ internal static class PgCasts
     public static CastPlace PlaceOf(PgType from, PgType to)
     {
         if (from == to || from == Unknown) return CastPlace.Implicit;
+
+        // A prepared statement may know an enum as it was before it got a further label.
+        if (from.Category == 'E' && from.Oid == to.Oid) return CastPlace.Implicit;
         if (from.Element is { } one && to.Element is { } other) return PlaceOf(one, other);
 
         // No attribute can be declared as a uuid, so one stands for its text.
@@ -54,6 +58,8 @@ internal static class PgCasts
     public static Func<object, object?>? Conversion(PgType from, PgType to, PgContext context) => (from.Form, to.Form) switch
     {
         _ when from == to => null,
+        (PgForm.Text, PgForm.Text) when from == Bpchar && to != Letter => value => PgValue.Text(value).TrimEnd(' '),
+        (PgForm.Ranked, PgForm.Text) when from == Inet => value => InetText.Parse(PgValue.Text(value))!.WithPrefix,
         (PgForm.Text or PgForm.Uuid or PgForm.Json, PgForm.Text) when to != Letter => null,
         (PgForm.Truth, PgForm.Text) => value => value is true ? "true" : "false",
         (PgForm.List, PgForm.List) => Conversion(from.Element!, to.Element!, context) is not { } each ? null
@@ -68,25 +74,38 @@ internal static class PgCasts
             PgNumeric.Parse(PgValue.Float(value).ToString(from == Float4 ? "E5" : "E14", CultureInfo.InvariantCulture)).Trimmed(),
         (PgForm.Numeric, PgForm.Whole) => value => PgValue.Whole(Int128.CreateSaturating(((PgNumeric)value).Rounded(0).Digits), to),
         (PgForm.Time, PgForm.Time) when RankOf(from) < RankOf(to) && (to == Timestamp || context.Zone == PgZone.Utc) => null,
-        (PgForm.Time, PgForm.Time) => value => OfLocal(from == Timestamptz ? context.Zone.ToLocal(PgTime.Of(value)) : PgTime.Of(value), to, context.Zone),
+        (PgForm.Time, PgForm.Time) => value => PgTime.EndlessText(value) is not null ? to == PgType.Time ? null : value
+            : OfLocal(from == Timestamptz ? context.Zone.ToLocal(PgTime.Of(value)) : PgTime.Of(value), to, context.Zone),
         (PgForm.Interval, PgForm.Time) => value => OfLocal(((PgInterval)value).Micros, to, context.Zone),
         (PgForm.Json, _) when to.Category is 'N' or 'B' => value => OfJson((string)value, to, context),
         _ => value => PgText.Parse(PgText.Of(value, from, context), to, context),
     };
 
-    /// <summary>Cuts or rounds a value to the sizes that follow the name of its type.</summary>
-    public static Func<object, object?> Sizing(PgType type, int[] sizes) => (type.Name, sizes) switch
+    /// <summary>Rounds a value to the sizes that follow the name of its type. A text that is too long is cut by a cast, and refused by a column.</summary>
+    public static Func<object, object?> Sizing(PgType type, int[] sizes, CastPlace place)
     {
-        ("numeric", [> 0 and <= PgNumeric.MaxDigits and var most, ..]) => value =>
-            ((PgNumeric)value).Rounded(sizes.ElementAtOrDefault(1)) is var rounded && BigInteger.Abs(rounded.Digits) < BigInteger.Pow(10, most)
+        if (type.Element is { } element && Sizing(element, sizes, place) is var each)
+            return value => System.Array.ConvertAll((object?[])value, item => item is null ? null : each(item));
+        var sized = PgColumnTypes.Of(type, sizes);
+        var (size, limit) = (sized.Size!.Value, sized.Family == TypeFamily.Numeric ? BigInteger.Pow(10, sized.Size.Value - Math.Min(0, sized.Scale)) : 0);
+        return sized.Family switch
+        {
+            TypeFamily.Numeric => value => ((PgNumeric)value).Rounded(sized.Scale) is var rounded && BigInteger.Abs(rounded.Digits) < limit
                 ? rounded : throw PgError.Of("22003", "numeric field overflow"),
-        ("bpchar", [1]) => value => PgValue.Text(value) is [not ' ', ..] text
-            ? PgTextFunctions.Part(text, 0, 1) : throw PgError.NotServed("a blank of the type character"),
-        ("varchar", [> 0 and var most]) => value => PgTextFunctions.Part(PgValue.Text(value), 0, most),
-        ("timestamp" or "timestamptz" or "time", [<= 6 and var digits]) when (long)Math.Pow(10, 6 - digits) is var unit =>
-            value => PgTime.Value(PgTime.Floor(PgTime.Of(value) + (unit / 2), unit)),
-        _ => throw PgError.NotServed($"the type {type}({string.Join(',', sizes)})"),
-    };
+            TypeFamily.Varchar => Cut,
+            TypeFamily.Char => value => Padded(Cut(value), size),
+            TypeFamily.Interval => value => value is PgInterval span ? new PgInterval(span.Months, span.Days, Rounded(span.Micros)) : null,
+            _ => value => PgTime.EndlessText(value) is null ? PgTime.Value(Rounded(PgTime.Of(value))) : value,
+        };
+
+        long Rounded(long micros) => TimeText.Rounded(micros, size, sized.Family);
+
+        string Cut(object value) => place == CastPlace.Explicit ? PgTextFunctions.Part(PgValue.Text(value), 0, size)
+            : ColumnValues.Within(PgValue.Text(value), size) ?? throw PgError.Of("22001", $"value too long for type {sized}");
+    }
+
+    /// <summary>With blanks up to so many characters.</summary>
+    public static string Padded(string text, int length) => text + new string(' ', Math.Max(0, length - text.EnumerateRunes().Count()));
 
     private static object OfLocal(long local, PgType to, PgZone zone) => PgTime.Value(
         to == Timestamptz ? zone.ToMoment(local) : to == Timestamp ? local : to == Date ? PgTime.Floor(local, TimeUnits.Day)

@@ -48,7 +48,7 @@ internal static class PgJson
     {
         PgForm.Truth => value is true ? "true" : "false",
         PgForm.Json or PgForm.Whole or PgForm.Float or PgForm.Numeric when !type.IsOid => PgText.Of(value, type, context),
-        PgForm.Time => Quoted(PgTime.Text(PgTime.Of(value), type, context.Zone, isJson: true)),
+        PgForm.Time => Quoted(PgTime.EndlessText(value) ?? PgTime.Text(PgTime.Of(value), type, context.Zone, isJson: true)),
         PgForm.List => $"[{string.Join(',', ((object?[])value).Select(item => Of(item, type.Element!, context)))}]",
         PgForm.Record =>
             $"{{{string.Join(',', ((object?[])value).Zip(type.Fields, (item, field) => $"{Quoted(field.Name)}:{Of(item, field.Type, context)}"))}}}",

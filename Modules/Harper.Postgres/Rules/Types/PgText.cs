@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Text;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Storage.Layout;
 
@@ -23,7 +24,7 @@ internal static class PgText
         PgForm.Numeric => value.ToString()!,
         PgForm.Interval => IntervalStyles.Text((PgInterval)value, context.Settings),
         PgForm.Bytes => "\\x" + value,
-        PgForm.Time => PgTime.Text(PgTime.Of(value), type, context.Zone),
+        PgForm.Time => PgTime.EndlessText(value) ?? PgTime.Text(PgTime.Of(value), type, context.Zone),
         PgForm.List when type.First == 0 => string.Join(' ', (object?[])value),
         PgForm.List => $"{{{Join(",", ((object?[])value).Select(item => item is null ? "NULL" : AsElement(Of(item, type.Element!, context))))}}}",
         PgForm.Record =>
@@ -42,7 +43,8 @@ internal static class PgText
         PgForm.Bytes => Bytes(text),
         PgForm.Uuid => Guid.TryParse(text, out var id) ? id.ToString() : throw PgError.BadText(type, text),
         PgForm.Json => PgJson.Parse(text) is var document && type == PgType.Json ? text : PgJson.Normal(document),
-        PgForm.Time => PgTime.Value(PgTime.Parse(text, type, context)),
+        PgForm.Time => PgTime.Endless(text, type) ?? PgTime.Value(PgTime.Parse(text, type, context)),
+        PgForm.Ranked => Ranked(text, type),
         PgForm.List => (type.First == 0 ? text.Split(' ', StringSplitOptions.RemoveEmptyEntries) : Elements(text.Trim()))
             .Select(item => item is null ? null : Parse(item, type.Element!, context)).ToArray(),
         PgForm.Record => throw PgError.NotServed("input of anonymous composite types"),
@@ -66,6 +68,13 @@ internal static class PgText
         "f" or "fa" or "fal" or "fals" or "false" or "n" or "no" or "of" or "off" or "0" => false,
         _ => throw PgError.BadText(PgType.Bool, text),
     };
+
+    public static PgRankedText Ranked(string text, PgType type)
+    {
+        if (type == PgType.Inet) return InetText.Parse(text) is { } address ? new(address.ToString(), address.Rank) : throw PgError.BadText(type, text);
+        return type.Ranking!.RankOf(text) is { } rank ? new(text, rank)
+            : throw PgError.Of("22P02", $"invalid input value for enum {type}: \"{SqlText.Short(text)}\"");
+    }
 
     private static double Float(string text, PgType type)
     {

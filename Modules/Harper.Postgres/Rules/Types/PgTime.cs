@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
 using static Harper.Core.Sql.Postgres.TimeUnits;
 
@@ -10,13 +11,18 @@ namespace Harper.Core.Sql.Postgres;
 internal static partial class PgTime
 {
     /// <summary>The years 1 to 9999.</summary>
-    public const long Least = -719_162 * Day, Most = (2_932_897 * Day) - 1;
+    public const long Least = TimeText.Least, Most = TimeText.Most;
+
+    /// <summary>Stands for infinity, which is stored, compared and shown. Nothing is computed with it.</summary>
+    public const double Infinity = 1e300;
 
     /// <summary>So far from 1970, a double of milliseconds still holds each microsecond.</summary>
     private const long Exact = (1L << 43) * 1000;
 
     public static long Of(object value)
     {
+        if (value is PgFarTime far) return far.Micros;
+        if (EndlessText(value) is { } word) throw PgError.NotServed($"the time {word} in this place");
         var milliseconds = value switch { SqlDate date => date.Milliseconds, double number => number, _ => throw PgValue.Misfit(value, "a time") };
         return (checked((long)milliseconds) * 1000) + (long)Math.Round(milliseconds % 1 * 1000);
     }
@@ -24,7 +30,16 @@ internal static partial class PgTime
     public static long Of(DateTime time) => (time - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
     /// <summary>A time as the engine holds it.</summary>
-    public static object Value(long micros) => Math.Abs(Checked(micros)) < Exact ? micros / 1000d : Floor(micros, 1000) / 1000;
+    public static object Value(long micros) =>
+        Math.Abs(Checked(micros)) < Exact ? micros / 1000d : micros % 1000 == 0 ? (double)(micros / 1000) : new PgFarTime(micros);
+
+    /// <summary>Null: the text is no infinity, or the type has none.</summary>
+    public static object? Endless(string text, PgType type) => type == PgType.Time ? null
+        : text.AsSpan().Trim().Equals(TimeText.Infinity, StringComparison.OrdinalIgnoreCase) ? Infinity
+        : text.AsSpan().Trim().Equals(TimeText.MinusInfinity, StringComparison.OrdinalIgnoreCase) ? -Infinity : null;
+
+    /// <summary>Null: the time is finite.</summary>
+    public static string? EndlessText(object value) => value switch { Infinity => TimeText.Infinity, -Infinity => TimeText.MinusInfinity, _ => null };
 
     public static DateTime Calendar(long micros) => DateTime.UnixEpoch.AddTicks(Checked(micros) * TimeSpan.TicksPerMicrosecond);
 

@@ -145,6 +145,7 @@ internal sealed class WriteLowering
         // A stored time is a moment, so a local one needs the session's zone.
         if (IsLocalTime(type)) type = PgType.Timestamptz;
         else if (column.Attribute.Elements == "Date" && IsLocalTime(type.Element)) type = PgType.Timestamptz.Array;
+        if (column.Values is not null) type = column.Type;
         var converted = _statement.TryConvert(value, type, CastPlace.Assignment)
             ?? throw PgError.Mismatch($"column \"{column.Name}\" is of type {type} but expression is of type {value.Type}", value.At);
         if (column.IsBlank && !isOpenNull && (value.Parameter > 0 || value.Value is not Literal { Value: null })) column.Expect(SortOf(type));

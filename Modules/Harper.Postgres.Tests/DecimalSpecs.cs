@@ -1,0 +1,88 @@
+using System.Text.Json;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>The type Decimal of operations, on each road.</summary>
+public sealed class DecimalSpecs(Kennel kennel) : IClassFixture<Kennel>
+{
+    private readonly LocalNode _node = kennel.Node;
+
+    [Fact]
+    public async Task A_decimal_should_come_back_with_all_its_digits_on_each_road()
+    {
+        await FillAsync(_node, "kept");
+        Assert.Equal(
+            """[{"exact":"12345678901234567890.123456789","wide":"10.00","narrow":10},{"exact":"1.50","wide":"9.51","narrow":9.51}]""",
+            await SqlAsync("SELECT exact, wide, narrow FROM data.kept WHERE id < 3 ORDER BY id"));
+        using var probe = await PgProbe.LogInAsync(_node.Address);
+        await probe.AskAsync("UPDATE kept SET exact = exact * 2, wide = wide / 3, narrow = narrow + 0.105 WHERE id = 1");
+        Assert.Equal(
+            "24691357802469135780.246913578|3.33|10.11; 1.50|9.51|9.51",
+            await probe.RowsAsync("SELECT exact, wide, narrow FROM kept WHERE id < 3 ORDER BY id"));
+        Assert.Equal("error 22003; ready I", await probe.AskAsync("UPDATE kept SET narrow = 1000"));
+    }
+
+    [Theory]
+    [InlineData("exact", "=", "1.5", "2,4")]
+    [InlineData("exact", "=", "12345678901234567890.123456789", "1")]
+    [InlineData("exact", "=", "12345678901234567890.12345679", "")]
+    [InlineData("exact", ">", "12345678901234567890.123456788", "1")]
+    [InlineData("exact", "<", "2", "3,2,4")]
+    [InlineData("exact", "<>", "1.500", "3,1")]
+    [InlineData("wide", "=", "10", "1")]
+    [InlineData("wide", "=", "9.505", "")]
+    [InlineData("wide", ">", "-3", "3,2,1")]
+    [InlineData("narrow", "=", "9.510", "2")]
+    [InlineData("narrow", "<", "10", "3,2")]
+    public async Task Each_road_should_find_the_same_decimals_in_their_order(string attribute, string sign, string value, string expected)
+    {
+        await FillAsync(_node, "sought");
+        var comparator = sign switch { "=" => "eq", "<>" => "ne", "<" => "lt", _ => "gt" };
+        var conditions = new[] { new { attribute, comparator, value } };
+        var search = new { operation = "search_by_conditions", table = "sought", conditions, sort = new { attribute } };
+        Assert.Equal(expected, IdsOf(await _node.CallAsync(search)));
+        var query = $"SELECT id FROM data.sought WHERE {attribute} {sign} '{value}' ORDER BY {attribute}, id";
+        Assert.Equal(expected, IdsOf(JsonElement.Parse(await SqlAsync(query))));
+        using var probe = await PgProbe.LogInAsync(_node.Address);
+        Assert.Equal(expected, (await probe.RowsAsync(query)).Replace("; ", ",", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_released_dialect_should_add_up_and_choose_decimals_as_numbers()
+    {
+        await FillAsync(_node, "added");
+        Assert.Equal(
+            """[{"total":17.01,"most":10,"kinds":3}]""",
+            await SqlAsync("SELECT ROUND(SUM(wide), 2) AS total, MAX(wide) AS most, COUNT(DISTINCT exact) AS kinds FROM data.added"));
+    }
+
+    [Theory]
+    [InlineData("\"narrow\": 999.995", "must be a decimal number below 1e3")]
+    [InlineData("\"wide\": \"ten\"", "must be a decimal number below 1e16")]
+    [InlineData("\"exact\": true", "must be a decimal number")]
+    [InlineData("\"narrow\": {\"__op__\": \"add\", \"value\": 0.1}", "must be a decimal number")]
+    public async Task What_is_no_decimal_of_the_attribute_should_be_refused(string member, string words)
+    {
+        await FillAsync(_node, "refused");
+        var (status, body) = await _node.RunAsync($$"""{"operation": "update", "table": "refused", "records": [{"id": 1, {{member}}}]}""");
+        Assert.Equal(400, status);
+        Assert.Contains(words, body.GetRawText(), StringComparison.Ordinal);
+    }
+
+    private static string IdsOf(JsonElement records) => string.Join(',', records.EnumerateArray().Select(record => record.GetProperty("id")));
+
+    private static async Task FillAsync(TestNode node, string table)
+    {
+        if ((await node.RunAsync(new { operation = "describe_table", table })).Status == 200) return;
+        await Kennel.CreateAsync(node, table, "id:Int exact:Decimal* wide:Decimal(18,2)* narrow:Decimal(5,2)*");
+        await node.CallAsync($$"""
+            {"operation": "insert", "table": "{{table}}", "records": [
+              {"id": 1, "exact": 12345678901234567890.123456789, "wide": 10, "narrow": "10"}, {"id": 2, "exact": 1.50, "wide": 9.505, "narrow": 9.505},
+              {"id": 3, "exact": "-1e1", "wide": "-2.5", "narrow": -2.5}, {"id": 4, "exact": "1.5"}]}
+            """);
+    }
+
+    private async Task<string> SqlAsync(string sql) => (await _node.CallAsync(new { operation = "sql", sql })).GetRawText();
+}
