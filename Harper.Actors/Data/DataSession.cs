@@ -285,6 +285,24 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <summary>The name that the client has given to the one commit of this session; null: it has none.</summary>
     internal Core.Agreement.WriteName? WriteName { get; set; }
 
+    /// <summary>What the session reads in place of views of its own, and disposes. Set before the first read.</summary>
+    internal SharedSnapshot? Snapshot { get; set; }
+
+    /// <summary>Whether a table may have been written since the session's moment. One that only its pending schema has cannot.</summary>
+    internal bool HasChanged(DatabaseName database, TableName table) =>
+        _databases.Find(database) is { } handle && ViewOf(handle) is var view && view.Catalog.Find(table) is { IsPending: false } definition
+        && (view.StoreOf(definition) is not { } store || store.State.ChangedIn > store.Commits || store.State.IsDropped);
+
+    /// <summary>The same for some of its rows, whether the caller sees them or not.</summary>
+    internal bool HasChanged(DatabaseName database, TableName table, IEnumerable<RecordKey> keys)
+    {
+        if (!HasChanged(database, table)) return false;
+        var handle = _databases.Require(database, 404);
+        var (then, definition) = (ViewOf(handle), ViewOf(handle).Catalog.Find(table)!);
+        using var now = handle.OpenView();
+        return now.Catalog.Find(table)?.Id != definition.Id || keys.Any(key => then.ReadRow(definition, key)?.Latest != now.ReadRow(definition, key)?.Latest);
+    }
+
     /// <summary>Learns when the records expire that the session reads. Set before the first read.</summary>
     internal ExpiryWatch? Watch { get; set; }
 
@@ -428,7 +446,8 @@ public sealed class DataSession : IDisposable, IQueryScope
     private IReadView ViewOf(IDatabaseHandle database)
     {
         if (_views.TryGetValue(database.Name, out var view)) return view;
-        view = ChangesOf(database) is { } pending ? new PendingView(database.OpenView(), pending) : database.OpenView();
+        view = Snapshot?.ViewOf(database) ?? database.OpenView();
+        if (ChangesOf(database) is { } pending) view = new PendingView(view, pending);
         _views[database.Name] = view = Watch?.Over(view) ?? view;
         return _views[database.Name] = SessionView.Of(view, database, this, _access);
     }
@@ -437,9 +456,10 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     private void CloseViews()
     {
-        foreach (var view in _views.Values) view.Dispose();
+        if (Snapshot is { } shared) shared.Dispose();
+        else foreach (var view in _views.Values) view.Dispose();
         _views.Clear();
-        (_ruledViews, _scopes) = (null, null);
+        (_ruledViews, _scopes, Snapshot) = (null, null, null);
     }
 
     private sealed class ShownKeys(DataSession session, IKeyLookup records, TableAccess table, RowTest? rule, RuleScope? scope) : IKeyLookup

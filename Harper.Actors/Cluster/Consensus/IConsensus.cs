@@ -55,6 +55,9 @@ internal interface ILeadership
 
     long Term { get; }
 
+    /// <summary>The term of the entry before this lead's first. No leader of a term between the two has ever answered a request.</summary>
+    long EarlierTerm { get; }
+
     /// <summary>Cancelled when this node has noticed that it leads no more.</summary>
     CancellationToken Lost { get; }
 

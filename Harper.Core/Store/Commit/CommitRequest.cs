@@ -41,6 +41,9 @@ public abstract record CommitRequest
         /// <summary>Null: the client cannot repeat the writes.</summary>
         internal Agreement.WriteName? Name { get; init; }
 
+        /// <summary>Null: the writes come from no session of SQL.</summary>
+        internal Agreement.LockRequest? Locks { get; init; }
+
         /// <summary>The rules by row of the caller, for the tables that have some; null: none has.</summary>
         internal Dictionary<TableName, Permissions.RowRights>? Rights { get; init; }
 

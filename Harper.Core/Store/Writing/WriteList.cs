@@ -63,6 +63,9 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     /// <inheritdoc cref="CommitRequest.Local.Name"/>
     internal Agreement.WriteName? Name { get; set; }
 
+    /// <inheritdoc cref="CommitRequest.Local.Locks"/>
+    internal Agreement.LockRequest? Locks { get; set; }
+
     /// <summary>Gives single records their keys in place of the table's own source.</summary>
     internal IKeySource? Keys { get; set; }
 
@@ -201,7 +204,17 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
             _writes = ImmutableCollectionsMarshal.AsImmutableArray(all);
         }
 
-        return new(_writes, user) { Bytes = Bytes, SentKeys = _sentKeys, Holders = Holders, Lent = Lent, Steps = Steps, Name = Name, Rights = Rights };
+        return new(_writes, user)
+        {
+            Bytes = Bytes,
+            SentKeys = _sentKeys,
+            Holders = Holders,
+            Lent = Lent,
+            Steps = Steps,
+            Name = Name,
+            Locks = Locks,
+            Rights = Rights,
+        };
     }
 
     /// <summary>Returns the transaction's memory to the budget, once the transaction was committed, refused or given up.</summary>

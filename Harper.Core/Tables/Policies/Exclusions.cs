@@ -72,6 +72,8 @@ internal static class Exclusions
             "Attribute '{name}' can be unique only if the cluster agrees on its table: give '{table}' consistency: \"cluster\""),
         Refused(Rewriting, "a change by SQL that rewrites the rows of a table", "a table that is not agreed",
             "The rows of '{table}' would have to be rewritten, while a node that is away may still write them: create another table and copy them"),
+        Refused(Locking, "`FOR UPDATE`, `LOCK TABLE` and `SERIALIZABLE`", "a table that is not agreed",
+            "{name} needs a table on which the cluster agrees, because other nodes write '{table}' without asking"),
         Refused(SpreadingLocal, "`set_residency`", "a table that does not replicate",
             "Table '{table}' does not replicate, so its records cannot lie on other nodes"),
         Refused(FilteredComparison, "comparing the two nodes", "a filter on rows",

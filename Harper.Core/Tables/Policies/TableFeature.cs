@@ -24,6 +24,7 @@ internal enum TableFeature
     OneWayWrite,
     Uniqueness,
     Rewriting,
+    Locking,
     SpreadingLocal,
     FilteredComparison,
     EdgeOfEdge,

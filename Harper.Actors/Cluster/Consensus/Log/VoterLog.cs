@@ -49,6 +49,8 @@ internal sealed class VoterLog
 
     public long Last => Locked(static log => log.End);
 
+    public long LastTerm => Locked(static log => log.TermOf(log.End));
+
     public (long Index, long Term) Base => Locked(static log => log._base);
 
     public (long Index, long Term) LastCommitted => Locked(static log => (log._committed, log.TermOf(log._committed)));

@@ -2,7 +2,7 @@ using DotNext.Net.Cluster.Consensus.Raft;
 
 namespace Harper.Actors.Consensus;
 
-internal sealed class Leadership(RaftGroup group, long term, CancellationToken lost) : ILeadership
+internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, CancellationToken lost) : ILeadership
 {
     /// <summary>How long <see cref="DrainAsync"/> waits for running requests, and how long it keeps new ones out in case the lead does not pass.</summary>
     private const long DrainMs = 2000, ClosedMs = 3000;
@@ -16,6 +16,8 @@ internal sealed class Leadership(RaftGroup group, long term, CancellationToken l
     public Guid Group => group.Log.Group.Id;
 
     public long Term => term;
+
+    public long EarlierTerm => earlierTerm;
 
     public ShortRounds Short => LazyInitializer.EnsureInitialized(ref field, () => new(group, term, lost));
 

@@ -172,7 +172,8 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
             {
                 // The term comes from the entry that began the lead: the log's own may already be that of the next leader.
                 var (lost, led) = (LeadershipToken, Trail.Led);
-                return _lead = lost.IsCancellationRequested || led is null || Machines.Applied < led.Index ? null : new Leadership(this, led.Term, lost);
+                return _lead = lost.IsCancellationRequested || led is null || Machines.Applied < led.Index ? null
+                    : new Leadership(this, led.Term, led.EarlierTerm, lost);
             }
             catch (UnreachableException failure)
             {

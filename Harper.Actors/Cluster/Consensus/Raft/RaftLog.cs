@@ -29,8 +29,9 @@ internal sealed class RaftLog(VoterLog log, Machines machines, string folder)
     /// <summary>Appends the empty entry with which a term begins, and returns its index.</summary>
     public long Begin(long term)
     {
+        var earlierTerm = log.LastTerm;
         var index = log.Append(new LogEntry(term, LogEntry.Nothing, default)) ?? throw new OperationCanceledException("the term is over");
-        Led = new Beginning(term, index);
+        Led = new Beginning(term, index, earlierTerm);
         return index;
     }
 
@@ -78,5 +79,5 @@ internal sealed class RaftLog(VoterLog log, Machines machines, string folder)
     /// <summary>The library calls this only when this node has won an election.</summary>
     ValueTask<long> IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, CancellationToken token) => new(Begin(entry.Term));
 
-    internal sealed record Beginning(long Term, long Index);
+    internal sealed record Beginning(long Term, long Index, long EarlierTerm);
 }

@@ -34,6 +34,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     private UnmarkedDrops Unmarked => LazyInitializer.EnsureInitialized(ref field, () => new UnmarkedDrops(actors.Parts));
 
+    public ClusterLocks Locks { get; } = new(actors.Consensus, actors.Databases, actors.View);
+
     /// <summary>Starts the consensus with the first agreed table, so that the first write need not wait for its founding.</summary>
     public void Watch()
     {

@@ -3,6 +3,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Membership;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
+using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Values;
@@ -24,6 +25,8 @@ internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory 
         var link = known.Plan.Find(asker) is { } peer ? AgreedFlows.LinkOf(known, peer, proposal.Database, database?.Engine.Catalog) : null;
         if (link is null || !AgreedFlows.Allows(proposal, link.SessionSends, link.SessionReceives))
             throw OperationError.Bad($"{Exclusions.WordsOf(TableFeature.OneWayWrite, self.Value, asker.Value)}. {LeaderRequests.OpenDirections}");
+        if (proposal.Request.Locks?.Claimed.Any(wanted => !MayLock(known, known.Plan.Find(asker)!, wanted)) == true)
+            throw OperationError.Bad($"Nothing was locked, because {asker} may not write that table. {LeaderRequests.OpenDirections}");
         if (proposal.IsDrop && !proposal.Ending(database?.Engine.Catalog).All(table => link.Receives.Allows(table.Name)))
             throw OperationError.Bad($"Nothing was dropped, because {asker} may not write all records that would end: send the drop to a voter");
 
@@ -41,4 +44,10 @@ internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory 
         if (database is not null) await tables.RefuseUnmarkedDropsAsync(database, proposal, verdict.Last).ConfigureAwait(false);
         return (verdict with { Drops = verdict.Drops.RemoveAll(drop => !link.SessionSends.Allows(drop.Table)) }).Write();
     }
+
+    /// <summary>A node that only reads a table may keep it from being dropped, as a dump does, but must not hold up its writers.</summary>
+    private bool MayLock(MembershipSnapshot known, PeerPlan asker, WantedLock wanted) =>
+        wanted is { Name.Kind: LockKind.Number or LockKind.Pair } or { Name.Kind: LockKind.Table, Mode: LockMode.AccessShare }
+        || AgreedFlows.LinkOf(known, asker, wanted.Name.Database, databases.Find(wanted.Name.Database)?.Engine.Catalog).SessionReceives
+            .Allows(new TableName(wanted.Name.Table));
 }

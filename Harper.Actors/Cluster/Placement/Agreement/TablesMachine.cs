@@ -35,6 +35,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
 
     private readonly ConcurrentDictionary<DatabaseName, DecidedChanges> _decided = new();
     private readonly ConditionalWeakTable<ILeadership, ConcurrentDictionary<DatabaseName, Rounds>> _rounds = [];
+    private readonly ConditionalWeakTable<ILeadership, LeaderLocks> _locks = [];
     private readonly ClusterTime _time = new(parts.Others, parts.Clock, parts.Voters);
     private readonly ShapeCache _shapes = new();
 
@@ -48,12 +49,36 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     {
         var proposal = Proposal.Read(request.Span, _shapes);
         if (proposal.Purpose == ProposalPurpose.ListDrops) return Verdict.Current(default, Find(proposal.Database)?.Drops ?? []).Write();
+        var answering = proposal.Request.Locks is { HasWrites: false } asked ? LockAsync(lead, proposal, asked, cancellation)
+            : JudgeAsync(lead, proposal, cancellation);
+        return (await answering.ConfigureAwait(false)).Write();
+    }
 
+    public Task TendAsync(ILeadership lead)
+    {
+        LocksOf(lead).Sweep();
+        return Task.CompletedTask;
+    }
+
+    /// <summary>The grant names the last decision, so that its holder reads what the one before has written.</summary>
+    private async Task<Verdict> LockAsync(ILeadership lead, Proposal proposal, LockRequest request, CancellationToken cancellation)
+    {
+        var locks = LocksOf(lead);
+        var granted = request.Step == LockStep.Read ? null : await locks.AskAsync(request).ConfigureAwait(false);
+        if (request.Step is LockStep.Keep or LockStep.Reclaim) return new Verdict(default, granted!);
+        var current = locks.IsConfirmed(proposal.Database) && Find(proposal.Database) is var decided
+            ? Verdict.Current(decided?.Last?.Last ?? default, decided?.LatestDrops ?? [])
+            : await locks.ConfirmAsync(proposal.Database, () => JudgeAsync(lead, proposal, cancellation)).ConfigureAwait(false);
+        return granted is null ? current : new Verdict(current.Last, granted);
+    }
+
+    private async Task<Verdict> JudgeAsync(ILeadership lead, Proposal proposal, CancellationToken cancellation)
+    {
         // A read begins no origin, because a group that has decided nothing can join another one without its operator.
         if (proposal.Tables.IsEmpty && (parts.Databases.Find(proposal.Database) is null || Find(proposal.Database)?.Last is null))
         {
             await lead.ConfirmAsync().ConfigureAwait(false);
-            return Verdict.Current(Find(proposal.Database)?.Last?.Last ?? default, Find(proposal.Database)?.Drops ?? []).Write();
+            return Verdict.Current(Find(proposal.Database)?.Last?.Last ?? default, Find(proposal.Database)?.Drops ?? []);
         }
 
         if (await proposal.LackAsync(parts.Databases, SchemaDeadline, cancellation).ConfigureAwait(false) is { } lack)
@@ -67,7 +92,13 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
 
         var rounds = _rounds.GetOrCreateValue(lead)
             .GetOrAdd(proposal.Database, static (name, with) => with.Machine.RoundsOf(name, with.Lead), (Machine: this, Lead: lead));
-        return (await rounds.DecideAsync(proposal, cancellation).ConfigureAwait(false)).Write();
+        if (proposal.Request is { Writes.IsEmpty: true, Locks: not { HasWrites: true } })
+            return await rounds.DecideAsync(proposal, cancellation).ConfigureAwait(false);
+
+        // The first attempt of a commit has freed the locks that its repeat names.
+        if (proposal.Request is { Locks: not null, Name: { IsInDoubt: true } name } && Of(proposal.Database).Recall(name, out _) is { } earlier)
+            return earlier;
+        return await LocksOf(lead).DecideAsync(proposal, rounds, cancellation).ConfigureAwait(false);
     }
 
     public ValueTask ApplyAsync(IReadOnlyList<AgreedEntry> entries, CancellationToken cancellation)
@@ -112,6 +143,9 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
 
         return ValueTask.CompletedTask;
     }
+
+    private LeaderLocks LocksOf(ILeadership lead) =>
+        _locks.GetOrAdd(lead, static (lead, others) => new LeaderLocks(lead, mayHaveHolders: lead.EarlierTerm > 0 && others.All.Count > 0), parts.Others);
 
     private Rounds RoundsOf(DatabaseName database, ILeadership lead) => new(lead, Of(database), _time, parts);
 

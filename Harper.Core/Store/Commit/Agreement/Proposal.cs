@@ -93,7 +93,10 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
         for (var i = 0; i < Request.Writes.Length; i++) Write(to, Request.Writes[i], Request.SentKeys?.GetValueOrDefault(i) ?? default);
         WriteSteps.Write(WriteName.Write(to, Request.Name), Request.Steps);
         if (Request.Rows is { } rows) to.Text(rows.Text);
-        if (Purpose != ProposalPurpose.Judge) to.Byte((byte)Purpose);
+        if (Purpose != ProposalPurpose.Judge || Request.Locks is not null) to.Byte((byte)Purpose);
+
+        // An older leader passes over what follows the purpose.
+        Request.Locks?.WriteTo(to);
         return to.WrittenMemory;
     }
 
@@ -120,7 +123,9 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
         var request = new CommitRequest.Local(writes.MoveToImmutable(), user) { Bytes = bytes.Length, SentKeys = sentKeys, Steps = steps, Name = name };
         if (rights is not null) request = request with { Rights = rights };
         if (format == FilteredFormat) request = request with { Rows = Edges.RowFilter.Parse(parser.Name()) };
-        return new Proposal(database, tables.MoveToImmutable(), request) { Purpose = parser.Left > 0 ? (ProposalPurpose)parser.Byte() : default };
+        var purpose = parser.Left > 0 ? (ProposalPurpose)parser.Byte() : default;
+        if (parser.Left > 0) request = request with { Locks = LockRequest.Read(ref parser) };
+        return new Proposal(database, tables.MoveToImmutable(), request) { Purpose = purpose };
     }
 
     private static Dictionary<TableName, RowRights> ReadRights(ref ByteParser parser)

@@ -1,0 +1,183 @@
+using System.Collections.Concurrent;
+using Harper.Actors.Consensus;
+using Harper.Core.Agreement;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Records;
+
+namespace Harper.Actors.Agreement;
+
+/// <summary>The locks of SQL while this node leads, and the gate at which all writes to agreed tables meet them (ADR 36). Any thread may use it.</summary>
+/// <param name="mayHaveHolders">An earlier leader may have granted locks that other nodes still hold.</param>
+internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
+{
+    /// <summary>How long sessions have to claim their locks from a new leader.</summary>
+    private const int ReclaimMs = 2000;
+
+    /// <summary>A request that waits is answered after this time, and asks again.</summary>
+    private const int PollMs = 500;
+
+    /// <summary>A third of the shortest election timeout. For so long after a majority has confirmed a lead, no other can have begun.</summary>
+    private const int ConfirmedMs = 500;
+
+    /// <summary>How long a write of another road than SQL waits. Its node gives the leader twice as long to answer.</summary>
+    private const int WritePatienceMs = 4000;
+
+    private readonly Lock _gate = new();
+    private readonly LockSessions _sessions = new(lead.Term, lead.EarlierTerm, mayHaveHolders ? NowMs + ReclaimMs : 0);
+    private readonly LinkedList<Admitted> _admitted = [];
+    private readonly ConcurrentDictionary<DatabaseName, long> _confirmedUntil = new();
+
+    private static long NowMs => Environment.TickCount64;
+
+    /// <summary>Whether the last decision here is surely the last of the cluster.</summary>
+    public bool IsConfirmed(DatabaseName database) => NowMs < _confirmedUntil.GetValueOrDefault(database) && !lead.Lost.IsCancellationRequested;
+
+    /// <param name="read">Has a majority confirm the lead.</param>
+    public async Task<Verdict> ConfirmAsync(DatabaseName database, Func<Task<Verdict>> read)
+    {
+        var until = NowMs + ConfirmedMs;
+        var verdict = await read().ConfigureAwait(false);
+        _confirmedUntil[database] = until;
+        return verdict;
+    }
+
+    public void Sweep()
+    {
+        lock (_gate) _sessions.Sweep(NowMs);
+    }
+
+    /// <summary>Answers a request without writes, once the writes are decided that had passed the granted locks before.</summary>
+    /// <returns>This term as its version. It has one write done, and then for each group of a request that skips whether that was taken.</returns>
+    public async Task<CommitResult.Written> AskAsync(LockRequest request)
+    {
+        var (refusal, session, served) = Ask(request, mayWait: true);
+        if (served is not null)
+        {
+            var opensIn = _sessions.OpensAtMs - NowMs;
+            await WaitAsync(served, opensIn is > 0 and < PollMs ? opensIn : PollMs).ConfigureAwait(false);
+            (refusal, session, _) = Ask(request, mayWait: false);
+        }
+
+        if (refusal is { } refused) throw refused.ToError();
+        List<Task> earlier;
+        lock (_gate) earlier = [.. _admitted.Where(writes => request.Wanted.Any(writes.Excludes)).Select(writes => writes.Ended)];
+        await Task.WhenAll(earlier).ConfigureAwait(false);
+        return new CommitResult.Written(new Stamp(lead.Term, default), [true, .. session.TakenGroups], []);
+    }
+
+    /// <summary>Has writes decided that no lock of another stands against.</summary>
+    public async Task<Verdict> DecideAsync(Proposal proposal, Rounds rounds, CancellationToken cancellation)
+    {
+        var (writes, request) = (new Admitted(proposal), proposal.Request.Locks);
+        var session = request is null ? null : AdmitOfSession(writes, request);
+        if (request is null && !TryAdmit(writes, null)) await AdmitLaterAsync(writes).ConfigureAwait(false);
+        Verdict? verdict = null;
+        try
+        {
+            return verdict = await rounds.DecideAsync(proposal, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _admitted.Remove(writes.Place);
+                writes.End();
+                if (session is not null && request!.Step == LockStep.Commit && verdict?.Result is CommitResult.Written)
+                    _sessions.EndTransaction(session, request);
+            }
+        }
+    }
+
+    private (LockRefusal? Refusal, LockSession Session, Task? Served) Ask(LockRequest request, bool mayWait)
+    {
+        lock (_gate)
+        {
+            var refusal = _sessions.Ask(request, NowMs, out var session);
+            if (refusal != LockRefusal.Waiting || !mayWait) return (refusal, session, null);
+            var served = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            session.Waking = () => served.TrySetResult();
+            return (refusal, session, served.Task);
+        }
+    }
+
+    /// <summary>A session waits for locks by requests of its own, which its client can cancel.</summary>
+    /// <returns>Null: it holds no locks.</returns>
+    private LockSession? AdmitOfSession(Admitted writes, LockRequest request)
+    {
+        lock (_gate)
+        {
+            LockSession? session = null;
+            if (request.HoldsAny && _sessions.Ask(request, NowMs, out session) is { } refusal) throw refusal.ToError();
+            var mustWait = !request.HoldsAny && NowMs < _sessions.OpensAtMs;
+            return !mustWait && TryAdmit(writes, session) ? session : throw LockRefusal.Busy.ToError();
+        }
+    }
+
+    private bool TryAdmit(Admitted writes, LockSession? session)
+    {
+        lock (_gate)
+        {
+            if (_sessions.Queues.Count > 0 && !_sessions.Admits(session, writes.Needed)) return false;
+            Admit(writes);
+            return true;
+        }
+    }
+
+    private void Admit(Admitted writes)
+    {
+        if (NowMs < _sessions.OpensAtMs) _sessions.NoteWrites(writes.Needed, NowMs);
+        _admitted.AddLast(writes.Place);
+    }
+
+    /// <summary>The writes stand in line for their locks, and give them back at once. So many that have waited for one row share a round.</summary>
+    private async Task AdmitLaterAsync(Admitted writes)
+    {
+        var served = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var owner = new LockOwner { Served = served.SetResult };
+        lock (_gate) _sessions.Queues.Ask(owner, writes.Needed);
+        await served.Task.WaitAsync(TimeSpan.FromMilliseconds(WritePatienceMs), lead.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            var isServed = owner.Awaited.Count == 0;
+            if (isServed) Admit(writes);
+            _sessions.Queues.Withdraw(owner);
+            if (isServed) return;
+        }
+
+        throw lead.Lost.IsCancellationRequested ? new NotLeadingException()
+            : Rounds.Unwritten("a transaction of SQL has locked one of the records, or their table: try again when it has ended");
+    }
+
+    private async Task WaitAsync(Task served, long milliseconds)
+    {
+        await served.WaitAsync(TimeSpan.FromMilliseconds(milliseconds), lead.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (lead.Lost.IsCancellationRequested) throw new NotLeadingException();
+    }
+
+    /// <summary>Writes that have passed the gate, and are not decided yet. What only locks need is made when one asks, under the gate.</summary>
+    private sealed class Admitted(Proposal proposal)
+    {
+        private TaskCompletionSource? _ended;
+        private Dictionary<LockName, int>? _exclusions;
+
+        public LinkedListNode<Admitted> Place => field ??= new(this);
+
+        public IEnumerable<WantedLock> Needed => WantedLock.ToCommit(proposal.Database, proposal.Request.Writes);
+
+        public Task Ended => (_ended ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+
+        public void End() => _ended?.SetResult();
+
+        public bool Excludes(WantedLock wanted)
+        {
+            if (_exclusions is null)
+            {
+                _exclusions = [];
+                foreach (var (name, mode) in Needed) _exclusions[name] = _exclusions.GetValueOrDefault(name) | mode.Exclusions();
+            }
+
+            return wanted.Mode.IsAmong(_exclusions.GetValueOrDefault(wanted.Name));
+        }
+    }
+}

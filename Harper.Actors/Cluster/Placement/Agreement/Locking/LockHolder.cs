@@ -1,0 +1,327 @@
+using System.Collections.Immutable;
+using Harper.Core.Agreement;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+
+namespace Harper.Actors.Agreement;
+
+/// <summary>The leader's answer to a request for locks.</summary>
+/// <param name="IsServed">False: the leader is of a version that knows no locks.</param>
+/// <param name="Groups">For a request that skips: which of its groups were taken.</param>
+internal readonly record struct LockGrant(bool IsServed, ImmutableArray<bool> Groups);
+
+/// <summary>
+/// The locks that one session of SQL holds in the cluster (ADR 36). It renews them, and claims them from a new leader. The session calls it from one thread
+/// at a time, beside the renewal.
+/// </summary>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The semaphore has no handle, and the renewal may outlast the session.")]
+internal sealed class LockHolder(ClusterLocks cluster)
+{
+    /// <summary>So often a silent session asks, that it finds a new leader while that takes claims.</summary>
+    private const int RenewalMs = 300;
+
+    /// <summary>How often a request is repeated whose answer was lost.</summary>
+    private const int MostRepeats = 3;
+
+    /// <summary>A release that takes longer is left to the renewal.</summary>
+    private static readonly TimeSpan ReleasePatience = TimeSpan.FromSeconds(1);
+
+    private readonly Guid _id = Guid.NewGuid();
+    private readonly Lock _gate = new();
+
+    /// <summary>One request is under way at a time, because each says all that is held.</summary>
+    private readonly SemaphoreSlim _asking = new(1);
+    private readonly List<ImmutableArray<WantedLock>> _batches = [];
+
+    /// <summary>For each lock of the transaction, the modes that others cannot have.</summary>
+    private readonly Dictionary<LockName, int> _exclusions = [];
+
+    /// <summary>How often each was taken.</summary>
+    private readonly Dictionary<WantedLock, int> _ofSession = [];
+    private DatabaseName _database;
+    private long _number, _term, _heardAt, _releases, _toldReleases;
+    private bool _isRenewing;
+
+    /// <summary>How many batches the transaction has. A savepoint keeps this number.</summary>
+    public int Depth => _batches.Count;
+
+    public int CountOfTransaction => _exclusions.Count;
+
+    public int CountOfSession => _ofSession.Count;
+
+    public bool HoldsAny => Depth > 0 || CountOfSession > 0;
+
+    /// <summary>It stays so until the transaction ends.</summary>
+    public bool HasLostOfTransaction { get; private set; }
+
+    public bool HasLostOfSession { get; private set; }
+
+    private static long NowMs => Environment.TickCount64;
+
+    /// <summary>The leader may hold more for this session than it should.</summary>
+    private bool OwesRelease => _releases != _toldReleases;
+
+    /// <summary>Whether the transaction has this lock, in this mode or a stronger one.</summary>
+    public bool Has(WantedLock wanted)
+    {
+        lock (_gate) return (wanted.Mode.Exclusions() & ~_exclusions.GetValueOrDefault(wanted.Name)) == 0;
+    }
+
+    /// <summary>Waits for locks as the request says, and then for all that was decided in a database before they were granted.</summary>
+    public async Task<LockGrant> TakeAsync(DatabaseName database, LockRequest request, CancellationToken cancellation)
+    {
+        if (request.Step == LockStep.TakeForSession && TryTakeAgain(request.Wanted[0])) return new LockGrant(IsServed: true, []);
+        Verdict answer;
+        await _asking.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            _database = database;
+            answer = await AskAsync(request, cancellation).ConfigureAwait(false);
+            if (GrantOf(answer) is { IsServed: true } grant) Add(request, grant);
+        }
+        catch
+        {
+            // The request may still stand in a queue, or have been granted.
+            lock (_gate) _releases++;
+            throw;
+        }
+        finally
+        {
+            _asking.Release();
+            StartRenewing();
+        }
+
+        await cluster.AwaitDecisionsAsync(database, answer, cancellation).ConfigureAwait(false);
+        return GrantOf(answer);
+    }
+
+    /// <summary>Sends writes that the leader takes only while the locks are held.</summary>
+    /// <param name="step"><see cref="LockStep.Write"/> or <see cref="LockStep.Commit"/>.</param>
+    public async Task<T> WriteAsync<T>(LockStep step, Func<LockRequest, Task<T>> write)
+    {
+        await _asking.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            while (true)
+            {
+                var (request, sentAt) = (Next(new LockRequest(step)), NowMs);
+                try
+                {
+                    var written = await write(request).ConfigureAwait(false);
+                    if (request.HoldsAny) _heardAt = sentAt;
+
+                    // The leader has freed them with the commit.
+                    if (step == LockStep.Commit) lock (_gate) Forget(depth: 0);
+                    return written;
+                }
+                catch (OperationError error) when (LockRefusals.Of(error) is LockRefusal.NewLeader or LockRefusal.Lost)
+                {
+                    if (LockRefusals.Of(error) == LockRefusal.Lost) throw Lose();
+                    await ReclaimAsync(default).ConfigureAwait(false);
+                }
+            }
+        }
+        finally
+        {
+            _asking.Release();
+        }
+    }
+
+    /// <summary>Gives up the later batches of the transaction. <see cref="TellReleasesAsync"/> or the next request tells the leader.</summary>
+    public void ReleaseTo(int depth)
+    {
+        lock (_gate)
+        {
+            if (Depth > depth) _releases++;
+            Forget(depth);
+        }
+    }
+
+    public void EndTransaction()
+    {
+        lock (_gate)
+        {
+            ReleaseTo(0);
+            HasLostOfTransaction = false;
+        }
+    }
+
+    /// <summary>False: the session does not hold it.</summary>
+    public bool ReleaseOfSession(WantedLock held)
+    {
+        lock (_gate)
+        {
+            if (!_ofSession.Remove(held, out var times)) return false;
+            if (times > 1) _ofSession[held] = times - 1;
+            else _releases++;
+            return true;
+        }
+    }
+
+    public void ReleaseAllOfSession()
+    {
+        lock (_gate)
+        {
+            if (_ofSession.Count > 0) _releases++;
+            _ofSession.Clear();
+        }
+    }
+
+    /// <summary>Called before the client is answered, so that whoever it tells finds the locks free.</summary>
+    public async ValueTask TellReleasesAsync()
+    {
+        if (OwesRelease) await RenewAsync().WaitAsync(ReleasePatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private static LockGrant GrantOf(Verdict answer) =>
+        answer.Result is CommitResult.Written { Done: [_, .. var groups] } ? new LockGrant(IsServed: true, groups) : new LockGrant(IsServed: false, []);
+
+    private bool TryTakeAgain(WantedLock wanted)
+    {
+        lock (_gate) return _ofSession.TryGetValue(wanted, out var times) && (_ofSession[wanted] = times + 1) > 1;
+    }
+
+    private void Add(LockRequest request, LockGrant grant)
+    {
+        var taken = request.Wait != LockWait.Skip ? request.Wanted : [.. request.Wanted.Where((_, place) => grant.Groups[place / request.Groups.Size])];
+        if (taken.IsEmpty) return;
+        lock (_gate)
+        {
+            if (request.Step == LockStep.TakeForSession)
+            {
+                _ofSession[taken[0]] = 1;
+                return;
+            }
+
+            _batches.Add(taken);
+            Note(taken);
+        }
+    }
+
+    private void Note(ImmutableArray<WantedLock> batch)
+    {
+        foreach (var (name, mode) in batch) _exclusions[name] = _exclusions.GetValueOrDefault(name) | mode.Exclusions();
+    }
+
+    private void Forget(int depth)
+    {
+        if (Depth <= depth) return;
+        _batches.RemoveRange(depth, Depth - depth);
+        _exclusions.Clear();
+        if (depth == 0) _exclusions.TrimExcess(16);
+        _batches.ForEach(Note);
+    }
+
+    private OperationError Lose()
+    {
+        lock (_gate)
+        {
+            (HasLostOfTransaction, HasLostOfSession) = (HasLostOfTransaction || Depth > 0, HasLostOfSession || CountOfSession > 0);
+            ReleaseTo(0);
+            ReleaseAllOfSession();
+        }
+
+        return LockRefusal.Lost.ToError();
+    }
+
+    private LockRequest Next(LockRequest request)
+    {
+        lock (_gate)
+        {
+            return request with
+            {
+                Session = _id,
+                Number = ++_number,
+                Term = _term,
+                Depth = Depth,
+                OfSession = [.. _ofSession.Keys],
+                Batches = request.Step == LockStep.Reclaim ? [.. _batches] : [],
+            };
+        }
+    }
+
+    private async Task<Verdict> AskAsync(LockRequest asked, CancellationToken cancellation)
+    {
+        var (releases, request, repeats) = (Volatile.Read(ref _releases), Next(asked), 0);
+        while (true)
+        {
+            var sentAt = NowMs;
+            try
+            {
+                var answer = await cluster.AskAsync(_database, request, cancellation).ConfigureAwait(false);
+                if (request.HoldsAny && !GrantOf(answer).IsServed) throw LockRefusal.Lost.ToError();
+
+                // After its lease the leader before may have given the locks to others.
+                if (asked.Step == LockStep.Reclaim && NowMs - _heardAt > LockSessions.LeaseMs) throw LockRefusal.Lost.ToError();
+                (_term, _heardAt, _toldReleases) = ((long)((CommitResult.Written)answer.Result).Stamp.Version, sentAt, releases);
+                return answer;
+            }
+            catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.Waiting)
+            {
+                (_heardAt, repeats) = (sentAt, 0);
+            }
+            catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.NewLeader)
+            {
+                await ReclaimAsync(cancellation).ConfigureAwait(false);
+                request = Next(asked);
+            }
+            catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.Lost)
+            {
+                throw Lose();
+            }
+            catch (OperationError error) when (error.Case == WriteCase.Unknown)
+            {
+                request = ++repeats <= MostRepeats ? Next(asked)
+                    : throw new OperationError(503, "The leader was lost before it could answer for the locks: try again").Unwritten();
+            }
+        }
+    }
+
+    private Task<Verdict> ReclaimAsync(CancellationToken cancellation) => AskAsync(new LockRequest(LockStep.Reclaim), cancellation);
+
+    private void StartRenewing()
+    {
+        lock (_gate)
+        {
+            if (_isRenewing) return;
+            _isRenewing = true;
+        }
+
+        _ = RenewWhileHoldingAsync();
+    }
+
+    private async Task RenewWhileHoldingAsync()
+    {
+        while (true)
+        {
+            await Task.Delay(RenewalMs).ConfigureAwait(false);
+            lock (_gate)
+            {
+                if (!(_isRenewing = HoldsAny || OwesRelease)) return;
+            }
+
+            if (_asking.CurrentCount > 0 && (OwesRelease || NowMs - _heardAt >= RenewalMs)) await RenewAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task RenewAsync()
+    {
+        await _asking.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            await AskAsync(new LockRequest(LockStep.Keep), default).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            // The next renewal tries again, until the leader has freed all by itself.
+            if (NowMs - _heardAt <= LockSessions.LeaseMs) return;
+            _ = Lose();
+            _toldReleases = Volatile.Read(ref _releases);
+        }
+        finally
+        {
+            _asking.Release();
+        }
+    }
+}

@@ -1,0 +1,142 @@
+namespace Harper.Core.Agreement;
+
+/// <summary>Somebody who holds locks or waits for them. It waits for one at a time.</summary>
+internal class LockOwner
+{
+    /// <summary>What it has yet to get. It stands in the queue of the first.</summary>
+    public Queue<WantedLock> Awaited { get; } = new();
+
+    /// <summary>What it has got of its present request.</summary>
+    public List<WantedLock> Taken { get; set; } = [];
+
+    /// <summary>Is called when it has got all, from within <see cref="LockQueues"/>.</summary>
+    public Action? Served { get; set; }
+}
+
+/// <summary>Who holds each lock and who waits for it, by PostgreSQL's rules. One thread at a time may use it.</summary>
+internal sealed class LockQueues
+{
+    private readonly Dictionary<LockName, Entry> _entries = [];
+
+    /// <summary>The locks that somebody holds or waits for.</summary>
+    public int Count => _entries.Count;
+
+    /// <param name="owner">Null: somebody who holds nothing.</param>
+    public bool IsFree(LockOwner? owner, WantedLock wanted) => !_entries.TryGetValue(wanted.Name, out var entry) || !entry.Blockers(owner, wanted.Mode).Any();
+
+    /// <summary>Gives a lock without a look at the others.</summary>
+    public void Grant(LockOwner owner, WantedLock wanted)
+    {
+        if (!_entries.TryGetValue(wanted.Name, out var entry)) _entries[wanted.Name] = entry = new Entry();
+        entry.Holders.Add((owner, wanted.Mode));
+        owner.Taken.Add(wanted);
+    }
+
+    /// <summary>Gives the locks in their order, each as soon as it is free.</summary>
+    public void Ask(LockOwner owner, IEnumerable<WantedLock> wanted)
+    {
+        foreach (var each in wanted) owner.Awaited.Enqueue(each);
+        Advance(owner);
+    }
+
+    public void Release(LockOwner owner, IEnumerable<WantedLock> locks)
+    {
+        foreach (var (name, mode) in locks)
+        {
+            var entry = _entries[name];
+            entry.Holders.Remove((owner, mode));
+            Promote(name, entry);
+        }
+    }
+
+    /// <summary>Ends the present request of an owner, and frees what it has got of it.</summary>
+    public void Withdraw(LockOwner owner)
+    {
+        var (isWaiting, taken) = (owner.Awaited.TryPeek(out var awaited), owner.Taken);
+        owner.Awaited.Clear();
+        owner.Taken = [];
+        if (isWaiting && _entries[awaited.Name] is var entry && entry.Waiters.Remove(owner)) Promote(awaited.Name, entry);
+        Release(owner, taken);
+    }
+
+    /// <summary>Whether an owner waits for itself. A circle through somebody who only stands in line is mended, by letting that one go first.</summary>
+    public bool IsDeadlocked(LockOwner owner)
+    {
+        while (Circle(owner) is { } circle)
+        {
+            if (circle.Find(member => !EntryOf(member).HoldersAgainst(member, member.Awaited.Peek().Mode).Any()) is not { } inLine) return true;
+            EntryOf(inLine).Waiters.Remove(inLine);
+            Grant(inLine, inLine.Awaited.Dequeue());
+            Advance(inLine);
+        }
+
+        return false;
+    }
+
+    private Entry EntryOf(LockOwner waiter) => _entries[waiter.Awaited.Peek().Name];
+
+    /// <summary>Those through whom an owner waits for itself; null: it does not.</summary>
+    private List<LockOwner>? Circle(LockOwner owner)
+    {
+        var (awaitedBy, open) = (new Dictionary<LockOwner, LockOwner>(), new Queue<LockOwner>([owner]));
+        while (open.TryDequeue(out var waiter))
+        {
+            if (!waiter.Awaited.TryPeek(out var awaited)) continue;
+            foreach (var blocker in EntryOf(waiter).Blockers(waiter, awaited.Mode))
+            {
+                if (awaitedBy.TryAdd(blocker, waiter)) open.Enqueue(blocker);
+                if (blocker != owner) continue;
+                List<LockOwner> circle = [waiter];
+                while (circle[^1] != owner) circle.Add(awaitedBy[circle[^1]]);
+                return circle;
+            }
+        }
+
+        return null;
+    }
+
+    private void Advance(LockOwner owner)
+    {
+        while (owner.Awaited.TryPeek(out var next))
+        {
+            if (!IsFree(owner, next))
+            {
+                var entry = _entries[next.Name];
+                entry.Waiters.Insert(entry.IsHeldBy(owner) ? 0 : entry.Waiters.Count, owner);
+                return;
+            }
+
+            Grant(owner, owner.Awaited.Dequeue());
+        }
+
+        owner.Served?.Invoke();
+    }
+
+    private void Promote(LockName name, Entry entry)
+    {
+        while (entry.Waiters.Find(waiter => !entry.Blockers(waiter, waiter.Awaited.Peek().Mode).Any()) is { } next)
+        {
+            entry.Waiters.Remove(next);
+            Grant(next, next.Awaited.Dequeue());
+            Advance(next);
+        }
+
+        if (entry is { Holders: [], Waiters: [] }) _entries.Remove(name);
+    }
+
+    private sealed class Entry
+    {
+        public List<(LockOwner Owner, LockMode Mode)> Holders { get; } = new(1);
+
+        public List<LockOwner> Waiters { get; } = [];
+
+        public bool IsHeldBy(LockOwner? owner) => Holders.Exists(holder => holder.Owner == owner);
+
+        public IEnumerable<LockOwner> HoldersAgainst(LockOwner? owner, LockMode mode) =>
+            Holders.Where(holder => holder.Owner != owner && holder.Mode.Excludes(mode)).Select(holder => holder.Owner);
+
+        /// <summary>One who holds the lock in another mode passes the queue, since the queue may wait for that very one.</summary>
+        public IEnumerable<LockOwner> Blockers(LockOwner? owner, LockMode mode) => Waiters is [] || IsHeldBy(owner) ? HoldersAgainst(owner, mode)
+            : HoldersAgainst(owner, mode).Concat(Waiters.TakeWhile(waiter => waiter != owner).Where(waiter => waiter.Awaited.Peek().Mode.Excludes(mode)));
+    }
+}

@@ -1,0 +1,129 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Storage.Layout;
+
+namespace Harper.Core.Agreement;
+
+/// <summary>The numbers travel.</summary>
+internal enum LockStep : byte
+{
+    /// <summary>Asks only for the last decision.</summary>
+    Read,
+
+    /// <summary>Renews the locks that the request names, and frees the session's others.</summary>
+    Keep,
+
+    /// <summary>The same, and adds the wanted locks as one batch of the transaction.</summary>
+    Take,
+
+    /// <summary>The same, but the wanted locks outlast the transaction.</summary>
+    TakeForSession,
+
+    /// <summary>Tells a new leader what the one before had granted.</summary>
+    Reclaim,
+
+    /// <summary>Comes with writes, which count only if the locks are still held.</summary>
+    Write,
+
+    /// <summary>The same, and the locks of the transaction end with these writes.</summary>
+    Commit,
+}
+
+/// <summary>What happens if another holds a wanted lock. The numbers travel.</summary>
+internal enum LockWait : byte
+{
+    Wait,
+    Refuse,
+    Skip,
+}
+
+/// <summary>
+/// What a session of SQL tells the leader of its locks (ADR 36). It states all that the session still holds, so a request that was lost needs no repair.
+/// </summary>
+internal sealed record LockRequest(LockStep Step)
+{
+    public Guid Session { get; init; }
+
+    /// <summary>Rises with each request of the session. One that goes on waiting keeps its number.</summary>
+    public long Number { get; init; }
+
+    /// <summary>That of the leader which has granted the session's locks.</summary>
+    public long Term { get; init; }
+
+    /// <summary>How many batches of the transaction are still held. A rollback to a savepoint makes it less.</summary>
+    public int Depth { get; init; }
+
+    public ImmutableArray<WantedLock> OfSession { get; init; } = [];
+
+    public ImmutableArray<WantedLock> Wanted { get; init; } = [];
+
+    public LockWait Wait { get; init; }
+
+    /// <summary>For <see cref="LockWait.Skip"/>: the wanted locks come in groups of this size, and so many of the free groups are taken.</summary>
+    public (int Size, int Most) Groups { get; init; }
+
+    /// <summary>For <see cref="LockStep.Reclaim"/>: the batches themselves.</summary>
+    public ImmutableArray<ImmutableArray<WantedLock>> Batches { get; init; } = [];
+
+    public bool HoldsAny => Depth > 0 || !OfSession.IsEmpty;
+
+    public bool HasWrites => Step is LockStep.Write or LockStep.Commit;
+
+    /// <summary>The locks that the leader would grant.</summary>
+    public IEnumerable<WantedLock> Claimed => Wanted.Concat(Batches.SelectMany(batch => batch));
+
+    public void WriteTo(ByteBuilder to)
+    {
+        to.Byte((byte)Step).Guid(Session).Number(Number).Number(Term).Number(Depth).Byte((byte)Wait).Number(Groups.Size).Number(Groups.Most);
+        Write(to, OfSession);
+        Write(to, Wanted);
+        to.Number(Batches.Length);
+        foreach (var batch in Batches) Write(to, batch);
+    }
+
+    public static LockRequest Read(ref ByteParser parser)
+    {
+        var request = new LockRequest((LockStep)parser.Index((int)LockStep.Commit + 1))
+        {
+            Session = parser.Guid(),
+            Number = parser.Number(),
+            Term = parser.Number(),
+            Depth = parser.Index(int.MaxValue),
+            Wait = (LockWait)parser.Byte(),
+            Groups = (parser.Index(int.MaxValue), parser.Index(int.MaxValue)),
+            OfSession = ReadLocks(ref parser),
+            Wanted = ReadLocks(ref parser),
+        };
+        var batches = ImmutableArray.CreateBuilder<ImmutableArray<WantedLock>>(parser.Count());
+        while (batches.Count < batches.Capacity) batches.Add(ReadLocks(ref parser));
+        return request with { Batches = batches.MoveToImmutable() };
+    }
+
+    /// <summary>A run of locks in one table names it once.</summary>
+    private static void Write(ByteBuilder to, ImmutableArray<WantedLock> locks)
+    {
+        to.Number(locks.Length);
+        LockName? last = null;
+        foreach (var (name, mode) in locks)
+        {
+            if (name.OfItsTable == last) to.Text(null);
+            else to.Text(name.Database.Value).Text(name.Table);
+            to.Byte((byte)name.Kind).Number((long)name.Item).Byte((byte)mode);
+            last = name.OfItsTable;
+        }
+    }
+
+    private static ImmutableArray<WantedLock> ReadLocks(ref ByteParser parser)
+    {
+        var locks = ImmutableArray.CreateBuilder<WantedLock>(parser.Count());
+        var (database, table) = (DatabaseName.Data, "");
+        while (locks.Count < locks.Capacity)
+        {
+            if (parser.Text() is { } other) (database, table) = (new DatabaseName(other), parser.Name());
+            var name = new LockName(database, table, (LockKind)parser.Byte(), (ulong)parser.Number());
+            locks.Add(new WantedLock(name, (LockMode)parser.Index((int)LockMode.AccessExclusive + 1)));
+        }
+
+        return locks.MoveToImmutable();
+    }
+}

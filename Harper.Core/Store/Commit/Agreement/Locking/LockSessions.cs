@@ -1,0 +1,165 @@
+using System.Collections.Immutable;
+
+namespace Harper.Core.Agreement;
+
+/// <summary>A session of SQL as the leader knows it.</summary>
+internal sealed class LockSession : LockOwner
+{
+    public List<IReadOnlyList<WantedLock>> Batches { get; } = [];
+
+    public HashSet<WantedLock> OfSession { get; } = [];
+
+    /// <summary>That of its latest request.</summary>
+    public long Number { get; set; }
+
+    public long HeardAtMs { get; set; }
+
+    public bool HasReclaimed { get; set; }
+
+    /// <summary>For a request that skips: which of its groups were taken.</summary>
+    public ImmutableArray<bool> TakenGroups { get; set; } = [];
+
+    /// <summary>Is told when the request that waits has got its locks.</summary>
+    public Action? Waking { get; set; }
+}
+
+/// <summary>The locks of all sessions during one term of a leader (ADR 36). One thread at a time may use it.</summary>
+/// <param name="earlierTerm">That of the last leader before this one.</param>
+/// <param name="opensAtMs">Until then the holders of earlier locks claim them, and no lock is granted.</param>
+internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
+{
+    /// <summary>A session that is silent for so long has lost its locks.</summary>
+    public const int LeaseMs = 10_000;
+
+    public const int MostLocks = 1_000_000;
+
+    private readonly Dictionary<Guid, LockSession> _sessions = [];
+
+    /// <summary>For each lock that a write has passed before the opening, the modes that cannot be claimed any more.</summary>
+    private readonly Dictionary<LockName, int> _crossed = [];
+
+    public LockQueues Queues { get; } = new();
+
+    public long OpensAtMs => opensAtMs;
+
+    /// <summary>Does what a request asks, as far as it can be done now.</summary>
+    /// <returns>Null: it is done. With <see cref="LockRefusal.Waiting"/> the session may stand in a queue.</returns>
+    public LockRefusal? Ask(LockRequest request, long nowMs, out LockSession session)
+    {
+        session = _sessions.GetValueOrDefault(request.Session) ?? (_sessions[request.Session] = new LockSession());
+        session.HeardAtMs = nowMs;
+        if (request.Number < session.Number) return LockRefusal.Lost;
+        if (request.HoldsAny && request.Term != term && !session.HasReclaimed)
+            return request.Step == LockStep.Reclaim ? Reclaim(session, request, nowMs) : LockRefusal.NewLeader;
+        var takes = request.Step is LockStep.Take or LockStep.TakeForSession && !request.Wanted.IsEmpty;
+        if (takes && nowMs < opensAtMs) return LockRefusal.Waiting;
+        if (takes && request.Number == session.Number) return GoOnWaiting(session, request);
+        session.Number = request.Number;
+        if (Keep(session, request)) return takes ? Take(session, request) : null;
+        End(session);
+        return LockRefusal.Lost;
+    }
+
+    /// <summary>Whether writes may go on that need these locks. They hold none: who is granted one later waits for their decision.</summary>
+    /// <param name="session">Null: their caller holds no locks.</param>
+    public bool Admits(LockOwner? session, IEnumerable<WantedLock> needed) => Queues.Count == 0 || needed.All(wanted => Queues.IsFree(session, wanted));
+
+    /// <summary>Notes writes that were admitted, of which a session that has yet to claim its locks knows nothing.</summary>
+    public void NoteWrites(IEnumerable<WantedLock> needed, long nowMs)
+    {
+        if (nowMs >= opensAtMs) return;
+        foreach (var (name, mode) in needed) _crossed[name] = _crossed.GetValueOrDefault(name) | mode.Exclusions();
+    }
+
+    /// <summary>Frees the locks of a transaction that has committed, unless its session has moved on.</summary>
+    public void EndTransaction(LockSession session, LockRequest commit)
+    {
+        if (session.Number == commit.Number) Keep(session, commit with { Depth = 0 });
+    }
+
+    /// <summary>Forgets the sessions that have fallen silent.</summary>
+    public void Sweep(long nowMs)
+    {
+        if (nowMs >= opensAtMs) _crossed.Clear();
+        foreach (var (id, session) in _sessions.Where(each => nowMs - each.Value.HeardAtMs > LeaseMs).ToList())
+        {
+            End(session);
+            _sessions.Remove(id);
+        }
+    }
+
+    private void End(LockSession session) => Keep(session, new LockRequest(LockStep.Keep));
+
+    /// <summary>Frees all that the request does not name. False: it names what the session does not hold.</summary>
+    private bool Keep(LockSession session, LockRequest request)
+    {
+        Queues.Withdraw(session);
+        session.TakenGroups = [];
+        while (session.Batches.Count > request.Depth)
+        {
+            Queues.Release(session, session.Batches[^1]);
+            session.Batches.RemoveAt(session.Batches.Count - 1);
+        }
+
+        if (session.OfSession.Count > 0)
+        {
+            Queues.Release(session, session.OfSession.Except(request.OfSession));
+            session.OfSession.IntersectWith(request.OfSession);
+        }
+
+        return session.Batches.Count == request.Depth && session.OfSession.Count == request.OfSession.Length;
+    }
+
+    private LockRefusal? Take(LockSession session, LockRequest request)
+    {
+        if (Queues.Count + request.Wanted.Length > MostLocks) return LockRefusal.Full;
+        if (request.Wait == LockWait.Refuse && !Admits(session, request.Wanted)) return LockRefusal.Busy;
+        session.Served = () =>
+        {
+            if (request.Step == LockStep.TakeForSession) session.OfSession.UnionWith(session.Taken);
+            else if (session.Taken is not []) session.Batches.Add(session.Taken);
+            session.Taken = [];
+            session.Waking?.Invoke();
+        };
+        Queues.Ask(session, request.Wait == LockWait.Skip ? FreeGroups(session, request) : request.Wanted);
+        return session.Awaited.Count == 0 ? null : LockRefusal.Waiting;
+    }
+
+    private List<WantedLock> FreeGroups(LockSession session, LockRequest request)
+    {
+        var (free, taken, left) = (new List<WantedLock>(), ImmutableArray.CreateBuilder<bool>(), request.Groups.Most);
+        foreach (var group in request.Wanted.Chunk(request.Groups.Size))
+        {
+            taken.Add(left > 0 && Admits(session, group));
+            if (!taken[^1]) continue;
+            free.AddRange(group);
+            left--;
+        }
+
+        session.TakenGroups = taken.DrainToImmutable();
+        return free;
+    }
+
+    private LockRefusal? GoOnWaiting(LockSession session, LockRequest request)
+    {
+        if (!Queues.IsDeadlocked(session)) return session.Awaited.Count == 0 ? null : LockRefusal.Waiting;
+        Keep(session, request);
+        return LockRefusal.Deadlock;
+    }
+
+    /// <summary>A claim holds only if nobody can have had one of its locks since: no leader came between, and no write.</summary>
+    private LockRefusal? Reclaim(LockSession session, LockRequest request, long nowMs)
+    {
+        End(session);
+        session.Number = request.Number;
+        var claimed = request.Claimed.Concat(request.OfSession);
+        if (request.Term != earlierTerm || nowMs >= opensAtMs || !Admits(session, claimed)
+            || claimed.Any(wanted => wanted.Mode.IsAmong(_crossed.GetValueOrDefault(wanted.Name))))
+            return LockRefusal.Lost;
+        foreach (var wanted in claimed) Queues.Grant(session, wanted);
+        session.Batches.AddRange(request.Batches.Select(batch => (IReadOnlyList<WantedLock>)batch));
+        session.OfSession.UnionWith(request.OfSession);
+        (session.Taken, session.HasReclaimed) = ([], true);
+        return null;
+    }
+}

@@ -1,0 +1,69 @@
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Residency;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Agreement;
+
+/// <summary>The numbers travel.</summary>
+internal enum LockKind : byte
+{
+    Table,
+    Row,
+
+    /// <summary>A value of a unique constraint, whichever row gets it.</summary>
+    Value,
+
+    /// <summary>The right to commit to a table. Unlike the table itself, a writer needs it only while its commit is under way.</summary>
+    Commits,
+
+    /// <summary>An advisory lock on one number.</summary>
+    Number,
+
+    /// <summary>An advisory lock on two numbers.</summary>
+    Pair,
+}
+
+/// <param name="Table">Empty for an advisory lock.</param>
+/// <param name="Item">The hash of a key or a value, or the number of an advisory lock. Two keys with one hash only wait for each other.</param>
+internal readonly record struct LockName(DatabaseName Database, string Table, LockKind Kind, ulong Item)
+{
+    public LockName OfItsTable => this with { Kind = LockKind.Table, Item = 0 };
+}
+
+/// <summary>A lock in one of its modes.</summary>
+internal readonly record struct WantedLock(LockName Name, LockMode Mode)
+{
+    /// <summary>The key of a locked row. It does not travel.</summary>
+    public RecordKey Key { get; private init; }
+
+    public static WantedLock OfTable(DatabaseName database, TableName table, LockMode mode) => new(new(database, table.Value, LockKind.Table, 0), mode);
+
+    public static WantedLock OfCommits(DatabaseName database, TableName table, LockMode mode) => new(new(database, table.Value, LockKind.Commits, 0), mode);
+
+    public static WantedLock OfRow(DatabaseName database, TableName table, RecordKey key, LockMode mode) =>
+        new(new(database, table.Value, LockKind.Row, StableHash.Of(key.Span)), mode) { Key = key };
+
+    public static WantedLock OfValue(DatabaseName database, TableName table, string constraint, ReadOnlySpan<byte> value) =>
+        new(new(database, table.Value, LockKind.Value, StableHash.Mix(StableHash.Of(constraint)) ^ StableHash.Of(value)), LockMode.Exclusive);
+
+    /// <summary>What a writer holds until it commits: its tables, and the rows that another can know of.</summary>
+    public static IEnumerable<WantedLock> ToWrite(DatabaseName database, IEnumerable<LocalWrite> writes)
+    {
+        TableName? last = null;
+        foreach (var write in writes.Where(IsChange))
+        {
+            if (write.Table != last) yield return OfTable(database, write.Table, LockMode.RowExclusive);
+            last = write.Table;
+            if (write.KeyOrigin != KeyOrigin.Given || write.HasRandomKey) continue;
+            yield return OfRow(database, write.Table, write.Key, write.Mode is WriteMode.Insert or WriteMode.Delete ? LockMode.ForUpdate : LockMode.ForNoKeyUpdate);
+        }
+    }
+
+    /// <summary>The same with the right to commit. That comes last, so that nobody waits for a row while holding it.</summary>
+    public static IEnumerable<WantedLock> ToCommit(DatabaseName database, IReadOnlyCollection<LocalWrite> writes) => ToWrite(database, writes).Concat(
+        writes.Where(IsChange).Select(write => write.Table).Distinct().OrderBy(table => table.Value, StringComparer.Ordinal)
+            .Select(table => OfCommits(database, table, LockMode.RowExclusive)));
+
+    private static bool IsChange(LocalWrite write) => write.Mode is not (WriteMode.Check or WriteMode.Publish);
+}
