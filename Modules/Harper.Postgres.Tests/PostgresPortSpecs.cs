@@ -553,7 +553,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("SELECT 'NaN'::float8", "NaN")]
     [InlineData("SELECT substring('ab' FROM 'a|ab')", "longer choice")]
     [InlineData("UPDATE dog SET id = id + 100", "primary key")]
-    [InlineData("BEGIN ISOLATION LEVEL SERIALIZABLE", "serializable")]
+    [InlineData("BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE dog", "serializable")]
     [InlineData("SET standard_conforming_strings = off", "standard_conforming_strings")]
     [InlineData("SELECT to_char(5, 'RN')", "RN")]
     [InlineData("SELECT set_config('a.b', name, false) FROM dog", "set_config")]

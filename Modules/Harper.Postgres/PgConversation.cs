@@ -57,7 +57,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
 
     private async ValueTask<PgMessage> NextAsync()
     {
-        var (limits, holds) = (server.Parts.Limits, _transaction.Pending.Count > 0 || session.HasOpenRows);
+        var (limits, holds) = (server.Parts.Limits, _transaction.HoldsAnything || session.HasOpenRows);
         var (patience, mayLeave) = (holds ? limits.Holding : limits.Idle, _isReady && !holds);
         if (_transaction.IsInBlock && _transaction.Settings.Timeout("idle_in_transaction_session_timeout") is { } own && own < patience) patience = own;
         var message = await channel.ReadAsync(patience, hasKind: true, mayLeave ? _leaving.Token : default).ConfigureAwait(false);
@@ -110,6 +110,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
             if (_transaction.Settings[name] != _reported?[name]) _replies.Parameter(name, _transaction.Settings[name]);
         (_reported, _isReady, _text) = (_transaction.Settings, true, "");
         session.Release();
+        await _transaction.Locks.TellReleasesAsync().ConfigureAwait(false);
         _replies.Ready(_transaction.HasFailed ? 'E' : _transaction.IsInBlock ? 'T' : 'I');
         await channel.FlushAsync().ConfigureAwait(false);
     }

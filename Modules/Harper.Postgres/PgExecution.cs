@@ -1,5 +1,7 @@
 using Harper.Actors.Describe;
 using Harper.Actors.Operations.Sql;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
 using Harper.Core.Postgres;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Planning;
@@ -21,9 +23,23 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
     {
         await AdmitAsync(statement).ConfigureAwait(false);
         PgType[] types = [.. given, .. Enumerable.Repeat(PgType.Unknown, Math.Max(0, statement.Parameters - given.Length))];
-        using var host = session.HostOf(statement, default);
-        var columns = Describe(statement, await PgLowering.OfAsync(statement, _transaction.ContextOf(host), types, null).ConfigureAwait(false));
-        session.Add(name, new PgPrepared(statement, types, columns));
+        try
+        {
+            await AddAsync([.. types]).ConfigureAwait(false);
+        }
+        catch (OperationError error) when (error.Sql is { State: ['4', '2', ..] } && _transaction.Locks.AreInUse)
+        {
+            // Another node may just have made what the statement names.
+            await _transaction.Locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), default).ConfigureAwait(false);
+            await AddAsync(types).ConfigureAwait(false);
+        }
+
+        async ValueTask AddAsync(PgType[] inferred)
+        {
+            using var host = session.HostOf(statement, default);
+            var columns = Describe(statement, await PgLowering.OfAsync(statement, _transaction.ContextOf(host), inferred, null).ConfigureAwait(false));
+            session.Add(name, new PgPrepared(statement, inferred, columns));
+        }
     }
 
     /// <returns>The tag of the command; null: it has given the most rows, and may have more.</returns>
@@ -46,6 +62,8 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
                 if (most < fetch.Count) throw PgError.NotServed("FETCH under a limit of rows");
                 var moved = await session.WatchAsync(cursor, () => SendAsync(cursor, fetch.IsMove ? null : portal, fetch.Count, false)).ConfigureAwait(false);
                 return $"{(fetch.IsMove ? "MOVE" : "FETCH")} {moved}";
+            case LockTables tables:
+                return await session.WatchAsync(portal, () => PgTableLocking.RunAsync(session, tables, isLast, portal.Cancelling.Token)).ConfigureAwait(false);
             case Set or Command or Empty:
                 return await new PgCommands(session, _replies).RunAsync(portal.Prepared.Statement).ConfigureAwait(false);
             default:
@@ -70,8 +88,13 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         return PlanSteps.Of(plan, target).ToAsyncEnumerable();
     }
 
-    private ValueTask AdmitAsync(PgStatement statement) => _transaction.HasFailed && statement is not (Empty or Command { Tag: "COMMIT" or "ROLLBACK" })
-        ? throw PgError.Of("25P02", "current transaction is aborted, commands ignored until end of transaction block") : session.CheckRightsAsync();
+    private ValueTask AdmitAsync(PgStatement statement)
+    {
+        if (statement is Empty or Command { Tag: "COMMIT" or "ROLLBACK" }) return session.CheckRightsAsync();
+        if (_transaction.HasFailed) throw PgError.Of("25P02", "current transaction is aborted, commands ignored until end of transaction block");
+        _transaction.Locks.RefuseLost();
+        return session.CheckRightsAsync();
+    }
 
     private PgField[]? Describe(PgStatement statement, PgLowering lowering)
     {
@@ -89,7 +112,7 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
     /// <param name="asker">Says how the rows are wanted; null: they are passed over.</param>
     private async ValueTask<long> SendAsync(PgPortal portal, PgPortal? asker, long most, bool isLast)
     {
-        if (portal.Context is null) await BeginAsync(portal, portal.Prepared, portal.Values(portal.Open(session)), isLast).ConfigureAwait(false);
+        if (portal.Context is null) await OpenAsync(portal, isLast).ConfigureAwait(false);
         var (count, formats) = (0L, portal.Columns is { } columns ? PgMessage.Each(asker?.Formats ?? [], asker?.Prepared.Checked(columns)!.Length ?? 0) : []);
         if (asker is { DescribesItself: true } && portal.Columns is not null) _replies.Describe(portal.Columns, []);
         for (; count < most && portal.Rows is { } rows && await rows.MoveNextAsync().ConfigureAwait(false); count++)
@@ -102,7 +125,32 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         return count;
     }
 
-    private async ValueTask BeginAsync(PgPortal portal, PgPrepared prepared, object?[] values, bool isLast)
+    private async ValueTask OpenAsync(PgPortal portal, bool isLast)
+    {
+        var statement = portal.Prepared.Statement is Execute execute ? session.Prepared(execute.Name).Statement : portal.Prepared.Statement;
+        var locks = new PgStatementLocks(session, statement, portal.Cancelling.Token);
+
+        // A write may run several times, and begins each by itself.
+        if (statement is not Write) await locks.BeginAsync().ConfigureAwait(false);
+        await BeginAsync(portal, portal.Prepared, portal.Values(portal.Open(session, locks)), locks, isLast).ConfigureAwait(false);
+    }
+
+    /// <summary>No row is sent before all are locked, because the query may have to run again.</summary>
+    private async Task<(PgField[]? Columns, object?[][] Rows)> ReadLockedAsync(PgPrepared prepared, object?[] values, PgContext context)
+    {
+        var lowering = await PgLowering.OfAsync(prepared.Statement, context, prepared.Types, values).ConfigureAwait(false);
+        var (query, rows) = (lowering.Query(QueryOf(prepared.Statement)!), new List<object?[]>());
+        var bytes = 0L;
+        await foreach (var row in lowering.Rows(query.Query).ConfigureAwait(false))
+        {
+            session.Hold(bytes += SqlValue.Size(row));
+            rows.Add([.. row]);
+        }
+
+        return (PgField.Of(query), [.. rows]);
+    }
+
+    private async ValueTask BeginAsync(PgPortal portal, PgPrepared prepared, object?[] values, PgStatementLocks locks, bool isLast)
     {
         if (prepared.Statement is Write)
         {
@@ -111,9 +159,17 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         }
 
         if (prepared.Statement.Tables.Count > 0) _transaction.NoteRead();
+        if (prepared.Statement is (Read or Declare) and { LocksRows: true })
+        {
+            ((SqlHost)portal.Context!.Host).EndReading();
+            (portal.Columns, var rows) = await locks.RunAsync(host => ReadLockedAsync(prepared, values, locks.ContextOf(host))).ConfigureAwait(false);
+            portal.Rows = rows.ToAsyncEnumerable().GetAsyncEnumerator();
+            return;
+        }
+
         var lowering = await PgLowering.OfAsync(prepared.Statement, portal.Context!, prepared.Types, values).ConfigureAwait(false);
         if (prepared.Statement is Execute execute && session.Prepared(execute.Name) is var named)
-            await BeginAsync(portal, named, lowering.Arguments(execute.Arguments, named.Types), isLast).ConfigureAwait(false);
+            await BeginAsync(portal, named, lowering.Arguments(execute.Arguments, named.Types), locks, isLast).ConfigureAwait(false);
         else if (prepared.Statement is Explain explain)
             (portal.Tag, portal.Columns, portal.Rows) = ("EXPLAIN", OfPlan, Steps(explain, lowering).Select(LineOf).GetAsyncEnumerator());
         else if (lowering.Query(QueryOf(prepared.Statement) ?? throw PgError.NotServed("a cursor or EXECUTE for this command")) is var query

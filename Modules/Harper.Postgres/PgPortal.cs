@@ -57,7 +57,7 @@ internal sealed class PgPortal(PgPrepared prepared, Func<PgContext, object?[]> v
     /// <summary>It is a cursor WITH HOLD whose transaction has committed, so no end of another closes it.</summary>
     public bool IsHeld { get; set; }
 
-    public PgContext Open(PgSession session) => Context = session.Transaction.ContextOf(_host = session.HostOf(prepared.Statement, Cancelling.Token));
+    public PgContext Open(PgSession session, PgStatementLocks locks) => Context = locks.ContextOf(_host = session.HostOf(prepared.Statement, Cancelling.Token));
 
     public async ValueTask DisposeAsync()
     {

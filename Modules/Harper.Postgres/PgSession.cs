@@ -80,6 +80,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     public SqlHost HostOf(PgStatement statement, CancellationToken cancellation)
     {
         var host = SqlHost.Of(statement.Text, null, parts.Data, Caller, parts.Sql);
+        host.Session.Snapshot = Transaction.Isolation?.Snapshot.Share();
         host.Begin(cancellation);
         return host;
     }
@@ -140,6 +141,9 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public async ValueTask DisposeAsync()
     {
+        Transaction.RollBack();
+        Transaction.Locks.ReleaseAllOfSession();
         using (_lease) await ClosePortalsAsync(static _ => true).ConfigureAwait(false);
+        await Transaction.Locks.TellReleasesAsync().ConfigureAwait(false);
     }
 }

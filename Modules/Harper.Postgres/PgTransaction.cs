@@ -8,14 +8,15 @@ using Harper.Core.Sql.Postgres;
 namespace Harper.Actors.Postgres;
 
 /// <summary>
-/// The transaction of a session. It locks nothing: its writes wait here, and are committed at once on the condition that their records are unchanged.
+/// The transaction of a session. Its writes wait here, and are committed at once on the condition that their records are unchanged. In agreed tables its
+/// locks see to that.
 /// </summary>
 /// <param name="first">The settings that the session began with.</param>
 internal sealed class PgTransaction(PgParts parts, PgSettings first)
 {
     private const int LongestPauseMilliseconds = 100, MostRepeated = 1000, TriesOfTakenKey = 5;
 
-    private readonly List<(string Name, State State, long Number)> _savepoints = [];
+    private readonly List<(string Name, State State, long Number, int Locks)> _savepoints = [];
     private State _before = new(PendingRows.None, first, first), _now = new(PendingRows.None, first, first);
     private DateTimeOffset? _began;
     private long _repeatedBytes;
@@ -24,6 +25,17 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     private List<(PgWrite Write, PgWritten Told)>? _repeated = [];
 
     public PgSettings First { get; } = first;
+
+    public PgLocks Locks => field ??= new(parts, this);
+
+    /// <summary>Null: each statement reads a moment of its own, or none has run yet.</summary>
+    public PgIsolation? Isolation { get; private set; }
+
+    /// <summary>Its level of isolation is fixed.</summary>
+    public bool HasQueried { get; private set; }
+
+    /// <summary>It keeps writes, locks or a snapshot, so its client may not be silent for long.</summary>
+    public bool HoldsAnything => Pending.Count > 0 || Locks.Depth > 0 || Isolation is not null;
 
     /// <summary>Savepoints are numbered through the whole connection.</summary>
     public long LastSavepoint { get; private set; }
@@ -41,12 +53,18 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     public DateTimeOffset Began => _began ??= parts.Sql.Time.GetUtcNow();
 
-    public PgContext ContextOf(ISqlHost host) => new(host, Settings, Began) { Pending = Pending, Set = Set };
+    public static OperationError Overtaken() =>
+        PgError.Of("40001", "could not serialize access due to concurrent update: nothing was written, so repeat the transaction");
+
+    public PgContext ContextOf(ISqlHost host, IStatementLocks? locks = null) => new(host, Settings, Began) { Pending = Pending, Set = Set, Locks = locks };
 
     /// <param name="value">Null: the one that the session began with.</param>
     public string Set(string name, string? value, bool isLocal)
     {
-        Set(settings => settings.With(name, value ?? First.Find(name) ?? ""), isLocal);
+        var isLevel = name.Equals(PgSettings.Isolation, StringComparison.OrdinalIgnoreCase);
+        if (isLevel && HasQueried && !Settings[PgSettings.Isolation].Equals(value, StringComparison.OrdinalIgnoreCase))
+            throw PgError.Of("25001", "SET TRANSACTION ISOLATION LEVEL must be called before any query");
+        Set(settings => settings.With(name, value ?? First.Find(name) ?? ""), isLocal || isLevel);
         return Settings[name];
     }
 
@@ -56,8 +74,18 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <summary>In PostgreSQL the earlier writes would have locked their rows during this read.</summary>
     public void NoteRead() => _repeated = Pending.Count > 0 ? null : _repeated;
 
+    /// <summary>The first query fixes the level of isolation, and the moment that the higher levels read.</summary>
+    public void NoteQuery()
+    {
+        if (HasQueried) return;
+        (Isolation, HasQueried) = (PgIsolation.Begin(parts, Settings), true);
+        if (Isolation is not null) _repeated = null;
+    }
+
+    /// <summary>As in PostgreSQL, what can only be rolled back holds no locks.</summary>
     public void Fail()
     {
+        Locks.ReleaseTo(_savepoints is [.., var last] ? last.Locks : 0);
         if (IsInBlock) HasFailed = true;
         else RollBack();
     }
@@ -66,10 +94,13 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     {
         (_now, _began, _repeated, _repeatedBytes, IsInBlock, HasFailed) = (_before, null, [], 0, false, false);
         _savepoints.Clear();
+        Locks.EndTransaction();
+        Isolation?.Dispose();
+        (Isolation, HasQueried) = (null, false);
     }
 
     public void Save(string name) => _savepoints.Add(
-        _savepoints.Count < PgLimits.Savepoints ? (name, _now, ++LastSavepoint)
+        _savepoints.Count < PgLimits.Savepoints ? (name, _now, ++LastSavepoint, Locks.Depth)
             : throw PgError.Of("54000", $"a transaction has at most {PgLimits.Savepoints} savepoints: release some"));
 
     /// <returns>The number of the savepoint.</returns>
@@ -78,6 +109,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         var place = _savepoints.FindLastIndex(point => point.Name == name);
         if (place < 0) throw PgError.Of("3B001", $"savepoint \"{name}\" does not exist");
         var number = _savepoints[place].Number;
+        if (isUndone) Locks.ReleaseTo(_savepoints[place].Locks);
         if (isUndone) (_now, _repeated, HasFailed) = (_savepoints[place++].State, null, false);
         _savepoints.RemoveRange(place, _savepoints.Count - place);
         return number;
@@ -86,7 +118,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <param name="isLast">No statement follows before the transaction ends by itself.</param>
     public async Task<PgWritten> WriteAsync(PgWrite write, bool isLast, CancellationToken cancellation)
     {
-        var isAlone = isLast && !IsInBlock && Pending.Count == 0;
+        var isAlone = isLast && !IsInBlock && Pending.Count == 0 && !Settings.ReadsOneMoment;
         var (pending, told) = await RepeatAsync(isFirst => write.RunAsync(Pending, isAlone, isFirst, cancellation), cancellation).ConfigureAwait(false);
         _now = _now with { Pending = pending };
         if (_repeated?.Count == MostRepeated) _repeated = null;
@@ -100,6 +132,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     {
         try
         {
+            Locks.RefuseLost();
+            if (Pending.Count > 0 && Isolation is { } isolation) await isolation.ValidateAsync(Locks, Pending, caller).ConfigureAwait(false);
             if (Pending.Count > 0)
                 await RepeatAsync(async isFirst =>
                     await StoreAsync(isFirst ? Pending : await AgainAsync().ConfigureAwait(false), caller).ConfigureAwait(false), default)
@@ -113,28 +147,25 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     }
 
     /// <summary>No client can cancel a commit, since it would not learn what became of it.</summary>
-    public async Task<Stamp> StoreAsync(PendingRows pending, Caller caller)
+    /// <param name="cancellation">Ends only a wait for locks.</param>
+    public async Task<Stamp> StoreAsync(PendingRows pending, Caller caller, CancellationToken cancellation = default)
     {
         if (pending.First is not var (name, _)) return default;
         var (writes, database) = parts.Data.Writes.Begin(name, 404);
         foreach (var (write, sent) in pending.Writes.Reverse()) writes.Add(write, sent);
-        using var deadline = new CancellationTokenSource(parts.Sql.Operations.Deadline);
         try
         {
-            return (await parts.Data.CommitAsync(caller, database, writes, default, deadline.Token).ConfigureAwait(false)).Stamp;
+            return await Locks.CommitAsync(caller, database, writes, isLast: true, cancellation).ConfigureAwait(false);
         }
         catch (OperationError taken) when (taken is { Status: 409, Case: WriteCase.Refused })
         {
             throw Violations.OfCommit(taken, name.Value, pending);
         }
-        catch (Exception failure) when (failure is OperationCanceledException or OperationError { Case: not (WriteCase.Refused or WriteCase.Unavailable) })
+        catch (OperationError failure) when (failure.Case is not (WriteCase.Refused or WriteCase.Unavailable))
         {
             throw PgError.Of("40003", $"the transaction may have been committed, so read before you repeat it: {failure.Message}");
         }
     }
-
-    private static OperationError Overtaken() =>
-        PgError.Of("40001", "could not serialize access due to concurrent update: nothing was written, so repeat the transaction");
 
     /// <summary>Tries again while another write has come between the reading and the commit.</summary>
     private async Task<T> RepeatAsync<T>(Func<bool, Task<T>> attempt, CancellationToken cancellation)

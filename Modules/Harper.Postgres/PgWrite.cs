@@ -27,13 +27,18 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     /// <param name="isAlone">It is the whole transaction, and commits.</param>
     public async Task<(PendingRows Pending, PgWritten Answer)> RunAsync(PendingRows pending, bool isAlone, bool isFirst, CancellationToken cancellation)
     {
-        using var host = session.HostOf(_statement, cancellation);
-        var context = new PgContext(host, _settings, _began) { Pending = pending };
+        var locks = new PgStatementLocks(session, _statement, cancellation);
 
         // The commit refuses a key that is taken, so the usual INSERT reads nothing.
         var isBlind = isAlone && isFirst && _statement is PgStatement.CopyIn or PgStatement.Insert { Conflict: null };
-        if (!isBlind && context.Catalog.Find(_statement.Table.Path) is PgTable table)
-            await session.Parts.Data.CatchUpAsync(table.Database, table.Definition.Name, cancellation).ConfigureAwait(false);
+        await locks.BeginAsync(isAlone && isFirst, isBlind).ConfigureAwait(false);
+        return await locks.RunAsync(host => RunOnceAsync(host, locks, pending, isAlone, isBlind, cancellation)).ConfigureAwait(false);
+    }
+
+    private async Task<(PendingRows Pending, PgWritten Answer)> RunOnceAsync(
+        SqlHost host, PgStatementLocks locks, PendingRows pending, bool isAlone, bool isBlind, CancellationToken cancellation)
+    {
+        var context = new PgContext(host, _settings, _began) { Pending = pending, Locks = locks };
         var lowering = await PgLowering.OfAsync(_statement, context, prepared.Types, values).ConfigureAwait(false);
         var plan = new WriteLowering(_statement, lowering);
         var columns = prepared.Checked(PgField.Of(plan.Returning));
@@ -53,9 +58,10 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
 
         var verb = _statement is PgStatement.CopyIn ? "COPY" : plan.Mode == WriteMode.Insert ? "INSERT 0" : plan.Mode.ToString().ToUpperInvariant();
         var answer = new PgWritten($"{verb} {plan.Written.Count}", columns, await ReturnedAsync(plan, lowering).ConfigureAwait(false));
+        await locks.LockWrittenAsync(plan.Table, pending, records.Pending).ConfigureAwait(false);
         if (!isAlone) return (records.Pending, answer);
         host.EndReading();
-        Stamp(plan, answer.Rows, records.Now, await session.Transaction.StoreAsync(records.Pending, session.Caller).ConfigureAwait(false));
+        Stamp(plan, answer.Rows, records.Now, await session.Transaction.StoreAsync(records.Pending, session.Caller, cancellation).ConfigureAwait(false));
         return (pending, answer);
     }
 

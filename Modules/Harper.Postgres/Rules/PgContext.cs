@@ -18,5 +18,8 @@ internal sealed class PgContext(ISqlHost host, PgSettings settings, DateTimeOffs
     /// <summary>Takes the name of a setting, its value and whether that is local, and returns the value that it then has. A write has none.</summary>
     public Func<string, string?, bool, string>? Set { get; init; }
 
+    /// <summary>Null: the statement is only described.</summary>
+    public IStatementLocks? Locks { get; init; }
+
     public PendingRows Pending { get; init; } = PendingRows.None;
 }

@@ -9,6 +9,8 @@ internal sealed record PgSettings(string User, string Database)
 {
     public const string Version = "15.0";
 
+    public const string Isolation = "transaction_isolation";
+
     private const int MaxChars = 1000, MaxChanged = 100;
 
     /// <summary>A client is told of these whenever they change.</summary>
@@ -39,8 +41,8 @@ internal sealed record PgSettings(string User, string Database)
         ["role"] = ("none", []),
         ["session_authorization"] = ("", []),
         ["synchronous_commit"] = ("on", ["off", "local"]),
-        ["transaction_isolation"] = ("read committed", ["read uncommitted"]),
-        ["default_transaction_isolation"] = ("read committed", ["read uncommitted"]),
+        ["transaction_isolation"] = ("read committed", null),
+        ["default_transaction_isolation"] = ("read committed", null),
         ["transaction_read_only"] = ("off", null),
         ["default_transaction_read_only"] = ("off", null),
         ["TimeZone"] = ("UTC", null),
@@ -93,6 +95,9 @@ internal sealed record PgSettings(string User, string Database)
     /// <summary>The schemas in which a bare name is sought.</summary>
     public string[] Path { get; private init; } = [Database];
 
+    /// <summary>All statements of a transaction read the same moment.</summary>
+    public bool ReadsOneMoment => this[Isolation] is "repeatable read" or "serializable";
+
     public IEnumerable<(string Name, string Value)> All => Known.Keys.Order(StringComparer.OrdinalIgnoreCase).Select(name => (name, this[name]));
 
     private ImmutableDictionary<string, string> Changed { get; init; } = ImmutableDictionary.Create<string, string>(StringComparer.OrdinalIgnoreCase);
@@ -105,6 +110,7 @@ internal sealed record PgSettings(string User, string Database)
     {
         "search_path" => PgNames.Quoted(Database),
         "session_authorization" => User,
+        Isolation => Find("default_transaction_isolation"),
         "transaction_read_only" => Find("default_transaction_read_only"),
         _ => Known.GetValueOrDefault(name).Value,
     };
@@ -126,6 +132,7 @@ internal sealed record PgSettings(string User, string Database)
         }
 
         if (known.Value is "on" or "off") value = PgText.Truth(value) ? "on" : "off";
+        if (name is Isolation or "default_transaction_isolation") value = LevelOf(name, value);
         if (name == "IntervalStyle") value = IntervalStyles.Named(value);
         if (known.Value == "0" && Milliseconds(value) is < 0 or > int.MaxValue) throw PgError.BadArgument($"{value} is outside the valid range of {name}");
         return this with
@@ -135,6 +142,10 @@ internal sealed record PgSettings(string User, string Database)
             Path = name == "search_path" ? PgNames.Split(value, ',') : Path,
         };
     }
+
+    private static string LevelOf(string name, string value) =>
+        value.ToLowerInvariant() is ("read uncommitted" or "read committed" or "repeatable read" or "serializable") and var level ? level
+            : throw PgError.BadArgument($"invalid value for parameter \"{name}\": \"{SqlText.Short(value)}\"");
 
     private static long Milliseconds(string value) => long.TryParse(value, out var count) ? count : (long)(PgInterval.Parse(value).Length / 1000);
 

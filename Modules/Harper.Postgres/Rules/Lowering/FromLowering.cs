@@ -16,6 +16,9 @@ internal sealed class FromLowering(PgScope outer)
 
     private readonly PgLowering _statement = outer.Statement;
 
+    /// <summary>The stored tables that it has met.</summary>
+    public List<(PgFrom.Table Written, TableUse Use)> Uses { get; } = [];
+
     /// <param name="where">Holds for every row of these tables that reaches the answer.</param>
     public Joined Lower(PgFrom? from, PgTerm? where) => _statement.Nested(() => from switch
     {
@@ -31,6 +34,8 @@ internal sealed class FromLowering(PgScope outer)
         var (names, pending) = (use.NamesOf(written), _statement.Context.Pending.Of(use.Table));
         if (!use.Table.IsReadable) throw use.Denied();
         use.NoteGuards();
+        Uses.Add((written, use));
+        _statement.Context.Locks?.NoteRead(use.Table);
         return new Joined([pending.Rows.IsEmpty ? use.Source : use.Under(pending, Narrowing(names, where))], names);
     }
 

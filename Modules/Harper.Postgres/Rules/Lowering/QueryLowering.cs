@@ -14,13 +14,16 @@ internal sealed class QueryLowering(PgScope scope)
     public Lowered Lower(PgQuery query, Action<Lowered>? onFirst = null) => _statement.Nested(() =>
     {
         var (inner, with) = With(query.With);
+        var locking = query.Locking is [] ? null : new LockLowering(inner, query);
         var lowered = query switch
         {
-            PgQuery.Select select => new SelectLowering(inner, select).Lower(),
+            PgQuery.Select select => new SelectLowering(inner, select, locking).Lower(),
+            _ when locking is not null => throw locking.NotAllowed(query is PgQuery.Values ? "VALUES" : "UNION/INTERSECT/EXCEPT"),
             PgQuery.Values values => Ordered(inner, query, Values(inner, values)),
             _ => Ordered(inner, query, new QueryLowering(inner).Combined((PgQuery.Combined)query, onFirst)),
         };
         var (limit, offset) = (Count(inner, query.Limit, "LIMIT", "2201W"), Count(inner, query.Offset, "OFFSET", "2201X"));
+        lowered = locking?.Around(lowered, limit + (offset ?? 0)) ?? lowered;
         return lowered with { Query = lowered.Query with { With = with, Limit = limit, Offset = offset ?? 0 } };
     });
 

@@ -4,7 +4,7 @@ using Harper.Core.Sql.Syntax;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>Lowers one SELECT.</summary>
-internal sealed class SelectLowering(PgScope outer, PgQuery.Select select)
+internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockLowering? locking = null)
 {
     private const int MaxColumns = 1664, MaxTerms = 200;
 
@@ -26,7 +26,8 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select)
     {
         if (select.Groups.Count + select.Order.Count + (select.Distinct?.Count ?? 0) > MaxTerms)
             throw PgError.TooComplex($"it sorts and groups by over {MaxTerms} values");
-        var (from, names) = new FromLowering(outer).Lower(select.From, select.Where);
+        var tables = new FromLowering(outer);
+        var (from, names) = tables.Lower(select.From, select.Where);
         var scope = outer.Inner(names) with { Windows = select.Windows, Expand = Expand };
         var outputs = Outputs(select.Items, scope);
         var where = select.Where is null ? null : scope.In("WHERE").Condition(select.Where, "WHERE").Value;
@@ -36,6 +37,7 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select)
         var on = select.Distinct?.ConvertAll(term => terms.Lower(term, "DISTINCT ON")) ?? [];
         var keys = select.Groups.Select(term => ofGroups.Lower(term, "GROUP BY")).SelectMany(key => key.Fields ?? [key]).ToList();
         Check(order.ConvertAll(term => term.Value), on, keys, terms);
+        if (locking is not null) outputs.AddRange(locking.KeysOf(tables, from, outputs));
         var query = Lowered.Of(outputs, from, where).Query with
         {
             Having = having,

@@ -11,6 +11,15 @@ internal sealed record PgLimits
 
     public const int Prepared = 1000, Portals = 64, Savepoints = 1000;
 
+    /// <summary>A transaction that needs more locks of rows takes their tables instead.</summary>
+    public const int Locks = 100_000;
+
+    /// <summary>Of those that outlast a transaction. Each request for a lock names them all.</summary>
+    public const int AdvisoryLocks = 1000;
+
+    /// <summary>How long a statement waits for a lock if it has no <c>lock_timeout</c>.</summary>
+    public TimeSpan LockWait { get; init; } = TimeSpan.FromMinutes(10);
+
     public TimeSpan LogIn { get; init; } = TimeSpan.FromSeconds(10);
 
     public TimeSpan Idle { get; init; } = TimeSpan.FromHours(1);

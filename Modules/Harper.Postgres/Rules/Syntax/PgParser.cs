@@ -19,7 +19,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
         while (tokens.Current.Kind != TokenKind.End)
         {
             if (tokens.Take(";")) continue;
-            (tokens.Tables, tokens.Mentioned, tokens.Parameters) = ([], [], 0);
+            (tokens.Tables, tokens.Mentioned, tokens.Parameters, tokens.LocksRows) = ([], [], 0, false);
             all.Add(new PgParser(tokens, text).Statement());
             if (!tokens.IsAtEnd) throw tokens.Unexpected();
         }
@@ -35,6 +35,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
         "prepare" => tokens.Is("transaction") ? throw PgError.NotServed("PREPARE TRANSACTION")
             : new Prepare(tokens.Name().Value, tokens.Before("as", tokens.Is("(") ? tokens.Enclosed(() => PgTypeParser.Type(tokens)) : []), Whole(ReadOrWrite)),
         "execute" => new Execute(tokens.Name().Value, tokens.Is("(") ? tokens.Enclosed(_queries.Terms.Parse) : []),
+        _ when tokens.Take("lock") => PgLockParser.Statement(tokens, _queries),
         _ when PgDefinitionParser.IsAt(tokens) => new PgDefinitionParser(tokens, _queries).Parse(),
         _ => new PgCommandParser(tokens).Parse() ?? ReadOrWrite(),
     });
@@ -43,7 +44,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
     {
         var (start, statement) = (tokens.Place, parse());
         var (bytes, parameters) = (CostOfToken * (tokens.Place - start), statement is Prepare ? 0 : tokens.Parameters);
-        return statement with { Text = text, Bytes = bytes, Tables = tokens.Tables, Names = tokens.Mentioned, Parameters = parameters };
+        return statement with { Text = text, Bytes = bytes, Tables = tokens.Tables, Names = tokens.Mentioned, Parameters = parameters, LocksRows = tokens.LocksRows };
     }
 
     private Explain Explained()

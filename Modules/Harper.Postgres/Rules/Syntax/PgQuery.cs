@@ -13,7 +13,9 @@ internal abstract record PgQuery(int At)
 
     public PgTerm? Offset { get; init; }
 
-    public bool IsBare => this is { With: [], Order: [], Limit: null, Offset: null };
+    public List<PgLocking> Locking { get; init; } = [];
+
+    public bool IsBare => this is { With: [], Order: [], Limit: null, Offset: null, Locking: [] };
 
     public sealed record Select(int At, List<PgItem> Items, PgFrom? From, PgTerm? Where = null) : PgQuery(At)
     {

@@ -25,7 +25,7 @@ internal sealed class PgQueryParser
         for (int ahead = open, depth = open; open > 1 && _tokens[ahead].Kind != TokenKind.End; ahead++)
         {
             if ((depth += IsAt(ahead, "(") ? 1 : IsAt(ahead, ")") ? -1 : 0) >= open) continue;
-            if (!IsAt(ahead + 1, ")", "union", "except", "intersect", "order", "limit", "offset", "fetch")) return false;
+            if (!IsAt(ahead + 1, ")", "union", "except", "intersect", "order", "limit", "offset", "fetch", "for")) return false;
             open = depth;
         }
 
@@ -44,8 +44,7 @@ internal sealed class PgQueryParser
         var query = Combined(() => Combined(Part, "intersect"), "union", "except");
         if (with.Count > 0 || _tokens.IsAny("order", "limit", "offset", "fetch"))
             query = Paged((query.IsBare ? query : PgQuery.Select.AllOf(new PgFrom.Nested(query.At, query))) with { With = with, Order = _calls.Order() });
-        return _tokens.Is("for") ? throw PgError.NotServed("FOR UPDATE or FOR SHARE", "nothing is locked, so put the condition into the UPDATE", _tokens.At)
-            : query;
+        return _tokens.Is("for") ? Paged(query with { Locking = [.. query.Locking, .. PgLockParser.Clauses(_tokens)] }) : query;
     }
 
     public List<PgCommon> With()

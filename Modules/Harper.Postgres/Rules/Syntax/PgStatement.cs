@@ -1,3 +1,4 @@
+using Harper.Core.Agreement;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Postgres;
@@ -17,6 +18,9 @@ internal abstract record PgStatement
     public List<(int At, PgName Name)> Names { get; init; } = [];
 
     public int Parameters { get; init; }
+
+    /// <inheritdoc cref="PgTokens.LocksRows"/>
+    public bool LocksRows { get; init; }
 
     public sealed record Empty : PgStatement;
 
@@ -42,6 +46,8 @@ internal abstract record PgStatement
 
     /// <summary>SET, RESET, or BEGIN with its modes. A null stands for the value that the session began with.</summary>
     public sealed record Set(string Tag, bool IsLocal, List<(string Name, string? Value)> Values) : PgStatement;
+
+    public sealed record LockTables(List<PgFrom.Table> Targets, LockMode Mode, LockWait Wait) : PgStatement;
 
     public sealed record Declare(string Name, PgQuery Query, bool IsWithHold) : PgStatement;
 

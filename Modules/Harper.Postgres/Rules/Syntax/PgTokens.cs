@@ -35,6 +35,9 @@ internal sealed class PgTokens
     /// <summary>The greatest number of a parameter.</summary>
     public int Parameters { get; set; }
 
+    /// <summary>The current statement has a FOR UPDATE or its like.</summary>
+    public bool LocksRows { get; set; }
+
     public bool IsAtName => Current.Kind == TokenKind.QuotedName || (Current.Kind == TokenKind.Word && !PgNames.Reserved.Contains(Current.Value));
 
     public bool IsAtEnd => Current.Kind == TokenKind.End || Is(";");

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Schema;
@@ -32,12 +33,17 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     /// <summary>The first table that was written.</summary>
     public (DatabaseName Database, TableDefinition Table)? First { get; private init; }
 
+    /// <summary>The locks that the writes need besides those of their own rows.</summary>
+    public ImmutableStack<WantedLock> Needed { get; private init; } = [];
+
     public int Count { get; private init; }
 
     /// <summary>The memory that it takes.</summary>
     public long Bytes { get; private init; }
 
     public PendingTable Of(PgTable table) => (First?.Database == table.Database ? Tables.GetValueOrDefault(table.Definition.Name) : null) ?? PendingTable.None;
+
+    public PendingRows Needing(WantedLock wanted) => this with { Needed = Needed.Push(wanted), Bytes = Bytes + (WriteBytes / 4) };
 
     /// <summary>Refuses a table that cannot be written in one commit with the others.</summary>
     public void Admit(PgTable table)

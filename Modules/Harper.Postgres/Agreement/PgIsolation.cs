@@ -1,0 +1,70 @@
+using Harper.Actors.Data;
+using Harper.Actors.Operations;
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>The moment that a transaction above READ COMMITTED reads, and for a serializable one the tables that it has searched (ADR 36).</summary>
+internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool isSerializable) : IDisposable
+{
+    private readonly HashSet<(DatabaseName Database, TableName Table)> _searched = [];
+
+    public SharedSnapshot Snapshot => snapshot;
+
+    /// <summary>Null: each statement of the transaction reads a moment of its own.</summary>
+    public static PgIsolation? Begin(PgParts parts, PgSettings settings) => !settings.ReadsOneMoment ? null
+        : new(parts, new SharedSnapshot(parts.Data.Databases.All.Where(database => !database.Name.IsSystem)), settings[PgSettings.Isolation] == "serializable");
+
+    public static OperationError ConcurrentUpdate() => PgError.Of("40001", "could not serialize access due to concurrent update");
+
+    /// <summary>Refuses a table for which the level cannot hold.</summary>
+    public void Admit(PgTable table)
+    {
+        if (isSerializable && !table.Definition.IsAgreed) throw LockLowering.NotAgreed(table, "A serializable transaction");
+        if (!table.Definition.Allows(TableFeature.Snapshot))
+            throw PgError.NotServed($"REPEATABLE READ of the spread table \"{table.Name}\"", "its records lie on several nodes, so use READ COMMITTED");
+        if (table.Definition.IsPending || parts.Data.Databases.Find(table.Database) is not { } database) return;
+        if (snapshot.ViewOf(database).Catalog.Find(table.Definition.Name) is not { } then || !IsStillAs(table.Definition, then))
+            throw PgError.Of("40001", $"could not serialize access due to a concurrent change of the table \"{table.Name}\"");
+    }
+
+    /// <summary>The transaction depends on all rows of a table, also on those that are not there.</summary>
+    public void NoteSearch(PgTable table)
+    {
+        if (isSerializable) _searched.Add((table.Database, table.Definition.Name));
+    }
+
+    /// <summary>
+    /// Holds back other commits to the searched tables, and fails unless these are as they were read. The transaction then counts as if it had run at its
+    /// commit.
+    /// </summary>
+    public async Task ValidateAsync(PgLocks locks, PendingRows pending, Caller caller)
+    {
+        if (_searched.Count == 0) return;
+        var written = pending.Tables.Keys.Select(table => (pending.First!.Value.Database, Table: table)).ToHashSet();
+
+        // In one order for all, so that two commits never wait for each other.
+        var tables = _searched.Union(written).OrderBy(each => each.Database.Value, StringComparer.Ordinal).ThenBy(each => each.Table.Value, StringComparer.Ordinal);
+        foreach (var ofDatabase in tables.GroupBy(each => each.Database))
+        {
+            var wanted = ofDatabase.Select(each => WantedLock.OfCommits(each.Database, each.Table,
+                !written.Contains(each) ? LockMode.Share : _searched.Contains(each) ? LockMode.ShareRowExclusive : LockMode.RowExclusive));
+            await locks.TryTakeAsync(ofDatabase.Key, wanted, LockWait.Wait, default).ConfigureAwait(false);
+        }
+
+        using var then = parts.Data.Open(caller);
+        then.Snapshot = snapshot.Share();
+        if (_searched.Any(each => then.HasChanged(each.Database, each.Table)))
+            throw PgError.Of("40001", "could not serialize access due to read/write dependencies among transactions");
+    }
+
+    public void Dispose() => snapshot.Dispose();
+
+    /// <summary>Further attributes do no harm, since the rows of the moment lack them.</summary>
+    private static bool IsStillAs(TableDefinition now, TableDefinition then) =>
+        now.Id == then.Id && then.Attributes.All(attribute => now.Find(attribute.Name)?.Id == attribute.Id);
+}

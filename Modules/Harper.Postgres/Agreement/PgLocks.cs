@@ -1,0 +1,232 @@
+using System.Collections.Immutable;
+using Harper.Actors.Agreement;
+using Harper.Actors.Databases;
+using Harper.Actors.Operations;
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
+using Harper.Core.Postgres;
+using Harper.Core.Records;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>The locks of one connection, with PostgreSQL's timeouts and errors, and the commits that depend on them (ADR 36).</summary>
+internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
+{
+    /// <summary>How often a commit is sent whose answers are lost.</summary>
+    private const int MostAttempts = 3;
+
+    /// <summary>A statement that can do without the leader waits no longer for it.</summary>
+    private static readonly TimeSpan ShortPatience = TimeSpan.FromSeconds(2);
+
+    private readonly ClusterLocks _cluster = parts.Data.Writes.Agreed!.Locks;
+    private readonly LockHolder _holder = new(parts.Data.Writes.Agreed!.Locks);
+
+    /// <inheritdoc cref="ClusterLocks.AreInUse"/>
+    public bool AreInUse => _cluster.AreInUse;
+
+    /// <inheritdoc cref="LockHolder.Depth"/>
+    public int Depth => _holder.Depth;
+
+    /// <summary>That of the connection, to which its advisory locks belong.</summary>
+    private DatabaseName Database => new(transaction.Settings.Database);
+
+    /// <summary>Returns with the lock, when this node has all that was decided for the database.</summary>
+    public Task LockTableAsync(DatabaseName database, TableName table, LockMode mode, CancellationToken cancellation) =>
+        TakeAsync(database, [WantedLock.OfTable(database, table, mode)], cancellation);
+
+    /// <summary>Waits for the locks that a write takes by itself. A leader of an earlier version grants none, and the conditions of the commit must do.</summary>
+    /// <returns>False: all were held already, so the leader was not asked.</returns>
+    public async Task<bool> TakeAsync(DatabaseName database, IEnumerable<WantedLock> wanted, CancellationToken cancellation)
+    {
+        if (Missing(wanted) is not [_, ..] missing) return false;
+        await AskAsync(database, new LockRequest(LockStep.Take) { Wanted = missing }, cancellation).ConfigureAwait(false);
+        return true;
+    }
+
+    /// <summary>Takes locks that a statement names. False: one is held by another, and the statement does not wait.</summary>
+    public async Task<bool> TryTakeAsync(DatabaseName database, IEnumerable<WantedLock> wanted, LockWait wait, CancellationToken cancellation) =>
+        Missing(wanted) is not [_, ..] missing
+        || IsGranted(await AskAsync(database, new LockRequest(LockStep.Take) { Wanted = missing, Wait = wait }, cancellation).ConfigureAwait(false));
+
+    /// <summary>Takes the first groups of locks that are free, and says for each whether it was taken.</summary>
+    public async Task<ImmutableArray<bool>> TakeFreeAsync(DatabaseName database, ImmutableArray<WantedLock> wanted, int size, int most, CancellationToken cancellation)
+    {
+        if (_holder.CountOfTransaction > PgLimits.Locks) throw PgError.Of("54000", $"a transaction locks at most {PgLimits.Locks} rows with SKIP LOCKED");
+        var request = new LockRequest(LockStep.Take) { Wanted = wanted, Wait = LockWait.Skip, Groups = (size, most) };
+        var grant = await AskAsync(database, request, cancellation).ConfigureAwait(false);
+        return IsGranted(grant) ? grant!.Value.Groups : [];
+    }
+
+    public async Task<bool> CallAsync(AdvisoryFunction function, long[] numbers, CancellationToken cancellation)
+    {
+        if (function.Action == AdvisoryAction.UnlockAll)
+        {
+            ReleaseAllOfSession();
+            return true;
+        }
+
+        var (wanted, wait) = (function.LockOf(Database, numbers), function.Action == AdvisoryAction.Try ? LockWait.Refuse : LockWait.Wait);
+        if (function.Action == AdvisoryAction.Unlock) return _holder.ReleaseOfSession(wanted);
+        if (!function.IsForSession) return await TryTakeAsync(Database, [wanted], wait, cancellation).ConfigureAwait(false);
+        if (_holder.CountOfSession >= PgLimits.AdvisoryLocks) throw PgError.Of("54000", $"a connection has at most {PgLimits.AdvisoryLocks} advisory locks");
+        return IsGranted(await AskAsync(Database, new LockRequest(LockStep.TakeForSession) { Wanted = [wanted], Wait = wait }, cancellation).ConfigureAwait(false));
+    }
+
+    /// <summary>Returns when this node has all that was decided for a database before the call.</summary>
+    public async Task CatchUpAsync(DatabaseName database, CancellationToken cancellation)
+    {
+        Verdict answer;
+        try
+        {
+            answer = await _cluster.AskAsync(database, new LockRequest(LockStep.Read), cancellation).ConfigureAwait(false);
+        }
+        catch (OperationError error) when (error.Case == WriteCase.Unknown)
+        {
+            // A question changes nothing, so the next leader can be asked.
+            answer = await _cluster.AskAsync(database, new LockRequest(LockStep.Read), cancellation).ConfigureAwait(false);
+        }
+
+        await _cluster.AwaitDecisionsAsync(database, answer, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>The same for a statement that must also work while this node is cut off.</summary>
+    public async Task TryCatchUpAsync(DatabaseName database, CancellationToken cancellation)
+    {
+        if (!AreInUse || _cluster.IsCutOff) return;
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        patience.CancelAfter(ShortPatience);
+        await CatchUpAsync(database, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>Commits writes while the locks are still held.</summary>
+    /// <param name="isLast">They end the transaction, and so its locks.</param>
+    /// <param name="cancellation">Ends only a wait for locks.</param>
+    public async Task<Stamp> CommitAsync(Caller caller, IDatabaseHandle database, WriteList writes, bool isLast, CancellationToken cancellation)
+    {
+        RefuseLost();
+        if (!parts.Data.Writes.Agreed!.Concerns(database, writes))
+        {
+            // The leader does not see these writes, so it is asked just before.
+            if (_holder.HoldsAny) await AskAsync(Database, new LockRequest(LockStep.Take), cancellation).ConfigureAwait(false);
+            return await SendAsync(caller, database, writes).ConfigureAwait(false);
+        }
+
+        writes.Name = new WriteName($"sql/{Guid.NewGuid():N}", parts.Sql.Time.GetUtcNow().ToUnixTimeMilliseconds(), IsInDoubt: false);
+        var (firstDoubt, attempts, mustLock) = (default(OperationError), 0, false);
+        while (true)
+        {
+            try
+            {
+                if (mustLock && !await TakeAsync(database.Name, WantedLock.ToCommit(database.Name, writes.ToRequest(null).Writes), cancellation).ConfigureAwait(false))
+                    throw PgTransaction.Overtaken();
+                mustLock = false;
+                return await _holder.WriteAsync(isLast ? LockStep.Commit : LockStep.Write, request =>
+                {
+                    writes.Locks = request;
+                    return SendAsync(caller, database, writes);
+                }).ConfigureAwait(false);
+            }
+            catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.Busy)
+            {
+                mustLock = true;
+            }
+            catch (OperationError error) when (error is { Case: WriteCase.Unknown, LacksAgreement: true } && ++attempts < MostAttempts)
+            {
+                firstDoubt ??= error;
+                MarkAsRepeat(writes);
+            }
+            catch (Exception failure) when (firstDoubt is not null && failure is not OperationError { Status: 409 or 412 })
+            {
+                // Only the judgement of a repeat shows that the first attempt has not counted.
+                throw firstDoubt;
+            }
+            catch (OperationError error) when (LockRefusals.Of(error) is not null)
+            {
+                throw Lost();
+            }
+        }
+    }
+
+    /// <summary>A program that has lost a lock must not go on as if it had it.</summary>
+    public void RefuseLost()
+    {
+        if (_holder.HasLostOfSession)
+            throw new PgFarewell("08006", "terminating connection because it has lost its advisory locks while this node was cut off from the cluster");
+        if (_holder.HasLostOfTransaction) throw Lost();
+    }
+
+    /// <inheritdoc cref="LockHolder.ReleaseTo"/>
+    public void ReleaseTo(int depth) => _holder.ReleaseTo(depth);
+
+    public void EndTransaction() => _holder.EndTransaction();
+
+    public void ReleaseAllOfSession() => _holder.ReleaseAllOfSession();
+
+    /// <inheritdoc cref="LockHolder.TellReleasesAsync"/>
+    public ValueTask TellReleasesAsync() => _holder.TellReleasesAsync();
+
+    private static OperationError Lost() =>
+        PgError.Of("40001", "the transaction has lost its locks while this node was cut off from the cluster: nothing was written, so repeat it");
+
+    private static bool IsGranted(LockGrant? grant) => grant is { IsServed: false }
+        ? throw PgError.NotServed("a lock while a node of an earlier version leads the cluster", "upgrade all voters") : grant is not null;
+
+    /// <summary>The first attempt may have stored the generated keys, which must not count as taken by others.</summary>
+    private static void MarkAsRepeat(WriteList writes)
+    {
+        writes.Name = writes.Name! with { IsInDoubt = true };
+        for (var place = 0; place < writes.Count; place++) writes.Replace(place, writes[place] with { KeyOrigin = KeyOrigin.Given });
+    }
+
+    private async Task<Stamp> SendAsync(Caller caller, IDatabaseHandle database, WriteList writes)
+    {
+        using var deadline = new CancellationTokenSource(parts.Sql.Operations.Deadline);
+        try
+        {
+            return (await parts.Data.CommitAsync(caller, database, writes, default, deadline.Token).ConfigureAwait(false)).Stamp;
+        }
+        catch (OperationCanceledException)
+        {
+            throw new OperationError(504, "the time was up");
+        }
+    }
+
+    /// <summary>Leaves out what is held. A transaction with too many locks takes their tables instead.</summary>
+    private ImmutableArray<WantedLock> Missing(IEnumerable<WantedLock> wanted)
+    {
+        ImmutableArray<WantedLock> missing = [.. wanted.Where(one => !_holder.Has(one) && !_holder.Has(Widened(one))).Distinct()];
+        return _holder.CountOfTransaction + missing.Length <= PgLimits.Locks ? missing : [.. missing.Select(Widened).Distinct()];
+
+        static WantedLock Widened(WantedLock one) => one.Name.Kind is LockKind.Row or LockKind.Value ? new(one.Name.OfItsTable, LockMode.Exclusive) : one;
+    }
+
+    /// <summary>Null: a lock is held by another, and the request does not wait.</summary>
+    private async Task<LockGrant?> AskAsync(DatabaseName database, LockRequest request, CancellationToken cancellation)
+    {
+        // The way to the leader is no wait for a lock, so a short timeout must not count it.
+        var timeout = request.Wait == LockWait.Wait ? transaction.Settings.Timeout("lock_timeout") : null;
+        if (timeout is not null && await AskAsync(database, request with { Wait = LockWait.Refuse }, cancellation).ConfigureAwait(false) is { } free) return free;
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        patience.CancelAfter(timeout ?? parts.Limits.LockWait);
+        try
+        {
+            return await _holder.TakeAsync(database, request, patience.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw PgError.Of("55P03", "canceling statement due to lock timeout");
+        }
+        catch (OperationError error) when (LockRefusals.Of(error) is { } refusal)
+        {
+            return refusal == LockRefusal.Busy ? null
+                : refusal == LockRefusal.Deadlock ? throw PgError.Of("40P01", "deadlock detected")
+                : refusal == LockRefusal.Full ? throw PgError.Of("53200", $"the cluster holds {LockSessions.MostLocks} locks: try again when transactions have ended")
+                : throw Lost();
+        }
+    }
+}

@@ -1,0 +1,219 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Sql;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>
+/// Sees to it that one statement reads what was committed before it, and holds what it locks or writes (ADR 36). The statement runs first and locks then, so
+/// it runs again if a row has changed in between.
+/// </summary>
+internal sealed class PgStatementLocks(PgSession session, PgStatement statement, CancellationToken cancellation) : IStatementLocks
+{
+    /// <summary>Each run holds more rows than the one before, so only a flood of new rows makes so many.</summary>
+    private const int MostRuns = 1000;
+
+    /// <summary>After a longer wait the statement runs again in any case, since the wait would count against the deadline of its searches.</summary>
+    private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(1);
+
+    private readonly PgTransaction _transaction = session.Transaction;
+    private readonly PgLocks _locks = session.Transaction.Locks;
+    private SqlHost? _host;
+
+    /// <summary>The table that the statement writes, if that is agreed.</summary>
+    private PgTable? _target;
+    private bool _isCurrent = true, _isAlone, _isByKey, _hasCheckedValues;
+    private int _runs;
+
+    private SqlHost Host => _host ?? throw new InvalidOperationException("The statement does not run.");
+
+    /// <summary>Comes before anything is read.</summary>
+    /// <param name="isAlone">It is the first attempt of a write that is its own transaction. The leader sees to the locks when it judges the commit.</param>
+    /// <param name="isBlind">It reads nothing of the table that it writes.</param>
+    public async ValueTask BeginAsync(bool isAlone = false, bool isBlind = false)
+    {
+        if (statement.LocksRows && _transaction.Settings["transaction_read_only"] == "on")
+            throw PgError.Of("25006", "cannot execute SELECT FOR UPDATE in a read-only transaction");
+        _isAlone = isAlone;
+        var beginsMoment = !_transaction.HasQueried && _transaction.Settings.ReadsOneMoment;
+        if (beginsMoment) await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
+        if (statement.Tables.Count > 0 && _locks.AreInUse) await PrepareTablesAsync(isBlind).ConfigureAwait(false);
+        if (statement is not PgStatement.Show) _transaction.NoteQuery();
+    }
+
+    /// <summary>For a statement that runs once, and sends its rows while they are read.</summary>
+    public PgContext ContextOf(SqlHost host) => _transaction.ContextOf(_host = host, this);
+
+    /// <summary>Runs the statement until it has met no outdated row. A run must have no lasting effect before it has all its locks.</summary>
+    public async Task<T> RunAsync<T>(Func<SqlHost, Task<T>> run)
+    {
+        while (++_runs <= MostRuns)
+        {
+            try
+            {
+                using var host = _host = session.HostOf(statement, cancellation);
+                return await run(host).ConfigureAwait(false);
+            }
+            catch (OutdatedException)
+            {
+                // The rows stay locked, so the next run finds them as they will remain.
+            }
+            catch (OperationError error) when (!_isCurrent && MayComeOfOldData(error))
+            {
+                await BecomeCurrentAsync().ConfigureAwait(false);
+            }
+        }
+
+        throw PgTransaction.Overtaken();
+    }
+
+    /// <summary>Locks what a run has written.</summary>
+    public async Task LockWrittenAsync(PgTable table, PendingRows before, PendingRows after)
+    {
+        var (isolation, writes) = (_transaction.Isolation, Added(before.Writes, after.Writes).ConvertAll(each => each.Write));
+        isolation?.Admit(table);
+        if (statement is PgStatement.Insert { Conflict: not null } || (_isByKey && writes is [])) isolation?.NoteSearch(table);
+        if (!table.Definition.IsAgreed) return;
+        if (writes is [] && !_isCurrent && _isByKey)
+        {
+            await BecomeCurrentAsync().ConfigureAwait(false);
+            if (Host.Session.HasChanged(table.Database, table.Definition.Name)) throw new OutdatedException();
+        }
+
+        // From here on an error is that of the commit, which no further run mends.
+        _isCurrent |= _isAlone;
+        if (_isAlone) return;
+        List<WantedLock> wanted = [.. WantedLock.ToWrite(table.Database, writes), .. Added(before.Needed, after.Needed)];
+        var hasAsked = await _locks.TakeAsync(table.Database, wanted, cancellation).ConfigureAwait(false);
+        _isCurrent |= hasAsked;
+        if (isolation is not null)
+        {
+            // A key that another has inserted is no conflict of this kind, but a taken key.
+            var met = writes.Where(write => write.Mode != WriteMode.Insert || statement is PgStatement.Insert { Conflict: not null });
+            if (HasChangedRows(WantedLock.ToWrite(table.Database, met))) throw PgIsolation.ConcurrentUpdate();
+        }
+        else if (hasAsked && (HasChangedRows(wanted) || MayHaveLostValues(wanted)))
+        {
+            throw new OutdatedException();
+        }
+    }
+
+    public void NoteRead(PgTable table)
+    {
+        _transaction.Isolation?.Admit(table);
+        if (!_isByKey) _transaction.Isolation?.NoteSearch(table);
+    }
+
+    public async Task<IEnumerable<object?[]>> LockAsync(RowLocking locking, List<object?[]> rows, int most)
+    {
+        if (_runs == 0) throw PgError.NotServed("FOR UPDATE or FOR SHARE within COPY or EXPLAIN ANALYZE");
+        var (first, began) = (locking.Tables[0].Table, Stopwatch.GetTimestamp());
+        if (locking.Tables.Exists(each => each.Table.Database != first.Database)) throw PgError.NotServed("locking rows of two databases in one SELECT");
+        if (locking.Wait == LockWait.Skip)
+        {
+            var taken = await _locks.TakeFreeAsync(first.Database, [.. rows.SelectMany(LocksOf)], locking.Tables.Count, most, cancellation).ConfigureAwait(false);
+            rows = [.. rows.Where((_, place) => taken[place])];
+        }
+        else if (!await _locks.TryTakeAsync(first.Database, rows.SelectMany(LocksOf), locking.Wait, cancellation).ConfigureAwait(false))
+        {
+            throw PgError.Of("55P03", $"could not obtain lock on row in relation \"{first.Name}\"");
+        }
+
+        if (HasChangedRows(rows.SelectMany(LocksOf))) throw _transaction.Isolation is null ? new OutdatedException() : PgIsolation.ConcurrentUpdate();
+        return Stopwatch.GetElapsedTime(began) < LongWait ? rows : throw new OutdatedException();
+
+        IEnumerable<WantedLock> LocksOf(object?[] row) => locking.Tables.Zip(row[^locking.Tables.Count..], (each, key) => WantedLock.OfRow(
+            first.Database, each.Table.Definition.Name, KeyName.Of(SqlCodec.Encode(key), each.Table.Definition.KeyType).Key, each.Mode));
+    }
+
+    public async Task<bool> CallAsync(AdvisoryFunction function, long[] numbers)
+    {
+        // Such locks are counted, and no later run could take back what an earlier one has done.
+        if (function.IsForSession && _runs > 0) throw PgError.NotServed($"{function.Name} in a statement that writes or locks rows", "give it a SELECT of its own");
+        var outcome = await _locks.CallAsync(function, numbers, cancellation).ConfigureAwait(false);
+        Host.Begin(cancellation);
+        Host.Session.RenewDeadline();
+        return outcome;
+    }
+
+    /// <summary>What lies on a stack above an earlier state of it, the oldest first.</summary>
+    private static List<T> Added<T>(ImmutableStack<T> before, ImmutableStack<T> after)
+    {
+        List<T> added = [];
+        for (; !ReferenceEquals(after, before) && !after.IsEmpty; after = after.Pop()) added.Add(after.Peek());
+        added.Reverse();
+        return added;
+    }
+
+    /// <summary>A name may be missing in an old schema, and a constraint may fail for an old row.</summary>
+    private bool MayComeOfOldData(OperationError error) =>
+        error is { Status: 400, Sql.State: var state } && (state is ['4', '2', ..] || (_isByKey && state is ['2', '2' or '3', ..]));
+
+    private async Task PrepareTablesAsync(bool isBlind)
+    {
+        List<PgRelation?> relations;
+        using (var host = session.HostOf(statement, cancellation))
+        {
+            var catalog = _transaction.ContextOf(host).Catalog;
+            relations = statement.Tables.ConvertAll(catalog.Find);
+            _target = statement is PgStatement.Write write && catalog.Find(write.Table.Path) is PgTable { Definition.IsAgreed: true } table ? table : null;
+        }
+
+        _isByKey = _target is not null && !statement.LocksRows && LockLowering.IsByKey(statement, _target);
+        var (hasMoment, needsMoment) = (_transaction.Isolation is not null, _transaction.Settings.ReadsOneMoment);
+        if (!needsMoment && _target is not null && (_isByKey || (isBlind && relations.Count == 1)))
+        {
+            _isCurrent = false;
+            return;
+        }
+
+        var readsHere = _transaction.Settings.Find("harper.read") == "local";
+        foreach (var tables in relations.OfType<PgTable>().Where(table => table.Definition.IsAgreed).GroupBy(table => table.Database))
+        {
+            var locked = tables.Where(table => table == _target ? !_isAlone : statement.LocksRows).Where(MayLock)
+                .Select(table => WantedLock.OfTable(tables.Key, table.Definition.Name, table == _target ? LockMode.RowExclusive : LockMode.RowShare));
+            var hasAsked = await _locks.TakeAsync(tables.Key, locked, cancellation).ConfigureAwait(false);
+            if (hasMoment) continue;
+            if (tables.Key == _target?.Database && _target.Definition.Declaration is null) await BecomeCurrentAsync().ConfigureAwait(false);
+            else if (!hasAsked && tables.Any(table => table == _target || statement.LocksRows || (table.Definition.Declaration is not null && !readsHere)))
+                await _locks.CatchUpAsync(tables.Key, cancellation).ConfigureAwait(false);
+        }
+
+        // The catalog, a view, or a table that another node has just made.
+        if (!hasMoment && !readsHere && relations.Exists(relation => relation is not PgTable))
+            await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
+
+        // Who may only read a table is refused later, and must not hold up others until then.
+        static bool MayLock(PgTable table) => (table.Permission.Granted & ~Grants.Read) != 0;
+    }
+
+    private Task BecomeCurrentAsync()
+    {
+        _isCurrent = true;
+        return _target!.Definition.Declaration is null ? session.Parts.Data.CatchUpAsync(_target.Database, _target.Definition.Name, cancellation)
+            : _locks.CatchUpAsync(_target.Database, cancellation);
+    }
+
+    private bool HasChangedRows(IEnumerable<WantedLock> locks) => locks.Where(one => one.Name.Kind == LockKind.Row).GroupBy(one => one.Name.OfItsTable)
+        .Any(rows => Host.Session.HasChanged(rows.Key.Database, new TableName(rows.Key.Table), rows.Select(row => row.Key)));
+
+    /// <summary>Only a run shows who has a unique value. One is enough: values that differ in the next are drawn anew, and no other writer has those.</summary>
+    private bool MayHaveLostValues(List<WantedLock> locks)
+    {
+        if (_hasCheckedValues) return false;
+        _hasCheckedValues = true;
+        return locks.Where(one => one.Name.Kind == LockKind.Value).Select(one => one.Name.OfItsTable).Distinct()
+            .Any(table => Host.Session.HasChanged(table.Database, new TableName(table.Table)));
+    }
+
+    /// <summary>The statement has read a row that was changed before it got its lock.</summary>
+    private sealed class OutdatedException : Exception;
+}

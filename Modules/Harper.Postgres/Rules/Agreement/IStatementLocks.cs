@@ -1,0 +1,20 @@
+using Harper.Core.Agreement;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>What a FOR UPDATE locks. Each of its rows ends with one key for each of the tables.</summary>
+internal sealed record RowLocking(List<(PgTable Table, LockMode Mode)> Tables, LockWait Wait);
+
+/// <summary>What a running statement asks of its transaction (ADR 36).</summary>
+internal interface IStatementLocks
+{
+    /// <summary>Refuses a table that the transaction cannot read at its level of isolation.</summary>
+    void NoteRead(PgTable table);
+
+    /// <summary>Locks rows, and gives those that it has got. The statement runs again if one of them is outdated.</summary>
+    /// <param name="most">So many are enough.</param>
+    Task<IEnumerable<object?[]>> LockAsync(RowLocking locking, List<object?[]> rows, int most);
+
+    /// <param name="numbers">The one or two that name the lock.</param>
+    Task<bool> CallAsync(AdvisoryFunction function, long[] numbers);
+}

@@ -1,0 +1,113 @@
+using Harper.Core.Agreement;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Lowers the FOR UPDATE of one SELECT. The keys of its rows become further columns, and a step around it locks them before the page is cut.</summary>
+internal sealed class LockLowering(PgScope scope, PgQuery query)
+{
+    /// <summary>So many rows are locked with one request. A SKIP LOCKED offers some more than it needs, since others hold the first.</summary>
+    private const int Batch = 1000, Spare = 64;
+
+    private readonly PgLocking _first = query.Locking[0];
+    private readonly List<(PgTable Table, LockMode Mode)> _tables = [];
+
+    /// <param name="clause">As the error names it.</param>
+    public static OperationError NotAgreed(PgTable table, string clause) =>
+        PgError.Of(PgError.NotServedState, Exclusions.WordsOf(TableFeature.Locking, table.Name, clause));
+
+    /// <summary>Whether a statement is an UPDATE or a DELETE that depends on nothing but the row under one key.</summary>
+    public static bool IsByKey(PgStatement statement, PgTable table)
+    {
+        return statement is PgStatement.Change { From: null, Tables.Count: 1, Where: { } where } && NamesKey(where);
+
+        bool NamesKey(PgTerm term) => term switch
+        {
+            PgTerm.Operator { Sign: "and" } all => Array.Exists(all.Sides, NamesKey),
+            PgTerm.Operator { Sign: "=", Sides: [PgTerm.Named column, var value] } => column.Path[^1].Value == table.Definition.PrimaryKey && IsFixed(value),
+            _ => false,
+        };
+
+        static bool IsFixed(PgTerm term) => term is PgTerm.Constant or PgTerm.Parameter || (term is PgTerm.Cast cast && IsFixed(cast.Value));
+    }
+
+    /// <summary>The columns that the SELECT must add.</summary>
+    public List<PgOutput> KeysOf(FromLowering from, List<TableSource> sources, List<PgOutput> outputs)
+    {
+        var select = (PgQuery.Select)query;
+        var calls = outputs.SelectMany(output => output.Value.Value.Parts()).OfType<Call>().ToList();
+        var clash = select.Distinct is not null ? "DISTINCT clause" : select.Groups is not [] ? "GROUP BY clause" : select.Having is not null ? "HAVING clause"
+            : calls.Exists(call => call.Detail is CallClauses { Over: not null }) ? "window functions" : calls.Exists(Aggregates.Is) ? "aggregate functions" : null;
+        if (clash is not null) throw NotAllowed(clash);
+        if (query.Locking.Exists(clause => clause.Wait != _first.Wait)) throw PgError.NotServed("locking clauses that wait in different ways", at: _first.At);
+        var written = Leaves(select.From, isOptional: false).ToList();
+        foreach (var name in query.Locking.SelectMany(clause => clause.Tables).Where(name => !written.Exists(leaf => Names(name, leaf.From))))
+            throw PgError.Of("42P01", $"relation \"{name}\" in {_first.Words} clause not found in FROM clause", _first.At);
+
+        List<PgOutput> keys = [];
+        foreach (var (leaf, isOptional) in written)
+        {
+            var clauses = query.Locking.FindAll(clause => clause.Tables is [] || clause.Tables.Exists(name => Names(name, leaf)));
+            if (clauses is [] || leaf is PgFrom.Function || (leaf is PgFrom.Table { Path: [var common] } && scope.Common.ContainsKey(common.Value))) continue;
+            if (isOptional) throw PgError.Of(PgError.NotServedState, $"{_first.Words} cannot be applied to the nullable side of an outer join");
+            var use = from.Uses.Find(one => ReferenceEquals(one.Written, leaf) && sources.Exists(source => source.Alias == one.Use.Alias)).Use
+                ?? throw PgError.NotServed($"{_first.Words} of a sub-select, a view or a nested join", "name the tables to lock with OF", leaf.At);
+            if (!use.Table.Definition.IsAgreed) throw NotAgreed(use.Table, _first.Words);
+            if (!use.Table.Permission.Granted.HasFlag(Grants.Update)) throw use.Denied();
+            _tables.Add((use.Table, clauses.Max(clause => clause.Mode)));
+            keys.Add(new PgOutput("/key", new Typed(use.Stored(use.Used[0]), PgType.Text)));
+        }
+
+        return keys;
+    }
+
+    /// <summary>The rows that were locked, without their keys.</summary>
+    /// <param name="most">The rows of the page and those before it; null: all.</param>
+    public Lowered Around(Lowered rows, long? most)
+    {
+        if (_tables is []) return rows;
+        var (alias, locking) = (scope.Statement.NewName(), new RowLocking(_tables, _first.Wait));
+        var locked = new Provided(within =>
+        {
+            var found = SelectBinder.RowsOf(_first.Wait == LockWait.Skip ? rows.Query : rows.Query with { Limit = most }, within);
+            var names = found.Columns.Select(column => column.Name);
+            return new MadeRows(names, Math.Min(found.Estimate, most ?? long.MaxValue), () => LockedAsync(found, locking, most ?? long.MaxValue), found);
+        });
+        var columns = rows.From(alias).Zip(rows.Columns, (read, own) => own.Value.Type == PgType.Unknown ? own : read).SkipLast(_tables.Count);
+        return Lowered.Of([.. columns], [Lowered.SourceOf(locked, alias)]);
+    }
+
+    public OperationError NotAllowed(string with) => PgError.Of(PgError.NotServedState, $"{_first.Words} is not allowed with {with}");
+
+    private static bool Names(PgName name, PgFrom leaf) =>
+        (leaf.Alias ?? (leaf as PgFrom.Table)?.Path[^1].Value) is { } own && name.Among([own], each => each) is not [];
+
+    private static IEnumerable<(PgFrom From, bool IsOptional)> Leaves(PgFrom? from, bool isOptional) => from switch
+    {
+        null => [],
+        PgFrom.Join join =>
+            Leaves(join.Left, isOptional || join.Kind.HasFlag(JoinKind.Right)).Concat(Leaves(join.Right, isOptional || join.Kind.HasFlag(JoinKind.Left))),
+        _ => [(from, isOptional)],
+    };
+
+    private async IAsyncEnumerable<object?[]> LockedAsync(RowSource found, RowLocking locking, long left)
+    {
+        var locks = scope.Statement.Context.Locks ?? throw PgError.NotServed($"{_first.Words} in this place", at: _first.At);
+        var size = (int)Math.Min(left, Batch - Spare) + Spare;
+        await foreach (var batch in found.ReadAsync().Select(row => row[..found.Columns.Length]).Chunk(size).ConfigureAwait(false))
+        {
+            foreach (var row in await locks.LockAsync(locking, [.. batch], (int)Math.Min(left, size)).ConfigureAwait(false))
+            {
+                yield return row;
+                left--;
+            }
+
+            if (left <= 0) yield break;
+        }
+    }
+}
