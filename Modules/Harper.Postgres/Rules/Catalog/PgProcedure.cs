@@ -23,6 +23,7 @@ internal sealed record PgProcedure(int Oid, string Name, string Arguments, int R
         Family("regtype", 2220, 2221, 2454, 2455), Family("text", 46, 47, 2414, 2415), Family("time_", 1143, 1144, 2470, 2471),
         Family("timestamp_", 1312, 1313, 2474, 2475), Family("timestamptz_", 1150, 1151, 2476, 2477), Family("unknown", 109, 110, 2416, 2417),
         Family("uuid_", 2952, 2953, 2961, 2962), Family("varchar", 1046, 1047, 2432, 2433), Family("void_", 2298, 2299, 3120, 3121),
+        Family("inet_", 910, 911, 2496, 2497),
     ]);
 
     public static IEnumerable<PgProcedure> All => ByType.Values.SelectMany(family => family);
