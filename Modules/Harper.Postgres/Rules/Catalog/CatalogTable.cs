@@ -12,28 +12,40 @@ namespace Harper.Core.Sql.Postgres;
 /// <c>=</c>, null after <c>?</c>, and else false, zero or the empty letter where their type has one.
 /// </param>
 /// <param name="rows">Null: a node has no such things.</param>
-internal sealed class CatalogTable(string name, string columns, Func<PgCatalog, IEnumerable<object?[]>>? rows = null)
+internal sealed class CatalogTable(string name, string columns, Func<PgContext, IEnumerable<object?[]>>? rows = null)
     : PgRelation(name.StartsWith("pg_", StringComparison.Ordinal) ? PgCatalog.Own : PgCatalog.Standard, name)
 {
-    public static readonly CatalogTable[] All = [.. SystemTables.All, .. StandardTables.All];
+    /// <summary>A column of each table of <c>pg_catalog</c> that <c>*</c> leaves out.</summary>
+    public const string TableOid = "tableoid";
+
+    public static readonly CatalogTable[] All = [.. RelationTables.All, .. SystemTables.All, .. StandardTables.All];
 
     /// <summary>Its rows tell the types of columns.</summary>
     public bool NeedsSamples { get; init; }
 
-    public override IEnumerable<(string Name, PgType Type, bool IsRequired)> Shape => Columns.Select(column => (column.Name, column.Type, false));
+    public override string Kind => Schema == PgCatalog.Own ? "r" : "v";
+
+    public override IEnumerable<PgAttribute> Shape => Columns.Select(column => new PgAttribute(column.Name, column.Type));
+
+    /// <summary>The columns of its rows, also those that are not in its <see cref="Shape"/>.</summary>
+    public IEnumerable<PgAttribute> Readable => Schema == PgCatalog.Own ? Shape.Append(new(TableOid, PgType.ObjectId)) : Shape;
 
     private (string Name, PgType Type, bool IsGiven, object? Value)[] Columns => field ??= [.. columns.Split(' ').Select(Parse)];
 
+    public static object?[] Row(params object?[] values) => values;
+
     public static CatalogTable? Find(string schema, string name) => Array.Find(All, table => table.Name == name && table.Schema == schema);
 
-    public static bool NamesSchema(string? column) => column is "nspname" or "schemaname" or "schema_name" or "table_schema" or "constraint_schema";
+    public static bool NamesSchema(string? column) =>
+        column is "nspname" or "schemaname" or "schema_name" or "table_schema" or "constraint_schema" or "sequence_schema";
 
     /// <summary>A table of <c>information_schema</c> for the dialect of the other APIs; null: the source is none.</summary>
     public static RowSource? Standard(TableSource source, ISqlHost host) =>
         host.Scope.Find(source.Database, source.Table) is not null ? null
-        : Find(PgCatalog.Standard, PgNames.Folded(source.Table.Value))?.RowsFor(new PgCatalog(host, new PgSettings("", DatabaseName.Data.Value)));
+        : Find(PgCatalog.Standard, PgNames.Folded(source.Table.Value))
+            ?.RowsFor(new PgContext(host, new PgSettings("", DatabaseName.Data.Value), DateTimeOffset.UnixEpoch));
 
-    public RowSource RowsFor(PgCatalog catalog) => new MadeRows(Columns.Select(column => column.Name), rows is null ? 1 : 100, () => ReadAsync(catalog));
+    public RowSource RowsFor(PgContext context) => new MadeRows(Readable.Select(column => column.Name), rows is null ? 1 : 100, () => ReadAsync(context));
 
     private static (string, PgType, bool, object?) Parse(string column)
     {
@@ -49,13 +61,15 @@ internal sealed class CatalogTable(string name, string columns, Func<PgCatalog, 
 
     private static object? Held(object? value) => value switch
     {
-        short or int or long => Convert.ToDouble(value, CultureInfo.InvariantCulture),
+        short or int or long => PgValue.Whole(Convert.ToInt64(value, CultureInfo.InvariantCulture), PgType.Int8),
         IEnumerable<int> numbers => numbers.Select(number => Held(number)).ToArray(),
+        IEnumerable<long> numbers => numbers.Select(number => Held(number)).ToArray(),
         _ => value,
     };
 
-    private async IAsyncEnumerable<object?[]> ReadAsync(PgCatalog catalog)
+    private async IAsyncEnumerable<object?[]> ReadAsync(PgContext context)
     {
+        var catalog = context.Catalog;
         foreach (var table in NeedsSamples ? catalog.Tables : [])
         {
             try
@@ -69,10 +83,11 @@ internal sealed class CatalogTable(string name, string columns, Func<PgCatalog, 
         }
 
         var schemas = Enumerable.Range(0, Columns.Length).Where(place => NamesSchema(Columns[place].Name)).ToList();
-        foreach (var given in rows?.Invoke(catalog) ?? [])
+        foreach (var given in rows?.Invoke(context) ?? [])
         {
             var next = 0;
             var row = Array.ConvertAll(Columns, column => column.IsGiven ? Held(given[next++]) : column.Value);
+            if (Schema == PgCatalog.Own) row = [.. row, Held(Oid)];
             if (schemas is [] || !catalog.Settings.Database.Equals(row[schemas[0]]))
             {
                 yield return row;

@@ -82,7 +82,7 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
         _ => null,
     };
 
-    private IEnumerable<string> Searchable() => table.Indexes.Select(index => index.Columns[0].Name)
+    private IEnumerable<string> Searchable() => table.Indexes.SelectMany(index => index.Columns.Take(1)).Select(column => column.Name)
         .Concat(table.Definition.Indexes.Where(index => index.IsOfWords).SelectMany(index => index.Attributes))
         .Concat(table.FullText.Select(one => one.Name));
 

@@ -17,15 +17,21 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private const int FirstOid = 16_384;
 
     private readonly ConcurrentDictionary<(DatabaseName, TableName), PgTable> _tables = [];
+    private readonly ConcurrentDictionary<string, List<PgRelation>> _others = [];
 
     public PgSettings Settings => settings;
 
     public RolePermission Sight => host.Node.Sight;
 
-    /// <summary>The node's own databases can be named, but are listed only in the path.</summary>
+    /// <summary>Those that are listed as schemas. Any other can be named, and is listed while it is in the path.</summary>
     public IEnumerable<string> Databases =>
-        Seen.Select(catalog => catalog.Database.Value).Where(name =>
-            name is not ("system" or "hdb_mqtt" or "hdb_access") || settings.Path.Contains(name)).Order(StringComparer.Ordinal);
+        Seen.Where(catalog => settings.Path.Contains(catalog.Database.Value) || (!IsOfNode(catalog) && catalog.Schema.Database.Within == Within))
+            .Select(catalog => catalog.Database.Value).Order(StringComparer.Ordinal);
+
+    /// <summary>Those that are listed as databases: all but the schemas that were made within another.</summary>
+    public IEnumerable<string> WholeDatabases =>
+        Seen.Where(catalog => !IsOfNode(catalog) && (catalog.Schema.Database.Within ?? catalog.Database.Value) == catalog.Database.Value)
+            .Select(catalog => catalog.Database.Value).Union([settings.Database]).Order(StringComparer.Ordinal);
 
     public IEnumerable<string> Schemas => Databases.Union([Own, Standard]);
 
@@ -37,42 +43,68 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     /// <summary>The database of the connection is also called <c>public</c>, since no other has that name.</summary>
     public bool HasTwoNames => Public != PublicName;
 
-    /// <summary>The one of these two names that the search path has first.</summary>
-    public string UsualName =>
-        Array.Find(settings.Path, name => name == PublicName || name == settings.Database) == PublicName && HasTwoNames ? PublicName : settings.Database;
+    /// <summary>
+    /// The one of these two names that the search path has first. It is <c>public</c> in a database that SQL has made, and for a dump, which empties the path.
+    /// </summary>
+    public string UsualName => HasTwoNames && (Within == settings.Database || settings.Path is [""]
+        || Array.Find(settings.Path, name => name == PublicName || name == settings.Database) == PublicName) ? PublicName : settings.Database;
 
     /// <summary>The names that the database of the connection has in the rows of this statement. <see cref="SchemaNaming"/> chooses them.</summary>
     public string[] ListedAs { get => field ??= [UsualName]; set; }
 
     public IEnumerable<string> NamesOfPath => Path.Select(schema => schema == settings.Database ? UsualName : schema).Distinct();
 
-    public IEnumerable<PgRelation> Relations => ByOid.Values;
+    /// <summary>All that is listed.</summary>
+    public List<PgObject> Objects => field ??= Schemas.ToHashSet() is var listed ? [.. ByOid.Values.Where(one => listed.Contains(one.Schema))] : [];
+
+    public IEnumerable<PgRelation> Relations => Objects.OfType<PgRelation>();
 
     public IEnumerable<PgTable> Tables => Relations.OfType<PgTable>();
 
     public IEnumerable<PgIndex> Indexes => Relations.OfType<PgIndex>();
 
+    public IEnumerable<PgConstraint> Constraints => Objects.OfType<PgConstraint>();
+
+    /// <inheritdoc cref="DatabaseDeclaration.Within"/>
+    public string? Within => SchemaOf(settings.Database).Database.Within;
+
     private List<DatabaseCatalog> Seen => field ??= [.. host.Node.Databases.Where(catalog => Sight.Sees(catalog.Database))];
 
-    private Dictionary<long, PgRelation> ByOid => field ??= Numbered();
+    private List<PgEnum> Enums =>
+        field ??= [.. Seen.SelectMany(catalog => catalog.Schema.Enums.Select(declared => new PgEnum(catalog.Database.Value, declared)))];
+
+    private Dictionary<long, PgObject> ByOid => field ??= Numbered();
 
     public static long OidOf(string name) => name == Own ? OwnOid : FirstOid + ((uint)StableHash.Of(name) % (int.MaxValue - (2 * FirstOid)));
 
-    public PgRelation? Find(long oid) => ByOid.GetValueOrDefault(oid);
+    public PgObject? ObjectOf(long oid) => ByOid.GetValueOrDefault(oid);
 
-    /// <summary>A stored table, or one of the catalog.</summary>
+    public PgRelation? Find(long oid) => ObjectOf(oid) as PgRelation;
+
+    /// <summary>What SQL has declared in a database.</summary>
+    public DatabaseSchema SchemaOf(string database) => Seen.Find(catalog => catalog.Database.Value == database)?.Schema ?? DatabaseSchema.None;
+
+    public string? CommentOf(string schema) => SchemaOf(schema).Database is var declared && declared.Within != schema && declared.Comment is { } words ? words
+        : ListedName(schema) == PublicName ? "standard public schema" : null;
+
+    /// <summary>What a query can read: a stored table, a view, a sequence, or a table of the catalog.</summary>
     public PgRelation? Find(PgName[] path) => SchemasOf(path).Select(schema => Find(schema, path[^1])).FirstOrDefault(found => found is not null);
 
-    public IEnumerable<PgType> EnumTypes =>
-        from catalog in Seen
-        from declared in catalog.Schema.Enums
-        select PgColumnTypes.TypeOf(ColumnType.OfEnum(declared.Name, declared.Labels), catalog.Database.Value);
-
-    public PgType? FindEnum(PgName[] path) => (
+    /// <summary>Also finds an index.</summary>
+    public PgRelation? FindRelation(PgName[] path) => Find(path) ?? (
         from schema in SchemasOf(path)
-        let declared = Seen.Find(catalog => catalog.Database.Value == schema)?.Schema.Enum(path[^1].Value)
-        where declared is not null
-        select PgColumnTypes.TypeOf(ColumnType.OfEnum(declared.Name, declared.Labels), schema)).FirstOrDefault();
+        from table in DefinitionsOf(schema)
+        from index in TableOf(schema, table).Indexes
+        where index.Name == path[^1].Value
+        select index).FirstOrDefault();
+
+    public PgType? FindEnum(PgName[] path) => SchemasOf(path)
+        .Select(schema => SchemaOf(schema).Enum(path[^1].Value) is { } found ? new PgEnum(schema, found).Type : null).FirstOrDefault(type => type is not null);
+
+    public PgType? TypeOf(long oid) => PgType.Find(oid) ?? (EnumOf(oid)?.Type is not { } type ? null : type.Oid == oid ? type : type.Array);
+
+    /// <summary>The enum that has this oid, or whose array has it.</summary>
+    public PgEnum? EnumOf(long oid) => Enums.Find(one => one.Type is var type && (type.Oid == oid || type.Array.Oid == oid));
 
     /// <summary>A role is not told whether a table exists that it cannot see.</summary>
     public OperationError Missing(PgName[] path, int? at = null) =>
@@ -80,17 +112,40 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         : Sight.SuperUser ? PgError.Of("42P01", $"relation \"{string.Join('.', path)}\" does not exist", at)
         : PgError.Of("42501", $"permission denied for table {string.Join('.', path)}, or it does not exist", at);
 
-    public bool IsVisible(PgRelation relation) => relation is PgIndex index ? IsVisible(index.Table) : Find([new PgName(relation.Name)]) == relation;
+    public bool IsVisible(PgRelation relation) =>
+        relation is PgIndex index ? IsVisible(index.Table) : Find([new PgName(relation.Name)])?.Schema == relation.Schema;
+
+    public bool IsVisible(PgEnum type) => FindEnum([new PgName(type.Declared.Name)])?.Oid == type.Type.Oid;
+
+    /// <summary>The name under which a schema stands in the rows of this statement.</summary>
+    public string ListedName(string schema) => schema == settings.Database ? ListedAs[0] : schema;
 
     public string NameOf(PgRelation relation, bool isShort) =>
         (isShort && IsVisible(relation) ? "" : ShownName(relation.Schema) + ".") + PgNames.Quoted(relation.Name);
+
+    /// <summary>As <c>format_type</c> gives it.</summary>
+    /// <param name="modifier">As in <c>atttypmod</c>. Without one, the name need not be read as the same type again: <c>character</c> means one letter.</param>
+    public string NameOf(PgType type, int? modifier)
+    {
+        if (type is { Element: { } element, First: 1 }) return NameOf(element, modifier) + "[]";
+        if (type.Category == 'E') return (EnumOf(type.Oid) is { } found && !IsVisible(found) ? ShownName(found.Schema) + "." : "") + PgNames.Quoted(type.Name);
+        if (modifier is not (>= 0 and var given)) return type == PgType.Bpchar && modifier is not null ? type.Name : type.ToString();
+        int[] sizes = type.Form switch
+        {
+            PgForm.Numeric => [(given - 4) >> 16, (((given - 4) & 0x7FF) ^ 0x400) - 0x400],
+            PgForm.Text when type == PgType.Varchar || type == PgType.Bpchar => [given - 4],
+            PgForm.Time or PgForm.Interval when type != PgType.Date => [given & 0xFFFF],
+            _ => [],
+        };
+        return sizes is [] ? type.ToString() : PgColumnTypes.Of(type, sizes).ToString();
+    }
 
     public string NameOf(long oid, PgType type) => type.Name switch
     {
         "oid" => null,
         _ when oid == 0 => "-",
         "regclass" => Find(oid) is { } relation ? NameOf(relation, isShort: true) : null,
-        "regtype" => PgType.Find(oid)?.ToString(),
+        "regtype" => TypeOf(oid) is { } named ? NameOf(named, modifier: null) : null,
         "regproc" => PgProcedure.Find(oid)?.Name,
         "regprocedure" => PgProcedure.Find(oid)?.Signature,
         _ => Schemas.Where(schema => OidOf(schema) == oid).Select(ShownName).FirstOrDefault(),
@@ -103,12 +158,13 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     public long? FindOid(string text, PgType type)
     {
+        // An oid is final only when all objects are numbered, since two names may hash alike.
+        _ = ByOid;
         var path = PathOf(text);
         return type.Name switch
         {
-            "regclass" => (Indexes.FirstOrDefault(index => index.Name == path[^1].Value && SchemasOf(path).Contains(index.Schema)) is var other ? Find(path)
-                ?? other : null)?.Oid,
-            "regtype" => PgType.Find(path[^1].Value switch { "int" => "int4", "float" => "float8", "decimal" => "numeric", var name => name })?.Oid,
+            "regclass" => FindRelation(path)?.Oid,
+            "regtype" => TypeNamed(text)?.Oid,
             "regproc" => PgProcedure.All.FirstOrDefault(known => known.Name == path[^1].Value)?.Oid,
             "regprocedure" => PgProcedure.All.FirstOrDefault(known => Unspaced(known.Signature) == Unspaced(path[^1].Value))?.Oid,
             _ => SchemaOf(path[^1]) is { } schema ? OidOf(schema) : null,
@@ -119,7 +175,16 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     private static string Unspaced(string text) => text.Replace(" ", "", StringComparison.Ordinal);
 
-    private string ShownName(string schema) => PgNames.Quoted(schema == settings.Database ? ListedAs[0] : schema);
+    private static bool IsOfNode(DatabaseCatalog catalog) => catalog.Database.Value is "system" or "hdb_mqtt" or "hdb_access";
+
+    private string ShownName(string schema) => PgNames.Quoted(ListedName(schema));
+
+    private PgType? TypeNamed(string text)
+    {
+        var type = PgTypeParser.Type(new PgTokens(text));
+        if ((type.Element ?? type).Path is not { } path) return type;
+        return FindEnum(Array.ConvertAll(path, name => new PgName(name))) is var found && type.Element is null ? found : found?.Array;
+    }
 
     private IEnumerable<string> SchemasOf(PgName[] path) => path.Length == 1 ? Path.Prepend(Own)
         : path.Length > 3 || (path.Length == 3 && path[0].Value != settings.Database)
@@ -131,7 +196,23 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         : name.Among(Seen, catalog => catalog.Database.Value) is [var only] ? only.Database.Value : name.Value == PublicName ? settings.Database : null;
 
     private PgRelation? Find(string schema, PgName name) => schema is Own or Standard ? CatalogTable.Find(schema, name.Value)
+        : SchemaOf(schema) is var declared && (declared.View(name.Value) is not null || declared.Sequence(name.Value) is not null)
+            ? OthersOf(schema).Find(other => other.Name == name.Value)
         : name.Among(DefinitionsOf(schema), table => table.Name.Value) is [var only] ? TableOf(schema, only) : null;
+
+    /// <summary>The views and sequences of a schema. A role that does not see a table is not told of those that name it.</summary>
+    private List<PgRelation> OthersOf(string schema) => _others.GetOrAdd(schema, _ =>
+    {
+        var declared = SchemaOf(schema);
+        return
+        [
+            .. declared.Views.Where(view => view.Reads.All(source => Sees(source.Name))).Select(view => new PgView(schema, view)),
+            .. declared.Sequences.Where(one => one.Owner is null || Sees(one.Owner.Table)).Select(sequence => new PgSequence(schema, sequence)),
+        ];
+
+        bool Sees(string name) => declared.View(name) is { } view ? view.Reads.All(source => Sees(source.Name))
+            : Sight.Sees(new DatabaseName(schema), new TableName(name));
+    });
 
     private IEnumerable<TableDefinition> DefinitionsOf(string schema) =>
         from catalog in Seen
@@ -143,13 +224,27 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private PgTable TableOf(string schema, TableDefinition table) =>
         _tables.GetOrAdd((new DatabaseName(schema), table.Name), key => new PgTable(key.Item1, table, host));
 
-    private Dictionary<long, PgRelation> Numbered()
+    private Dictionary<long, PgObject> Numbered()
     {
-        var all = CatalogTable.All.ToDictionary(table => table.Oid, PgRelation (table) => table);
-        var tables = Databases.SelectMany(schema =>
-            DefinitionsOf(schema).Select(table => TableOf(schema, table)).OrderBy(table => table.Name, StringComparer.Ordinal)).ToList();
-        foreach (var relation in tables.Concat<PgRelation>(tables.SelectMany(table => table.Indexes)))
-            while (!all.TryAdd(relation.Oid, relation)) relation.Oid++;
+        var all = CatalogTable.All.Concat<PgObject>(Enums).DistinctBy(one => one.Oid).ToDictionary(one => one.Oid);
+        var schemas = Seen.Where(catalog => !IsOfNode(catalog)).Select(catalog => catalog.Database.Value).Union(Databases).Order(StringComparer.Ordinal);
+        foreach (var one in schemas.SelectMany(ObjectsOf))
+            while (!all.TryAdd(one.Oid, one)) one.Oid++;
         return all;
+    }
+
+    private IEnumerable<PgObject> ObjectsOf(string schema)
+    {
+        var tables = DefinitionsOf(schema).Select(table => TableOf(schema, table)).OrderBy(table => table.Name, StringComparer.Ordinal).ToList();
+        var byName = tables.ToDictionary(table => table.Name, StringComparer.Ordinal);
+        return
+        [
+            .. tables, .. tables.SelectMany(table => table.Indexes), .. OthersOf(schema),
+            .. tables.SelectMany(table => PgConstraint.AllOf(table, byName.GetValueOrDefault)),
+            .. from table in tables
+               from declared in table.DeclaredColumns
+               where PgDefault.ExpressionOf(declared.Column) is not null
+               select new PgDefault(table, declared.Number, declared.Column),
+        ];
     }
 }

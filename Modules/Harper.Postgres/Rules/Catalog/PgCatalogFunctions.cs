@@ -6,7 +6,7 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>The functions that tell of the session and of the catalog.</summary>
 internal static class PgCatalogFunctions
 {
-    public static IEnumerable<PgFunction> All => [.. OfSession, .. OfObjects, .. Privileges("text"), .. Privileges("oid")];
+    public static IEnumerable<PgFunction> All => [.. OfSession, .. OfObjects, .. OfDefinitions, .. Privileges("text"), .. Privileges("oid")];
 
     private static IEnumerable<PgFunction> OfSession =>
     [
@@ -31,27 +31,60 @@ internal static class PgCatalogFunctions
     private static IEnumerable<PgFunction> OfObjects =>
     [
         Lax("pg_typeof", "any > regtype", a => a.Types[0].Oid),
-        Lax("format_type", "oid int4 > text", a => a[0] is null ? null : a.Context.Catalog.NameOf(a.Whole(0), PgType.Regtype)),
+        Lax("format_type", "oid int4 > text", a => a[0] is null ? null
+            : a.Context.Catalog.TypeOf(a.Whole(0)) is { } type ? a.Context.Catalog.NameOf(type, a[1] is null ? null : (int)a.Whole(1))
+            : a.Whole(0) == 0 ? "-" : "???"),
         .. new[] { PgType.Regclass, PgType.Regtype, PgType.Regnamespace }
             .Select(type => Strict($"to_{type}", $"text > {type}", a => a.Context.Catalog.FindOid(a.Text(0), type))),
         Strict("pg_get_userbyid", "oid > name", a => a.Whole(0) == PgCatalog.UserOid ? a.Context.Settings.User : $"unknown (OID={a.Whole(0)})"),
         Strict("pg_table_is_visible", "oid > bool", a => RelationOf(a, 0) is { } relation ? a.Context.Catalog.IsVisible(relation) : null),
-        Strict("pg_type_is_visible pg_function_is_visible pg_collation_is_visible", "oid > bool", _ => true),
-        Strict("pg_get_indexdef", "oid int4? bool? > text", a => RelationOf(a, 0) is not PgIndex index ? null
-            : a.Whole(1) == 0 ? index.Definition(a.Context.Catalog.NameOf(index.Table, isShort: a[2] is true))
-            : index.Columns.ElementAtOrDefault((int)a.Whole(1) - 1) is { } column ? PgNames.Quoted(column.Name) : ""),
-        Strict("pg_get_constraintdef", "oid bool? > text", a => RelationOf(a, 0) is PgIndex { IsUnique: true } key ? $"{key.Constraint} {key.Keys}" : null),
+        Strict("pg_type_is_visible", "oid > bool", a => a.Context.Catalog.EnumOf(a.Whole(0)) is not { } type || a.Context.Catalog.IsVisible(type)),
+        Strict("pg_function_is_visible pg_collation_is_visible pg_opclass_is_visible", "oid > bool", _ => true),
+        Strict("pg_indexam_has_property", "oid text > bool", a => a.Text(1) == "can_order" ? a.Whole(0) == RelationTables.MethodOf("btree")
+            : throw PgError.NotServed($"the property {a.Text(1)} of an index method")),
+        Strict("obj_description", "oid name? > text", a => a.Context.Catalog.ObjectOf(a.Whole(0))?.Comment
+            ?? a.Context.Catalog.Databases.Where(name => PgCatalog.OidOf(name) == a.Whole(0)).Select(a.Context.Catalog.CommentOf).FirstOrDefault()),
+        Strict("col_description", "oid int4 > text", a =>
+            RelationOf(a, 0)?.DeclaredColumns.Where(one => one.Number == a.Whole(1)).Select(one => one.Column.Comment).FirstOrDefault()),
+        Strict("shobj_description", "oid name > text", a => a.Context.Catalog.WholeDatabases.Where(name => PgCatalog.OidOf(name) == a.Whole(0))
+            .Select(name => a.Context.Catalog.SchemaOf(name).Database.Comment).FirstOrDefault()),
+        Strict("acldefault", "char oid > _text", a => RelationTables.DefaultRights(a.Text(0), a.Context.Settings.User)),
+        Strict("[]", "name int4 > char", a => a.Whole(1) >= 0 && a.Whole(1) < a.Text(0).Length ? a.Text(0).Substring((int)a.Whole(1), 1) : ""),
+        Rows("pg_options_to_table", "_text > option_name:text option_value:text", a =>
+            a.List(0).OfType<string>().Select(option => option.Split('=', 2)).Select(pair => new object?[] { pair[0], pair.ElementAtOrDefault(1) })),
         Strict("pg_table_size pg_relation_size pg_total_relation_size", "regclass > int8", a => (RelationOf(a, 0) as PgTable)?.Bytes),
         Strict("pg_stat_get_numscans", "oid > int8", _ => null), // The scans of an index are not counted.
         Strict("pg_database_size", "any > int8", a =>
             a.Context.Catalog.Tables.Where(table => Names(a, 0, table.Schema)).Sum(table => table.Bytes)),
         Strict("pg_size_pretty", "numeric > text", a => Pretty(a.Exact(0).ToDouble())),
 
-        // A node has no comments, defaults, sequences, views, partitions, triggers or functions of users, so there is nothing to describe.
-        Strict("obj_description shobj_description col_description pg_get_expr pg_get_serial_sequence pg_get_viewdef pg_get_partkeydef pg_get_triggerdef "
-            + "pg_get_ruledef pg_get_statisticsobjdef_columns pg_get_function_result pg_get_function_arguments pg_tablespace_location", "any ... > text", _ =>
-                null),
+        // A node has no partitions, triggers, rules or functions of users, so there is nothing to describe.
+        Rows("pg_partition_ancestors", "regclass > regclass", _ => Array.Empty<object>()),
+        Strict("pg_get_partkeydef pg_get_triggerdef pg_get_ruledef pg_get_statisticsobjdef_columns pg_get_function_result pg_get_function_arguments "
+            + "pg_tablespace_location", "any ... > text", _ => null),
     ];
+
+    /// <summary>These give back the SQL that would declare something.</summary>
+    private static IEnumerable<PgFunction> OfDefinitions =>
+    [
+        Strict("pg_get_indexdef", "oid int4? bool? > text", a => RelationOf(a, 0) is not PgIndex index ? null
+            : a.Whole(1) == 0 ? index.Definition(a.Context, isPretty: a[2] is true)
+            : index.Parts.ElementAtOrDefault((int)a.Whole(1) - 1) is { } part ? new ExpressionPrinter(index.Table, a.Context, a[2] is true).Part(part) : ""),
+        Strict("pg_get_constraintdef", "oid bool? > text", a =>
+            (a.Context.Catalog.ObjectOf(a.Whole(0)) as PgConstraint)?.Definition(a.Context, isPretty: a[1] is true)),
+        Strict("pg_get_expr", "text oid bool? > text", a => ExpressionTree.Print(a.Text(0), a.Context, isPretty: a[2] is true)),
+        Strict("pg_get_viewdef", "regclass any? > text", a => RelationOf(a, 0) is PgView view ? ViewPrinter.Print(view, a.Context.Catalog) : null),
+        Strict("pg_get_serial_sequence", "text text > text", a => SerialOf(RelationOf(a, 0), a.Text(1), a.Context.Catalog)),
+    ];
+
+    private static string? SerialOf(PgRelation? table, string column, PgCatalog catalog)
+    {
+        if (table is null) return null;
+        if (table is PgTable stored && stored.Find(column) is null)
+            throw PgError.Of("42703", $"column \"{column}\" of relation \"{table.Name}\" does not exist");
+        var owned = catalog.SchemaOf(table.Schema).Sequences.FirstOrDefault(one => one.Owner?.Table == table.Name && one.Owner.Column == column);
+        return owned is null ? null : catalog.NameOf(new PgSequence(table.Schema, owned), isShort: false);
+    }
 
     private static IEnumerable<PgFunction> Privileges(string key) => ((string[])["", "name"]).SelectMany(IEnumerable<PgFunction> (user) =>
     [

@@ -7,7 +7,7 @@ namespace Harper.Core.Sql.Postgres;
 /// <param name="Result">The oid of a type.</param>
 internal sealed record PgProcedure(int Oid, string Name, string Arguments, int Result)
 {
-    private const int CString = 2275, AnyArray = 2277;
+    private const int CString = 2275, AnyArray = 2277, AnyEnum = 3500;
 
     /// <summary>For each type, the functions of <c>typinput</c>, <c>typoutput</c>, <c>typreceive</c> and <c>typsend</c>, with PostgreSQL's oids.</summary>
     private static readonly Dictionary<string, PgProcedure[]> ByType = new(
@@ -23,23 +23,23 @@ internal sealed record PgProcedure(int Oid, string Name, string Arguments, int R
         Family("regtype", 2220, 2221, 2454, 2455), Family("text", 46, 47, 2414, 2415), Family("time_", 1143, 1144, 2470, 2471),
         Family("timestamp_", 1312, 1313, 2474, 2475), Family("timestamptz_", 1150, 1151, 2476, 2477), Family("unknown", 109, 110, 2416, 2417),
         Family("uuid_", 2952, 2953, 2961, 2962), Family("varchar", 1046, 1047, 2432, 2433), Family("void_", 2298, 2299, 3120, 3121),
-        Family("inet_", 910, 911, 2496, 2497),
+        Family("enum_", 3506, 3507, 3532, 3533), Family("inet_", 910, 911, 2496, 2497),
     ]);
 
     public static IEnumerable<PgProcedure> All => ByType.Values.SelectMany(family => family);
 
     public string Signature => $"{Name}({Arguments})";
 
-    public static PgProcedure[] Of(PgType type) => ByType[type.Name[0] == '_' ? "array" : type.Name];
+    public static PgProcedure[] Of(PgType type) => ByType[type.Category == 'E' ? "enum" : type.Name[0] == '_' ? "array" : type.Name];
 
     public static PgProcedure? Find(long oid) => All.FirstOrDefault(one => one.Oid == oid);
 
     private static KeyValuePair<string, PgProcedure[]> Family(string stem, int input, int output, int receive, int send)
     {
         var name = stem.TrimEnd('_');
-        var (oid, title) = PgType.Find(name) is { } type ? (type.Oid, type.ToString()) : (AnyArray, "anyarray");
+        var (oid, title) = PgType.Find(name) is { } type ? (type.Oid, type.ToString()) : (name == "enum" ? AnyEnum : AnyArray, "any" + name);
         var takesSizes = name is "array" or "record" or "bpchar" or "varchar" or "numeric" or "interval" or "time" or "timestamp" or "timestamptz";
-        var sizes = takesSizes ? ",oid,integer" : "";
+        var sizes = takesSizes ? ",oid,integer" : name == "enum" ? ",oid" : "";
         return new(name,
         [
             new(input, stem + "in", "cstring" + sizes, oid), new(output, stem + "out", title, CString),

@@ -1,34 +1,96 @@
+using Harper.Core.Schema;
+
 namespace Harper.Core.Sql.Postgres;
 
-/// <summary>A row of <c>pg_class</c>.</summary>
-internal abstract class PgRelation(string schema, string name)
+/// <summary>Something that the catalog names by an oid.</summary>
+/// <param name="key">Tells it from all else in its schema.</param>
+internal abstract class PgObject(string schema, string key)
 {
     public string Schema => schema;
 
-    public string Name => name;
-
     /// <summary>It follows from the name, so that every node gives the same.</summary>
-    public long Oid { get; set; } = PgCatalog.OidOf($"{schema}/{name}");
+    public long Oid { get; set; } = PgCatalog.OidOf($"{schema}/{key}");
 
-    public abstract IEnumerable<(string Name, PgType Type, bool IsRequired)> Shape { get; }
+    public virtual string? Comment => null;
 }
 
-/// <summary>The primary key or an index of a table.</summary>
-internal sealed class PgIndex(PgTable table, PgColumn[] columns, string suffix) : PgRelation(table.Schema, $"{table.Name}_{suffix}")
+/// <summary>A row of <c>pg_class</c>.</summary>
+internal abstract class PgRelation(string schema, string name) : PgObject(schema, name)
+{
+    public string Name => name;
+
+    /// <summary>The letter of <c>relkind</c>.</summary>
+    public abstract string Kind { get; }
+
+    /// <summary>Its columns. They are numbered by their places, so a dropped one leaves no gap.</summary>
+    public abstract IEnumerable<PgAttribute> Shape { get; }
+
+    /// <summary>Those that SQL has declared, each with its number.</summary>
+    public virtual IEnumerable<(int Number, ColumnDeclaration Column)> DeclaredColumns => [];
+}
+
+/// <summary>A row of <c>pg_attribute</c>.</summary>
+internal sealed record PgAttribute(string Name, PgType Type, bool IsRequired = false)
+{
+    /// <summary>Its type with the modifiers; null: it has only the type of an attribute.</summary>
+    public ColumnType? Sized { get; init; }
+
+    /// <summary>Null: SQL has not declared it.</summary>
+    public ColumnDeclaration? Declared { get; init; }
+
+    /// <summary>No statement can write it.</summary>
+    public bool IsGenerated { get; init; }
+}
+
+internal sealed class PgView(string schema, ViewDeclaration declared) : PgRelation(schema, declared.Name)
+{
+    public ViewDeclaration Declared => declared;
+
+    public override string Kind => "v";
+
+    public override string? Comment => declared.Comment;
+
+    public override IEnumerable<PgAttribute> Shape =>
+        declared.Columns.Select(column => new PgAttribute(column.Name, PgColumnTypes.TypeOf(column.Type, Schema)) { Sized = column.Type });
+
+    public override IEnumerable<(int Number, ColumnDeclaration Column)> DeclaredColumns => declared.Columns.Select((column, place) => (place + 1, column));
+}
+
+internal sealed class PgSequence(string schema, SequenceDeclaration declared) : PgRelation(schema, declared.Name)
+{
+    public SequenceDeclaration Declared => declared;
+
+    public PgType Type => PgColumnTypes.TypeOf(new ColumnType(declared.Type), Schema);
+
+    public override string Kind => "S";
+
+    public override string? Comment => declared.Comment;
+
+    public override IEnumerable<PgAttribute> Shape =>
+        [new("last_value", PgType.Int8, true), new("log_cnt", PgType.Int8, true), new("is_called", PgType.Bool, true)];
+}
+
+/// <summary>A row of <c>pg_type</c> that SQL has declared. Its oid is that of its type.</summary>
+internal sealed class PgEnum(string schema, EnumDeclaration declared) : PgObject(schema, $"type/{declared.Name}")
+{
+    public EnumDeclaration Declared => declared;
+
+    public PgType Type => PgColumnTypes.TypeOf(ColumnType.OfEnum(declared.Name, declared.Labels), Schema);
+
+    public override string? Comment => declared.Comment;
+}
+
+/// <summary>A row of <c>pg_attrdef</c>: the default of a column, or what a generated one computes.</summary>
+internal sealed class PgDefault(PgTable table, int number, ColumnDeclaration column) : PgObject(table.Schema, $"{table.Name}/default/{column.Name}")
 {
     public PgTable Table => table;
 
-    public PgColumn[] Columns => columns;
+    public int Number => number;
 
-    public bool IsPrimary => columns is [{ Attribute.IsPrimaryKey: true }];
+    /// <summary>In PostgreSQL's dialect.</summary>
+    public string Expression => ExpressionOf(column)!;
 
-    public bool IsUnique => IsPrimary || columns is [{ Attribute.IsUnique: true }];
-
-    public string Constraint => IsPrimary ? "PRIMARY KEY" : "UNIQUE";
-
-    public string Keys => $"({string.Join(", ", columns.Select(column => PgNames.Quoted(column.Name)))})";
-
-    public override IEnumerable<(string Name, PgType Type, bool IsRequired)> Shape => columns.Select(column => (column.Name, column.Type, false));
-
-    public string Definition(string tableName) => $"CREATE {(IsUnique ? "UNIQUE " : "")}INDEX {PgNames.Quoted(Name)} ON {tableName} USING btree {Keys}";
+    /// <summary>Null: it has none. An identity is not a default.</summary>
+    public static string? ExpressionOf(ColumnDeclaration? column) => column is { Sequence: { } sequence, Identity: IdentityKind.None }
+        ? $"nextval({ExpressionPrinter.Quoted(PgNames.Quoted(sequence))})" : column?.Generated?.Text ?? column?.Default;
 }

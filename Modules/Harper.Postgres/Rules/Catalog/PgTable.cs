@@ -41,17 +41,23 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
     /// <summary>The FullText fields whose attributes are all columns for the caller.</summary>
     public List<FullTextField> FullText => field ??= [.. FullTextFields.Of(definition).Where(one => one.Sources.All(name => Find(name) is not null))];
 
-    public List<PgIndex> Indexes => field ??=
-    [
-        .. from column in Columns
-           where column.Attribute is { IsPrimaryKey: true } or { Indexed: true }
-           select new PgIndex(this, [column], column.Attribute.IsPrimaryKey ? "pkey" : column.Name + (column.Attribute.IsUnique ? "_key" : "_idx")),
-        .. from index in definition.Indexes
-           where !index.IsOfWords && index.Attributes.All(name => Find(name) is not null)
-           select new PgIndex(this, [.. index.Attributes.Select(name => Find(name)!)], string.Join('_', index.Attributes) + "_idx"),
-    ];
+    public List<PgIndex> Indexes => field ??= PgIndex.AllOf(this);
 
-    public override IEnumerable<(string Name, PgType Type, bool IsRequired)> Shape => Columns.Select(column => (column.Name, column.Type, column.IsRequired));
+    public override string Kind => "r";
+
+    public override string? Comment => definition.Declaration?.Comment;
+
+    public override IEnumerable<PgAttribute> Shape => Columns.Select(column => new PgAttribute(column.Name, column.Type, column.IsRequired)
+    {
+        Sized = column.Attribute.Column,
+        Declared = definition.Declaration?.Find(column.Name),
+        IsGenerated = column.IsGenerated,
+    });
+
+    public override IEnumerable<(int Number, ColumnDeclaration Column)> DeclaredColumns =>
+        from column in definition.Declaration?.Columns ?? []
+        where Find(column.Name) is not null
+        select (NumberOf(column.Name), column);
 
     /// <summary>An estimate; null: the caller may not know.</summary>
     public long? Records => IsReadable && !HidesRows ? host.Scope.View(database).Count(definition, exact: false) : null;
@@ -73,6 +79,9 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
     public bool IsBare => !definition.SchemaDefined && definition.Attributes.All(one => one.IsPrimaryKey || one.Assigned != AssignedTime.None);
 
     public PgColumn? Find(string name) => Columns.Find(column => column.Name == name);
+
+    /// <summary>From 1; 0: it has no such column.</summary>
+    public int NumberOf(string? name) => Columns.FindIndex(column => column.Name == name) + 1;
 
     public bool MayRead(PgColumn column) => Permission.MayRead(column.Name, column.Attribute.IsPrimaryKey);
 

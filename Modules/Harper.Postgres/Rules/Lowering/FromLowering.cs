@@ -77,8 +77,10 @@ internal sealed class FromLowering(PgScope outer)
         var found = catalog.Find(written.Path) ?? throw catalog.Missing(written.Path, written.At);
         if (found is not CatalogTable own) return Stored(written, new TableUse((PgTable)found, _statement), where);
         _statement.Naming?.AddCatalogTable(alias);
-        var columns = own.Shape.Select(column => new ScopeColumn(column.Name, at => new Typed(new Column(at, [alias], column.Name), column.Type)));
-        return new Joined([Lowered.SourceOf(new Provided(_ => own.RowsFor(catalog)), alias)], PgNamespace.Of(written, own.Name, columns, own.Schema));
+        var columns = own.Readable.Select(column => new ScopeColumn(column.Name, at => new Typed(new Column(at, [alias], column.Name), column.Type))
+        { IsHidden = column.Name == CatalogTable.TableOid });
+        var rows = Lowered.SourceOf(new Provided(_ => own.RowsFor(_statement.Context)), alias);
+        return new Joined([rows], PgNamespace.Of(written, own.Name, columns, own.Schema));
     }
 
     /// <summary>Those parts of a condition that need only these names. The planner cannot move them into rows that the dialect makes.</summary>
@@ -139,7 +141,7 @@ internal sealed class FromLowering(PgScope outer)
     {
         List<Expression> equal = [];
         foreach (var name in join.Using is [_, ..] given ? given
-            : left.IntersectBy(right.Select(one => one.Name), one => one.Name).Select(one => new PgName(one.Name)))
+            : left.Where(one => !one.IsHidden).IntersectBy(right.Select(one => one.Name), one => one.Name).Select(one => new PgName(one.Name)))
         {
             Typed[] sides = [Take(name, left), Take(name, right)];
             var alike = _statement.Alike(sides, "JOIN/USING");

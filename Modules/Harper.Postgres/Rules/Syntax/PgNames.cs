@@ -25,6 +25,9 @@ internal static class PgNames
         name is [not (>= '0' and <= '9'), ..] && name.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '_')
         && !Reserved.Contains(name) && !Special.Contains(name) ? name : $"\"{name.Replace("\"", "\"\"")}\"";
 
+    /// <summary>Such as <c>(id, "Name")</c>.</summary>
+    public static string Listed(IEnumerable<string> names) => $"({string.Join(", ", names.Select(Quoted))})";
+
     /// <summary>The names in a text such as <c>data."Dog"</c>.</summary>
     public static string[] Split(string text, char separator)
     {

@@ -69,7 +69,7 @@ internal static class PgColumnTypes
     {
         if ((type.Element ?? type).Path is not { } path) return type;
         if (path is [])
-            return catalog.EnumTypes.SelectMany(one => new[] { one, one.Array }).FirstOrDefault(one => one.Oid == type.Oid)
+            return catalog.TypeOf(type.Oid)
                 ?? throw PgError.NotServed($"a parameter of the type with OID {type.Oid}");
         if (catalog.FindEnum(Array.ConvertAll(path, name => new PgName(name, true))) is { } found) return type.Element is null ? found : found.Array;
         throw NotServed.Contains(path[^1]) ? PgError.NotServed($"the type {path[^1]}", at: at)

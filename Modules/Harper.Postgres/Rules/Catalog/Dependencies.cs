@@ -1,0 +1,79 @@
+using Harper.Core.Schema;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>The rows of <c>pg_depend</c>. Tools find the sequence of a column by them, and <c>pg_dump</c> the order of its statements.</summary>
+internal sealed class Dependencies(PgCatalog catalog)
+{
+    /// <summary>The oids of the tables that list each kind of object.</summary>
+    public const int Types = 1247, Relations = 1259, Defaults = 2604, Constraints = 2606, Schemas = 2615, Rules = 2618;
+
+    /// <summary>The letters of <c>deptype</c>: the other cannot be dropped without CASCADE, takes this one with it, or has it as a part.</summary>
+    private const string Normal = "n", Automatic = "a", Internal = "i";
+
+    public IEnumerable<object?[]> Rows => catalog.Objects.SelectMany(Of);
+
+    public static int ClassOf(PgObject one) => one switch { PgEnum => Types, PgDefault => Defaults, PgConstraint => Constraints, _ => Relations };
+
+    private static object?[] Row(PgObject one, string kind, PgObject other, int column = 0) =>
+        [ClassOf(one), one.Oid, 0, ClassOf(other), other.Oid, column, kind];
+
+    private static object?[] InSchema(PgObject one) => [ClassOf(one), one.Oid, 0, Schemas, PgCatalog.OidOf(one.Schema), 0, Normal];
+
+    private static IEnumerable<object?[]> OnColumns(PgObject one, string kind, PgTable table, IEnumerable<string> columns) =>
+        columns.Distinct().Select(table.NumberOf).DefaultIfEmpty().Select(number => Row(one, kind, table, number));
+
+    private IEnumerable<object?[]> Of(PgObject one) => one switch
+    {
+        PgEnum type => [InSchema(type), [Types, type.Type.Array.Oid, 0, Types, type.Oid, 0, Internal]],
+        PgTable table => [InSchema(table), .. OnEnums(table)],
+        PgView view => [InSchema(view), .. OnEnums(view), .. OfRule(view)],
+        PgSequence sequence => [InSchema(sequence), .. OnOwner(sequence)],
+        PgDefault value => [Row(value, Automatic, value.Table, value.Number), .. SequencesOf(value).Select(sequence => Row(value, Normal, sequence))],
+        PgIndex { IsConstraint: false } index => OnColumns(index, Automatic, index.Table, index.Declared.Reads),
+        PgConstraint.Key key => [.. OnColumns(key, Automatic, key.Table, key.Columns), Row(key.Index, Internal, key)],
+        PgConstraint.ForeignKey key =>
+        [
+            .. OnColumns(key, Automatic, key.Table, key.Columns), .. OnColumns(key, Normal, key.Parent, key.Declared.ParentColumns),
+            .. key.Index is { } index ? new[] { Row(key, Normal, index) } : [],
+        ],
+        PgConstraint check => OnColumns(check, Automatic, check.Table, check.Columns),
+        _ => [],
+    };
+
+    private static IEnumerable<object?[]> OnEnums(PgRelation relation) =>
+        from declared in relation.DeclaredColumns
+        where declared.Column.Type.Family == TypeFamily.Enum
+        let type = PgColumnTypes.TypeOf(declared.Column.Type, relation.Schema)
+        select new object?[] { Relations, relation.Oid, declared.Number, Types, type.Oid, 0, Normal };
+
+    /// <summary>The query of a view is its rule, which has the view's oid.</summary>
+    private IEnumerable<object?[]> OfRule(PgView view) =>
+    [
+        [Rules, view.Oid, 0, Relations, view.Oid, 0, Internal],
+        .. from source in view.Declared.Reads
+           let read = Beside(view, source.Name)
+           where read is not null
+           from number in read.DeclaredColumns.Where(one => source.Columns.Contains(one.Column.Name)).Select(one => one.Number).DefaultIfEmpty()
+           select new object?[] { Rules, view.Oid, 0, Relations, read.Oid, number, Normal },
+    ];
+
+    private IEnumerable<object?[]> OnOwner(PgSequence sequence)
+    {
+        if (sequence.Declared.Owner is not { } owner || Beside(sequence, owner.Table) is not PgTable table) return [];
+        var isIdentity = table.Definition.Declaration?.Find(owner.Column) is { Identity: not IdentityKind.None } column && column.Sequence == sequence.Name;
+        return [Row(sequence, isIdentity ? Internal : Automatic, table, table.NumberOf(owner.Column))];
+    }
+
+    private IEnumerable<PgSequence> SequencesOf(PgDefault value)
+    {
+        for (var tokens = new PgTokens(value.Expression); !tokens.IsAtEnd; tokens.Take())
+        {
+            if (tokens.Is("nextval", "(") && tokens[2].Kind == TokenKind.Text && Beside(value, PgNames.Split(tokens[2].Value, '.')[^1]) is PgSequence found)
+                yield return found;
+        }
+    }
+
+    private PgRelation? Beside(PgObject one, string name) => catalog.Find([new(one.Schema), new(name)]);
+}

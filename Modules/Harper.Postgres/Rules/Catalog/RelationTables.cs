@@ -1,0 +1,172 @@
+using Harper.Core.Schema;
+using static Harper.Core.Sql.Postgres.CatalogTable;
+using static Harper.Core.Sql.Postgres.PgCatalog;
+using static Harper.Core.Sql.Postgres.SystemTables;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>The tables of <c>pg_catalog</c> that tell of schemas, of tables, and of what belongs to these.</summary>
+internal static class RelationTables
+{
+    private const int Heap = 2;
+
+    /// <summary>The class of each index of a table that SQL has not declared. Naming another would need the types of its columns, and so a sample.</summary>
+    private const string AnyClass = "any_ops";
+
+    private static readonly Dictionary<string, int> Methods =
+        new() { ["btree"] = 403, ["hash"] = 405, ["gist"] = 783, ["gin"] = 2742, ["brin"] = 3580, ["spgist"] = 4000 };
+
+    public static IEnumerable<CatalogTable> All => [.. OfRelations, .. OfIndexes, .. OfParts, .. Overviews];
+
+    private static CatalogTable[] OfRelations =>
+    [
+        new("pg_namespace", "*oid *nspname:name nspowner:oid=10 *nspacl:_text", all => all.Catalog.Schemas.Select(schema => Row(
+            OidOf(schema), schema, all.Catalog.ListedName(schema) == PublicName ? RightsOnPublic(all.Settings.User) : null)))
+        { Oid = Dependencies.Schemas },
+        new("pg_class", "*oid *relname:name *relnamespace reltype reloftype relowner:oid=10 *relam relfilenode reltablespace relpages:int4 *reltuples:float4 "
+            + "relallvisible:int4 reltoastrelid *relhasindex:bool relisshared:bool relpersistence:char=p *relkind:char *relnatts:int2 *relchecks:int2 "
+            + "*relhasrules:bool *relhastriggers:bool relhassubclass:bool relrowsecurity:bool relforcerowsecurity:bool relispopulated:bool=t "
+            + "*relreplident:char relispartition:bool relrewrite relfrozenxid relminmxid relacl:_text reloptions:_text relpartbound:text",
+            all => Classes(all.Catalog))
+        { Oid = Dependencies.Relations },
+        new("pg_attribute", "*attrelid *attname:name *atttypid attstattarget:int4=-1 *attlen:int2 *attnum:int2 *attndims:int4 attcacheoff:int4=-1 "
+            + "*atttypmod:int4 *attbyval:bool attalign:char=i *attstorage:char attcompression:char *attnotnull:bool *atthasdef:bool atthasmissing:bool "
+            + "*attidentity:char *attgenerated:char attisdropped:bool attislocal:bool=t attinhcount:int4 *attcollation attacl:_text attoptions:_text "
+            + "attfdwoptions:_text attmissingval:_text",
+            all => all.Catalog.Relations.SelectMany(one => one.Shape.Select((column, place) => Row(
+                one.Oid, column.Name, column.Type.Oid, column.Type.Length, place + 1, column.Type.Element is null ? 0 : 1,
+                PgColumnTypes.ModifierOf(column.Sized), IsByValue(column.Type), StorageOf(column.Type), column.IsRequired,
+                PgDefault.ExpressionOf(column.Declared) is not null,
+                column.Declared?.Identity switch { IdentityKind.Always => "a", IdentityKind.ByDefault => "d", _ => "" },
+                column.Declared?.Generated is null ? "" : "s", CollationOf(column.Type)))))
+        { Oid = 1249, NeedsSamples = true },
+        new("pg_sequence", "*seqrelid *seqtypid *seqstart:int8 *seqincrement:int8 *seqmax:int8 *seqmin:int8 *seqcache:int8 *seqcycle:bool", all =>
+            from one in all.Catalog.Relations.OfType<PgSequence>()
+            let options = one.Declared
+            select Row(one.Oid, one.Type.Oid, options.Start, options.Increment, options.Most, options.Least, options.Cache, options.Cycles)),
+        new("pg_rewrite", "*oid rulename:name=_RETURN *ev_class ev_type:char=1 ev_enabled:char=O is_instead:bool=t",
+            all => all.Catalog.Relations.OfType<PgView>().Select(view => Row(view.Oid, view.Oid)))
+        { Oid = Dependencies.Rules },
+    ];
+
+    private static CatalogTable[] OfIndexes =>
+    [
+        new("pg_index", "*indexrelid *indrelid *indnatts:int2 *indnkeyatts:int2 *indisunique:bool *indnullsnotdistinct:bool *indisprimary:bool "
+            + "indisexclusion:bool *indimmediate:bool indisclustered:bool indisvalid:bool=t indcheckxmin:bool indisready:bool=t indislive:bool=t "
+            + "indisreplident:bool *indkey:int2vector *indcollation:oidvector *indclass:oidvector *indoption:int2vector *indexprs:text *indpred:text", all =>
+            from one in all.Catalog.Indexes
+            let keys = one.Declared.Parts
+            select Row(
+                one.Oid, one.Table.Oid, one.Parts.Length, keys.Length, one.IsUnique, one.Declared.AreNullsEqual, one.IsPrimary,
+                one.Declared.Deferral == Deferral.NotDeferrable, one.Parts.Select(part => one.Table.NumberOf(part.Column)), new int[keys.Length],
+                keys.Select(part => ClassOf(one, part, all).Oid), keys.Select(part => (part.IsDescending ? 1 : 0) + (part.AreNullsFirst ? 2 : 0)),
+                keys.Any(part => part.Column is null) ? ExpressionTree.OfParts(one) : null, one.Declared.Where is null ? null : ExpressionTree.Of(one))),
+        new("pg_am", "*oid *amname:name amhandler:regproc *amtype:char",
+            _ => Methods.Select(method => Row(method.Value, method.Key, "i")).Prepend([Heap, "heap", "t"])),
+        new("pg_opclass", "*oid *opcmethod *opcname:name opcnamespace:oid=11 opcowner:oid=10 opcfamily opcintype *opcdefault:bool", all =>
+            all.Catalog.Indexes.SelectMany(one => one.Declared.Parts.Select(part => ClassOf(one, part, all))).DistinctBy(one => one.Oid)
+                .Select(one => Row(one.Oid, one.Method, one.Name, one.IsDefault))),
+    ];
+
+    private static CatalogTable[] OfParts =>
+    [
+        new("pg_constraint", "*oid *conname:name *connamespace *contype:char *condeferrable:bool *condeferred:bool *convalidated:bool *conrelid contypid "
+            + "*conindid conparentid *confrelid *confupdtype:char *confdeltype:char *confmatchtype:char conislocal:bool=t coninhcount:int4 *connoinherit:bool "
+            + "*conkey:_int2 *confkey:_int2 conpfeqop:_oid conexclop:_oid confdelsetcols:_int2 *conbin:text", all => all.Catalog.Constraints.Select(RowOf))
+        { Oid = Dependencies.Constraints },
+        new("pg_attrdef", "*oid *adrelid *adnum:int2 *adbin:text",
+            all => all.Catalog.Objects.OfType<PgDefault>().Select(one => Row(one.Oid, one.Table.Oid, one.Number, ExpressionTree.Of(one))))
+        { Oid = Dependencies.Defaults },
+        new("pg_depend", "*classid *objid *objsubid:int4 *refclassid *refobjid *refobjsubid:int4 *deptype:char", all => new Dependencies(all.Catalog).Rows),
+        new("pg_description", "*objoid *classoid *objsubid:int4 *description:text", all => Comments(all.Catalog).Where(row => row[^1] is not null)),
+    ];
+
+    private static CatalogTable[] Overviews =>
+    [
+        new("pg_tables", "*schemaname:name *tablename:name *tableowner:name tablespace:name *hasindexes:bool hasrules:bool hastriggers:bool rowsecurity:bool",
+            all => all.Catalog.Tables.Select(one => Row(one.Schema, one.Name, all.Settings.User, one.Indexes.Count > 0))),
+        new("pg_indexes", "*schemaname:name *tablename:name *indexname:name tablespace:name *indexdef:text",
+            all => all.Catalog.Indexes.Select(one => Row(one.Schema, one.Table.Name, one.Name, one.Definition(all)))),
+        new("pg_views", "*schemaname:name *viewname:name *viewowner:name *definition:text",
+            all => all.Catalog.Relations.OfType<PgView>().Select(one => Row(one.Schema, one.Name, all.Settings.User, ViewPrinter.Print(one, all.Catalog)))),
+        new("pg_sequences", "*schemaname:name *sequencename:name *sequenceowner:name *data_type:regtype *start_value:int8 *min_value:int8 *max_value:int8 "
+            + "*increment_by:int8 *cycle:bool *cache_size:int8 *last_value:int8", all =>
+            from one in all.Catalog.Relations.OfType<PgSequence>()
+            let options = one.Declared
+            select Row(
+                one.Schema, one.Name, all.Settings.User, one.Type.Oid, options.Start, options.Least, options.Most, options.Increment, options.Cycles,
+                options.Cache, null)),
+        new("pg_stat_user_tables", "*relid *schemaname:name *relname:name *n_live_tup:int8",
+            all => all.Catalog.Tables.Select(one => Row(one.Oid, one.Schema, one.Name, one.Records))),
+        new("pg_stat_user_indexes", "*relid *indexrelid *schemaname:name *relname:name *indexrelname:name idx_scan:int8?",
+            all => all.Catalog.Indexes.Select(one => Row(one.Table.Oid, one.Oid, one.Schema, one.Table.Name, one.Name))),
+        new("pg_statio_all_tables", "*relid *schemaname:name *relname:name heap_blks_read:int8? heap_blks_hit:int8? idx_blks_read:int8? idx_blks_hit:int8?",
+            all => all.Catalog.Tables.Select(one => Row(one.Oid, one.Schema, one.Name))),
+    ];
+
+    public static int MethodOf(string name) => Methods.GetValueOrDefault(name);
+
+    /// <summary>What <c>acldefault</c> gives for a kind of object. Roles are not translated into such rights.</summary>
+    public static object?[] DefaultRights(string kind, string owner)
+    {
+        var (ofOwner, ofAll) = kind switch
+        {
+            "r" => ("arwdDxt", ""),
+            "s" => ("rwU", ""),
+            "n" => ("UC", ""),
+            "d" => ("CTc", "Tc"),
+            "f" => ("X", "X"),
+            "T" or "l" => ("U", "U"),
+            _ => ("U", ""),
+        };
+        return ofAll is "" ? [Right(owner, ofOwner, owner)] : [Right("", ofAll, owner), Right(owner, ofOwner, owner)];
+    }
+
+    /// <summary>Those that <c>public</c> has in a new database. With any other, a dump would revoke them.</summary>
+    private static object?[] RightsOnPublic(string owner) => [Right(owner, "UC", owner), Right("", "U", owner)];
+
+    private static string Right(string holder, string letters, string owner) =>
+        $"{(holder is "" ? "" : PgNames.Quoted(holder))}={letters}/{PgNames.Quoted(owner)}";
+
+    private static IEnumerable<object?[]> Classes(PgCatalog catalog)
+    {
+        var checks = catalog.Constraints.OfType<PgConstraint.Check>().ToLookup(PgRelation (check) => check.Table);
+
+        // PostgreSQL keeps foreign keys by triggers, so tools look for them only in tables that have some.
+        var related = catalog.Constraints.OfType<PgConstraint.ForeignKey>().SelectMany(key => new PgRelation[] { key.Table, key.Parent }).ToHashSet();
+        return catalog.Relations.Select(one => Row(
+            one.Oid, one.Name, OidOf(one.Schema), one is PgIndex index ? MethodOf(index.Declared.Method) : one.Kind == "r" ? Heap : 0,
+            (one as PgTable)?.Records ?? -1, one is PgTable { Indexes.Count: > 0 }, one.Kind,
+            (one as PgTable)?.Columns.Count ?? (one as PgIndex)?.Parts.Length ?? one.Shape.Count(), checks[one].Count(), one is PgView, related.Contains(one),
+            one.Kind == "r" ? "d" : "n"));
+    }
+
+    private static object?[] RowOf(PgConstraint one)
+    {
+        var key = one as PgConstraint.ForeignKey;
+        return
+        [
+            one.Oid, one.Name, OidOf(one.Schema), one.Kind, one.Deferral != Deferral.NotDeferrable, one.Deferral == Deferral.InitiallyDeferred, one.IsValid,
+            one.Table.Oid, one.Index?.Oid ?? 0, key?.Parent.Oid ?? 0, LetterOf(key?.Declared.OnUpdate), LetterOf(key?.Declared.OnDelete),
+            key is null ? " " : key.Declared.MatchesFully ? "f" : "s", one is not PgConstraint.Check, one.Columns.Select(one.Table.NumberOf),
+            key?.Declared.ParentColumns.Select(key.Parent.NumberOf), one is PgConstraint.Check ? ExpressionTree.Of(one) : null,
+        ];
+
+        static string LetterOf(ReferentialAction? action) => action is { } given ? PgConstraint.ForeignKey.Describe(given).Letter : " ";
+    }
+
+    private static (long Oid, int Method, string Name, bool IsDefault) ClassOf(PgIndex index, IndexPart part, PgContext context)
+    {
+        var usual = index.Table.Definition.Declaration is null ? AnyClass
+            : PgIndex.DefaultClassOf(new ExpressionPrinter(index.Table, context, isPretty: false).TypeOf(part));
+        var name = part.OperatorClass ?? usual;
+        return (OidOf($"{Own}/{index.Declared.Method}/{name}"), MethodOf(index.Declared.Method), name, name == usual);
+    }
+
+    private static IEnumerable<object?[]> Comments(PgCatalog catalog) =>
+    [
+        .. catalog.Databases.Select(schema => Row(OidOf(schema), Dependencies.Schemas, 0, catalog.CommentOf(schema))),
+        .. catalog.Objects.Select(one => Row(one.Oid, Dependencies.ClassOf(one), 0, one.Comment)),
+        .. catalog.Relations.SelectMany(one => one.DeclaredColumns.Select(its => Row(one.Oid, Dependencies.Relations, its.Number, its.Column.Comment))),
+    ];
+}
