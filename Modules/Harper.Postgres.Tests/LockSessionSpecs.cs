@@ -1,0 +1,111 @@
+using Harper.Core.Agreement;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Values;
+using Xunit;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>What a leader does with requests for locks that come late, twice, or after another leader.</summary>
+public sealed class LockSessionSpecs
+{
+    private const long Term = 5, Opening = 2000;
+
+    private readonly LockSessions _leader = new(Term, earlierTerm: 3, Opening);
+    private readonly Guid[] _sessions = [Guid.NewGuid(), Guid.NewGuid(), Guid.NewGuid()];
+    private long _now = Opening, _number;
+
+    [Fact]
+    public void A_holder_that_was_silent_for_its_lease_should_lose_its_lock_and_not_commit()
+    {
+        Assert.Null(Ask(Take(0, "t")));
+        var waiting = Take(1, "t");
+        Assert.Equal(LockRefusal.Waiting, Ask(waiting));
+        _now += LockSessions.LeaseMs + 1;
+        Assert.Equal(LockRefusal.Waiting, Ask(waiting));
+        _leader.Sweep(_now);
+        Assert.Null(Ask(waiting));
+        Assert.Equal(LockRefusal.Lost, Ask(Of(0, LockStep.Commit) with { Depth = 1 }));
+    }
+
+    [Fact]
+    public void A_request_should_free_what_it_does_not_name_and_a_late_one_should_take_nothing()
+    {
+        Assert.Null(Ask(Take(0, "t")));
+        var late = Take(0, "u") with { Depth = 1 };
+        Assert.Null(Ask(Take(0, "v")));
+        Assert.Equal(LockRefusal.Lost, Ask(late));
+        Assert.Null(Ask(Take(1, "t") with { Wanted = [Table("t"), Table("u")], Wait = LockWait.Refuse }));
+        Assert.Equal(LockRefusal.Busy, Ask(Take(2, "v") with { Wait = LockWait.Refuse }));
+    }
+
+    [Theory]
+    [InlineData(3, 0, "u", true)]
+    [InlineData(2, 0, "u", false)]
+    [InlineData(3, Opening, "u", false)]
+    [InlineData(3, 0, "t", false)]
+    public void A_claim_should_hold_only_if_no_leader_and_no_write_came_between(long grantedIn, long at, string written, bool holds)
+    {
+        _now = 0;
+        Assert.Equal(LockRefusal.Waiting, Ask(Take(1, "t")));
+        _leader.NoteWrites([Table(written, LockMode.RowExclusive)], _now);
+        _now = at;
+        Assert.Equal(LockRefusal.NewLeader, Ask(Of(0, LockStep.Commit) with { Depth = 1, Term = grantedIn }));
+        Assert.Equal(holds ? null : LockRefusal.Lost, Ask(Of(0, LockStep.Reclaim) with { Depth = 1, Term = grantedIn, Batches = [[Table("t")]] }));
+        _now = Opening;
+        Assert.Equal(holds ? LockRefusal.Waiting : null, Ask(Take(1, "t")));
+    }
+
+    [Fact]
+    public void A_circle_through_one_who_only_stands_in_line_should_be_no_deadlock()
+    {
+        Assert.Null(Ask(Take(0, "t", LockMode.RowExclusive)));
+        Assert.Null(Ask(Take(2, "u")));
+        Assert.Equal(LockRefusal.Waiting, Ask(Take(1, "t")));
+        var (inLine, closing) = (Take(2, "t", LockMode.RowExclusive) with { Depth = 1 }, Take(0, "u") with { Depth = 1 });
+        Assert.Equal(LockRefusal.Waiting, Ask(inLine));
+        Assert.Equal(LockRefusal.Waiting, Ask(closing));
+        Assert.Equal(LockRefusal.Waiting, Ask(closing));
+        Assert.Null(Ask(inLine));
+    }
+
+    [Fact]
+    public void Random_requests_should_never_give_two_sessions_locks_that_exclude_each_other_or_leave_all_waiting()
+    {
+        var (dice, held, waiting) = (new Random(1), _sessions.Select(_ => new List<WantedLock>()).ToArray(), new LockRequest?[_sessions.Length]);
+        for (int turn = 0, stuck = 0; turn < 5000; turn++)
+        {
+            var who = turn % _sessions.Length;
+            if (waiting[who] is null && dice.Next(4) == 0) held[who].RemoveRange(held[who].Count / 2, held[who].Count - (held[who].Count / 2));
+            var request = waiting[who] ?? Take(who, $"t{dice.Next(3)}", (LockMode)dice.Next(8)) with { Depth = held[who].Count };
+            var refusal = Ask(request);
+            (waiting[who], stuck) = refusal == LockRefusal.Waiting ? (request, stuck + 1) : (null, 0);
+            Assert.True(stuck < 4 * _sessions.Length && refusal is null or LockRefusal.Waiting or LockRefusal.Deadlock);
+            if (refusal is not null) continue;
+            var granted = request.Wanted[0];
+            Assert.DoesNotContain(held.Where(other => other != held[who]).SelectMany(locks => locks), one => one.Name == granted.Name && one.Mode.Excludes(granted.Mode));
+            held[who].Add(granted);
+        }
+
+        for (var who = 0; who < _sessions.Length; who++) Assert.Null(Ask(Of(who, LockStep.Keep)));
+        Assert.Equal(0, _leader.Queues.Count);
+    }
+
+    [Fact]
+    public void A_request_should_be_read_as_it_was_written()
+    {
+        WantedLock advisory = new(new(DatabaseName.Data, "", LockKind.Number, ulong.MaxValue), LockMode.Share);
+        var request = Take(0, "t") with { Wanted = [Table("t"), Table("t"), Table("u")], OfSession = [advisory], Batches = [[Table("v")]], Groups = (2, 3), Depth = 1 };
+        var read = Proposal.Read(new Proposal(DatabaseName.Data, [], new CommitRequest.Local([], null) { Locks = request }).Write().Span, new ShapeCache());
+        Assert.Equal(request.Claimed.Concat(request.OfSession), read.Request.Locks!.Claimed.Concat(read.Request.Locks.OfSession));
+        Assert.Equal(request, read.Request.Locks with { Wanted = request.Wanted, OfSession = request.OfSession, Batches = request.Batches });
+    }
+
+    private static WantedLock Table(string name, LockMode mode = LockMode.AccessExclusive) => WantedLock.OfTable(DatabaseName.Data, new TableName(name), mode);
+
+    private LockRequest Of(int session, LockStep step) => new(step) { Session = _sessions[session], Number = ++_number, Term = Term };
+
+    private LockRequest Take(int session, string table, LockMode mode = LockMode.AccessExclusive) => Of(session, LockStep.Take) with { Wanted = [Table(table, mode)] };
+
+    private LockRefusal? Ask(LockRequest request) => _leader.Ask(request, _now, out _);
+}

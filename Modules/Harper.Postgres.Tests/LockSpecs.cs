@@ -1,0 +1,139 @@
+using System.Text.RegularExpressions;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Postgres.PgProbe;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>Transactions on three nodes, which wait for each other as those of one PostgreSQL do.</summary>
+public sealed partial class LockSpecs(Voters voters) : IClassFixture<Voters>
+{
+    private const string Refill = "DELETE FROM job; INSERT INTO job VALUES (1, 10), (2, 20), (3, 30)";
+
+    private static readonly Dictionary<string, string[]> Scripts = File.ReadAllText(Path.Combine(Repository.Root, "Modules", "Harper.Postgres.Tests", "locks.txt"))
+        .Split("\n\n").Skip(1).Select(block => block.TrimEnd().Split('\n')).ToDictionary(lines => lines[0], lines => lines[1..]);
+
+    public static TheoryData<string> Titles => [.. Scripts.Keys];
+
+    [Theory]
+    [MemberData(nameof(Titles))]
+    public async Task Connections_to_three_nodes_should_get_what_the_script_says(string title)
+    {
+        using PgProbe a = await OpenAsync(0), b = await OpenAsync(1), c = await OpenAsync(2);
+        await PlayAsync(title, [a, b, c]);
+    }
+
+    [Fact]
+    [StartsProcesses]
+    public async Task PostgreSQL_should_give_what_the_scripts_say()
+    {
+        await using var postgres = await PostgresServer.StartAsync(voters.Spare);
+        await postgres.AskAsync(
+        [
+            $"SET password_encryption = md5; CREATE USER admin SUPERUSER PASSWORD '{SecuredNode.Password}'", "CREATE DATABASE data", "\\connect data admin",
+            "CREATE TABLE job (id int PRIMARY KEY, n int)",
+        ]);
+        foreach (var title in Scripts.Keys)
+        {
+            using PgProbe a = await LogInAsync(voters.Spare), b = await LogInAsync(voters.Spare), c = await LogInAsync(voters.Spare);
+            await PlayAsync(title, [a, b, c]);
+        }
+    }
+
+    [Fact]
+    public async Task One_of_two_who_wait_for_each_other_should_be_told_of_the_deadlock()
+    {
+        using PgProbe a = await OpenAsync(1), b = await OpenAsync(2);
+        await a.AskAsync(Refill);
+        await a.AskAsync("BEGIN; UPDATE job SET n = 1 WHERE id = 1");
+        await b.AskAsync("BEGIN; SELECT pg_advisory_xact_lock(1)");
+        var answers = await Task.WhenAll(a.AskAsync("SELECT 1 FROM pg_advisory_xact_lock(1)"), b.AskAsync("DELETE FROM job WHERE id = 1"));
+        Assert.Single(answers, "error 40P01; ready E");
+        Assert.Single(answers, answer => answer.EndsWith(" 1; ready T", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_write_of_another_road_should_wait_for_a_lock_which_ends_with_its_connection()
+    {
+        using PgProbe holder = await OpenAsync(1), other = await OpenAsync(0);
+        await holder.AskAsync(Refill);
+        await holder.AskAsync("SELECT pg_advisory_lock(2); BEGIN; SELECT n FROM job WHERE id = 1 FOR UPDATE");
+        var writing = voters.Nodes[2].CallAsync(new { operation = "update", table = "job", records = new[] { new { id = 1, n = 77 } } });
+        await Wait.PassAsync(TimeSpan.FromMilliseconds(100), writing);
+        Assert.False(writing.IsCompleted);
+        holder.Dispose();
+        await writing;
+        Assert.Equal("|77", await other.RowsAsync("SELECT pg_advisory_xact_lock(2), n FROM job WHERE id = 1 FOR SHARE"));
+    }
+
+    [Fact]
+    public async Task Transfers_on_all_nodes_should_never_fail_and_keep_their_sum()
+    {
+        using var reader = await OpenAsync(0);
+        await reader.AskAsync(Refill);
+        await Task.WhenAll(Enumerable.Range(0, 6).Select(async client =>
+        {
+            using var probe = await OpenAsync(client % 3);
+            for (var turn = 0; turn < 10; turn++)
+            {
+                await probe.AskAsync($"BEGIN; UPDATE job SET n = n - 1 WHERE id = {1 + (client % 2)}; SELECT n FROM job; UPDATE job SET n = n + 1 WHERE id = 3");
+                Assert.True(await probe.AskAsync("COMMIT") == "COMMIT; ready I", probe.Complaint);
+                Assert.True(await probe.AskInStepsAsync("UPDATE job SET n = n + 1 WHERE id = 3") == "UPDATE 1; ready I", probe.Complaint);
+            }
+        }));
+        Assert.Equal("-20; -10; 150", await reader.RowsAsync("SELECT n FROM job ORDER BY id FOR SHARE"));
+    }
+
+    [Theory]
+    [Sampled]
+    [SlowData(2)]
+    public async Task Locks_should_outlast_their_leader_and_end_with_their_own_node(int survivors)
+    {
+        await using var own = new Voters();
+        await own.InitializeAsync();
+        var leader = await Voters.LeaderAsync(own.Nodes);
+        var others = own.Nodes.Where(node => node != leader).Take(survivors).ToList();
+        using PgProbe holder = await LogInAsync(others[0].Address), waiter = await LogInAsync(others[1].Address), lost = await LogInAsync(leader.Address);
+        await holder.AskAsync(Refill);
+        await holder.AskAsync("SELECT pg_advisory_lock(1); BEGIN; UPDATE job SET n = n + 1 WHERE id = 1; SELECT n FROM job");
+        await lost.AskAsync("BEGIN; UPDATE job SET n = 0 WHERE id = 2");
+        var waiting = waiter.RowsAsync("UPDATE job SET n = n * 2 WHERE id < 3 RETURNING n");
+        await leader.StopAsync();
+        using var third = await LogInAsync(others[1].Address);
+        await Wait.UntilAsync(async () => await third.AskAsync("SELECT 1 WHERE pg_try_advisory_lock(1)") is var answer && !answer.Contains("error")
+            && (answer.Contains("SELECT 0") ? true : throw new InvalidOperationException(answer)), "another node leads");
+        Assert.True(await holder.AskAsync("COMMIT") == "COMMIT; ready I", holder.Complaint);
+        Assert.Equal("22; 40", await waiting);
+    }
+
+    private static async Task PlayAsync(string title, PgProbe[] probes)
+    {
+        // Each connection writes once, so that its node has the rows.
+        foreach (var probe in probes) Assert.True(await probe.AskAsync(Refill) is var filled && !filled.Contains("error"), probe.Complaint);
+        foreach (var probe in probes) await probe.AskAsync("SELECT 1 FROM job FOR SHARE");
+        var waiting = new Task<string>?[probes.Length];
+        foreach (var line in Scripts[title])
+        {
+            var (who, step) = (line[0] - 'A', Step().Match(line).Groups);
+            if (step["sql"].Success) waiting[who] = probes[who].AskAsync(step["sql"].Value);
+            if (step["answer"].Success)
+            {
+                var answer = Noise().Replace(await waiting[who]!, "");
+                Assert.True(answer == step["answer"].Value, $"{title}\n{line}\nbut got: {answer}\n{probes[who].Complaint}");
+                continue;
+            }
+
+            await Wait.PassAsync(TimeSpan.FromMilliseconds(100), waiting[who]!);
+            Assert.False(waiting[who]!.IsCompleted, $"{title}\n{line}\nbut it does not wait");
+        }
+    }
+
+    [GeneratedRegex(@"^.(: (?<sql>.*?))?( => (?<answer>.*)| \.\.\.)$")]
+    private static partial Regex Step();
+
+    /// <summary>The descriptions of columns, and the last message.</summary>
+    [GeneratedRegex(@"([\w?]+:\d+,?)+; |; ready .$")]
+    private static partial Regex Noise();
+
+    private Task<PgProbe> OpenAsync(int node) => LogInAsync(voters.Nodes[node].Address);
+}
