@@ -17,7 +17,7 @@ internal abstract class PgObject(string schema, string key)
 /// <summary>A row of <c>pg_class</c>.</summary>
 internal abstract class PgRelation(string schema, string name) : PgObject(schema, name)
 {
-    public string Name => name;
+    public string Name { get; } = name;
 
     /// <summary>The letter of <c>relkind</c>.</summary>
     public abstract string Kind { get; }
