@@ -45,6 +45,7 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         set
         {
             if ((field = value) is not { } tables) return;
+            Agreed?.OlderMembers = tables.Peers.WithoutSchemas;
             var routed = new RoutedWrites(tables.Of, _keys);
             Pipeline.Add(routed);
             Pipeline.Add(new SpreadWrites(tables));

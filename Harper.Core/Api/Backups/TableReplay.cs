@@ -21,15 +21,20 @@ internal sealed class TableReplay
     public TableReplay(IDatabaseEngine database, IEnumerable<StoredTable> later, double untilMs)
     {
         (_database, _untilMs) = (database, untilMs);
-        _lives = later.Where(table => !(table.DroppedAt <= database.Positions.Head)).OrderBy(table => table.Definition.Id)
+
+        // What SQL has declared is in the log.
+        _lives = later.Where(table => !table.Definition.IsOfSql && !(table.DroppedAt <= database.Positions.Head)).OrderBy(table => table.Definition.Id)
             .GroupBy(table => table.Definition.Name).ToDictionary(lives => lives.Key, lives => new Queue<StoredTable>(lives));
     }
 
     /// <summary>Makes the tables of a transaction what they were when it was committed.</summary>
     public void Prepare(Transaction transaction, double position)
     {
-        foreach (var name in transaction.Changes.Select(change => change.Table).Distinct()) Prepare(name, position, transaction.Stamp.Version);
+        foreach (var name in NamedBy(transaction.Changes)) Prepare(name, position, transaction.Stamp.Version);
     }
+
+    /// <summary>The tables that some changes write to or declare.</summary>
+    public static IEnumerable<TableName> NamedBy(IEnumerable<Change> changes) => changes.Select(change => change.Table).Union(SchemaRow.TablesIn(changes));
 
     public void Prepare(TableName name, double position, double version)
     {

@@ -66,7 +66,7 @@ internal sealed class RowSifting(RowFilter filter, SendPlan plan, NodeName self,
     private bool Passes(LoggedTransaction entry, in LoggedChange logged, DatabaseCatalog catalog)
     {
         var change = logged.Change;
-        if (catalog.Find(change.Table) is not { } table || !table.Allows(TableFeature.RowFilter) || !LocalTables.MayPass(catalog, table.Name, plan.Filter))
+        if (catalog.FindRows(change.Table) is not { } table || !table.Allows(TableFeature.RowFilter) || !LocalTables.MayPass(catalog, table.Name, plan.Filter))
             return false;
 
         // An old change must not go to an edge again, because the word that its row has left might not follow. What an edge logs out of order is a hub's.

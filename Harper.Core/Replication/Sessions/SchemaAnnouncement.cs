@@ -18,9 +18,21 @@ public static class SchemaAnnouncement
     [
         .. catalog.Tables.Values
             .Where(table => LocalTables.MayPass(catalog, table.Name, filter))
+            .Where(table => table.Declaration is null || (withOptions && table.Residency is not null))
             .OrderBy(table => table.Name.Value, StringComparer.Ordinal)
             .Select(table => Of(table, withOptions)),
     ];
+
+    /// <summary>
+    /// What makes a peer create the database. Declared tables come as rows, so <see cref="HiddenTables.Schema"/> stands for them.
+    /// </summary>
+    /// <param name="withSchema">The peer knows declarations, if it is one of ours.</param>
+    internal static ImmutableArray<AnnouncedTable> OfDatabase(DatabaseCatalog catalog, TableFilter filter, bool withOptions, bool withSchema)
+    {
+        var tables = Of(catalog, filter, withOptions).RemoveAll(table => table.Options is { IsDeclared: true });
+        return withOptions && withSchema && !catalog.Schema.Declared.IsEmpty && !filter.IsNone
+            ? tables.Add(new AnnouncedTable(HiddenTables.Schema, SchemaDefined: true, [])) : tables;
+    }
 
     /// <summary>The edits after which this node's schema holds what was announced; empty when it does already.</summary>
     public static ImmutableArray<SchemaEdit> Edits(DatabaseCatalog? catalog, DatabaseName database, IEnumerable<AnnouncedTable> announced)
@@ -28,7 +40,7 @@ public static class SchemaAnnouncement
         var edits = ImmutableArray.CreateBuilder<SchemaEdit>();
         foreach (var table in announced)
         {
-            if (LocalTables.IsLocal(database, table.Table)) continue;
+            if (LocalTables.IsLocal(database, table.Table) || (HiddenTables.Has(table.Table) && catalog is not null)) continue;
             if (database.IsSystem && table.Options?.UsedKeys is { } text && catalog?.Find(SystemTables.Nodes)?.UsedKeys is { } own
                 && own.With(UsedKeys.Parse(text).All) is var all && all != own) edits.Add(new SchemaEdit.NoteUsedKeys(all));
             if (catalog?.Find(table.Table) is { } known && (known.SchemaDefined || HasAll(known, table)) && !(table.Options?.Born > known.Born)
@@ -67,6 +79,7 @@ public static class SchemaAnnouncement
                 ResidencyChanged = table.Residency?.Changed ?? 0,
                 ResidencyLifts = table.Residency?.Lifts ?? 0,
                 IsRouted = table.IsRouted,
+                IsDeclared = table.Declaration is not null,
                 NestedTypes = KeptColumns.WithNestedTypes(table),
                 Ruled = table.Ruled,
                 HasNoTopics = table.HasNoTopics,
@@ -125,6 +138,7 @@ public static class SchemaAnnouncement
                 ExportPath = options.ExportPath, Derived = DerivedAttributes.Parse(options.Derived),
                 Residency = ResidencyOf(options),
                 IsRouted = options.IsRouted,
+                IsDeclared = options.IsDeclared,
                 NestedTypes = nestedTypes,
                 Ruled = options.Ruled,
                 HasNoTopics = options.HasNoTopics,

@@ -125,7 +125,8 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     /// <summary>Whether a request of this group has used the row, so that the store may not tell whether it exists.</summary>
     public bool HasUsed(TableState table, RecordKey key) => _rows.ContainsKey(new RowAddress(table.Id, key));
 
-    public bool Apply(PendingRow row, in Change change, Stamp stamp) => row.Table.Rules.Merge(this, row, change, stamp);
+    public bool Apply(PendingRow row, in Change change, Stamp stamp) =>
+        row.Table.Renaming is null ? row.Table.Rules.Merge(this, row, change, stamp) : row.Table.Rules.Merge(this, row, row.Table.Present(change), stamp);
 
     /// <summary>The attributes by which this node sends rows of the table to some peer; default: none (rule 49).</summary>
     public ImmutableArray<string> Watched(TableName table)
@@ -133,18 +134,20 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         var filters = Positions.RowFilters;
         if (filters.IsEmpty) return default;
         if (!ReferenceEquals(filters, State.Watched.Filters)) State.Watched = (filters, Edges.RowNote.Watched(filters, State.Self));
-        return State.Watched.Attributes.GetValueOrDefault(table);
+        return State.Watched.Attributes.GetValueOrDefault(Schema.HiddenTables.TargetOf(table));
     }
 
     public void Replace(PendingRow row, Row? next)
     {
         _undoRows.Add((row, row.Current, row.Changed));
+        if (next is not null && row.Table.Renaming is { } renaming) next = renaming.Apply(next);
         // A new row uses the bytes of its request; a merged row has bytes of its own, which count.
         if (next is not null && row.Stored is not null) Hold(next.Value.Values.Length);
         if (next is null) row.Table.Rules.OnRemoved(this, row);
         if (next?.ExpiresAt is not null) row.Table.GotTimes = true;
         row.Current = next is { IsPassing: true } ? next with { IsPassing = false } : next;
         row.Changed = true;
+        if (row.Table.IsSchema) SchemaFollowing.Follow(this, row);
     }
 
     /// <summary>Puts a transaction into the log at the next position, never below its version (rule 11).</summary>

@@ -49,6 +49,9 @@ public abstract record CommitRequest
 
         internal Permissions.RowRights? RightsOn(TableName table) => Rights?.GetValueOrDefault(table);
 
+        /// <summary>In a draft with declarations: the head of the asking node, whose earlier writes to an ordinary table must not outlast a TRUNCATE.</summary>
+        internal double After { get; init; }
+
         /// <summary>In a draft: the filter of the edge that proposes the writes; null: no edge does.</summary>
         internal Edges.RowFilter? Rows { get; init; }
     }

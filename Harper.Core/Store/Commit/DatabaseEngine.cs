@@ -346,9 +346,9 @@ public sealed class DatabaseEngine : IDatabaseEngine
         _state.Published = _catalog;
         if (allTables)
             _tables = [.. StoredTables.Where(table => table.DroppedAt is not null || _catalog.Find(table.Definition.Name)?.Id == table.Definition.Id)];
-        var rows = allTables ? _state.Tables.ToImmutableDictionary(pair => pair.Key, pair => pair.Value.Rows) : _statistics.Rows;
+        var rows = allTables ? _catalog.Tables.Keys.ToImmutableDictionary(name => name, name => _state.Tables[name].Rows) : _statistics.Rows;
         for (var i = 0; i < _sealing.Moved.Count; i++)
-            if (_sealing.Moved[i] is { IsDropped: false } table) rows = rows.SetItem(table.Name, table.Rows);
+            if (_sealing.Moved[i] is { IsDropped: false } table && !HiddenTables.Has(table.Name)) rows = rows.SetItem(table.Name, table.Rows);
         var logBytes = _state.LogBytes + _state.Blobs.References.ReleasedBytes;
         return new EngineStatistics(_state.Commits, _state.Records, logBytes, _state.Quarantine.Transactions, _state.Quarantine.Bytes, rows)
         {

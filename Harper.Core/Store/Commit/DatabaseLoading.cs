@@ -23,6 +23,7 @@ internal static class DatabaseLoading
         var unreadable = new List<(MetaKind Kind, int First)>();
         for (; cursor.Valid; cursor.Next()) Take(state, cursor.Key, cursor.Value, unreadable);
         foreach (var table in state.ById.Values) Place(state, table);
+        SchemaFollowing.Load(state);
         LoadQuarantine(state);
         SumDates.Load(state);
         state.Surveys.Load(state);
@@ -82,9 +83,9 @@ internal static class DatabaseLoading
         {
             case MetaKind.Format:
                 var format = state.Format = parser.Byte();
-                if (format is >= MetaKeys.Format and <= MetaKeys.WordsFormat) break;
+                if (format is >= MetaKeys.Format and <= MetaKeys.DeclaredFormat) break;
                 throw new StoreException(StoreFault.UnknownFormat,
-                    $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} to {MetaKeys.WordsFormat}");
+                    $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} to {MetaKeys.DeclaredFormat}");
             case MetaKind.Table:
                 state.ById[first] = new TableState(TableCodec.Read(first, value), state.Origins).WatchedIn(state.Name);
                 state.LastTableId = Math.Max(state.LastTableId, first);
@@ -123,11 +124,12 @@ internal static class DatabaseLoading
         var count = parser.Count();
         var names = ImmutableArray.CreateBuilder<string>(count);
         for (var i = 0; i < count; i++) names.Add(string.Intern(parser.Name()));
-        owner.Shapes.Load(id, new Shape(names.MoveToImmutable()));
+        owner.StoredShapes.Load(id, new Shape(names.MoveToImmutable()));
     }
 
     private static void Place(DatabaseState state, TableState table)
     {
+        if (table.Definition.Declaration?.Life.Stage is { } stage) state.Dropped[new(stage)] = table;
         if (!table.IsDropped)
         {
             state.Tables.Add(table.Name, table);

@@ -35,11 +35,17 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>The latest time at which a table of this database was created.</summary>
     public double NewestTable { get; set; }
 
-    /// <summary>Dropped names, each with the last table that had it. Peers that still have such a table do not bring it back (R-NRP-05).</summary>
+    /// <summary>
+    /// Dropped names, each with the last table that had it. Peers that still have such a table do not bring it back (R-NRP-05). The name of a stage that was
+    /// swapped in leads to the table that it has become.
+    /// </summary>
     public Dictionary<TableName, TableState> Dropped { get; } = [];
 
     /// <summary>All tables by id. Dropped ones stay, because the log may refer to them.</summary>
     public ConcurrentDictionary<int, TableState> ById { get; } = new();
+
+    /// <inheritdoc cref="DatabaseCatalog.Schema"/>
+    public DatabaseSchema Schema { get; set; } = DatabaseSchema.None;
 
     public int LastTableId { get; set; }
 
@@ -129,14 +135,27 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>The store was opened anew for the group that is being committed.</summary>
     public bool IsReopened { get; set; }
 
-    public DatabaseCatalog Catalog() => new(Name, Tables.ToFrozenDictionary(pair => pair.Key, pair => ForReaders(pair.Value)))
+    public DatabaseCatalog Catalog() => new(Name, ForReaders(hidden: false))
     {
-        Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Value.Definition),
+        Schema = Schema,
+        Hidden = ForReaders(hidden: true),
+        Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Key == pair.Value.Name ? pair.Value.Definition : StageOf(pair.Value, pair.Key)),
         OnceStrict = StrictGuard.DroppedOf(this),
     };
 
+    /// <summary>The table that takes the changes of this name, which may be that of its stage; null: there is none.</summary>
+    public TableState? FindRows(TableName name) =>
+        Tables.GetValueOrDefault(name) ?? (Dropped.GetValueOrDefault(name) is { IsDropped: false } swapped ? swapped : null);
+
     public LogTable LogTable(int id) =>
         ById.TryGetValue(id, out var table) ? table.InLog : throw new StoreException(StoreFault.Corrupt, $"the log speaks of table {id}, which is not in the store");
+
+    /// <summary>A connection binds each name to an id, so the stage needs another than the table that it has become.</summary>
+    private static TableDefinition StageOf(TableState table, TableName stage) =>
+        table.Definition with { Name = stage, Id = table.Id | 0x1000_0000, DroppedUpTo = table.Definition.Declaration!.Life.SwappedAt };
+
+    private FrozenDictionary<TableName, TableDefinition> ForReaders(bool hidden) =>
+        Tables.Where(pair => HiddenTables.Has(pair.Key) == hidden).ToFrozenDictionary(pair => pair.Key, pair => ForReaders(pair.Value));
 
     private static TableDefinition ForReaders(TableState table) =>
         DynamicAttributes.ForReaders(table.Stored) is var definition && table.FormerValues?.Shown is { } former && !former.IsSame(definition.Former)

@@ -81,6 +81,7 @@ internal sealed class GroupSealing
             foreach (var guard in table.Guards) RaiseFormat(group, guard.Format);
             if (Permissions.TableRule.DeclaredIn(table.Definition.NestedTypes) is not null) RaiseFormat(group, MetaKeys.RuledFormat);
             if (table.Definition.Indexes.Any(index => index.IsOfWords)) RaiseFormat(group, MetaKeys.WordsFormat);
+            if (table.IsSchema || table.Renaming is not null) RaiseFormat(group, MetaKeys.DeclaredFormat);
         }
     }
 
@@ -103,8 +104,9 @@ internal sealed class GroupSealing
             StoreKeys.Row(_key.Clear(), row.Table.Id, row.Key.Span);
             if (row.Current is { } current)
             {
+                if (row.Table.Definition.Declaration is not null) row.Table.DecidedTo = Math.Max(row.Table.DecidedTo, current.Latest.Version);
                 if (current.IsEvicted) RaiseFormat(group, MetaKeys.EvictedFormat);
-                RowCodec.WriteHead(current, current.IsPassing ? _value.Clear().Byte(RowCodec.PassingMark) : _value.Clear(), row.Table.Shapes);
+                RowCodec.WriteHead(current, current.IsPassing ? _value.Clear().Byte(RowCodec.PassingMark) : _value.Clear(), row.Table.StoredShapes);
                 var values = current.Value.Values.Span;
                 if (Threshold.LongValue.IsExceeded(values.Length, LongValueBytes)) group.Batch.Put(Family.Rows, _key.Written, _value.Written, values);
                 else group.Batch.Put(Family.Rows, _key.Written, _value.Bytes(values).Written);
@@ -199,17 +201,17 @@ internal sealed class GroupSealing
         {
             table.FormerValues?.Seal(group);
             group.State.Surveys.Seal(group, table);
-            if (table.Shapes.Added.Count == 0) continue;
-            foreach (var id in table.Shapes.Added)
+            if (table.StoredShapes.Added.Count == 0) continue;
+            foreach (var id in table.StoredShapes.Added)
             {
                 MetaKeys.Write(_key.Clear(), MetaKind.Shape, table.Id, id);
-                var names = table.Shapes.Shape(id).Names;
+                var names = table.StoredShapes.Shape(id).Names;
                 _value.Clear().Number(names.Length);
                 foreach (var name in names) _value.Text(name);
                 PutDefinition(group.Batch);
             }
 
-            table.Shapes.Added.Clear();
+            table.StoredShapes.Added.Clear();
         }
     }
 }

@@ -32,6 +32,9 @@ internal sealed class PendingRow
         return this;
     }
 
+    /// <summary>Takes both forms under other names of their attributes.</summary>
+    public void Relabel(Row? stored, Row? current) => (Stored, Current) = (stored, current);
+
     /// <summary>Drops all references, so that an unused object keeps nothing in memory.</summary>
     public void Forget()
     {

@@ -6,6 +6,7 @@ using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.TransactionLog;
+using Harper.Core.Transactions;
 using Harper.Core.Values;
 
 namespace Harper.Core.Commit;
@@ -38,7 +39,13 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     public int Id { get; } = stored.Definition.Id;
 
-    public TableName Name { get; } = stored.Definition.Name;
+    public TableName Name => Definition.Name;
+
+    /// <summary>Its rows declare the other tables.</summary>
+    public bool IsSchema { get; } = stored.Definition.Name == HiddenTables.Schema;
+
+    /// <summary>Of a declared table: no row has changed after this version.</summary>
+    public double DecidedTo { get; set; }
 
     /// <summary>When it took the name of a dropped table; 0: never, or before this node's start.</summary>
     public double MadeAgainAt { get; init; }
@@ -53,7 +60,14 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     public bool IsDropped => Stored.DroppedAt is not null;
 
-    public ShapeTable Shapes { get; } = new(origins);
+    /// <summary>The shapes as rows and the log were written with them.</summary>
+    public ShapeTable StoredShapes { get; } = new(origins);
+
+    /// <summary>What the writer reads rows with.</summary>
+    public IRowDictionary Shapes => Renaming is { } renaming ? new RenamedShapes(StoredShapes, renaming) : StoredShapes;
+
+    /// <summary>Null: its attributes have no former names.</summary>
+    public Renaming? Renaming { get; private set; } = FormerNames.RenamingOf(stored.Definition);
 
     /// <summary>Records that exist, expired ones included until they are evicted.</summary>
     public long Rows { get; set; }
@@ -87,7 +101,7 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     public ExpiryRule Expiry => _expiry ??= ExpiryRule.Of(Definition);
 
-    public LogTable InLog => new(Id, Name, Shapes);
+    public LogTable InLog => LogTable.Of(Definition, StoredShapes);
 
     /// <summary>Whether any row has <see cref="KeptProperties"/>, or had them since the start; null: not looked up yet.</summary>
     public bool? HasProperties { get; set; }
@@ -180,9 +194,16 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
         _greatestLength = key.Length;
     }
 
+    /// <summary>What a reader reads rows with, whose definition may have other names than the present one. Any thread may call this.</summary>
+    public IRowDictionary ShapesUnder(TableDefinition table) =>
+        FormerNames.RenamingOf(table) is { } renaming ? new RenamedShapes(StoredShapes, renaming) : StoredShapes;
+
+    /// <summary>A change under the present names of the attributes.</summary>
+    public Change Present(in Change change) => Renaming is { } renaming ? change with { Value = renaming.Apply(change.Value) } : change;
+
     public void Become(StoredTable next)
     {
-        Stored = next;
+        (Stored, Renaming) = (next, FormerNames.RenamingOf(next.Definition));
         (Rules, Guards) = (RowRules.Of(Definition), WriteGuard.Of(Definition));
         VectorIndexes = IsDropped ? null : Vectors.TableVectors.After(VectorIndexes, Definition);
         (_expiry, Sample) = (null, null);

@@ -17,6 +17,7 @@ internal static class RebuildResolution
     {
         var entry = request.Entry;
         group.Now = entry.Position;
+        SchemaFollowing.Precede(group, entry.Changes.Where(logged => logged.IsApplied).Select(logged => logged.Change), entry.Stamp);
         var changes = entry.Changes.RemoveAll(logged =>
             !group.State.Tables.ContainsKey(logged.Change.Table) && !group.State.Dropped.ContainsKey(logged.Change.Table));
         foreach (ref readonly var logged in changes.AsSpan())
@@ -36,7 +37,7 @@ internal static class RebuildResolution
     {
         foreach (var (name, key, image) in request.Rows)
         {
-            if (!group.State.Tables.TryGetValue(name, out var table)) continue;
+            if ((HiddenTables.Has(name) ? TableChanges.FindOrMake(group, name) : group.State.FindRows(name)) is not { } table) continue;
             var row = group.Find(table, key);
             var next = request.United?.Contains(name) == true ? RowUnion.Of(row.Current, image, table.Expiry) : image;
             if (ReferenceEquals(next, row.Current)) continue;
@@ -82,7 +83,7 @@ internal static class RebuildResolution
 
     private static void Apply(CommitGroup group, in Change change, Stamp stamp, IReadOnlySet<TableName> shared)
     {
-        if (!group.State.Tables.TryGetValue(change.Table, out var table) || stamp.Version < table.Definition.Began) return;
+        if (group.State.FindRows(change.Table) is not { } table || stamp.Version < table.Definition.Began) return;
         ImmutableArray<string>.Builder? added = null;
         DynamicAttributes.Add(group, table, change, ref added);
         var row = group.Find(table, change.Key);

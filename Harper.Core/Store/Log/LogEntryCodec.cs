@@ -64,7 +64,7 @@ internal static class LogEntryCodec
         var changes = ImmutableArray.CreateBuilder<LoggedChange>(count);
         var lastId = -1;
         LogTable last = default;
-        for (var i = 0; i < count; i++) changes.Add(ReadChange(entry, ref parser, table, origins, ref lastId, ref last));
+        for (var i = 0; i < count; i++) changes.Add(ReadChange(entry, ref parser, table, origins, version, ref lastId, ref last));
         var marks = parser.Bytes(parser.Left);
         for (var i = 0; i < count && !marks.IsEmpty; i++)
             changes[i] = changes[i] with { Change = ExpiryMark.On(changes[i].Change, marks[Math.Min(i, marks.Length - 1)]) };
@@ -109,11 +109,12 @@ internal static class LogEntryCodec
     }
 
     private static LoggedChange ReadChange(
-        ReadOnlyMemory<byte> entry, ref ByteParser parser, Func<int, LogTable> tables, OriginTable origins, ref int lastId, ref LogTable last)
+        ReadOnlyMemory<byte> entry, ref ByteParser parser, Func<int, LogTable> tables, OriginTable origins, double version, ref int lastId,
+        ref LogTable last)
     {
         var flags = parser.Byte();
         var id = (int)parser.Number();
-        if (id != lastId) (lastId, last) = (id, tables(id));
+        if (id != lastId) (lastId, last) = (id, tables(id).At(version));
         var key = new RecordKey(Memory(entry, ref parser));
         var held = (flags & IsHeld) != 0 ? parser.Byte() : 0;
         var recipients = (held & HasRecipients) != 0 ? ReadNodes(ref parser, origins) : default;
@@ -174,4 +175,14 @@ internal static class LogEntryCodec
 }
 
 /// <summary>A table as the log knows it. A table that was dropped is still known while entries of the log mention it.</summary>
-internal readonly record struct LogTable(int Id, TableName Name, IRowDictionary Shapes);
+internal readonly record struct LogTable(int Id, TableName Name, IRowDictionary Shapes)
+{
+    /// <summary>Null: the table has had no other name.</summary>
+    private Schema.TableLife? Swapped { get; init; }
+
+    public static LogTable Of(Schema.TableDefinition table, IRowDictionary shapes) =>
+        new(table.Id, table.Name, shapes) { Swapped = table.Declaration?.Life is { Stage: not null } life ? life : null };
+
+    /// <inheritdoc cref="Schema.TableLife.NameAt"/>
+    public LogTable At(double version) => Swapped is { } life ? this with { Name = new TableName(life.NameAt(version)) } : this;
+}

@@ -103,7 +103,7 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
     public void Dispose() => snapshot.Dispose();
 
     private IRowDictionary Names(TableDefinition table) =>
-        state.ById.TryGetValue(table.Id, out var known) ? known.Shapes
+        state.ById.TryGetValue(table.Id, out var known) ? known.ShapesUnder(table)
         : table is { IsPending: true, Id: 0 } ? new ShapeTable(state.Origins)
             : throw new StoreException(StoreFault.Failed, $"table '{table.Name}' is not one of database '{state.Name}'");
 }

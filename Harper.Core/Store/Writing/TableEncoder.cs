@@ -187,6 +187,7 @@ public sealed class TableEncoder
         {
             HasAdds = read.HasAdds,
             KeyOrigin = origin,
+            Form = _table.Declaration?.Life.Form ?? 0,
             HasRandomKey = isRandom,
             IsPartial = mode == WriteMode.Upsert && _policy.HasRequired && _policy.IsPartial(record.Shape),
             MayDescribeBlobs = JsonBlob.MayBeDescribedIn(record.Values.Span) && !_table.IsUnchecked,

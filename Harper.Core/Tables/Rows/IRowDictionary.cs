@@ -17,4 +17,7 @@ public interface IRowDictionary
     int ShapeId(Shape shape);
 
     Shape Shape(int id);
+
+    /// <summary>Null: rows are read under the names with which they were stored.</summary>
+    internal Renaming? Renaming => null;
 }

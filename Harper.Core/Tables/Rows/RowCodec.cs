@@ -61,12 +61,13 @@ public static class RowCodec
         var adds = (flags & HasAdds) != 0 ? ReadAdds(ref reader, dictionary) : [];
         var shape = ReadShape(ref reader, dictionary);
         var patched = (flags & HasPatched) != 0 ? ReadPatched(ref patchedAt, shape, dictionary) : [];
-        return new Row(stamp, (flags & Alive) != 0, new EncodedRecord(shape, reader.Rest()), patched, adds, expires)
+        var row = new Row(stamp, (flags & Alive) != 0, new EncodedRecord(shape, reader.Rest()), patched, adds, expires)
         {
             IsEvicted = (flags & IsEvicted) != 0,
             IsPassing = isPassing,
             ExpirySource = (ExpirySource)(flags >> SourceShift),
         };
+        return dictionary.Renaming?.Apply(row) ?? row;
     }
 
     /// <summary>True: the row lives and never expires. False: only <see cref="Read"/> can tell.</summary>

@@ -39,6 +39,10 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
     /// <summary>Finds a hidden table too.</summary>
     internal TableDefinition? FindStored(TableName table) => Find(table) ?? Hidden.GetValueOrDefault(table);
 
+    /// <summary>The table that has the rows which were written under this name, which may be that of its stage. It keeps that name.</summary>
+    internal TableDefinition? FindRows(TableName table) => FindStored(table)
+        ?? (Find(HiddenTables.TargetOf(table)) is { } swapped && swapped.Declaration?.Life.Stage == table.Value ? swapped with { Name = table } : null);
+
     /// <summary>Finds the table that a log entry names, even if it was dropped here.</summary>
     public TableDefinition? FindInLog(TableName table) => FindStored(table) ?? Dropped.GetValueOrDefault(table);
 }

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Harper.Core.Records;
 
 namespace Harper.Core.Schema;
 
@@ -13,6 +15,15 @@ internal static class FormerNames
     private const string Member = "formerNames";
 
     public static readonly ImmutableDictionary<string, string?> None = ImmutableDictionary<string, string?>.Empty;
+
+    private static readonly ConditionalWeakTable<string, Renaming?> Known = [];
+
+    /// <summary>Null: the table has no former names.</summary>
+    public static Renaming? RenamingOf(TableDefinition table) =>
+        table.NestedTypes is { } types ? Known.GetValue(types, static text => In(text) is { IsEmpty: false } former ? new Renaming(former) : null) : null;
+
+    public static bool AreSame(ImmutableDictionary<string, string?> one, ImmutableDictionary<string, string?> other) =>
+        one.Count == other.Count && one.All(other.Contains);
 
     /// <param name="name">Null: the attribute is dropped.</param>
     public static ImmutableDictionary<string, string?> Adding(ImmutableDictionary<string, string?> former, string old, string? name)

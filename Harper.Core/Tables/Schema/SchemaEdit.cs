@@ -25,6 +25,9 @@ public sealed record TableSpec(TableName Name, string PrimaryKey, ImmutableArray
     /// <summary>In a peer's announcement: it sends the changes of the table to their holders only.</summary>
     internal bool IsRouted { get; init; }
 
+    /// <summary>In a peer's announcement: SQL has declared the table.</summary>
+    internal bool IsDeclared { get; init; }
+
     /// <inheritdoc cref="TableDefinition.NestedTypes"/>
     internal string? NestedTypes { get; init; }
 

@@ -17,6 +17,10 @@ internal static class HiddenTables
     /// <summary>Has a row for the counter of each sequence. It comes with <see cref="Schema"/>.</summary>
     public static readonly TableName Sequences = new("/sequences");
 
+    /// <summary>Takes a stage for the table whose rows it gathers.</summary>
+    public static readonly EqualityComparer<TableName> ByTarget =
+        EqualityComparer<TableName>.Create((one, other) => TargetOf(one) == TargetOf(other), table => TargetOf(table).GetHashCode());
+
     public static bool Has(TableName table) => table.Value is ['/', ..] && (table == Schema || table == Sequences || IsStage(table.Value));
 
     public static bool IsStage(string table) => table.Length > StagePrefix.Length + IdLength + 1 && table.StartsWith(StagePrefix, StringComparison.Ordinal);

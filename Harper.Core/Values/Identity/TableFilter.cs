@@ -30,7 +30,10 @@ public sealed record TableFilter(bool ByDefault, ImmutableHashSet<TableName> Tab
     /// <summary>This filter lets pass every table that the other one lets pass.</summary>
     public bool Includes(TableFilter other) => And(other) == other;
 
-    public bool Allows(TableName table) => ByDefault != Tables.Contains(table);
+    /// <summary>Declarations pass wherever a table does, and a stage passes with its table.</summary>
+    public bool Allows(TableName table) => !Schema.HiddenTables.Has(table) ? ByDefault != Tables.Contains(table)
+        : Schema.HiddenTables.IsStage(table.Value) ? Allows(Schema.HiddenTables.TargetOf(table))
+        : !IsNone;
 
     /// <summary>The tables that both let pass.</summary>
     public TableFilter And(TableFilter other) => (ByDefault, other.ByDefault) switch

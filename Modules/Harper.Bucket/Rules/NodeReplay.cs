@@ -30,7 +30,7 @@ internal sealed class NodeReplay
     public void Take(LoggedTransaction entry)
     {
         if (entry.Position <= _position || entry.Position > _plan.Moment) return;
-        Prepare(entry.Changes.Select(logged => logged.Change.Table), entry.Position, entry.Stamp.Version);
+        Prepare(TableReplay.NamedBy(entry.Changes.Select(logged => logged.Change)), entry.Position, entry.Stamp.Version);
         _replica.Add(new CommitRequest.Replay(entry, _plan.Shared) { Bytes = entry.Bytes }, entry.Changes.Length + 1);
     }
 

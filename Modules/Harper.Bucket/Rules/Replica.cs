@@ -49,7 +49,7 @@ internal sealed class Replica(DatabaseEngine engine, double moment) : IDisposabl
     public IEnumerable<List<RowImage>> Rows(TableName name)
     {
         using var view = Engine.OpenView(moment);
-        if (view.Catalog.Find(name) is not { } table) yield break;
+        if (view.Catalog.FindStored(name) is not { } table) yield break;
         using var rows = view.ScanRows(table);
         var (portion, bytes) = (new List<RowImage>(), 0L);
         while (rows.MoveNext())

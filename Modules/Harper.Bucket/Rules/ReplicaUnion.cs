@@ -68,7 +68,8 @@ internal sealed class ReplicaUnion(Replica main, DatabasePlan plan)
     public IEnumerable<int> Take(RestoreSource source, Replica other)
     {
         var theirs = other.Engine.Positions;
-        var tables = other.Engine.StoredTables.Where(table => table.DroppedAt is null).ToList().FindAll(Admit).ConvertAll(table => table.Definition.Name);
+        var living = other.Engine.StoredTables.Where(table => table.DroppedAt is null).ToLookup(table => table.Definition.IsOfSql);
+        var tables = living[false].ToList().FindAll(Admit).ConvertAll(table => table.Definition.Name);
         var hasGap = !plan.Sources[0].State.IsWhole || Lacks(source, theirs.Floor);
 
         // No version is above its position, so what is new in the order of its origin lies behind this one.
@@ -80,7 +81,10 @@ internal sealed class ReplicaUnion(Replica main, DatabasePlan plan)
             yield return entry.Changes.Length;
         }
 
-        foreach (var table in tables.Where(table => hasGap || _byRows.Contains(table)))
+        // The declarations are united first, since they say which of the other node's tables are those here.
+        var declared = living[true].Select(table => table.Definition).OrderBy(table => table.Name != HiddenTables.Schema)
+            .Where(table => table.Declaration is null || main.Engine.Catalog.FindRows(table.Name)?.Began == table.Began).Select(table => table.Name);
+        foreach (var table in declared.Concat(tables).Where(table => hasGap || _byRows.Contains(table)))
             foreach (var portion in other.Rows(table))
             {
                 main.TakeBlobs(other, portion.Select(image => image.Row!.Value));
@@ -97,7 +101,7 @@ internal sealed class ReplicaUnion(Replica main, DatabasePlan plan)
     {
         foreach (var table in main.Engine.Catalog.Tables.Values)
         {
-            if (BucketRules.IsDropped(table, plan)) main.Edit(new SchemaEdit.DropTable(table.Name));
+            if (!table.IsOfSql && BucketRules.IsDropped(table, plan)) main.Edit(new SchemaEdit.DropTable(table.Name));
             else if (plan.Shared.Contains(table.Name)) main.Edit(new SchemaEdit.Route(table.Name, null));
         }
 

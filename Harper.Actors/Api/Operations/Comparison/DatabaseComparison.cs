@@ -62,6 +62,7 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
                         verdicts.Add((database.Name, table.Name, verdict));
                     }
 
+                    if (table.IsOfSql) continue;
                     foreach (var original in peers.Originals(database.Name, table.Name).Where(original => !inStep || peers.IsIdle(original, database.Name)))
                     {
                         var sample = inStep ? (patched ??= Values?.Patched(database))?.GetValueOrDefault(table.Name) ?? [] : null;

@@ -97,6 +97,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         {
             CarriesTraces = capabilities.Contains(WireCapabilities.Traces), CarriesPatience = capabilities.Contains(WireCapabilities.Patience),
             SkipsMessages = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.Messages),
+            LacksSchemas = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.Schemas),
         };
         _credit = new CreditGate(capabilities.Contains(WireCapabilities.Credit));
         _link = new OutgoingLink(connection.Link ?? new PeerLink(), name, services.Settings.Compression, capabilities);
@@ -198,7 +199,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
     {
         var before = _state.Phase;
         if (_database is null && happened is SendingEvent.SchemaChanged) _database = _services.Databases.Find(_connection.First.Database);
-        if (!_keepsRules && UnkeptRule(happened) is { } unkept)
+        if (((_keepsRules ? null : UnkeptRule(happened)) ?? UnknownSchema(happened)) is { } unkept)
         {
             End(ConnectionEndKind.Resume, PeerClose.Policy, unkept);
             return;
@@ -224,10 +225,15 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         if (before != next.Phase) Tell();
     }
 
+    private string? UnknownSchema(SendingEvent happened) => _changes.LacksSchemas && _database is { Engine.Catalog.Hidden.Count: > 0 } && AsksForRows(happened)
+        ? Exclusions.WordsOf(TableFeature.OlderMember, _database.Name.Value, _connection.Peer.Value) : null;
+
+    private bool AsksForRows(SendingEvent happened) =>
+        _state.Request is not null || happened is SendingEvent.FrameReceived { Frame: ControlFrame.SubscriptionRequest or ControlFrame.GetRecord };
+
     /// <summary>A route can let a node in that knows no rules by row. It may run operations here, but it is not given the rows.</summary>
     private string? UnkeptRule(SendingEvent happened) =>
-        _database?.Engine.Catalog is { } catalog && TableRule.IsAnyIn(catalog)
-        && (_state.Request is not null || happened is SendingEvent.FrameReceived { Frame: ControlFrame.SubscriptionRequest or ControlFrame.GetRecord })
+        _database?.Engine.Catalog is { } catalog && TableRule.IsAnyIn(catalog) && AsksForRows(happened)
             ? TableRule.ReplicatedIn(catalog).Where(_directed.Allows).Select(table => TableRule.Unkept(_connection.Peer.Value, table)).FirstOrDefault()
             : null;
 
@@ -342,8 +348,8 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         {
             if (database.Name.IsSystem || (only is { } name && database.Name != name)) continue;
             var catalog = database.Engine.Catalog;
-            var tables = SchemaAnnouncement.Of(
-                catalog, Within(_services.Sends(_connection.Peer, LocalDatabase.Of(catalog)), database), _state.Dialect.KnowsOptions);
+            var filter = Within(_services.Sends(_connection.Peer, LocalDatabase.Of(catalog)), database);
+            var tables = SchemaAnnouncement.OfDatabase(catalog, filter, _state.Dialect.KnowsOptions, withSchema: !_changes.LacksSchemas);
             if (!tables.IsEmpty) Send(new ControlFrame.DbSchema(tables, database.Name));
         }
     }

@@ -22,6 +22,7 @@ internal sealed class AgreedDatabaseActor : DescribedActor, IWithTimers
     private readonly DatabaseName _name;
     private readonly CancellationTokenSource _stopping = new();
     private readonly HashSet<object> _running = [];
+    private readonly LeftStages _stages = new();
     private bool _appliesAgain;
     private long _asksAt, _comparesAt;
 
@@ -74,6 +75,8 @@ internal sealed class AgreedDatabaseActor : DescribedActor, IWithTimers
             Own(nameof(AskForDropsAsync), AskForDropsAsync(_stopping.Token));
         if (Environment.TickCount64 >= Volatile.Read(ref _comparesAt) && !_running.Contains(nameof(CompareAsync)))
             Own(nameof(CompareAsync), CompareAsync(_stopping.Token));
+        if (!_running.Contains(nameof(EndStagesAsync)) && _all.Consensus.OtherVoters is not null && _all.Databases.Find(_name) is { } database
+            && _stages.Look(database) is { } left) Own(nameof(EndStagesAsync), EndStagesAsync(left, _stopping.Token));
     }
 
     private void Apply()
@@ -98,6 +101,18 @@ internal sealed class AgreedDatabaseActor : DescribedActor, IWithTimers
 
         // A digest reads the whole table, so a large one is compared seldom.
         Volatile.Write(ref _comparesAt, began + (10 * (Environment.TickCount64 - began)));
+    }
+
+    private async Task EndStagesAsync(Proposal proposal, CancellationToken stopping)
+    {
+        try
+        {
+            await _all.Consensus.AskLeaderAsync(AgreedTopic.Tables, proposal.Write(), stopping).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is OperationError or OperationCanceledException)
+        {
+            // The stages are still there at the next look.
+        }
     }
 
     private async Task AskForDropsAsync(CancellationToken stopping)

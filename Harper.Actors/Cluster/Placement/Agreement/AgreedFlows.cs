@@ -14,8 +14,8 @@ namespace Harper.Actors.Agreement;
 internal static class AgreedFlows
 {
     /// <summary>False: the table stays on this node or in its shard. Such a table has no say in who votes.</summary>
-    public static bool IsForAll(MembershipSettings settings, DatabaseName database, TableDefinition table) =>
-        (settings.Databases.Includes(database) || table.Replicate == true) && !settings.Databases.Sharded.Contains(database);
+    public static bool IsForAll(MembershipSettings settings, DatabaseName database, TableDefinition? table) =>
+        (settings.Databases.Includes(database) || table?.Replicate == true) && !settings.Databases.Sharded.Contains(database);
 
     /// <summary>The plan learns of a new database a moment later, and has no link where nothing flows.</summary>
     public static DatabaseLink LinkOf(MembershipSnapshot known, PeerPlan peer, DatabaseName database, DatabaseCatalog? catalog) =>
@@ -25,7 +25,8 @@ internal static class AgreedFlows
     /// <param name="down">The tables that flow to the asking node.</param>
     public static bool Allows(Proposal proposal, TableFilter down, TableFilter up) =>
         !down.IsNone && proposal.Tables.All(table => down.Allows(table.Name) && (!proposal.IsDrop || up.Allows(table.Name)))
-        && proposal.Request.Writes.All(write => write.Mode == WriteMode.Check || up.Allows(write.Table));
+        && proposal.Request.Writes.All(write => write.Mode == WriteMode.Check || up.Allows(write.Table))
+        && (!proposal.ChangesSchema || (up == TableFilter.All && down == TableFilter.All));
 
     /// <summary>A voter gets every decision and may lead. An older one cannot do without its vote, so the tables that it lacks wait for its upgrade.</summary>
     /// <exception cref="OperationError">400.</exception>
@@ -69,7 +70,7 @@ internal static class AgreedFlows
     {
         var tables = (
             from database in databases.All
-            from table in database.Engine.Catalog.Tables.Values
+            from table in database.Engine.Catalog.Tables.Values.Concat(database.Engine.Catalog.Hidden.Values.Where(each => each.Declaration is null))
             where table.IsAgreed && IsForAll(known.Settings, database.Name, table)
             select (Database: database.Name, table.Name)).ToLookup(each => each.Database, each => each.Name);
         var (own, apart, unfed) = (tables.Select(each => each.Key).ToList(), new List<NodeName>(), new List<NodeName>());

@@ -36,6 +36,9 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     public ClusterLocks Locks { get; } = new(actors.Consensus, actors.Databases, actors.View);
 
+    /// <summary>The members of ours that are known to run a version without declarations.</summary>
+    public Func<List<NodeName>> OlderMembers { get; set; } = () => [];
+
     /// <summary>Starts the consensus with the first agreed table, so that the first write need not wait for its founding.</summary>
     public void Watch()
     {
@@ -44,7 +47,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     }
 
     public override bool Concerns(IDatabaseHandle database, WriteList writes) =>
-        database.Engine.Catalog is { HasAgreedTables: true } catalog && writes.Names(catalog, static table => table.IsAgreed);
+        (database.Engine.Catalog is { HasAgreedTables: true } catalog && writes.Names(catalog, static table => table.IsAgreed))
+        || (writes.Count > 0 && HiddenTables.Has(writes[0].Table));
 
     public override Task<CommitResult>? DecideAsync(PendingWrite write, CommitRequest.Local request) =>
         write.Database.Engine.Catalog is var catalog && WriteSplit.Of(catalog, request) is { } split
@@ -91,9 +95,10 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     public async Task<bool> DecideDropAsync(DatabaseName name, TableName? only, CancellationToken cancellation)
     {
         if (others.All.Count == 0 || databases.Find(name) is not { } database) return true;
-        var tables = database.Engine.Catalog.Tables.Values
-            .Where(table => table.IsAgreed && (only ?? table.Name) == table.Name && AgreedFlows.IsForAll(view.Settings, name, table));
-        var proposal = Proposal.WithoutWrites(name, only is null ? ProposalPurpose.DropAll : ProposalPurpose.Drop, tables.Select(table => table.Name));
+        var purpose = only is null ? ProposalPurpose.DropAll : ProposalPurpose.Drop;
+        var tables = Proposal.DroppedBy(database.Engine.Catalog, purpose)
+            .Where(table => (only ?? table.Name) == table.Name && AgreedFlows.IsForAll(view.Settings, name, table));
+        var proposal = Proposal.WithoutWrites(name, purpose, tables.Select(table => table.Name));
         try
         {
             if (!proposal.Tables.IsEmpty) WriteResult.Of(await AskAsync(database, proposal, cancellation).ConfigureAwait(false)).OrThrow();
@@ -136,6 +141,12 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     private async Task<CommitResult> CommitAsync(IDatabaseHandle database, DatabaseCatalog catalog, WriteSplit split, CancellationToken cancellation)
     {
         var proposal = Proposal.Of(catalog, split.ByCluster);
+        if (proposal.ChangesSchema)
+        {
+            if (OlderMembers() is [var older, ..]) throw OperationError.Bad(Exclusions.WordsOf(TableFeature.OlderMember, database.Name.Value, older.Value));
+            proposal = proposal with { Request = proposal.Request with { After = database.Engine.Positions.Head } };
+        }
+
         RefuseUnshared(catalog, proposal);
         if (database.RefusesWrites is { } full) return new CommitResult.Rejected(CommitRejection.NoRoom, $"Database '{database.Name}' takes no writes: {full}");
         if (split is { WritesHere: false, Here: { } checks } && await database.CommitAsync(checks).ConfigureAwait(false) is CommitResult.Rejected unmet)
@@ -210,7 +221,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         AgreedFlows.RefuseBeside(consensus.OlderVoters, known, proposal, catalog);
         foreach (var (name, _) in proposal.Tables)
         {
-            if (catalog.Find(name) is not { IsAgreed: true } table || AgreedFlows.IsForAll(known.Settings, catalog.Database, table)) continue;
+            var table = catalog.Find(name);
+            if ((name != HiddenTables.Schema && table is not { IsAgreed: true }) || AgreedFlows.IsForAll(known.Settings, catalog.Database, table)) continue;
             foreach (var peer in others.Deciding.Select(known.Plan.Find).OfType<PeerPlan>().Where(peer => !peer.IsFar))
             {
                 var link = AgreedFlows.LinkOf(known, peer, catalog.Database, catalog);

@@ -30,6 +30,10 @@ internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory 
         if (proposal.IsDrop && !proposal.Ending(database?.Engine.Catalog).All(table => link.Receives.Allows(table.Name)))
             throw OperationError.Bad($"Nothing was dropped, because {asker} may not write all records that would end: send the drop to a voter");
 
+        if (proposal.ChangesSchema && link.Rows is not null)
+            throw OperationError.Bad($"Nothing was changed, because {asker} has only some rows of '{proposal.Database}': change the schema on a hub");
+        if (proposal.ChangesSchema) database ??= (await databases.CreateAsync(proposal.Database).ConfigureAwait(false)).Database;
+
         // A leader that lacks a table resigns, and an attached node with a schema of its own must not cause that.
         if (!proposal.Tables.IsEmpty && await proposal.LackAsync(databases, SchemaDeadline, cancellation).ConfigureAwait(false) is { } lack)
             throw Rounds.Unwritten($"the hub {self} does not know {lack}: declare the table alike on every node");

@@ -115,7 +115,8 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
     {
         foreach (var (name, _) in round.SelectMany(waiting => waiting.Proposal.Tables))
         {
-            if (database.Engine.Catalog.Find(name) is not { IsAgreed: true, Began: > 0 } table || _whole.Contains(table.Incarnation)) continue;
+            if (database.Engine.Catalog.Find(name) is not { IsAgreed: true, Began: > 0, Declaration: null } table) continue;
+            if (_whole.Contains(table.Incarnation)) continue;
             if (LoneDrops.InDoubt(parts, database).Any(each => each.Id == table.Id)
                 && !await LoneDrops.WaitAsync(database, table, default).ConfigureAwait(false))
                 throw Resign(lead, parts, LoneDrops.Describe(database, table));

@@ -76,7 +76,7 @@ internal sealed class TableStage
     public async Task DiscardAsync()
     {
         if (!_database.Engine.Catalog.Hidden.ContainsKey(_name)) return;
-        await CommitAsync([new SchemaRow(TableDeclaration.RowKeyOf(_name.Value), null).ToWrite()]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await CommitAsync([SchemaRow.EndOf(_name.Value)]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task FlushAsync()

@@ -81,6 +81,8 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
             return Verdict.Current(Find(proposal.Database)?.Last?.Last ?? default, Find(proposal.Database)?.Drops ?? []);
         }
 
+        if (proposal.ChangesSchema && parts.Databases.Find(proposal.Database) is null)
+            await parts.Databases.CreateAsync(proposal.Database).ConfigureAwait(false);
         if (await proposal.LackAsync(parts.Databases, SchemaDeadline, cancellation).ConfigureAwait(false) is { } lack)
         {
             if (lead.Lost.IsCancellationRequested) throw new NotLeadingException();

@@ -32,7 +32,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private readonly ConcurrentDictionary<NodeName, HolderLink<ControlFrame.HolderResponse>> _passing = new();
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
     private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Polling> _polls = new();
-    private readonly ConcurrentDictionary<NodeName, bool> _attaching = new(), _keeping = new(), _ruling = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _attaching = new(), _keeping = new(), _ruling = new(), _older = new();
     private long _meetings;
 
     public NodeName Self => view.Settings.Self;
@@ -53,6 +53,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _writing[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Writes) == true;
         _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
         _ruling[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Rows) == true;
+        _older[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Schemas) == false;
         _attaching[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Attached) == true;
         _keeping[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.KeepsAll) == true;
         Interlocked.Increment(ref _meetings);
@@ -62,6 +63,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     /// <summary>The members that were met, and would serve all rows of a table whose schema has a rule.</summary>
     public List<NodeName> WithoutRules() => [.. _ruling.Where(peer => !peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key).Order()];
+
+    /// <summary>The peers of ours that know no declarations by SQL.</summary>
+    internal List<NodeName> WithoutSchemas() => [.. _older.Where(peer => peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key).Order()];
 
     public bool IsCapable(NodeName peer) => _capable.GetValueOrDefault(peer);
 

@@ -83,7 +83,8 @@ public readonly record struct Intake(Transaction Transaction, int Dropped, strin
     };
 
     public static bool Passes(ReceivingContext context, DatabaseCatalog catalog, TableName table) =>
-        !LocalTables.IsLocal(context.Database, table) && LocalTables.MayPass(catalog, table, context.Filter);
+        !LocalTables.IsLocal(context.Database, table) && LocalTables.MayPass(catalog, table, context.Filter)
+        && !(HiddenTables.Has(table) && context.IsFromEdge);
 
     private static string? ProblemOf(in ReceivedChange change) => change.Kind switch
     {

@@ -5,6 +5,7 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
+using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using Harper.Core.Wire.Control;
 using Harper.Core.Wire.Data;
@@ -56,6 +57,14 @@ internal static class ReceivingCopy
                 + "compare the clocks, and look at who runs that node");
         }
 
+        // The copy may have left a stage when its first source swapped it in. A source that has not come so far would bring the rest under neither name.
+        if (step.Copying.Resumes is not null && start?.Source is not null
+            && moment.Catalog.Schema.Tables.Any(table => table.Life.SwappedAt > Agreement.AgreedOrigin.LatestIn(vector)))
+        {
+            step.Close(SessionClose.Resume("the source lacks a change of the schema that this copy has brought already"));
+            return;
+        }
+
         var cursor = step.Copying.Resumes is { } cut && start?.StartTime == cut.StartPosition ? Resumed(step, cut, vector) : Fresh(step, start, vector);
         var measure = CopyMeasure.From(new CopyBeginning(moment.Now, cursor.Rows, cursor.Bytes), start?.Source?.Records);
         step.CopyBegins();
@@ -80,8 +89,7 @@ internal static class ReceivingCopy
             foreach (ref readonly var received in transaction.Changes.AsSpan())
             {
                 var at = (received.Change.Table, received.Change.Key);
-                if (last != at) complete = last;
-                last = at;
+                if (at.Table != HiddenTables.Schema && last != at) (complete, last) = (last, at);
                 if (received.Kind is ReceivedKind.Stub or ReceivedKind.Ignored || (received.Change.Kind == ChangeKind.Message && !copiesNotes)) continue;
                 if (!Intake.Passes(context, step.Moment.Catalog, received.Change.Table) || ReceivingRows.Limits(context, received.Change.Table))
                 {

@@ -46,6 +46,28 @@ public static partial class CopyWalk
     internal static CopyChunkRead Next(
         IReadView view, CopyPlace place, TableFilter filter, ICopiedRows form, int maxRows, long maxBytes, double since, Routing.CopiedPages? pages = null)
     {
+        var schema = view.Catalog.Schema;
+        var chunk = ReferenceEquals(schema, place.Sent) || filter.IsNone || view.Catalog.Hidden.Count == 0
+            ? NextRows(view, place, filter, form, maxRows, maxBytes, since, pages) : Declarations(view, place, form);
+        return chunk.Place is { } next ? chunk with { Place = next with { Sent = schema } } : chunk;
+    }
+
+    /// <summary>
+    /// The declarations go before any row that was read under them: at the beginning, where a cut copy goes on, and whenever they change. They are no part of
+    /// the walk, so they move no cursor (rule 54).
+    /// </summary>
+    private static CopyChunkRead Declarations(IReadView view, CopyPlace place, ICopiedRows form)
+    {
+        var (changes, bytes) = (ImmutableArray.CreateBuilder<CopiedChange>(), 0L);
+        var table = view.Catalog.Hidden[HiddenTables.Schema];
+        using var cursor = view.ScanRows(table);
+        while (cursor.MoveNext()) bytes += form.Add(table, cursor.Key, cursor.Row, changes);
+        return new CopyChunkRead(changes.DrainToImmutable(), place, 0, bytes);
+    }
+
+    private static CopyChunkRead NextRows(
+        IReadView view, CopyPlace place, TableFilter filter, ICopiedRows form, int maxRows, long maxBytes, double since, Routing.CopiedPages? pages)
+    {
         // The table may have become strict since the copy began.
         if (!view.Catalog.Policy.Allows(TableFeature.LeavingPlaces))
             filter = filter.Without(TableFilter.Only(view.Catalog.Lacking(TableFeature.LeavingPlaces).Select(each => each.Name)));
@@ -87,7 +109,7 @@ public static partial class CopyWalk
     {
         isNext = false;
         if (at is not { } name) return NextAfter(catalog, null, filter);
-        if (catalog.Find(name) is { } table && LocalTables.MayPass(catalog, name, filter)) return table;
+        if (catalog.FindStored(name) is { } table && LocalTables.MayPass(catalog, name, filter)) return table;
         isNext = true;
         return NextAfter(catalog, name, filter);
     }
@@ -95,15 +117,19 @@ public static partial class CopyWalk
     private static TableDefinition? NextAfter(DatabaseCatalog catalog, TableName? name, TableFilter filter)
     {
         TableDefinition? next = null;
-        foreach (var table in catalog.Tables.Values)
+        foreach (var table in catalog.Tables.Values.Concat(catalog.Hidden.Values))
         {
-            if (!LocalTables.MayPass(catalog, table.Name, filter)) continue;
-            if (name is { } after && string.CompareOrdinal(table.Name.Value, after.Value) <= 0) continue;
-            if (next is null || string.CompareOrdinal(table.Name.Value, next.Name.Value) < 0) next = table;
+            if (table.Name == HiddenTables.Schema || !LocalTables.MayPass(catalog, table.Name, filter)) continue;
+            if (name is { } after && Compare(table.Name, after) <= 0) continue;
+            if (next is null || Compare(table.Name, next.Name) < 0) next = table;
         }
 
         return next;
     }
+
+    /// <summary>Stages come first. The rows of one that is swapped in while it is walked are then still ahead, under the name of its table.</summary>
+    private static int Compare(TableName one, TableName other) =>
+        HiddenTables.Has(other).CompareTo(HiddenTables.Has(one)) is not 0 and var order ? order : string.CompareOrdinal(one.Value, other.Value);
 
     /// <summary>Copies what must outlive the cursor, because the cursor uses its memory again.</summary>
     internal static RecordKey Owned(RecordKey key) => new(key.Bytes.ToArray());

@@ -106,6 +106,9 @@ public sealed record CopyPlan(
 public sealed record CopyPlace(TableName? Table, Keys.RecordKey? After)
 {
     public static readonly CopyPlace Beginning = new(null, null);
+
+    /// <summary>The declarations that the peer has been sent.</summary>
+    internal Schema.DatabaseSchema Sent { get; init; } = Schema.DatabaseSchema.None;
 }
 
 /// <summary>The answer to a request.</summary>

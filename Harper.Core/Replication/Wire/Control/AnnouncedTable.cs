@@ -62,6 +62,9 @@ public sealed record AnnouncedOptions(
     /// <inheritdoc cref="Schema.TableSpec.IsRouted"/>
     internal bool IsRouted { get; init; }
 
+    /// <inheritdoc cref="Schema.TableSpec.IsDeclared"/>
+    internal bool IsDeclared { get; init; }
+
     /// <inheritdoc cref="Schema.TableDefinition.NestedTypes"/>
     internal string? NestedTypes { get; init; }
 

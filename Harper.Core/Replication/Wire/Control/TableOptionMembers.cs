@@ -81,6 +81,7 @@ internal static class TableOptionMembers
                 case "agreed": options = options with { AgreedSince = reader.Time(member) }; break;
                 case "residency": options = options with { Residency = reader.Text(member) }; break;
                 case "routed": options = options with { IsRouted = reader.Boolean(member) }; break;
+                case "declared": options = options with { IsDeclared = reader.Boolean(member) }; break;
                 case "residencyChanged": options = options with { ResidencyChanged = reader.Time(member) }; break;
                 case "lifts": options = options with { ResidencyLifts = reader.Time(member) }; break;
                 default: reader.Skip(); break;
@@ -117,7 +118,8 @@ internal static class TableOptionMembers
             (options.EvictionSeconds is null ? 0 : 1) + (options.ScanIntervalSeconds is null ? 0 : 1) + (options.Born > 0 ? 1 : 0) + (options.Began > 0 ? 1 : 0) +
             (options.ExportPath is null ? 0 : 1) + (options.Derived is null ? 0 : 1) + (options.Residency is null ? 0 : 2) + (options.IsRouted ? 1 : 0) +
             (options.NestedTypes is null ? 0 : 1) + (options.Ruled > 0 ? 1 : 0) + (options.AgreedSince > 0 ? 1 : 0) + (options.HasNoTopics ? 1 : 0) +
-            (options.ResidencyLifts > 0 ? 1 : 0) + (options.DroppedUpTo > 0 ? 1 : 0) + (options.UsedKeys is null ? 0 : 1));
+            (options.ResidencyLifts > 0 ? 1 : 0) + (options.DroppedUpTo > 0 ? 1 : 0) + (options.UsedKeys is null ? 0 : 1) +
+               (options.IsDeclared ? 1 : 0));
         to.Member("incarnation", options.Incarnation.ToString());
         to.Member("sealed", options.Sealed);
         to.Member("audit", options.Audit);
@@ -137,6 +139,7 @@ internal static class TableOptionMembers
         if (options.UsedKeys is { } used) to.Member("usedKeys", used);
         if (options.AgreedSince > 0) to.Member("agreed", options.AgreedSince);
         if (options.IsRouted) to.Member("routed", true);
+        if (options.IsDeclared) to.Member("declared", true);
         if (options.ResidencyLifts > 0) to.Member("lifts", options.ResidencyLifts);
         if (options.Residency is not { } residency) return;
         to.Member("residency", residency);

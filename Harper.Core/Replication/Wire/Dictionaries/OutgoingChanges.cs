@@ -176,6 +176,9 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
     /// <summary>The peer is one of ours that has not announced <see cref="WireCapabilities.Messages"/>.</summary>
     internal bool SkipsMessages { get; init; }
 
+    /// <summary>The peer is one of ours that has not announced <see cref="WireCapabilities.Schemas"/>. Its vector must not pass over a declaration.</summary>
+    internal bool LacksSchemas { get; init; }
+
     /// <summary>A message was left out for that reason. Any thread may read this.</summary>
     internal bool HasSkippedMessages { get; private set; }
 
@@ -265,7 +268,8 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
     private void Entry(
         in Change change, bool isStub, HeldKind held, double version, int origin, string? user, DatabaseCatalog catalog, ICollection<byte[]> messages)
     {
-        if (catalog.FindInLog(change.Table) is not { } definition) return;
+        if (catalog.FindInLog(change.Table) is not { } definition || (!batches && definition.IsOfSql)) return;
+        if (LacksSchemas && definition.IsOfSql) throw new InvalidOperationException("The peer runs a version that knows no declarations by SQL.");
         if (change.Kind == ChangeKind.Message)
         {
             if (isStub) return;

@@ -54,7 +54,8 @@ public sealed class OutgoingTable(TableDefinition definition)
         MustBeAnnounced = false;
         return new ControlFrame.TableFixedStructure(
             Definition.Id, Definition.Name, new TableStructures([], [.. _shared]),
-            toOriginal ? Sessions.SchemaAnnouncement.ForOriginals(Definition)
+            Definition.IsOfSql ? default
+            : toOriginal ? Sessions.SchemaAnnouncement.ForOriginals(Definition)
                 : [.. Definition.Attributes.Select(attribute => new AnnouncedAttribute(attribute.Name, attribute.Type, attribute.IsPrimaryKey))],
             Definition.SchemaDefined);
     }

@@ -61,6 +61,7 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
     public List<CommitRequest.Remote>? CommitsFor(DatabaseCatalog catalog, double through)
     {
         var (commits, previous) = (new List<CommitRequest.Remote>(), Previous);
+        HashSet<TableName>? declared = null;
         var parser = new ByteParser(Bytes.Span);
         ReadHead(ref parser);
         while (parser.Left > 0)
@@ -69,8 +70,10 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
             var transaction = QuarantineCodec.ReadTransaction(ref parser);
             if (transaction.Stamp.Version > through)
             {
+                if (transaction.Changes is [var first, ..] && first.Table == HiddenTables.Schema)
+                    (declared ??= []).UnionWith(SchemaRow.TablesIn(transaction.Changes));
                 foreach (ref readonly var change in transaction.Changes.AsSpan())
-                    if (!Fits(catalog, change, transaction.Stamp.Version)) return null;
+                    if (!Fits(catalog, change, transaction.Stamp.Version) && declared?.Contains(change.Table) != true) return null;
                 commits.Add(new CommitRequest.Remote(transaction, previous, Last.Origin, FromOriginal: false, null)
                 {
                     Bytes = parser.Position - start,
@@ -90,7 +93,8 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
     /// </summary>
     private bool Fits(DatabaseCatalog catalog, in Change change, double version) => catalog.Find(change.Table) is { } table
         ? change.Kind == ChangeKind.Message || version < table.Began || (table.IsAgreed && table.AgreedSince <= Since)
-        : catalog.Dropped.TryGetValue(change.Table, out var dropped) && !(dropped.IsEndedByDecision && version > dropped.DroppedUpTo);
+        : HiddenTables.Has(change.Table)
+            || (catalog.Dropped.TryGetValue(change.Table, out var dropped) && !(dropped.IsEndedByDecision && version > dropped.DroppedUpTo));
 
     private static Decision ReadHead(ref ByteParser parser)
     {

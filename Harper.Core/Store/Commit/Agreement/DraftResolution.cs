@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Agreement;
 using Harper.Core.Records;
+using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 
@@ -17,6 +18,9 @@ internal sealed class DraftResolution
     private readonly UniqueValues _unique;
     private readonly double _latest;
     private EdgeProposal? _edge;
+
+    /// <summary>Null: the request that is being judged changes no schema.</summary>
+    private SchemaDraft? _schema;
     private Stamp _last;
     private double _since;
     private long _bytes;
@@ -50,10 +54,11 @@ internal sealed class DraftResolution
     /// <summary>The stamp for a transaction: after all that is here, and after the creation of its tables.</summary>
     public Stamp StampFor(CommitRequest.Local request)
     {
-        var version = Math.Max(_group.Now, Math.BitIncrement(_last.Version));
+        if (_schema is not null) return _schema.Stamp;
+        var version = Math.Max(_group.Now, Math.BitIncrement(Math.Max(_last.Version, request.After <= _latest ? request.After : 0)));
         foreach (ref readonly var write in request.Writes.AsSpan())
         {
-            var table = _group.State.Tables[write.Table].Definition;
+            if (_group.State.Tables.GetValueOrDefault(write.Table)?.Definition is not { } table) continue;
             version = Math.Max(version, Math.BitIncrement(Math.Max(table.Began, table.Born <= _latest ? table.Born : 0)));
         }
 
@@ -92,7 +97,7 @@ internal sealed class DraftResolution
         foreach (var request in requests)
         {
             var mark = _group.Mark();
-            var result = Unfit(request) ?? Judge(request);
+            var result = Judge(request);
             if (result is CommitResult.Rejected) _group.UndoTo(mark);
 
             // The request may fit a round of its own.
@@ -107,6 +112,7 @@ internal sealed class DraftResolution
     {
         try
         {
+            if ((Declare(ref request) ?? Unfit(request)) is { } refusal) return refusal;
             _edge = request.Rows is { } rows ? new EdgeProposal(_group, request, rows) : null;
             return LocalResolution.Resolve(_group, request, this);
         }
@@ -114,6 +120,20 @@ internal sealed class DraftResolution
         {
             return new CommitResult.Rejected(CommitRejection.Malformed, $"The record cannot be read: {malformed.Message}");
         }
+    }
+
+    private CommitResult.Rejected? Declare(ref CommitRequest.Local request)
+    {
+        _schema = null;
+        if (request.Writes is not [{ Table: var first }, ..] || (first != HiddenTables.Schema && first != HiddenTables.Sequences)) return null;
+        TableChanges.FindOrMake(_group, first);
+        if (first != HiddenTables.Schema) return null;
+
+        // A new life must begin after the drop of any table that had its name.
+        var stamp = StampFor(request);
+        var ended = _group.State.Dropped.Values.Select(table => table.Definition.DroppedUpTo).DefaultIfEmpty().Max();
+        _schema = new SchemaDraft(_group, stamp with { Version = Math.Max(stamp.Version, Math.BitIncrement(ended)) });
+        return _schema.Apply(ref request);
     }
 
     /// <summary>Refuses writes to a table of which this node may not have every record.</summary>

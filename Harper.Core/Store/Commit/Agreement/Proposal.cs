@@ -39,6 +39,11 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
 
     /// <summary>Stands before the format, with the rules by row. A node refuses the one that it does not know.</summary>
     private const byte SimplyRuled = 3, Ruled = 4;
+    /// <summary>Stands first where SQL has declared a table, whose constraints an older leader would pass over.</summary>
+    private const byte Declared = 5;
+
+    private const byte HasForm = 128;
+
     private const byte HasAdds = 1, IsPartial = 2, MayDescribeBlobs = 4, HasCondition = 8, HasSentKey = 16;
 
     /// <summary>An older leader takes any proposal without writes for a current read.</summary>
@@ -46,17 +51,28 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
 
     public bool IsDrop => Purpose is ProposalPurpose.Drop or ProposalPurpose.DropAll;
 
+    public bool ChangesSchema => Request.Writes is [var first, ..] && first.Table == HiddenTables.Schema;
+
+    /// <summary>Whether only a leader that knows declarations may judge it.</summary>
+    private bool IsOfSql { get; init; }
+
     public static Proposal WithoutWrites(DatabaseName database, ProposalPurpose purpose, IEnumerable<TableName> tables) =>
         new(database, [.. tables.Select(name => (name, ImmutableArray<string>.Empty))], new CommitRequest.Local([], null)) { Purpose = purpose };
 
     public static Proposal Of(DatabaseCatalog catalog, CommitRequest.Local request) => new(
         catalog.Database,
         [.. request.Writes.Select(write => write.Table).Distinct().Select(name => (name, UniqueOf(catalog.Find(name))))],
-        request);
+        request)
+    { IsOfSql = catalog.Hidden.Count > 0 || (request.Writes is [var first, ..] && HiddenTables.Has(first.Table)) };
 
     /// <summary>The tables that a drop ends.</summary>
     public IEnumerable<TableDefinition> Ending(DatabaseCatalog? catalog) =>
-        catalog?.Tables.Values.Where(table => table.IsAgreed && (Purpose == ProposalPurpose.DropAll || Tables.Any(named => named.Name == table.Name))) ?? [];
+        DroppedBy(catalog, Purpose).Where(table => Purpose == ProposalPurpose.DropAll || Tables.Any(named => named.Name == table.Name));
+
+    /// <summary>The tables that a drop can end. Those that SQL has declared end with their declarations.</summary>
+    public static IEnumerable<TableDefinition> DroppedBy(DatabaseCatalog? catalog, ProposalPurpose purpose) => catalog is null ? []
+        : catalog.Tables.Values.Concat(purpose == ProposalPurpose.DropAll ? catalog.Hidden.Values : [])
+            .Where(table => table is { IsAgreed: true, Declaration: null });
 
     /// <summary>What the leader's catalogue lacks for judging the writes by the rules that the asking node knows; null: nothing.</summary>
     public string? Lack(DatabaseCatalog? catalog)
@@ -64,6 +80,8 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
         if (catalog is null) return $"the database '{Database}'";
         foreach (var (name, unique) in Tables)
         {
+            // Declarations are decisions, so a round has them all before it judges.
+            if (HiddenTables.Has(name) || catalog.FindInLog(name)?.Declaration is not null || (ChangesSchema && Declares(name))) continue;
             if (catalog.Find(name) is not { } table) return $"the table '{Database}.{name}'";
             if (!table.IsAgreed && Request.Writes.Any(write => write.Table == name && write.Mode != WriteMode.Publish))
                 return $"the consistency of '{Database}.{name}'";
@@ -77,6 +95,7 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
     public ReadOnlyMemory<byte> Write()
     {
         var to = new ByteBuilder((int)Math.Min(Request.Bytes + 256, MaxBytes));
+        if (IsOfSql) to.Byte(Declared).Double(Request.After);
         if (Request.Rights is { } ruled)
         {
             var areSimple = ruled.Values.All(rights => rights.AreSimple);
@@ -103,7 +122,8 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
     public static Proposal Read(ReadOnlySpan<byte> bytes, ShapeCache shapes)
     {
         var parser = new ByteParser(bytes);
-        var rights = bytes is [SimplyRuled or Ruled, ..] ? ReadRights(ref parser) : null;
+        double? after = bytes is [Declared, ..] && parser.Byte() == Declared ? parser.Double() : null;
+        var rights = bytes[parser.Position..] is [SimplyRuled or Ruled, ..] ? ReadRights(ref parser) : null;
         var format = parser.Byte();
         if (format is not (Format or FilteredFormat))
             throw new Operations.OperationError(503, "The node that leads is older than this one, and cannot read the write");
@@ -121,12 +141,15 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
 
         var (name, steps) = (WriteName.Read(ref parser), WriteSteps.Read(ref parser));
         var request = new CommitRequest.Local(writes.MoveToImmutable(), user) { Bytes = bytes.Length, SentKeys = sentKeys, Steps = steps, Name = name };
+        if (after > 0) request = request with { After = after.Value };
         if (rights is not null) request = request with { Rights = rights };
         if (format == FilteredFormat) request = request with { Rows = Edges.RowFilter.Parse(parser.Name()) };
         var purpose = parser.Left > 0 ? (ProposalPurpose)parser.Byte() : default;
         if (parser.Left > 0) request = request with { Locks = LockRequest.Read(ref parser) };
-        return new Proposal(database, tables.MoveToImmutable(), request) { Purpose = purpose };
+        return new Proposal(database, tables.MoveToImmutable(), request) { Purpose = purpose, IsOfSql = after is not null };
     }
+
+    private bool Declares(TableName table) => SchemaRow.Leading(Request.Writes).Any(row => row.Table == table.Value);
 
     private static Dictionary<TableName, RowRights> ReadRights(ref ByteParser parser)
     {
@@ -147,7 +170,8 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
     {
         to.Text(write.Table.Value).Number(write.Key.Length).Bytes(write.Key.Span).Byte((byte)write.Mode).Byte((byte)write.Slots).Byte((byte)write.KeyOrigin);
         to.Byte((byte)((write.HasAdds ? HasAdds : 0) | (write.IsPartial ? IsPartial : 0) | (write.MayDescribeBlobs ? MayDescribeBlobs : 0)
-            | (write.Condition is null ? 0 : HasCondition) | (sentKey.Length > 0 ? HasSentKey : 0)));
+            | (write.Condition is null ? 0 : HasCondition) | (sentKey.Length > 0 ? HasSentKey : 0) | (write.Form != 0 ? HasForm : 0)));
+        if (write.Form != 0) to.Number((uint)write.Form);
         LogEntryCodec.WriteShape(to.Double(write.ExpiresAt ?? double.NaN), write.Value.Shape ?? Shape.Empty, null);
         to.Number(write.Value.Values.Length).Bytes(write.Value.Values.Span);
         if (sentKey.Length > 0) to.Number(sentKey.Length).Bytes(sentKey.Span);
@@ -162,12 +186,14 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
     {
         var (table, key) = (new TableName(parser.Name()), new RecordKey(parser.Bytes(parser.Number()).ToArray()));
         var (mode, slots, origin, flags) = ((WriteMode)parser.Byte(), (TimeSlots)parser.Byte(), (KeyOrigin)parser.Byte(), parser.Byte());
+        var form = (flags & HasForm) == 0 ? 0 : (int)parser.Number();
         var expires = ReadTime(ref parser);
         var value = new EncodedRecord(shapes.Intern(LogEntryCodec.ReadShape(ref parser, null)), parser.Bytes(parser.Number()).ToArray());
         sentKey = (flags & HasSentKey) == 0 ? default : new RecordKey(parser.Bytes(parser.Number()).ToArray());
         return new LocalWrite(table, key, mode, value, slots, expires)
         {
             KeyOrigin = origin,
+            Form = form,
             HasAdds = (flags & HasAdds) != 0,
             IsPartial = (flags & IsPartial) != 0,
             MayDescribeBlobs = (flags & MayDescribeBlobs) != 0,

@@ -19,6 +19,7 @@ internal sealed record WriteSplit(CommitRequest.Local? Here, CommitRequest.Local
     /// <exception cref="OperationError">400: the transaction cannot be decided as one.</exception>
     public static WriteSplit? Of(DatabaseCatalog catalog, CommitRequest.Local request)
     {
+        if (request.Writes is [{ Table: var leading }, ..] && HiddenTables.Has(leading)) return OfDeclared(catalog, request);
         LocalWrite? agreed = null, ordinary = null;
         var needsHere = false;
         foreach (ref readonly var write in request.Writes.AsSpan())
@@ -50,7 +51,20 @@ internal sealed record WriteSplit(CommitRequest.Local? Here, CommitRequest.Local
         return new WriteSplit(here, request with { Writes = rest, Loans = default }, WritesHere: false);
     }
 
-    private static bool IsAgreed(DatabaseCatalog catalog, in LocalWrite write) => catalog.Find(write.Table) is { IsAgreed: true };
+    /// <summary>The cluster judges all of it, and its tables count as it declares them.</summary>
+    private static WriteSplit OfDeclared(DatabaseCatalog catalog, CommitRequest.Local request)
+    {
+        var declared = SchemaRow.Leading(request.Writes).Select(row => row.Declaration).OfType<TableDeclaration>().ToLookup(table => table.Name);
+        foreach (var name in request.Writes.Select(write => write.Table).Distinct().Where(name => !HiddenTables.Has(name)))
+        {
+            if (declared[name.Value].FirstOrDefault()?.Placement.IsByCluster ?? catalog.Find(name)?.IsAgreed ?? true) continue;
+            throw OperationError.Bad(Exclusions.WordsOf(TableFeature.DeclaringWithRows, name.Value));
+        }
+
+        return new WriteSplit(null, request, WritesHere: false);
+    }
+
+    private static bool IsAgreed(DatabaseCatalog catalog, in LocalWrite write) => catalog.FindStored(write.Table) is { IsAgreed: true };
 
     private static CommitRequest.Local Checks(CommitRequest.Local request, Func<LocalWrite, bool> which) => new(
         [.. request.Writes.Where(which).Select(write => write.Mode == WriteMode.Check ? write : write with { Mode = WriteMode.Check, Condition = null })],

@@ -239,7 +239,7 @@ internal static class EdgeResolution
     private static void LeaveOutAddedUp(CommitGroup group, List<CopiedChange> changes)
     {
         if (!changes.Exists(IsSettled)) return;
-        var table = group.State.Tables[changes[0].Change.Table];
+        var table = group.State.FindRows(changes[0].Change.Table)!;
         if (group.Find(table, changes[0].Change.Key).Current is not { Alive: true } own) return;
         var theirs = Merged(table, null, changes);
         changes.RemoveAll(copied => IsSettled(copied) && AddsToOwnValue(copied.Change));

@@ -31,6 +31,25 @@ internal static class DeclaredIndexing
         if (group.SchemaChanged || group.State.HasUncheckedIndexes) Revise(group);
     }
 
+    /// <summary>For a draft, which is never sealed. The indexes that would go stay in the definition, so that no new one takes an id that readers use.</summary>
+    public static void BuildAhead(CommitGroup group, TableState table)
+    {
+        var wanted = Wanted(group.State, table);
+        BuildNew(group.State, table, wanted);
+        var indexes = table.Definition.Indexes.InsertRange(0, wanted.Except(table.Definition.Indexes));
+        TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Indexes = indexes } });
+    }
+
+    private static void BuildNew(DatabaseState state, TableState table, List<DeclaredIndex> wanted)
+    {
+        for (var at = 0; at < wanted.Count; at++)
+        {
+            if (wanted[at].Id != 0) continue;
+            var free = Enumerable.Range(1, ushort.MaxValue).First(id => !table.Definition.Indexes.Concat(wanted).Any(index => index.Id == id));
+            Build(state, table, wanted[at] = wanted[at] with { Id = free });
+        }
+    }
+
     private static void Revise(CommitGroup group)
     {
         var state = group.State;
@@ -38,13 +57,7 @@ internal static class DeclaredIndexing
         {
             var (before, wanted) = (table.Definition.Indexes, Wanted(state, table));
             if (wanted.SequenceEqual(before) && wanted.TrueForAll(index => index.Id != 0)) continue;
-            for (var at = 0; at < wanted.Count; at++)
-            {
-                if (wanted[at].Id != 0) continue;
-                wanted[at] = wanted[at] with { Id = Enumerable.Range(1, ushort.MaxValue).First(id => !before.Concat(wanted).Any(index => index.Id == id)) };
-                Build(state, table, wanted[at]);
-            }
-
+            BuildNew(state, table, wanted);
             foreach (var gone in before.Where(index => index.Id != 0 && !wanted.Exists(kept => kept.Id == index.Id)))
             {
                 var prefix = PrefixOf(table, gone);

@@ -28,6 +28,7 @@ internal static class CopySweep
         foreach (ref readonly var copied in request.Changes.AsSpan())
         {
             var (name, at) = (copied.Change.Table, copied.Change.Key);
+            if (name == Schema.HiddenTables.Schema) continue;
             if (last is { } same && same.Table == name && same.Key == at) continue;
             if (last is { } other && other.Table != name) RemoveAfter(group, request.Cursor, other, setBackAt);
             if (table?.Name != name && state.Tables.TryGetValue(name, out table))

@@ -86,7 +86,7 @@ internal static class LocalResolution
             if (row.Key != write.Key) value = NamedRow.WithItsKey(group, row, chosen, value);
             if (ruled is not null && chosen != ChangeKind.Delete) value = ruled.Filled(row, chosen, value, exists, changes);
             if (holders is { } wish && chosen != ChangeKind.Delete) value = table.Rules.WithWish(group, value, request.Holders!, wish);
-            var change = new Change(write.Table, row.Key, chosen, value, write.ExpiresAt, Operation(write.Mode));
+            var change = table.Present(new Change(write.Table, row.Key, chosen, value, write.ExpiresAt, Operation(write.Mode)));
             foreach (var guard in table.Guards)
                 if (guard.Admit(group, row, change, changes) is { } outside) return outside;
             changes.Add(row, change);
@@ -139,6 +139,8 @@ internal static class LocalResolution
         {
             if (!group.State.Tables.TryGetValue(write.Table, out var table))
                 return new(CommitRejection.NoSuchTable, $"Table '{write.Table}' does not exist in database '{group.State.Name}'");
+            if (write.Form != 0 && write.Form != table.Definition.Declaration?.Life.Form)
+                return new(CommitRejection.ConditionFailed, $"The schema of table '{write.Table}' {WriteCondition.StaleRead}");
             foreach (var guard in table.Guards)
                 if (guard.Admit(group, request, table.Definition, write, isDraft) is { } refused) return refused;
             if (write.Value.Shape is { NamesHolders: true } or { IsReferral: true })

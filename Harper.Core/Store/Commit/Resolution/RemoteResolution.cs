@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Core.Records;
+using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
 namespace Harper.Core.Commit;
@@ -57,6 +58,8 @@ internal static class RemoteResolution
     /// <param name="request">How the transaction came; null: out of the quarantine.</param>
     public static bool Apply(CommitGroup group, Transaction transaction, double previous, CommitRequest.Remote? request = null)
     {
+        if (transaction.Changes is [var first, ..] && first.Table == HiddenTables.Schema)
+            SchemaFollowing.Precede(group, transaction.Changes, transaction.Stamp);
         var changes = Collect(group, transaction, request, out var guards);
         DynamicAttributes.Add(group, changes, transaction.Stamp);
         var inOrder = !double.IsNaN(previous);

@@ -12,6 +12,12 @@ internal static class SchemaResolution
         group.SchemaChanged = false;
         foreach (var edit in request.Edits)
         {
+            if (!DeclaredEdits.Pass(group, edit, out var declared))
+            {
+                if (declared is not null) return declared;
+                continue;
+            }
+
             if (edit is SchemaEdit.EnsureTable { Declared: false } announced && !TableLives.Precede(group, announced.Table)) continue;
             var before = AgreementRules.TableOf(edit) is { } name ? group.State.Tables.GetValueOrDefault(name)?.Definition : null;
             if (Apply(group, edit) is { } refusal) return refusal;

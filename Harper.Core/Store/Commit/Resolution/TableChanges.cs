@@ -16,8 +16,9 @@ internal static class TableChanges
     /// </summary>
     public static TableState? FindOrMake(CommitGroup group, TableName name)
     {
-        if (group.State.Tables.TryGetValue(name, out var table)) return table;
+        if (group.State.FindRows(name) is { } table) return table;
         return group.State.Dropped.ContainsKey(name) ? null
+            : HiddenTables.Has(name) ? SchemaFollowing.Make(group, name)
             : Create(group, new TableSpec(name, "id", [new AttributeDefinition(0, "id", IsPrimaryKey: true)]), declared: false);
     }
 
@@ -64,6 +65,7 @@ internal static class TableChanges
         group.OnUndo(() =>
         {
             state.Tables.Remove(spec.Name);
+            state.ById.TryRemove(table.Id, out _);
             if (before is not null) state.Dropped.Add(spec.Name, before);
             group.ChangedTables.Remove(table);
         });
@@ -127,7 +129,7 @@ internal static class TableChanges
 
             // While a table had a schema, it listed no new names.
             var mayHaveValues = definition.SchemaDefined || dropped is not null || last > DynamicAttributes.MaxAttributes
-                || ((stored.Declared || definition.Ruled > 0) && table.Shapes.MayName(attribute.Name));
+                || ((stored.Declared || definition.Ruled > 0) && table.StoredShapes.MayName(attribute.Name));
             all.Add(added);
             if (added is { Indexed: true, IsPrimaryKey: false } && (mayHaveValues || hasLeftovers)) toIndex.Add(added);
         }

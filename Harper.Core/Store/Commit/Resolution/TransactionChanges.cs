@@ -109,7 +109,9 @@ internal sealed class TransactionChanges
             if (row is not null && !change.IsExpiryFixed) _changes[i] = row.Table.Expiry.Assume(change, stamp.Version);
             var was = row?.Current;
             var before = Received is null ? null : was;
-            var changed = row is not null && (inOrder && was is not null ? row.Table.Rules.MergeInOrder(_group, row, change, stamp) : _group.Apply(row, change, stamp));
+            var changed = row is not null && (inOrder && was is not null
+                ? row.Table.Rules.MergeInOrder(_group, row, row.Table.Present(change), stamp)
+                : _group.Apply(row, change, stamp));
             var isWanted = before is not null && before.Latest > stamp
                 && _group.State.ConflictWatch.OnLate(_group, row!, before, change, stamp, Received!.User);
             anyChanged |= changed;

@@ -17,7 +17,7 @@ internal sealed record TableStore(IOrderedStore Store, IStoreSnapshot Snapshot, 
     /// <summary>What the writer computes the entries of indexes with.</summary>
     public Search.IComputedValues? Computed { get; init; }
 
-    public IRowDictionary Names => State.Shapes;
+    public IRowDictionary Names => State.ShapesUnder(Table);
 
     public Stretch AllRows => Stretch.OfRows(Table.Id, default);
 

@@ -65,6 +65,12 @@ internal sealed class TableSurveys
         lock (_lock) (_all, _hasNews) = ([.. _all.Where(other => other != survey)], true);
     }
 
+    /// <summary>Drops the surveys of the attributes with some names.</summary>
+    public void ForgetAll(Func<string, bool> isNamed)
+    {
+        lock (_lock) (_all, _hasNews) = ([.. _all.Where(survey => !isNamed(survey.Attribute.Name))], true);
+    }
+
     /// <summary>Goes on with the surveys of some attributes for at most so many rows each. It yields after each row, so that its caller can pause.</summary>
     public IEnumerable<bool> Advance(TableStore store, IEnumerable<AttributeDefinition> attributes, long rows)
     {
@@ -115,7 +121,7 @@ internal sealed class TableSurveys
     private AttributeSurvey? Find(AttributeDefinition attribute)
     {
         foreach (var survey in Volatile.Read(ref _all))
-            if (survey.Attribute.Id == attribute.Id) return survey;
+            if (survey.Attribute.Id == attribute.Id && survey.Attribute.Name == attribute.Name) return survey;
         return null;
     }
 }

@@ -76,6 +76,12 @@ internal static class MetaKeys
     /// <summary>The format of a database that has had an index of words. Earlier versions would take it for an index over values.</summary>
     public const byte WordsFormat = 8;
 
+    /// <summary>
+    /// The format of a database in which SQL has declared something, or an attribute was renamed. Earlier versions would break the constraints, and miss the
+    /// values under former names.
+    /// </summary>
+    public const byte DeclaredFormat = 9;
+
     public static void Write(ByteBuilder to, MetaKind kind, int first = 0, int second = 0)
     {
         to.Byte((byte)kind);

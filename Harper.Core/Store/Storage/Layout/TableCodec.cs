@@ -67,7 +67,8 @@ internal static class TableCodec
         if (definition.Residency is { } residency) WriteResidency(to, residency);
         else to.Text(null);
         to.Text(KeptColumns.WithNestedTypes(definition)).Double(definition.Ruled);
-        if (definition.Indexes.IsEmpty && !definition.IsAgreed && definition.Routing is null) return;
+        var hasMore = definition.IsAgreed || definition.Routing is not null || definition.Declaration is not null;
+        if (definition.Indexes.IsEmpty && !hasMore) return;
         to.Number(definition.Indexes.Length);
         foreach (var index in definition.Indexes)
         {
@@ -75,8 +76,10 @@ internal static class TableCodec
             foreach (var name in index.Attributes) to.Text(name);
         }
 
-        if (definition.IsAgreed || definition.Routing is not null) to.Double(definition.AgreedSince);
+        if (hasMore) to.Double(definition.AgreedSince);
         if (definition.Routing?.Write() is { } routing) to.Number(routing.Length).Bytes(routing.Span);
+        else if (definition.Declaration is not null) to.Number(0);
+        if (definition.Declaration is { } declaration) to.Text(declaration.ToText());
     }
 
     public static StoredTable Read(int id, ReadOnlySpan<byte> stored)
@@ -127,7 +130,8 @@ internal static class TableCodec
             Ruled = ruled,
             Indexes = parser.Left > 0 ? ReadIndexes(ref parser) : [],
             AgreedSince = parser.Left > 0 ? parser.Double() : 0,
-            Routing = parser.Left > 0 ? Routing.TableRouting.Read(parser.Bytes(parser.Count()).ToArray()) : null,
+            Routing = parser.Left > 0 && parser.Count() is > 0 and var length ? Routing.TableRouting.Read(parser.Bytes(length).ToArray()) : null,
+            Declaration = parser.Left > 0 ? (TableDeclaration)Declaration.Parse(parser.Name()) : null,
             ExpirationSeconds = expiration,
             EvictionSeconds = eviction,
             ScanIntervalSeconds = scanInterval,

@@ -13,7 +13,7 @@ internal sealed class RowFilter : IEquatable<RowFilter>
 {
     public RowFilter(NodeName edge, ImmutableDictionary<TableName, RowCondition> down, ImmutableDictionary<TableName, RowCondition> up)
     {
-        (Edge, Down, Up) = (edge, down, up);
+        (Edge, Down, Up) = (edge, down.WithComparers(Schema.HiddenTables.ByTarget), up.WithComparers(Schema.HiddenTables.ByTarget));
         var json = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(json))
         {

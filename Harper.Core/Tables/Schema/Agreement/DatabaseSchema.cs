@@ -39,6 +39,13 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
 
     public DatabaseSchema Without(Declaration declaration) => this with { Declared = Declared.Remove(declaration.RowKey) };
 
+    /// <summary>Takes a stored row.</summary>
+    public DatabaseSchema With(SchemaRow row, double version) =>
+        new(row.Declaration is null ? Declared.Remove(row.Key) : Declared.SetItem(row.Key, row.Declaration), Versions.SetItem(row.Key, version));
+
+    /// <summary>Forgets a row that is no longer stored.</summary>
+    public DatabaseSchema Without(string key) => new(Declared.Remove(key), Versions.Remove(key));
+
     /// <summary>
     /// The first thing that a declaration names and that does not exist; null: there is none. Two transactions can bring that about, such as one that drops a
     /// table and one that adds a foreign key to it.

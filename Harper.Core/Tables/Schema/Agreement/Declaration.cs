@@ -26,8 +26,18 @@ internal abstract record Declaration(string Name)
     /// <summary>The key of its row, such as <c>table/users</c>.</summary>
     internal abstract string RowKey { get; }
 
-    /// <exception cref="JsonException">The text is no declaration that this version knows.</exception>
-    public static Declaration Parse(string text) => JsonSerializer.Deserialize<Declaration>(text, Stored) ?? throw new JsonException("a declaration is empty");
+    /// <exception cref="InvalidDataException">The text is no declaration that this version knows.</exception>
+    public static Declaration Parse(string text)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<Declaration>(text, Stored) ?? throw new InvalidDataException("a declaration is empty");
+        }
+        catch (Exception unknown) when (unknown is JsonException or NotSupportedException)
+        {
+            throw new InvalidDataException($"a declaration cannot be read: {unknown.Message}", unknown);
+        }
+    }
 
     public string ToText() => JsonSerializer.Serialize(this, Stored);
 

@@ -25,9 +25,9 @@ internal sealed class PendingSchema
     /// <summary>They come first in the transaction. The leader refuses all of it if another one has changed the same declarations.</summary>
     public IEnumerable<LocalWrite> Writes => _rows.Values.Select(row => row.ToWrite())
         .Concat(
-            from row in _rows.Values
-            where row.Declaration is TableDeclaration { Life: { Began: 0, Stage: not null } }
-            select new SchemaRow(TableDeclaration.RowKeyOf(((TableDeclaration)row.Declaration!).Life.Stage!), null).ToWrite())
+            from table in _rows.Values.Select(row => row.Declaration).OfType<TableDeclaration>()
+            where table.Life is { Began: 0, Stage: not null }
+            select SchemaRow.EndOf(table.Life.Stage!))
         .Concat(_read.Select(table => SchemaRow.Unchanged(table.Key, table.Value)));
 
     /// <summary>The catalog as the transaction sees it.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
@@ -24,10 +25,21 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
         return Encoding.UTF8.GetString(new ValueReader(value.Written).ReadText());
     }
 
+    /// <exception cref="InvalidDataException">The declaration cannot be read.</exception>
     public static SchemaRow Read(RecordKey key, in EncodedRecord record) => new(
         KeyOf(key),
         RecordReader.TryFind(record, Declared, out var text) ? Schema.Declaration.Parse(Encoding.UTF8.GetString(new ValueReader(text).ReadText())) : null,
         RecordReader.TryFind(record, SeenAt, out var seen) ? new ValueReader(seen).ReadNumber() : 0);
+
+    /// <summary>The rows with which a transaction begins.</summary>
+    public static IEnumerable<SchemaRow> Leading(IEnumerable<LocalWrite> writes) =>
+        writes.TakeWhile(write => write.Table == HiddenTables.Schema).Select(write => Read(write.Key, write.Value));
+
+    /// <summary>The tables whose declarations are among some changes.</summary>
+    public static IEnumerable<TableName> TablesIn(IEnumerable<Change> changes) => changes.TakeWhile(change => change.Table == HiddenTables.Schema)
+        .Select(change => new SchemaRow(KeyOf(change.Key), null).Table).OfType<string>().Select(table => new TableName(table));
+
+    public static LocalWrite EndOf(string stage) => new SchemaRow(TableDeclaration.RowKeyOf(stage), null).ToWrite();
 
     /// <summary>No node keeps the row of a stage that has ended, because its name never comes again.</summary>
     public LocalWrite ToWrite()

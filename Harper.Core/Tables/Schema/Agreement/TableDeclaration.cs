@@ -42,13 +42,14 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
 
     /// <summary>
     /// The rows of its life do not fit it any more: it has another name or key, or a column has a name under which rows hold another one. An agreed table is
-    /// also rewritten to erase a dropped column.
+    /// also rewritten to erase a dropped column. The replicas of a spread table compare their rows by name, so it can have no former names.
     /// </summary>
     internal bool NeedsRewrite => Life.Form != 0 && (
         Life.Table != Name
         || Life.Former.GetValueOrDefault(Life.Key, Life.Key) != Key
         || Columns.Any(column => Life.Former.ContainsKey(column.Name))
-        || (Placement.IsByCluster && Life.Former.ContainsValue(null)));
+        || (Placement.IsByCluster && Life.Former.ContainsValue(null))
+        || (Placement.Residency is not null && !Life.Former.IsEmpty));
 
     /// <summary>Stages sort last, so a node hears of the table that takes one over before it hears that the stage has ended.</summary>
     public static string RowKeyOf(string table) => HiddenTables.IsStage(table) ? $"~{table}" : $"table/{table}";

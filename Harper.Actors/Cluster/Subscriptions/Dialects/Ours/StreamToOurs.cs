@@ -89,6 +89,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     public override void EndCopy(CopyPlan plan)
     {
         var end = _database.Engine.Positions;
+        AnnounceDeclared(_database.Engine.Catalog);
 
         // A table that was dropped during the copy did not come whole: a new map says so.
         if (_changes.Offer(Work.Plan.Filter, end, _database.Engine.Catalog)) _changes.AppendMap(Output.Messages);
@@ -113,6 +114,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         {
             AppendHeldBlobs(transaction);
             Output.Write(transaction, catalog, position: null);
+            if (transaction.Changes is [var first, ..] && first.Change.Table == HiddenTables.Schema) AnnounceDeclared(catalog);
         }
 
         return null;
@@ -132,6 +134,17 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
         var tables = SchemaAnnouncement.Of(catalog, Work.Plan.Filter, withOptions: true).RemoveAll(table => !grown.Exists(each => each.Name == table.Table));
         var schema = new ControlFrame.DbSchema(tables, _database.Name);
         if (!tables.IsEmpty) Output.Add(Source.Supplied?.Announced(schema, catalog) ?? schema);
+    }
+
+    /// <summary>A peer takes the word on where the rows of a declared table lie only once it has the declaration, so that word follows it.</summary>
+    private void AnnounceDeclared(DatabaseCatalog catalog)
+    {
+        if (catalog.Schema.Declared.IsEmpty) return;
+        var tables = SchemaAnnouncement.Of(catalog, Work.Plan.Filter, withOptions: true).RemoveAll(table => table.Options is not { IsDeclared: true });
+        if (tables.IsEmpty) return;
+        var schema = new ControlFrame.DbSchema(tables, _database.Name);
+        _changes.Flush(Output.Messages);
+        Output.Add(Source.Supplied?.Announced(schema, catalog) ?? schema);
     }
 
     private static double? GivenAfter(SubscriptionWork work) => work is { Plan.OnlyOrigin: not null, Copy.Only: null } ? work.Plan.OwnStart : null;

@@ -1,0 +1,70 @@
+using System.Collections.Immutable;
+using Harper.Core.Identity;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Commit;
+
+/// <summary>Judges at the leader the declarations that lead a transaction, and applies them, so that its rows are judged under the new schema.</summary>
+internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
+{
+    public Stamp Stamp => stamp;
+
+    /// <summary>The tables that it has declared, each as it was before; null: there was none of that name.</summary>
+    public List<(TableDefinition? Before, TableState Table)> Changed { get; } = [];
+
+    /// <param name="request">Gets the declarations as they are stored.</param>
+    public CommitResult.Rejected? Apply(ref CommitRequest.Local request)
+    {
+        var proposed = SchemaRow.Leading(request.Writes).ToList();
+        foreach (var (index, row) in proposed.Index())
+            if ((request.Writes[index].Mode == WriteMode.Check ? RefuseChanged(new TableName(row.Table!), row.Seen) : Refuse(row)) is { } refusal) return refusal;
+
+        var before = proposed.Select(row => row.Declaration is TableDeclaration ? new TableName(row.Table!) : default(TableName?)).OfType<TableName>()
+            .Select(name => (Name: name, group.State.Tables.GetValueOrDefault(name)?.Definition)).ToList();
+        var writes = request.Writes.Select((write, index) =>
+            index < proposed.Count && write.Mode == WriteMode.Put ? Stored(proposed[index]).ToWrite() : write).ToImmutableArray();
+        request = request with { Writes = writes };
+        var declarations = writes.Take(proposed.Count).Where(write => write.Mode == WriteMode.Put);
+        SchemaFollowing.Precede(group, declarations.Select(write => new Change(write.Table, write.Key, ChangeKind.Put, write.Value)), stamp);
+        if (group.State.Schema.Dangling() is { } missing) return Overtaken($"What the transaction relies on, {missing},");
+        Changed.AddRange(before.Select(table => (table.Definition, group.State.Tables[table.Name])));
+        foreach (var (_, table) in Changed) DeclaredIndexing.BuildAhead(group, table);
+        return null;
+    }
+
+    private static CommitResult.Rejected Overtaken(string what) => new(CommitRejection.ConditionFailed, $"{what} {WriteCondition.StaleRead}");
+
+    private CommitResult.Rejected? Refuse(SchemaRow row)
+    {
+        var name = new TableName(row.Table ?? "");
+        if (HiddenTables.Has(name) && row.Declaration is null) return null;
+        if (group.State.Schema.Versions.GetValueOrDefault(row.Key) != row.Seen) return Overtaken($"The declaration of {row.Key.Replace('/', ' ')}");
+        if (row.Declaration is not TableDeclaration table) return null;
+        if (group.State.Tables.GetValueOrDefault(name) is { Definition.Declaration: null })
+            return new(CommitRejection.TableExists, $"Table '{name}' already exists in database '{group.State.Name}'");
+        if (table.Life is not { Began: 0, Stage: { } stage }) return null;
+
+        // The rows of the stage keep their stamps, so all that was written under the table's name must be older than the stage.
+        return group.State.Tables.GetValueOrDefault(new TableName(stage)) is { } staged
+            ? RefuseChanged(name, Math.BitDecrement(staged.Definition.Began))
+            : Overtaken($"What was gathered for table '{name}'");
+    }
+
+    private CommitResult.Rejected? RefuseChanged(TableName name, double since)
+    {
+        if ((group.State.Tables.GetValueOrDefault(name) ?? group.State.Dropped.GetValueOrDefault(name)) is not { } table) return null;
+        var written = group.Touched.Where(row => row.Table == table && row.Changed).Select(row => row.Current?.Latest.Version ?? 0);
+        return written.Concat([table.DecidedTo, table.Definition.Began, table.Definition.DroppedUpTo]).Max() > since ? Overtaken($"Table '{name}'") : null;
+    }
+
+    private SchemaRow Stored(SchemaRow row)
+    {
+        if (row.Declaration is not TableDeclaration { Life: { Began: 0 } life } table) return row with { Seen = 0 };
+        life = life.Stage is { } stage
+            ? life with { Began = group.State.Tables[new TableName(stage)].Definition.Began, SwappedAt = stamp.Version }
+            : life with { Began = stamp.Version };
+        return new SchemaRow(row.Key, table with { Life = life });
+    }
+}

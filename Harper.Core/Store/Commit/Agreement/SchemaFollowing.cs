@@ -1,0 +1,173 @@
+using System.Globalization;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// Keeps the tables of a database as the rows of <see cref="HiddenTables.Schema"/> declare them, in the batch that changes such a row. It looks only at what a
+/// row says now. So it does not matter whether the row comes in a decision, a stream, a copy or a restore, nor how many of its versions were missed (ADR 35).
+/// </summary>
+internal static class SchemaFollowing
+{
+    /// <summary>Reads the declarations when a database is opened.</summary>
+    public static void Load(DatabaseState state)
+    {
+        if (!state.Tables.TryGetValue(HiddenTables.Schema, out var table)) return;
+        var prefix = StoreKeys.Table(table.Id);
+        using var rows = state.Store.Cursor(Family.Rows);
+        for (rows.Seek(prefix); rows.Valid && rows.Key.StartsWith(prefix); rows.Next())
+        {
+            if (RowCodec.ReadIfWhole(rows.Value.ToArray(), table.Shapes) is not { Alive: true } row) continue;
+            state.Schema = state.Schema.With(SchemaRow.Read(new RecordKey(rows.Key[prefix.Length..].ToArray()), row.Value), row.Base.Version);
+        }
+
+        foreach (var each in state.Tables.Values) each.DecidedTo = Agreement.AgreedOrigin.LatestIn(state.Positions.Through);
+    }
+
+    /// <summary>Merges the declarations that lead a transaction, because its other changes are written to the tables as these leave them.</summary>
+    public static void Precede(CommitGroup group, IEnumerable<Change> changes, Stamp stamp)
+    {
+        foreach (var change in changes.TakeWhile(change => change.Table == HiddenTables.Schema))
+            group.Apply(group.Find(TableChanges.FindOrMake(group, change.Table)!, change.Key), change, stamp);
+    }
+
+    /// <summary>Makes a hidden table that a change names. Null: it is a stage, which has ended, since its declaration would have come before its rows.</summary>
+    public static TableState? Make(CommitGroup group, TableName name)
+    {
+        if (HiddenTables.IsStage(name.Value))
+        {
+            End(group, name, DeclaredTables.AgreedFromStart);
+            return null;
+        }
+
+        foreach (var missing in new[] { HiddenTables.Schema, HiddenTables.Sequences }.Where(each => !group.State.Tables.ContainsKey(each)))
+        {
+            var table = TableChanges.Create(group, new TableSpec(missing, HiddenTables.Key, []) { SchemaDefined = true }, declared: true);
+            Change(group, table, table.Definition with { AgreedSince = DeclaredTables.AgreedFromStart });
+        }
+
+        return group.State.Tables[name];
+    }
+
+    /// <summary>Follows a row that has just been replaced.</summary>
+    public static void Follow(CommitGroup group, PendingRow row)
+    {
+        var (state, before) = (group.State, group.State.Schema);
+        var now = row.Current is { Alive: true } alive ? SchemaRow.Read(row.Key, alive.Value) : new SchemaRow(SchemaRow.KeyOf(row.Key), null);
+        var known = before.Versions.GetValueOrDefault(now.Key);
+        var version = row.Current?.Base.Version ?? Math.Max(known, row.Table.Definition.DroppedUpTo);
+        if (row.Current is { Alive: true } ? version == known : known == 0) return;
+        state.Schema = row.Current is { Alive: true } ? before.With(now, version) : before.Without(now.Key);
+        group.OnUndo(() => state.Schema = before);
+        group.SchemaChanged = true;
+        if (now.Table is not { } table) return;
+
+        // A peer may have announced a later table of this name, and thereby the end of this one.
+        var name = new TableName(table);
+        if ((state.Tables.GetValueOrDefault(name) ?? state.Dropped.GetValueOrDefault(name))?.Definition.DroppedUpTo >= version) return;
+        if (now.Declaration is not TableDeclaration declared) End(group, name, version);
+        else if (state.Tables.GetValueOrDefault(name) is { } same && same.Definition.Declaration?.Life.Began == declared.Life.Began) Alter(group, same, declared);
+        else Begin(group, name, declared);
+    }
+
+    /// <summary>Ends the declared table of a name, so that no change up to the version counts. A node that never had one notes that too.</summary>
+    private static void End(CommitGroup group, TableName name, double version)
+    {
+        if (!group.State.Tables.TryGetValue(name, out var table) && group.State.Dropped.TryGetValue(name, out var dropped))
+        {
+            if (dropped.IsDropped && !HiddenTables.Has(name)) Change(group, dropped, dropped.Definition with { DroppedUpTo = version });
+            return;
+        }
+
+        if (table is { Definition.Declaration: null }) return;
+        table ??= TableChanges.Create(group, new TableSpec(name, HiddenTables.Key, []), declared: true);
+        Change(group, table, table.Definition with { DroppedUpTo = version, Declaration = table.Definition.Declaration ?? new TableDeclaration(name.Value) });
+        TableChanges.Drop(group, table);
+    }
+
+    private static void Begin(CommitGroup group, TableName name, TableDeclaration declared)
+    {
+        var (state, life, spec) = (group.State, declared.Life, DeclaredTables.SpecOf(declared));
+        var earlier = state.Tables.GetValueOrDefault(name)?.Definition;
+        if (earlier is { Declaration: null }) Displace(group, state.Tables[name], life.Began);
+        else if (earlier is not null) End(group, name, Math.BitDecrement(life.Began));
+        var hadName = state.Dropped.ContainsKey(name);
+        var table = life.Stage is { } stage && state.Tables.TryGetValue(new TableName(stage), out var staged) ? staged : TableChanges.Create(group, spec, declared: true);
+        if (table.Name != name) Rename(group, table, name);
+        if (life.Stage is not null) Put(group, state.Dropped, new TableName(life.Stage), table);
+        Change(group, table, table.Definition with
+        {
+            Born = life.Began,
+            Began = life.Began,
+            DroppedUpTo = Math.BitDecrement(life.Began),
+            AgreedSince = declared.Placement.IsByCluster ? DeclaredTables.AgreedFromStart : 0,
+            WasDroppedAlone = false,
+        });
+        var kept = earlier?.Declaration?.Placement == declared.Placement ? earlier : null;
+        Alter(group, table, declared, kept);
+        if (declared.Placement.IsByCluster) return;
+        ResidencyResolution.Follow(group, new SchemaEdit.EnsureTable(spec with { Residency = kept?.Residency ?? spec.Residency }, Declared: true));
+        if (state.HasBorders) Scrubbing.Follow(group, table, null);
+
+        // A node that was away has written to the earlier life meanwhile, and the others take those writes for the new one.
+        if (hadName) MissedRows.TakeUp(group, table);
+    }
+
+    /// <param name="earlier">The table as a schema file may have exported it; null: as it is.</param>
+    private static void Alter(CommitGroup group, TableState table, TableDeclaration declared, TableDefinition? earlier = null)
+    {
+        AttributeRenames.Follow(group, table, declared.Life.Former);
+        var (before, spec, last) = (table.Definition, DeclaredTables.SpecOf(declared), table.Stored.LastAttributeId);
+        var after = TableChanges.WithOptions(before, spec) with { Declaration = declared, Attributes = [.. spec.Attributes.Select(Numbered)] };
+        if ((earlier ?? before) is { Exported: true, Declaration.IsExported: false } byFile)
+            after = after with { Exported = true, ExportPath = byFile.ExportPath, HasNoTopics = byFile.HasNoTopics };
+        AttributeRenames.Revise(group, table, after, last);
+
+        AttributeDefinition Numbered(AttributeDefinition wanted) =>
+            wanted with { Id = before.Find(wanted.Name) is { } present && (present.Indexed || !wanted.Indexed) ? present.Id : ++last };
+    }
+
+    /// <summary>An operation or a schema file has made a table of this name on a node that had not heard of the declaration. Its rows stay on that node.</summary>
+    private static void Displace(CommitGroup group, TableState table, double version)
+    {
+        if (table.Rows == 0 && !group.Touched.Any(row => row.Table == table && row.Changed))
+        {
+            TableChanges.Drop(group, table);
+            return;
+        }
+
+        Rename(group, table, new TableName(string.Create(CultureInfo.InvariantCulture, $"{table.Name}_before_{version:0}")));
+        Change(group, table, table.Definition with { Replicate = false, AgreedSince = 0, Exported = false });
+    }
+
+    private static void Rename(CommitGroup group, TableState table, TableName name)
+    {
+        Put(group, group.State.Tables, table.Name, null);
+        Put(group, group.State.Dropped, name, null);
+        Put(group, group.State.Tables, name, table);
+        Change(group, table, table.Definition with { Name = name });
+        group.State.NoteUnlogged(name);
+    }
+
+    /// <param name="table">Null: the name is removed.</param>
+    private static void Put(CommitGroup group, Dictionary<TableName, TableState> tables, TableName name, TableState? table)
+    {
+        var before = tables.GetValueOrDefault(name);
+        Set(table);
+        group.OnUndo(() => Set(before));
+
+        void Set(TableState? next)
+        {
+            if (next is null) tables.Remove(name);
+            else tables[name] = next;
+        }
+    }
+
+    private static void Change(CommitGroup group, TableState table, TableDefinition next) => TableChanges.Become(group, table, table.Stored with { Definition = next });
+}

@@ -1,0 +1,65 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Harper.Core.Values;
+
+namespace Harper.Core.Records;
+
+/// <summary>
+/// Gives records and rows the present names of their attributes, and takes out the dropped ones. So a rename touches no stored row, and a late write under a
+/// former name counts for the present one. Safe for any thread.
+/// </summary>
+/// <param name="former">For each former name the present one; null: the attribute was dropped.</param>
+internal sealed class Renaming(ImmutableDictionary<string, string?> former)
+{
+    private const int MostShapes = 4096;
+
+    private readonly ConcurrentDictionary<Shape, Shape?> _relabelled = new();
+    private readonly ShapeCache _shapes = new();
+
+    public ImmutableDictionary<string, string?> Former => former;
+
+    /// <summary>Null: the attribute was dropped.</summary>
+    public string? Present(string name) => former.GetValueOrDefault(name, name);
+
+    /// <summary>The shape that names the same values now; null: some of them must go.</summary>
+    public Shape? Relabel(Shape shape)
+    {
+        if (_relabelled.TryGetValue(shape, out var known)) return known;
+        var names = shape.Names.Select(Present).OfType<string>().Distinct().ToImmutableArray();
+        var next = names.Length < shape.Count ? null : names.SequenceEqual(shape.Names) ? shape : _shapes.Intern(names);
+        if (_relabelled.Count < MostShapes) _relabelled[shape] = next;
+        return next;
+    }
+
+    public EncodedRecord Apply(in EncodedRecord record) => Relabel(record.Shape) is { } shape ? record with { Shape = shape } : Chosen(record, _ => default);
+
+    /// <summary>Returns the same instance when nothing changes.</summary>
+    public Row Apply(Row row)
+    {
+        var shape = Relabel(row.Value.Shape);
+        if (row.Value.Shape.Equals(shape) && !row.Adds.Any(add => former.ContainsKey(add.Name))) return row;
+        return row is { Patched.IsEmpty: true, Adds.IsEmpty: true } ? row with { Value = Apply(row.Value) } : WithStamps(row, shape);
+    }
+
+    /// <summary>A row has two names of one attribute if it got a write under the new name before its node knew of the rename. The later write wins.</summary>
+    private Row WithStamps(Row row, Shape? shape)
+    {
+        var patched = row.Patched.Where(one => Present(one.Name) is not null).GroupBy(one => Present(one.Name)!)
+            .Select(same => new AttributeStamp(same.Key, same.Max(one => one.Stamp))).ToImmutableArray();
+        var adds = row.Adds.Where(add => Present(add.Name) is not null).Select(add => add with { Name = Present(add.Name)! })
+            .Where(add => add.IsTrace || !patched.Any(set => set.Name == add.Name && set.Stamp > add.Stamp)).Distinct();
+        var value = shape is null ? Chosen(row.Value, name => row.Patched.FirstOrDefault(one => one.Name == name).Stamp) : row.Value with { Shape = shape };
+        return row with { Value = value, Patched = patched, Adds = [.. adds] };
+    }
+
+    /// <summary>Of two values with one stamp, every node takes the same: that under the present name, or else that under the first name.</summary>
+    private EncodedRecord Chosen(in EncodedRecord record, Func<string, Stamp> stampOf)
+    {
+        var winners = record.Shape.Names.Where(name => Present(name) is not null).GroupBy(Present)
+            .Select(same => same.OrderByDescending(stampOf).ThenBy(former.ContainsKey).ThenBy(name => name, StringComparer.Ordinal).First()).ToHashSet();
+        var chosen = new RecordBuilder(_shapes);
+        for (var reader = new RecordReader(record); reader.MoveNext();)
+            if (winners.Contains(reader.Name)) chosen.Set(Present(reader.Name)!, reader.Value);
+        return chosen.Build();
+    }
+}
