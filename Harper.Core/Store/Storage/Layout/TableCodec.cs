@@ -142,6 +142,8 @@ internal static class TableCodec
             UsedKeys = UsedKeys.Parse(used?.Name[UsedKeysMark.Length..]),
             Attributes = columns,
         };
+        if (definition.Declaration is { } declared)
+            definition = definition with { Attributes = [.. columns.Select(one => declared.Find(one.Name) is { } column ? one.As(column.Type) : one)] };
         return new StoredTable(definition, (flags & Declared) != 0, lastAttributeId, dropped.ToImmutable(), droppedAt);
     }
 
