@@ -73,9 +73,11 @@ install() {
   needs '[Mm]osquitto' && ! PATH=$PATH:/usr/sbin command -v mosquitto >/dev/null && missing+=(mosquitto)
   needs mosquitto_sub && ! command -v mosquitto_sub >/dev/null && missing+=(mosquitto-clients)
   needs psql && ! command -v psql >/dev/null && missing+=(postgresql-client)
-  [ -n "${HARPER_LONG:-}" ] && needs haproxy && ! PATH=$PATH:/usr/sbin command -v haproxy >/dev/null && missing+=(haproxy)
+  [ -n "${HARPER_LONG:-}" ] && needs 'haproxy|new Balancer' && ! PATH=$PATH:/usr/sbin command -v haproxy >/dev/null && missing+=(haproxy)
   [ -n "${HARPER_LONG:-}" ] && needs 'Jdbc\.java' && ! { command -v javac >/dev/null && [ -e /usr/share/java/postgresql.jar ]; } \
     && missing+=(default-jdk-headless libpostgresql-jdbc-java)
+  [ -n "${HARPER_LONG:-}" ] && needs ToolSpecs && ! dpkg -s chromium r-cran-rpostgresql ruby-activerecord ruby-pg &>/dev/null \
+    && missing+=(chromium r-cran-rpostgresql ruby-activerecord ruby-pg)
   [ -n "${HARPER_LONG:-}" ] && needs 'Downloads\.' && ! PATH=$PATH:/usr/sbin hash bwrap fakeroot ip jq mmdebstrap pgrep umoci unzip xz zip 2>/dev/null \
     && missing+=(bubblewrap fakeroot iproute2 jq mmdebstrap procps umoci unzip xz-utils zip)
   [ -n "${HARPER_LONG:-}" ] && needs PlatformProgram && ! hash qemu-aarch64 wine wineserver 2>/dev/null && missing+=(qemu-user wine wine64)

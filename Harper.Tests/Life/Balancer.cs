@@ -4,7 +4,7 @@ using Harper.Tests.Support;
 
 namespace Harper.Tests.Life;
 
-/// <summary>HAProxy in front of the three ports for clients. It follows <c>/ready</c>, and repeats no request, so that every failure shows.</summary>
+/// <summary>HAProxy in front of the ports for clients. It follows <c>/ready</c>, and repeats no request, so that every failure shows.</summary>
 internal sealed class Balancer : IDisposable
 {
     private const int StatisticsPort = 8404;
@@ -38,6 +38,10 @@ internal sealed class Balancer : IDisposable
               mode tcp
               bind {address}:1883
             {Servers(node => $"{node}:1883 track operations/{node}")}
+            listen postgres
+              mode tcp
+              bind {address}:5432
+            {Servers(node => $"{node}:5432 track operations/{node}")}
             listen statistics
               bind {address}:{StatisticsPort}
               stats uri /

@@ -8,12 +8,11 @@ trap 'rm -rf "$folder"' EXIT
 cd "$folder"
 
 case $1 in
-  psycopg | asyncpg | pandas | sqlalchemy | alembic) "$TOOLS/bin/python" "$here/steps.py" "$1" 2>&1 | sed "/^INFO/d; s|$folder||" ;;
+  psycopg | asyncpg | pandas | sqlalchemy | alembic) "$TOOLS/bin/python" "$here/steps.py" "$1" 2>&1 | sed '/^INFO\|^Generating\|^Creating\|^Please/d' ;;
   django) PATH=$TOOLS/bin:$PATH bash "$here/django.sh" steps ;;
   pg | knex | sequelize | typeorm | drizzle) node "$here/steps.cjs" "$1" ;;
   ef) dotnet "$TOOLS/identity/bin/Debug/net10.0/identity.dll" steps ;;
   activerecord) ruby "$here/steps.rb" ;;
   dbi) Rscript "$here/steps.R" ;;
-  psql) psql -X -v ON_ERROR_STOP=1 -f "$here/steps.sql" ;;
   pgbench) pgbench -i -q 2>&1 | sed '/tuples\|^done in\|NOTICE/d' && pgbench -c 2 -t 10 2>&1 | grep -E 'processed|failed|error' && echo done ;;
 esac

@@ -1,0 +1,97 @@
+using System.Text.RegularExpressions;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>Declares the same in a node and in a real PostgreSQL, and compares what their catalogs and dumps then say.</summary>
+[StartsProcesses]
+public sealed partial class CatalogSpecs(Kennel kennel) : IClassFixture<Kennel>
+{
+    private static readonly string Steps = Path.Combine(DatabasePair.Tools, "steps.sql");
+
+    [Fact]
+    public async Task The_catalog_should_show_what_was_declared_as_PostgreSQL_does()
+    {
+        var pair = await DatabasePair.CreateAsync(kennel, "shown");
+        var lines = File.ReadLines(Path.Combine(DatabasePair.Tools, "..", "catalog.sql")).Skip(1);
+        string[] command = ["psql", "-XAt", "-P", "null=null", .. lines.Select(line => "-c" + line)];
+        var expected = await pair.RunAsync(pair.Real, command);
+        Assert.DoesNotContain("ERROR", expected);
+        DatabasePair.AssertSame(expected, await pair.RunAsync(pair.Ours, command));
+
+        // All that the node prints is also read by PostgreSQL as what was declared.
+        var copy = await DatabasePair.CreateAsync(kennel, "shown_again");
+        await CopyAsync(pair, pair.Ours, copy, copy.Real);
+        await CopyAsync(pair, pair.Real, copy, copy.Ours);
+        DatabasePair.AssertSame(await DumpAsync(copy, copy.Real), await ThroughPostgresAsync(pair, pair.Real, "shown_by_postgres"));
+    }
+
+    [Fact]
+    public async Task Psql_should_take_its_first_steps_and_dumps_should_load_both_ways()
+    {
+        var (pair, copy) = (await DatabasePair.CreateAsync(kennel, "dumped"), await DatabasePair.CreateAsync(kennel, "loaded"));
+        var expected = await pair.LoadAsync(pair.Real, Steps);
+        Assert.EndsWith("done\n", expected);
+        DatabasePair.AssertSame(expected, await pair.LoadAsync(pair.Ours, Steps));
+
+        var once = await ThroughPostgresAsync(pair, pair.Real, "by_postgres");
+        Assert.Contains("Oslo\t46\t50\t0.25\t1994-11-27\tclear", once);
+        DatabasePair.AssertSame(once, await ThroughPostgresAsync(pair, pair.Ours, "by_node"));
+
+        await CopyAsync(pair, pair.Real, copy, copy.Ours);
+        DatabasePair.AssertSame(once, await ThroughPostgresAsync(copy, copy.Ours, "by_both"));
+    }
+
+    [Fact]
+    public async Task A_dump_of_tables_without_SQL_should_load_into_PostgreSQL_from_an_archive()
+    {
+        using var folder = new TemporaryFolder();
+        var copy = await DatabasePair.CreateAsync(kennel, "restored");
+        Assert.Equal("", await Kennel.RunAsync(copy.Ours, "pg_dump", "--format=custom", "--file", folder.Below("dump")));
+        Assert.Equal("", await copy.RunAsync(copy.Real, "pg_restore", "--dbname", copy.Name, folder.Below("dump")));
+        string[] rows = ["-XAt", "-cTABLE dog ORDER BY id", "-cTABLE breed ORDER BY id"];
+        DatabasePair.AssertSame(await Kennel.RunAsync(copy.Real, "psql", rows), await copy.RunAsync(copy.Real, ["psql", .. rows]));
+    }
+
+    [Fact]
+    public async Task A_foreign_server_should_import_read_and_write()
+    {
+        var pair = await DatabasePair.CreateAsync(kennel, "remote");
+        var expected = await ThroughWrapperAsync(pair.Real, "reads_postgres");
+        Assert.EndsWith("done\n", expected);
+        DatabasePair.AssertSame(expected, await ThroughWrapperAsync(pair.Ours, "reads_node"));
+
+        async Task<string> ThroughWrapperAsync(string host, string database)
+        {
+            await pair.LoadAsync(host, Steps);
+            var reader = await DatabasePair.CreateAsync(kennel, database);
+            return await reader.LoadAsync(
+                reader.Real, Path.Combine(DatabasePair.Tools, "foreign.sql"), $"-vhost={host}", "-vdatabase=remote", "-vuser=admin",
+                $"-vpassword={SecuredNode.Password}");
+        }
+    }
+
+    private static async Task CopyAsync(DatabasePair from, string source, DatabasePair to, string target)
+    {
+        using var folder = new TemporaryFolder();
+        Assert.Equal("", await from.RunAsync(source, "pg_dump", "--file", folder.Below("dump.sql")));
+        var said = await to.LoadAsync(target, folder.Below("dump.sql"), "--quiet");
+        Assert.False(said.Contains("ERROR", StringComparison.Ordinal), said);
+    }
+
+    /// <summary>Without its comments and its random key, and with its lines sorted, since rows have no order.</summary>
+    private static async Task<string> DumpAsync(DatabasePair pair, string host) =>
+        string.Join('\n', Unsteady().Replace(await pair.RunAsync(host, "pg_dump", "--no-owner"), "").Split('\n').Order(StringComparer.Ordinal));
+
+    [GeneratedRegex(@"^(--.*|\\(un)?restrict .*|)\n", RegexOptions.Multiline)]
+    private static partial Regex Unsteady();
+
+    /// <summary>Loads a dump into a new database of PostgreSQL, and gives the dump of that. So the layout of the first does not count.</summary>
+    private async Task<string> ThroughPostgresAsync(DatabasePair from, string source, string name)
+    {
+        var copy = await DatabasePair.CreateAsync(kennel, name);
+        await CopyAsync(from, source, copy, copy.Real);
+        return await DumpAsync(copy, copy.Real);
+    }
+}

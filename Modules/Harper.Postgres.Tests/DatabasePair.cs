@@ -1,0 +1,35 @@
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>A new database of one name in a node and in a real PostgreSQL.</summary>
+/// <param name="Ours">The address of the node.</param>
+/// <param name="Real">That of PostgreSQL.</param>
+internal sealed record DatabasePair(string Name, string Ours, string Real)
+{
+    public static readonly string Tools = Path.Combine(Repository.Root, "Modules", "Harper.Postgres.Tests", "Tools");
+
+    public static async Task<DatabasePair> CreateAsync(Kennel kennel, string name)
+    {
+        var pair = new DatabasePair(name, kennel.Node.Address, await kennel.PostgresAsync());
+        using PgProbe ours = await PgProbe.LogInAsync(pair.Ours), real = await PgProbe.LogInAsync(pair.Real);
+        foreach (var probe in (PgProbe[])[ours, real]) Assert.Equal("CREATE DATABASE; ready I", await probe.AskAsync($"CREATE DATABASE {name}"));
+        Assert.Equal("ALTER ROLE; ready I", await real.AskAsync($"ALTER ROLE admin IN DATABASE {name} SET search_path = public"));
+        return pair;
+    }
+
+    public static void AssertSame(string expected, string actual)
+    {
+        Assert.True(expected == actual, $"Only PostgreSQL:\n{Only(expected, actual)}\nOnly the node:\n{Only(actual, expected)}");
+
+        static string Only(string one, string other) => string.Join('\n', one.Split('\n').Except(other.Split('\n')));
+    }
+
+    /// <summary>What a client of this database prints. Settings such as <c>NAME=value</c> may stand before the program.</summary>
+    public Task<string> RunAsync(string host, params string[] command) => Kennel.RunAsync(host, "env", [$"PGDATABASE={Name}", .. command]);
+
+    /// <summary>Runs a file with psql, which stops at the first error.</summary>
+    public Task<string> LoadAsync(string host, string file, params string[] options) =>
+        RunAsync(host, ["psql", "-X", "-v", "ON_ERROR_STOP=1", "-f", file, .. options]);
+}
