@@ -8,7 +8,7 @@ internal sealed class PgCommandParser(PgTokens tokens)
 {
     private static readonly string[] Refused =
     [
-        "grant", "revoke", "listen", "notify", "do", "call", "refresh materialized view",
+        "grant", "revoke", "listen", "notify", "call", "refresh materialized view",
         "cluster", "load", "import foreign schema", "reassign owned", "security label",
     ];
 

@@ -19,16 +19,29 @@ internal sealed class PgParser(PgTokens tokens, string text)
         while (tokens.Current.Kind != TokenKind.End)
         {
             if (tokens.Take(";")) continue;
-            (tokens.Tables, tokens.Mentioned, tokens.Parameters, tokens.LocksRows) = ([], [], 0, false);
-            all.Add(new PgParser(tokens, text).Statement());
+            all.Add(new PgParser(tokens, text).Next());
             if (!tokens.IsAtEnd) throw tokens.Unexpected();
         }
 
         return all.Count > 0 ? all : [new Empty()];
     }
 
-    private PgStatement Statement() => Whole(() => tokens.TakeAny("explain", "copy", "declare", "prepare", "execute") switch
+    public PgStatement Next()
     {
+        (tokens.Tables, tokens.Mentioned, tokens.Parameters, tokens.LocksRows) = ([], [], 0, false);
+        return Statement();
+    }
+
+    /// <summary>A query that is written without SELECT, such as a condition, as a statement of its own.</summary>
+    public PgStatement Query(Func<PgQueryParser, PgQuery> parse)
+    {
+        (tokens.Tables, tokens.Mentioned, tokens.Parameters, tokens.LocksRows) = ([], [], 0, false);
+        return Whole(() => new Read(parse(_queries)));
+    }
+
+    private PgStatement Statement() => Whole(() => tokens.TakeAny("explain", "copy", "declare", "prepare", "execute", "do") switch
+    {
+        "do" => PgBlockParser.Parse(tokens),
         "explain" => Explained(),
         "copy" => Copy(),
         "declare" => Cursor(tokens.Name().Value),
