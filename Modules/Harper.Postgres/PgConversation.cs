@@ -110,6 +110,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
             if (_transaction.Settings[name] != _reported?[name]) _replies.Parameter(name, _transaction.Settings[name]);
         (_reported, _isReady, _text) = (_transaction.Settings, true, "");
         session.Release();
+        if (!_transaction.IsInBlock) await _transaction.DiscardStagesAsync().ConfigureAwait(false);
         await _transaction.Locks.TellReleasesAsync().ConfigureAwait(false);
         _replies.Ready(_transaction.HasFailed ? 'E' : _transaction.IsInBlock ? 'T' : 'I');
         await channel.FlushAsync().ConfigureAwait(false);

@@ -64,6 +64,11 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
                 return $"{(fetch.IsMove ? "MOVE" : "FETCH")} {moved}";
             case LockTables tables:
                 return await session.WatchAsync(portal, () => PgTableLocking.RunAsync(session, tables, isLast, portal.Cancelling.Token)).ConfigureAwait(false);
+            case PgDefinition:
+                return await session.WatchAsync(portal, new PgDefining(session, _replies, portal).RunAsync).ConfigureAwait(false);
+            case PgBlock block:
+                await new PgBlockRun(_transaction, RunUnseenAsync).RunAsync(block).ConfigureAwait(false);
+                return "DO";
             case Set or Command or Empty:
                 return await new PgCommands(session, _replies).RunAsync(portal.Prepared.Statement).ConfigureAwait(false);
             default:
@@ -86,6 +91,15 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         var plan = lowering.Plan(write?.NewRows ?? write?.Change!.Query ?? lowering.Query(QueryOf(statement)!).Query);
         var target = write is null ? null : new SqlTarget(write.Table.Database, write.Table.Definition.Name, write.Mode, []);
         return PlanSteps.Of(plan, target).ToAsyncEnumerable();
+    }
+
+    /// <returns>The number of its rows, which are passed over.</returns>
+    private async ValueTask<long> RunUnseenAsync(PgStatement statement)
+    {
+        var portal = new PgPortal(new PgPrepared(statement, [], null), _ => [], []);
+        if (statement is not PgDefinition) return await session.WatchAsync(portal, () => SendAsync(portal, null, long.MaxValue, false)).ConfigureAwait(false);
+        await RunAsync(portal, long.MaxValue, isLast: false).ConfigureAwait(false);
+        return 0;
     }
 
     private ValueTask AdmitAsync(PgStatement statement)

@@ -64,7 +64,7 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
 
     /// <summary>Tools take <c>postgres</c> for granted, and a fresh node has no database yet.</summary>
     private string DatabaseOf(string name, Caller caller) =>
-        _parts.Data.Databases.Find(new DatabaseName(name)) is { } found && caller.Sight.Sees(found.Name) ? name
+        _parts.Data.Databases.Find(new DatabaseName(name)) is { Engine.Catalog.IsDropped: false } found && caller.Sight.Sees(found.Name) ? name
         : name is "" or "postgres" or "data" ? DatabaseName.Data.Value
         : throw PgError.Of("3D000", $"database \"{name}\" does not exist: name one, such as data");
 }

@@ -66,13 +66,13 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
             throw new PgFarewell("28000", $"terminating connection because its log-in no longer holds: {refusal.Message}");
         }
 
-        if (!ReferenceEquals(before, Caller) && (Transaction.Pending.Count > 0 || HasOpenRows))
+        if (!ReferenceEquals(before, Caller) && (Transaction.Pending.HasChanges || HasOpenRows))
             throw new PgFarewell("28000", "terminating connection because the user's rights have changed within a transaction, which has written nothing");
     }
 
     public async ValueTask CommitAsync()
     {
-        if (Transaction.Pending.Count > 0) await CheckRightsAsync().ConfigureAwait(false);
+        if (Transaction.Pending.HasChanges) await CheckRightsAsync().ConfigureAwait(false);
         await Transaction.CommitAsync(Caller).ConfigureAwait(false);
         foreach (var portal in _portals.Values) portal.IsHeld = portal.IsWithHold;
     }
@@ -80,6 +80,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     public SqlHost HostOf(PgStatement statement, CancellationToken cancellation)
     {
         var host = SqlHost.Of(statement.Text, null, parts.Data, Caller, parts.Sql);
+        host.Session.PendingSchema = Transaction.Pending.Schema;
         host.Session.Snapshot = Transaction.Isolation?.Snapshot.Share();
         host.Begin(cancellation);
         return host;
@@ -144,6 +145,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         Transaction.RollBack();
         Transaction.Locks.ReleaseAllOfSession();
         using (_lease) await ClosePortalsAsync(static _ => true).ConfigureAwait(false);
+        await Transaction.DiscardStagesAsync().ConfigureAwait(false);
         await Transaction.Locks.TellReleasesAsync().ConfigureAwait(false);
     }
 }

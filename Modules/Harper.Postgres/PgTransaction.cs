@@ -1,7 +1,11 @@
+using Harper.Actors.Agreement;
+using Harper.Actors.Data;
 using Harper.Actors.Operations;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Postgres;
 using Harper.Core.Records;
+using Harper.Core.Schema;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Postgres;
 
@@ -17,6 +21,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     private const int LongestPauseMilliseconds = 100, MostRepeated = 1000, TriesOfTakenKey = 5;
 
     private readonly List<(string Name, State State, long Number, int Locks)> _savepoints = [];
+    private readonly List<TableStage> _stages = [];
     private State _before = new(PendingRows.None, first, first), _now = new(PendingRows.None, first, first);
     private DateTimeOffset? _began;
     private long _repeatedBytes;
@@ -35,7 +40,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     public bool HasQueried { get; private set; }
 
     /// <summary>It keeps writes, locks or a snapshot, so its client may not be silent for long.</summary>
-    public bool HoldsAnything => Pending.Count > 0 || Locks.Depth > 0 || Isolation is not null;
+    public bool HoldsAnything => Pending.HasChanges || Locks.Depth > 0 || Isolation is not null;
 
     /// <summary>Savepoints are numbered through the whole connection.</summary>
     public long LastSavepoint { get; private set; }
@@ -118,13 +123,31 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <param name="isLast">No statement follows before the transaction ends by itself.</param>
     public async Task<PgWritten> WriteAsync(PgWrite write, bool isLast, CancellationToken cancellation)
     {
-        var isAlone = isLast && !IsInBlock && Pending.Count == 0 && !Settings.ReadsOneMoment;
+        var isAlone = isLast && !IsInBlock && !Pending.HasChanges && !Settings.ReadsOneMoment;
         var (pending, told) = await RepeatAsync(isFirst => write.RunAsync(Pending, isAlone, isFirst, cancellation), cancellation).ConfigureAwait(false);
         _now = _now with { Pending = pending };
         if (_repeated?.Count == MostRepeated) _repeated = null;
         _repeated?.Add((write, told));
         _repeatedBytes = _repeated is null ? 0 : _repeatedBytes + write.Bytes + SqlValue.Size(told.Rows, depth: -2);
         return told;
+    }
+
+    /// <summary>Takes a change of schema. The writes before it cannot run again, because their tables have changed.</summary>
+    public void Define(PendingRows pending) => (_now, _repeated) = (_now with { Pending = pending }, null);
+
+    /// <summary>Begins to gather the rows of a table's next life.</summary>
+    public TableStage BeginStage(DatabaseName name, TableDeclaration table, Caller caller)
+    {
+        var database = parts.Data.Databases.Require(name, 404);
+        _stages.Add(new TableStage(parts.Data, name, table, writes => Locks.CommitAsync(caller, database, writes, isLast: Locks.Depth == 0, default)));
+        return _stages[^1];
+    }
+
+    /// <summary>Removes the rows that transactions have gathered, and have not committed. None may be open.</summary>
+    public async ValueTask DiscardStagesAsync()
+    {
+        foreach (var stage in _stages) await stage.DiscardAsync().ConfigureAwait(false);
+        _stages.Clear();
     }
 
     /// <summary>The transaction ends, whatever comes of it.</summary>
@@ -134,7 +157,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         {
             Locks.RefuseLost();
             if (Pending.Count > 0 && Isolation is { } isolation) await isolation.ValidateAsync(Locks, Pending, caller).ConfigureAwait(false);
-            if (Pending.Count > 0)
+            if (Pending.HasChanges)
                 await RepeatAsync(async isFirst =>
                     await StoreAsync(isFirst ? Pending : await AgainAsync().ConfigureAwait(false), caller).ConfigureAwait(false), default)
                     .ConfigureAwait(false);
@@ -150,8 +173,9 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <param name="cancellation">Ends only a wait for locks.</param>
     public async Task<Stamp> StoreAsync(PendingRows pending, Caller caller, CancellationToken cancellation = default)
     {
-        if (pending.First is not var (name, _)) return default;
+        if ((pending.Schema?.Database ?? pending.First?.Database) is not { } name) return default;
         var (writes, database) = parts.Data.Writes.Begin(name, 404);
+        foreach (var write in pending.Schema?.Changes.Writes ?? []) writes.Add(write);
         foreach (var (write, sent) in pending.Writes.Reverse()) writes.Add(write, sent);
         try
         {

@@ -34,6 +34,9 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
     /// <summary>The tables that lack a feature.</summary>
     internal IEnumerable<TableDefinition> Lacking(TableFeature feature) => Policy.Allows(feature) ? [] : Tables.Values.Where(table => !table.Allows(feature));
 
+    /// <inheritdoc cref="DatabaseDeclaration.IsDropped"/>
+    internal bool IsDropped => Tables.Count == 0 && Schema.Database.IsDropped;
+
     public TableDefinition? Find(TableName table) => Tables.GetValueOrDefault(table);
 
     /// <summary>Finds a hidden table too.</summary>

@@ -163,7 +163,7 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         using (var host = session.HostOf(statement, cancellation))
         {
             var catalog = _transaction.ContextOf(host).Catalog;
-            relations = statement.Tables.ConvertAll(catalog.Find);
+            relations = ViewLowering.RelationsOf(statement, catalog).ConvertAll(one => one.Relation);
             _target = statement is PgStatement.Write write && catalog.Find(write.Table.Path) is PgTable { Definition.IsAgreed: true } table ? table : null;
         }
 

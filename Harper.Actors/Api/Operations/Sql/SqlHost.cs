@@ -29,7 +29,7 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
 
     public RolePermission Sight => session.Caller.Sight;
 
-    public IEnumerable<Core.Schema.DatabaseCatalog> Databases => Data?.Databases.All.Select(database => database.Engine.Catalog) ?? [];
+    public IEnumerable<Core.Schema.DatabaseCatalog> Databases => Data?.Databases.All.Select(session.CatalogOf) ?? [];
 
     public Core.Sql.Planning.RowSource? InformationSchema(Core.Sql.Syntax.TableSource source) => settings.InformationSchema?.Invoke(source, this);
 

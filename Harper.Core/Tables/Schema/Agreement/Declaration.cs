@@ -61,6 +61,9 @@ internal sealed record DatabaseDeclaration() : Declaration("")
     /// </summary>
     public string? Within { get; init; }
 
+    /// <summary>SQL has dropped the database, or has not yet committed it. Its empty store stays, to tell that to a node that was away.</summary>
+    public bool IsDropped { get; init; }
+
     internal override string RowKey => "database";
 }
 

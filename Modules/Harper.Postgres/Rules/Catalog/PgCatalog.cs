@@ -19,6 +19,9 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private readonly ConcurrentDictionary<(DatabaseName, TableName), PgTable> _tables = [];
     private readonly ConcurrentDictionary<string, List<PgRelation>> _others = [];
 
+    /// <summary>While the query of a view is lowered, the schema of that view.</summary>
+    private string? _home;
+
     public PgSettings Settings => settings;
 
     public RolePermission Sight => host.Node.Sight;
@@ -68,7 +71,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     /// <inheritdoc cref="DatabaseDeclaration.Within"/>
     public string? Within => SchemaOf(settings.Database).Database.Within;
 
-    private List<DatabaseCatalog> Seen => field ??= [.. host.Node.Databases.Where(catalog => Sight.Sees(catalog.Database))];
+    private List<DatabaseCatalog> Seen => field ??= [.. host.Node.Databases.Where(catalog => Sight.Sees(catalog.Database) && !catalog.IsDropped)];
 
     private List<PgEnum> Enums =>
         field ??= [.. Seen.SelectMany(catalog => catalog.Schema.Enums.Select(declared => new PgEnum(catalog.Database.Value, declared)))];
@@ -89,6 +92,30 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     /// <summary>What a query can read: a stored table, a view, a sequence, or a table of the catalog.</summary>
     public PgRelation? Find(PgName[] path) => SchemasOf(path).Select(schema => Find(schema, path[^1])).FirstOrDefault(found => found is not null);
+
+    /// <summary>The schemas in which a name is sought, in their order.</summary>
+    public IEnumerable<string> SchemasOf(PgName[] path) => _home is not null && path is [_] or [.., { Value: PublicName }, _] ? [Own, _home]
+        : path.Length == 1 ? Path.Prepend(Own)
+        : path.Length > 3 || (path.Length == 3 && path[0].Value != settings.Database)
+            ? throw PgError.NotServed("a reference to another database", "write database.table")
+        : SchemaOf(path[^2]) is { } schema ? [schema] : [];
+
+    public IEnumerable<string> SchemasWithin(string database) =>
+        Seen.Where(catalog => catalog.Schema.Database.Within == database).Select(catalog => catalog.Database.Value).Except([database]);
+
+    /// <summary>Finds names in one schema for a while, since a view means the same under every search path.</summary>
+    public T AtHome<T>(string schema, Func<T> work)
+    {
+        (var outer, _home) = (_home, schema);
+        try
+        {
+            return work();
+        }
+        finally
+        {
+            _home = outer;
+        }
+    }
 
     /// <summary>Also finds an index.</summary>
     public PgRelation? FindRelation(PgName[] path) => Find(path) ?? (
@@ -185,11 +212,6 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         if ((type.Element ?? type).Path is not { } path) return type;
         return FindEnum(Array.ConvertAll(path, name => new PgName(name))) is var found && type.Element is null ? found : found?.Array;
     }
-
-    private IEnumerable<string> SchemasOf(PgName[] path) => path.Length == 1 ? Path.Prepend(Own)
-        : path.Length > 3 || (path.Length == 3 && path[0].Value != settings.Database)
-            ? throw PgError.NotServed("a reference to another database", "write database.table")
-        : SchemaOf(path[^2]) is { } schema ? [schema] : [];
 
     /// <summary>Programs take <c>public</c> for granted, so it stands for the database of the connection.</summary>
     private string? SchemaOf(PgName name) => name.Value is Own or Standard ? name.Value

@@ -75,6 +75,21 @@ internal sealed class FromLowering(PgScope outer)
         }
 
         var found = catalog.Find(written.Path) ?? throw catalog.Missing(written.Path, written.At);
+        var read = Relation(written, found, alias, where);
+        if (outer.Uses is null || found is not (PgTable or PgView)) return read;
+        outer.Uses.Add(new RelationUse(written, found.Schema, found.Name, [.. found.Shape.Select(column => column.Name)]));
+        return read with { Names = outer.Uses[^1].Noting(read.Names) };
+    }
+
+    private Joined Relation(PgFrom.Table written, PgRelation found, string alias, PgTerm? where)
+    {
+        if (found is PgView view)
+        {
+            var query = new ViewLowering(_statement, view.Schema, view.Declared).Lower();
+            var names = PgNamespace.Of(written, view.Name, PgNamespace.ColumnsOf(query.From(alias)), view.Schema);
+            return new Joined([Lowered.SourceOf(new Derived(query.Query), alias)], names);
+        }
+
         if (found is not CatalogTable own) return Stored(written, new TableUse((PgTable)found, _statement), where);
         _statement.Naming?.AddCatalogTable(alias);
         var columns = own.Readable.Select(column => new ScopeColumn(column.Name, at => new Typed(new Column(at, [alias], column.Name), column.Type))

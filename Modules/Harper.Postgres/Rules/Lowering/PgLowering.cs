@@ -44,22 +44,24 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
     public static async ValueTask<PgLowering> OfAsync(PgStatement statement, PgContext context, PgType[] types, object?[]? values)
     {
         for (var place = 0; place < types.Length; place++) types[place] = PgColumnTypes.Resolved(types[place], context.Catalog);
-        var relations = statement.Tables.ConvertAll(context.Catalog.Find);
-        foreach (var table in relations.OfType<PgTable>().Distinct())
+        var relations = ViewLowering.RelationsOf(statement, context.Catalog);
+        foreach (var (place, (relation, reader)) in relations.Index())
         {
+            if (relation is not PgTable table || relations.FindIndex(one => one.Relation == table && ReferenceEquals(one.Reader, reader)) < place) continue;
+
             // A dump turns this off, so that it fails and does not miss rows.
             if (context.Settings["row_security"] == "off" && table.HidesRows)
                 throw PgError.Of("42501", $"query would be affected by row-level security policy for table \"{table.Name}\"");
             await table.SampleAsync(context.Pending).ConfigureAwait(false);
             if (values is not null && table.IsReadable && (!table.IsWhollySampled || table.Columns.Exists(column => column.IsComputed)))
-                await new ColumnFit(table, new PgLowering(context, NewRun(null), [], [])).JudgeAsync(statement).ConfigureAwait(false);
+                await new ColumnFit(table, new PgLowering(context, NewRun(null), [], [])).JudgeAsync(reader).ConfigureAwait(false);
         }
 
         var run = NewRun(statement is PgStatement.Explain { IsAnalyzed: true } ? new StepNotes() : null);
         run.Hold(statement.Bytes);
         var lowering = new PgLowering(context, run, types, values) { OnlySets = SetsAlone(statement) };
-        if (values is not null && relations.Exists(one => one is CatalogTable) && context.Catalog.HasTwoNames)
-            lowering.Naming = new SchemaNaming(lowering, readsStored: relations.Exists(one => one is PgTable));
+        if (values is not null && relations.Exists(one => one.Relation is CatalogTable) && context.Catalog.HasTwoNames)
+            lowering.Naming = new SchemaNaming(lowering, readsStored: relations.Exists(one => one.Relation is PgTable));
         return lowering;
 
         SqlRun NewRun(StepNotes? notes) => new(context.Host, new SqlText(statement.Text), 0) { IsTyped = true, Notes = notes };

@@ -76,7 +76,10 @@ internal sealed record PgScope(PgLowering Statement)
     /// <summary>Is told when one of <see cref="Names"/> is used.</summary>
     public Action? OnUse { get; init; }
 
-    public PgScope Inner(PgNamespace names) => new(Statement) { Outer = this, Common = Common, Names = names };
+    /// <summary>Gets the relations that the query of a view names; null: nobody asks.</summary>
+    public List<RelationUse>? Uses { get; init; }
+
+    public PgScope Inner(PgNamespace names) => new(Statement) { Outer = this, Common = Common, Names = names, Uses = Uses };
 
     public PgScope In(string? clause) => this with { Clause = clause, Expand = null };
 

@@ -45,6 +45,8 @@ internal sealed class PgReplies
 
     public void Warning(string state, string message) => End(Notice('N', "WARNING", state, message).Byte(0));
 
+    public void Remark(string state, string message) => End(Notice('N', "NOTICE", state, message).Byte(0));
+
     /// <param name="text">The statement that the place of the error counts in.</param>
     public void Error(OperationError error, string text, bool isFatal)
     {

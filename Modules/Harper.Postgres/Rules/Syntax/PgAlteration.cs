@@ -1,3 +1,5 @@
+using Harper.Core.Schema;
+
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>One step of an ALTER, or one part of a CREATE TABLE.</summary>
@@ -15,6 +17,9 @@ internal abstract record PgAlteration
         public bool? IsRequired { get; init; }
 
         public PgExpression? Default { get; init; }
+
+        /// <summary>What GENERATED ALWAYS AS … STORED computes.</summary>
+        public PgExpression? Generated { get; init; }
 
         public PgIdentity? Identity { get; init; }
 
@@ -50,9 +55,9 @@ internal abstract record PgAlteration
     {
         public bool MatchesFully { get; init; }
 
-        public PgAction OnDelete { get; init; }
+        public ReferentialAction OnDelete { get; init; }
 
-        public PgAction OnUpdate { get; init; }
+        public ReferentialAction OnUpdate { get; init; }
     }
 
     /// <param name="Included">What is copied besides the columns, such as <c>defaults</c>.</param>
@@ -73,6 +78,8 @@ internal abstract record PgAlteration
     public sealed record SetIdentity(PgName Column, bool? IsAlways, PgSequenceOptions Options) : PgAlteration;
 
     public sealed record DropIdentity(PgName Column) : PgAlteration;
+
+    public sealed record DropExpression(PgName Column) : PgAlteration;
 
     public sealed record DropConstraint(PgName Name, bool Cascades) : PgAlteration;
 
@@ -101,6 +108,3 @@ internal abstract record PgAlteration
 }
 
 internal sealed record PgIdentity(bool IsAlways, PgSequenceOptions Options);
-
-/// <summary>What a foreign key does when the row that it refers to is deleted or gets another key.</summary>
-internal enum PgAction : byte { NoAction, Restrict, Cascade, SetNull, SetDefault }

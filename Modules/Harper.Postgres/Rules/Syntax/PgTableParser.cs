@@ -1,3 +1,4 @@
+using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
 using static Harper.Core.Sql.Postgres.PgAlteration;
 
@@ -117,7 +118,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
         if (tokens.Take("drop", "not", "null")) return new SetRequired(column, IsRequired: false);
         if (tokens.Take("add", "generated")) return new AddIdentity(column, Identity());
         if (tokens.Take("drop", "identity")) return IfExists(() => new DropIdentity(column));
-        tokens.Refuse("drop expression");
+        if (tokens.Take("drop", "expression")) return IfExists(() => new DropExpression(column));
         if (tokens.Take("set", "statistics") || tokens.Take("set", "storage") || tokens.Take("set", "compression")) OptionValue();
         else if (tokens[1].Is("(") && tokens.TakeAny("set", "reset") is not null) Options();
         else return IdentityChange(column);
@@ -179,6 +180,8 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
 
         if (tokens.Take("default"))
             return column.Default is null ? column with { Default = tokens.Expression(terms.Operand) } : throw Twice("multiple default values specified");
+        if (tokens.Take("generated", "always", "as", "("))
+            return column with { Generated = tokens.Before("stored", tokens.Before(")", tokens.Expression(terms.Parse))) };
         if (tokens.Take("generated")) return column.Identity is null ? column with { Identity = Identity() } : throw Twice("multiple identity specifications");
         AddConstraint constraint = tokens.Take("references") ? Reference(name, [own]) : tokens.Take("check") ? Check(name) : Key(name, [own]);
         return column with { Constraints = [.. column.Constraints, WithTiming(constraint)] };
@@ -191,7 +194,6 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
     private PgIdentity Identity()
     {
         var isAlways = tokens.Before("as", IsAlways());
-        tokens.Refuse("(", "compute the value in a view", "a generated column");
         return new PgIdentity(isAlways, tokens.Expect("identity").Take("(") ? tokens.Before(")", _sequences.Options()) : new PgSequenceOptions());
     }
 
@@ -234,12 +236,12 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
         }
     }
 
-    private PgAction Action()
+    private ReferentialAction Action()
     {
-        if (tokens.Take("no", "action")) return PgAction.NoAction;
-        if (tokens.Take("restrict")) return PgAction.Restrict;
-        if (tokens.Take("cascade")) return PgAction.Cascade;
-        var action = tokens.Expect("set").Take("null") ? PgAction.SetNull : tokens.Before("default", PgAction.SetDefault);
+        if (tokens.Take("no", "action")) return ReferentialAction.NoAction;
+        if (tokens.Take("restrict")) return ReferentialAction.Restrict;
+        if (tokens.Take("cascade")) return ReferentialAction.Cascade;
+        var action = tokens.Expect("set").Take("null") ? ReferentialAction.SetNull : tokens.Before("default", ReferentialAction.SetDefault);
         tokens.Refuse("(", name: "SET NULL or SET DEFAULT of some columns of a foreign key");
         return action;
     }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
@@ -36,7 +37,12 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     /// <summary>The locks that the writes need besides those of their own rows.</summary>
     public ImmutableStack<WantedLock> Needed { get; private init; } = [];
 
+    /// <summary>What the transaction has changed of a schema; null: nothing.</summary>
+    public (DatabaseName Database, PendingSchema Changes)? Schema { get; private init; }
+
     public int Count { get; private init; }
+
+    public bool HasChanges => Count > 0 || Schema is not null;
 
     /// <summary>The memory that it takes.</summary>
     public long Bytes { get; private init; }
@@ -48,11 +54,28 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     /// <summary>Refuses a table that cannot be written in one commit with the others.</summary>
     public void Admit(PgTable table)
     {
-        if (First is not var (database, first)) return;
-        if (database != table.Database) throw PgError.NotServed("a transaction that writes to two databases", "commit between them");
+        if (Schema is not null && table.Definition.Allows(TableFeature.MixedTransaction)) throw BesideDefinition(table.Name);
+        if ((Schema?.Database ?? First?.Database ?? table.Database) != table.Database) throw TwoDatabases();
+        if (First is not var (_, first)) return;
         var (one, other) = first.Allows(TableFeature.MixedTransaction) ? (table.Definition, first) : (first, table.Definition);
         if (!one.Allows(TableFeature.MixedTransaction) && other.Allows(TableFeature.MixedTransaction))
             throw PgError.Of(PgError.NotServedState, Exclusions.WordsOf(TableFeature.MixedTransaction, one.Name.Value, other.Name.Value));
+    }
+
+    /// <summary>Refuses a change of schema that cannot be one commit with the rest.</summary>
+    public void AdmitDefinition(DatabaseName database)
+    {
+        if ((Schema?.Database ?? First?.Database ?? database) != database) throw TwoDatabases();
+        if (First?.Table is { } first && first.Allows(TableFeature.MixedTransaction)) throw BesideDefinition(first.Name.Value);
+    }
+
+    /// <summary>The same under another schema.</summary>
+    /// <param name="folded">The tables that are dropped, emptied, or rewritten with their pending rows.</param>
+    public PendingRows Under(DatabaseName database, PendingSchema changes, HashSet<TableName> folded)
+    {
+        if (folded.Count == 0) return this with { Schema = (database, changes) };
+        var kept = Writes.Where(one => !folded.Contains(one.Write.Table)).Reverse().ToList();
+        return this with { Schema = (database, changes), Tables = Tables.RemoveRange(folded), Writes = ImmutableStack.CreateRange(kept), Count = kept.Count };
     }
 
     /// <param name="write">Its condition is judged on the stored record, so only the first write of a key keeps it.</param>
@@ -74,4 +97,9 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
             Bytes = Bytes + WriteBytes + write.Value.Values.Length + (after?.Values.Length ?? 0),
         };
     }
+
+    private static OperationError TwoDatabases() => PgError.NotServed("a transaction that writes to two databases", "commit between them");
+
+    private static OperationError BesideDefinition(string table) =>
+        PgError.NotServed($"a transaction that changes a schema and writes to \"{table}\"", "the cluster does not decide that table's writes, so commit between them");
 }

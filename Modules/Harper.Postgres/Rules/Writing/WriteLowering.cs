@@ -20,7 +20,7 @@ internal sealed class WriteLowering
         (_statement, _returns, var catalog) = (statement, write.Returning is not [], statement.Context.Catalog);
         (_scope, _with) = new QueryLowering(new PgScope(statement)).With(write.With);
         Table = (catalog.Find(write.Table.Path) ?? throw catalog.Missing(write.Table.Path, write.Table.At)) as PgTable
-            ?? throw PgError.NotServed("writing to the catalog");
+            ?? throw PgError.NotServed(catalog.Find(write.Table.Path) is CatalogTable ? "writing to the catalog" : "writing to a view or a sequence");
         var (returned, others) = (new TableUse(Table, statement), PgNamespace.None);
         if (write is PgStatement.Change change) others = Lower(change, returned);
         else if (write is PgStatement.Insert insert) Lower(insert);

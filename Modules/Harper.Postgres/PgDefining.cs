@@ -1,0 +1,134 @@
+using Harper.Actors.Data;
+using Harper.Actors.Databases;
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Postgres;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Postgres;
+using static Harper.Core.Sql.Postgres.PgDefinition;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>
+/// Runs a statement that changes a schema. It drafts the change, locks what that touches, and drafts again until it holds all of it. The change then waits in
+/// the transaction, beside its writes (ADR 35).
+/// </summary>
+internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal portal)
+{
+    private readonly PgDefinition _statement = (PgDefinition)portal.Prepared.Statement;
+    private readonly PgTransaction _transaction = session.Transaction;
+    private readonly IDatabaseDirectory _databases = session.Parts.Data.Databases;
+    private readonly CancellationToken _cancellation = portal.Cancelling.Token;
+    private readonly HashSet<WantedLock> _held = [];
+
+    private bool IsOfWholeDatabase => _statement is CreateDatabase or Drop { Kind: PgKind.Database or PgKind.Schema };
+
+    /// <returns>The tag.</returns>
+    public async ValueTask<string> RunAsync()
+    {
+        var needsOwnTransaction = _statement is CreateDatabase { Kind: PgKind.Database } or Drop { Kind: PgKind.Database } or Maintain { Tag: "VACUUM" }
+            or CreateIndex { IsConcurrent: true } or Drop { IsConcurrent: true };
+        if (needsOwnTransaction && (_transaction.IsInBlock || _transaction.Pending.HasChanges))
+            throw PgError.Of("25001", $"{_statement.Tag}{(_statement is CreateIndex or Drop { Kind: PgKind.Index } ? " CONCURRENTLY" : "")} cannot run inside a transaction block");
+        await _transaction.Locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), _cancellation).ConfigureAwait(false);
+        if (_statement is Maintain maintain) return Checked(maintain);
+        if (_transaction.Settings["transaction_read_only"] == "on") throw PgError.Of("25006", $"cannot execute {_statement.Tag} in a read-only transaction");
+        if (await OpenDatabaseAsync().ConfigureAwait(false) is not { } database) return _statement.Tag;
+        while (true)
+        {
+            using var host = session.HostOf(_statement, _cancellation);
+            var lowering = await PgLowering.OfAsync(_statement, _transaction.ContextOf(host), [.. portal.Prepared.Types], null).ConfigureAwait(false);
+            var draft = new SchemaDraft(host.Session.CatalogOf(database), lowering);
+            Definitions.Apply(draft, _statement);
+            var rows = new RowConsequences(draft, _transaction.Pending);
+            if (rows.Names.Any()) _transaction.Pending.AdmitDefinition(database.Name);
+            if (await LockAsync(database.Name, rows).ConfigureAwait(false)) continue;
+            if (rows.Names.Any()) await new PgRewrite(session, _statement, draft, _cancellation).ApplyAsync(rows).ConfigureAwait(false);
+            foreach (var (state, words) in draft.Notices) Tell(state, words);
+            return _statement is CreateTableAs { HasData: true } create && rows.Changed is not []
+                ? await FillAsync(create, draft.Database, portal.Values(lowering.Context)).ConfigureAwait(false) : _statement.Tag;
+        }
+    }
+
+    private string Checked(Maintain maintain)
+    {
+        using var host = session.HostOf(_statement, _cancellation);
+        var catalog = _transaction.ContextOf(host).Catalog;
+        return maintain.Objects.Find(path => catalog.FindRelation(path) is null) is { } missing ? throw catalog.Missing(missing) : maintain.Tag;
+    }
+
+    private void Tell(string state, string words)
+    {
+        if (state is ['0', '1', ..]) replies.Warning(state, words);
+        else if (_transaction.Settings["client_min_messages"].ToUpperInvariant() is not ("WARNING" or "ERROR")) replies.Remark(state, words);
+    }
+
+    /// <summary>Returns when this node has all that was decided for it. Null: it does not exist, and the statement has IF EXISTS.</summary>
+    private async Task<IDatabaseHandle?> OpenDatabaseAsync()
+    {
+        DatabaseName name;
+        using (var host = session.HostOf(_statement, _cancellation))
+            name = new DatabaseName(Definitions.DatabaseOf(_statement, _transaction.ContextOf(host).Catalog));
+        Admit(name);
+        var isOwn = name.Value == _transaction.Settings.Database;
+        if (_databases.Find(name) is null && _databases.WhyClosed(name) is null && !isOwn && _statement is not CreateDatabase)
+        {
+            var missing = DatabaseEdits.Missing(_statement switch { Drop drop => drop.Kind, Alter alter => alter.Kind, _ => PgKind.Schema }, name.Value);
+            Tell("00000", _statement.IsConditional ? $"{missing.Message}, skipping" : throw missing);
+            return null;
+        }
+
+        var (database, isNew) = _databases.Find(name) is { } found ? (found, false) : await _databases.CreateAsync(name).ConfigureAwait(false);
+        if (isNew && !isOwn) await HideAsync(database).ConfigureAwait(false);
+        await _transaction.Locks.CatchUpAsync(name, _cancellation).ConfigureAwait(false);
+        return database;
+    }
+
+    /// <summary>The rights are those that the operations on tables and databases need.</summary>
+    private void Admit(DatabaseName database)
+    {
+        DatabaseLookup.RefuseOwnSchema(database);
+        var (caller, isOwn) = (session.Caller, database.Value == _transaction.Settings.Database);
+        var mayChange = IsOfWholeDatabase && !isOwn ? caller.Role.StructureUser : caller.Role.MayStructure(database);
+        if (database == DatabaseName.Mqtt || !(caller.SuperUser || mayChange))
+            throw PgError.Of("42501", $"permission denied for schema {database}: {_statement.Tag} needs a role with structure_user");
+        foreach (var operation in Definitions.OperationsFor(_statement)) SqlOperation.CheckListed(caller, operation);
+    }
+
+    /// <summary>A new database counts as dropped until its transaction commits, so a rollback leaves none behind.</summary>
+    private async Task HideAsync(IDatabaseHandle database)
+    {
+        await _transaction.Locks.LockTableAsync(database.Name, new TableName(""), LockMode.AccessExclusive, _cancellation).ConfigureAwait(false);
+        if (database.Engine.Catalog is not { Tables.Count: 0, Schema: { Declared.IsEmpty: true } empty }) return;
+        var writes = session.Parts.Data.Writes.NewList();
+        foreach (var write in PendingSchema.None.With(empty, empty.With(new DatabaseDeclaration { IsDropped = true })).Writes) writes.Add(write);
+        await _transaction.Locks.CommitAsync(session.Caller, database, writes, isLast: false, _cancellation).ConfigureAwait(false);
+    }
+
+    /// <returns>False: the statement held all locks before it read the catalog.</returns>
+    private async Task<bool> LockAsync(DatabaseName database, RowConsequences rows)
+    {
+        var mode = _statement is CreateIndex or Comment && rows.Rewritten is [] ? LockMode.ShareRowExclusive : LockMode.AccessExclusive;
+        var wanted = rows.Names.Select(name => WantedLock.OfTable(database, new TableName(name), mode))
+            .Concat(rows.Parents.Select(name => WantedLock.OfTable(database, new TableName(name), LockMode.ShareRowExclusive)))
+            .Where(_held.Add).ToList();
+        return wanted is not [] && await _transaction.Locks.TryTakeAsync(database, wanted, LockWait.Wait, _cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<string> FillAsync(CreateTableAs create, string database, object?[] values)
+    {
+        PgName[] path = [new(database), create.Name[^1]];
+        var insert = new PgStatement.Insert(new PgFrom.Table(0, path), [], create.Query, null)
+        {
+            Text = create.Text,
+            Bytes = create.Bytes,
+            Tables = [path, .. create.Tables],
+            Names = create.Names,
+            Parameters = create.Parameters,
+        };
+        var write = new PgWrite(session, new PgPrepared(insert, portal.Prepared.Types, null), values, default);
+        var written = await _transaction.WriteAsync(write, isLast: false, _cancellation).ConfigureAwait(false);
+        return $"SELECT {written.Tag.Split(' ')[^1]}";
+    }
+}

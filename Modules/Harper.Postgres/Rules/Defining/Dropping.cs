@@ -1,0 +1,197 @@
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Drops objects. What depends on them goes too under CASCADE, and otherwise stops the statement.</summary>
+internal sealed class Dropping(SchemaDraft draft, bool cascades)
+{
+    private DatabaseSchema Schema => draft.Schema;
+
+    public void Relations(PgKind kind, List<PgName[]> paths, bool isConditional)
+    {
+        List<string> names = [];
+        foreach (var path in paths)
+        {
+            if (draft.KindOf(path) is not { } found) draft.Skip(isConditional, Missing(kind, path));
+            else if (found == kind) names.Add(path[^1].Value);
+            else throw SchemaDraft.NoSuch(kind, path);
+        }
+
+        foreach (var name in names.Distinct())
+        {
+            if (kind == PgKind.Table) Table(draft.Table(name).Name, names);
+            else if (kind == PgKind.View) View(name, names);
+            else if (kind == PgKind.Sequence) Sequence(name);
+            else Index(draft.TableOfIndex(name).Name, name, isConstraint: false);
+        }
+    }
+
+    public void Enums(List<PgName[]> paths, bool isConditional)
+    {
+        foreach (var path in paths)
+        {
+            if (draft.FindEnum(path) is { } type) Enum(type);
+            else draft.Skip(isConditional, SchemaDraft.MissingType(path));
+        }
+    }
+
+    public void Column(string table, PgName column, bool isConditional)
+    {
+        if (draft.Table(table).Find(column.Value) is null)
+            draft.Skip(isConditional, PgError.Of("42703", $"column \"{column}\" of relation \"{table}\" does not exist"));
+        else Column(table, column.Value);
+    }
+
+    public void Constraint(string name, PgName constraint, bool isConditional)
+    {
+        var (table, sought) = (draft.Table(name), constraint.Value);
+        if (!ObjectNames.OfConstraints(table).Contains(sought)) draft.Skip(isConditional, new ConstraintEdits(draft, name).Missing(constraint));
+        else if (table.Indexes.Any(index => index.Name == sought && index.Role > IndexRole.UniqueIndex)) Index(name, sought, isConstraint: true);
+        else
+            draft.Put(table with
+            {
+                Checks = table.Checks.RemoveAll(check => check.Name == sought),
+                ForeignKeys = table.ForeignKeys.RemoveAll(key => key.Name == sought),
+            });
+    }
+
+    public void Identity(string table, ColumnDeclaration column)
+    {
+        draft.Put(table, column with { Identity = IdentityKind.None, Sequence = null });
+        Sequence(column.Sequence!);
+    }
+
+    /// <summary>Drops all that SQL has declared in the database.</summary>
+    public void All(string dropped)
+    {
+        foreach (var declaration in Schema.Declared.Values.Where(one => one is not (DatabaseDeclaration or TableDeclaration { StagedAs: not null })))
+        {
+            Needed(dropped, declaration.Name);
+            draft.Schema = Schema.Without(declaration);
+        }
+    }
+
+    private static OperationError Missing(PgKind kind, PgName[] path) =>
+        PgError.Of(kind == PgKind.Index ? "42704" : "42P01", $"{SchemaDraft.WordFor(kind)} \"{path[^1]}\" does not exist");
+
+    private void Needed(string dropped, string dependent)
+    {
+        if (cascades) draft.Notices.Add(("00000", $"drop cascades to {dependent}"));
+        else
+            throw new OperationError(400, $"cannot drop {dropped} because other objects depend on it")
+            {
+                Sql = ("2BP01", null),
+                Violation = new Violation(draft.Database, "") { Detail = $"{dependent} depends on {dropped}" },
+            };
+    }
+
+    /// <param name="along">The tables that the statement drops anyway.</param>
+    private void Table(string name, List<string> along)
+    {
+        var dropped = $"table {name}";
+        foreach (var (child, key) in Schema.ReferencesTo(name).Where(pair => !along.Contains(pair.Child.Name)))
+            Needed(dropped, $"constraint {key.Name} on table {child.Name}");
+        Views(dropped, ViewEdits.Readers(Schema, name));
+        Defaults(dropped, sequence => sequence.Owner?.Table == name, (table, _) => along.Contains(table));
+        draft.Schema = Schema.DropTable(name);
+    }
+
+    private void Column(string table, string column)
+    {
+        var dropped = $"column {column} of table {table}";
+        foreach (var (child, key) in Schema.ReferencesTo(table))
+        {
+            if (key.ParentColumns.Contains(column) && !(child.Name == table && key.Columns.Contains(column)))
+                Needed(dropped, $"constraint {key.Name} on table {child.Name}");
+        }
+
+        foreach (var computed in draft.Table(table).Columns.Where(other => other.Generated?.Columns.Contains(column) == true))
+        {
+            Needed(dropped, $"column {computed.Name} of table {table}");
+            Column(table, computed.Name);
+        }
+
+        Views(dropped, ViewEdits.Readers(Schema, table, column));
+        Defaults(dropped, sequence => sequence.Owner == new SequenceDeclaration.ColumnName(table, column), (user, own) => (user, own) == (table, column));
+        draft.Schema = Schema.DropColumn(table, column);
+    }
+
+    private void Index(string table, string name, bool isConstraint)
+    {
+        var index = draft.Table(table).Indexes.First(one => one.Name == name);
+        if (!isConstraint && index.Role > IndexRole.UniqueIndex)
+            throw PgError.Of("2BP01", $"cannot drop index {name} because constraint {name} on table {table} requires it");
+        foreach (var (child, key) in Schema.ReferencesTo(table).Where(pair => ConstraintEdits.IndexFor(draft.Table(table), pair.Key.ParentColumns)?.Name == name))
+        {
+            Needed(isConstraint ? $"constraint {name} on table {table}" : $"index {name}", $"constraint {key.Name} on table {child.Name}");
+            Constraint(child.Name, new PgName(key.Name), isConditional: false);
+        }
+
+        draft.Put(draft.Table(table) with { Indexes = draft.Table(table).Indexes.RemoveAll(one => one.Name == name) });
+    }
+
+    private void Sequence(string name)
+    {
+        if (new SequenceEdits(draft).IsOfIdentity(name)) throw PgError.Of("2BP01", $"cannot drop sequence {name} because an identity column requires it");
+        Defaults($"sequence {name}", sequence => sequence.Name == name, (_, _) => false);
+        draft.Schema = Schema.DropSequence(name);
+    }
+
+    /// <summary>The defaults that draw from sequences which are about to go.</summary>
+    /// <param name="goesToo">Takes the names of a table and of its column.</param>
+    private void Defaults(string dropped, Func<SequenceDeclaration, bool> isDropped, Func<string, string, bool> goesToo)
+    {
+        var users =
+            from table in Schema.Tables
+            from column in table.Columns
+            where column.Sequence is { } sequence && isDropped(Schema.Sequence(sequence)!) && !goesToo(table.Name, column.Name)
+            select $"default value for column {column.Name} of table {table.Name}";
+        foreach (var user in users) Needed(dropped, user);
+    }
+
+    /// <param name="along">The views that the statement drops anyway.</param>
+    private void View(string name, List<string> along)
+    {
+        if (Schema.View(name) is not { } view) return;
+        draft.Schema = Schema.Without(view);
+        Views($"view {name}", ViewEdits.Readers(Schema, name).Where(reader => !along.Contains(reader.Name)));
+    }
+
+    private void Views(string dropped, IEnumerable<ViewDeclaration> readers)
+    {
+        foreach (var reader in readers.ToList())
+        {
+            Needed(dropped, $"view {reader.Name}");
+            View(reader.Name, []);
+        }
+    }
+
+    private void Enum(EnumDeclaration type)
+    {
+        var dropped = $"type {type.Name}";
+        Views(dropped, Schema.Views.Where(view => Casts(view.Query)));
+        foreach (var name in Schema.Tables.Select(table => table.Name))
+        {
+            foreach (var column in draft.Table(name).Columns.Where(column => column.Type.EnumName == type.Name || Casts(column.Generated?.Text)))
+            {
+                Needed(dropped, $"column {column.Name} of table {name}");
+                Column(name, column.Name);
+            }
+
+            var table = draft.Table(name);
+            if (!EnumEdits.TextsOf(table).Any(Casts)) continue;
+            Needed(dropped, $"an expression of table {name}");
+            draft.Put(table with
+            {
+                Columns = [.. table.Columns.Select(column => Casts(column.Default) ? column with { Default = null } : column)],
+                Checks = table.Checks.RemoveAll(check => Casts(check.Condition.Text)),
+                Indexes = table.Indexes.RemoveAll(index => Casts(index.Where?.Text) || index.Parts.Any(part => Casts(part.Expression?.Text))),
+            });
+        }
+
+        draft.Schema = Schema.Without(type);
+
+        bool Casts(string? text) => text is not null && new StoredText(text).CastsTo(type.Name);
+    }
+}

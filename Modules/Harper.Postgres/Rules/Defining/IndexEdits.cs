@@ -1,0 +1,110 @@
+using System.Collections.Immutable;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Makes indexes, and the primary keys and unique constraints that are indexes too.</summary>
+internal sealed class IndexEdits(SchemaDraft draft, string name)
+{
+    private const int MaxParts = 32;
+
+    private TableDeclaration Table => draft.Table(name);
+
+    public static Deferral DeferralOf(bool isDeferrable, bool isDeferred) =>
+        isDeferred ? Deferral.InitiallyDeferred : isDeferrable ? Deferral.InitiallyImmediate : Deferral.NotDeferrable;
+
+    public void Create(PgDefinition.CreateIndex written)
+    {
+        var terms = new TableTerms(draft, Table);
+        var index = new IndexDeclaration("", written.IsUnique ? IndexRole.UniqueIndex : IndexRole.Plain, [.. written.Parts.Select(part => PartOf(part, terms))])
+        {
+            Where = written.Where is null ? null : terms.Predicate(written.Where),
+            AreNullsEqual = written.AreNullsEqual,
+            Method = written.Method,
+            Included = ColumnsOf(written.Included, ""),
+        };
+        CheckMethod(index);
+        if (written.Name is null || draft.IsNew(written.Name, written.IsConditional)) Add(index, written.Name);
+    }
+
+    public void Add(PgAlteration.AddKey key)
+    {
+        if (key.IsPrimary && Table.PrimaryKey is not null) throw PgError.Of("42P16", $"multiple primary keys for table \"{name}\" are not allowed");
+        var (role, deferral) = (key.IsPrimary ? IndexRole.PrimaryKey : IndexRole.UniqueConstraint, DeferralOf(key.IsDeferrable, key.IsDeferred));
+        var index = key.Index is { } existing ? Taken(existing.Value) with { Role = role, Deferral = deferral }
+            : new IndexDeclaration("", role, [.. ColumnsOf(key.Columns, " named in key").Select(column => new IndexPart(column))])
+            {
+                AreNullsEqual = key.AreNullsEqual,
+                Deferral = deferral,
+                Included = ColumnsOf(key.Included, " named in key"),
+            };
+        if (index.Parts.CountBy(part => part.Column!).FirstOrDefault(column => column.Value > 1).Key is { } twice)
+            throw PgError.Of("42701", $"column \"{twice}\" appears twice in {(key.IsPrimary ? "primary key" : "unique")} constraint");
+        Add(index, key.Name ?? key.Index?.Value);
+        foreach (var part in key.IsPrimary ? index.Parts : []) draft.Put(name, Table.Find(part.Column!)! with { IsRequired = true });
+    }
+
+    /// <param name="given">Null: it is named after the table and its columns.</param>
+    public void Add(IndexDeclaration index, string? given)
+    {
+        if (index.Parts.Length > MaxParts) throw PgError.Of("54011", $"cannot use more than {MaxParts} columns in an index");
+        if (index.Method == "btree" && index.Parts.Any(part => part.Column is { } column && Table.Find(column)!.Type.Family == TypeFamily.Json))
+            throw PgError.Of("42704", "data type json has no default operator class for access method \"btree\"");
+        var isConstraint = index.Role is IndexRole.PrimaryKey or IndexRole.UniqueConstraint;
+        var chosen = given is null ? NameOf(index, isConstraint) : draft.Free(given);
+        if (isConstraint) new ConstraintEdits(draft, name).Free(chosen);
+        draft.Put(Table with { Indexes = Table.Indexes.Add(index with { Name = chosen }) });
+    }
+
+    public void Rename(string index, string to) => Change(index, one => one with
+    {
+        Name = one.Role > IndexRole.UniqueIndex ? new ConstraintEdits(draft, name).Free(draft.Free(to)) : draft.Free(to),
+    });
+
+    public void Change(string index, Func<IndexDeclaration, IndexDeclaration> change) =>
+        draft.Put(Table with { Indexes = [.. Table.Indexes.Select(one => one.Name == index ? change(one) : one)] });
+
+    private void CheckMethod(IndexDeclaration index)
+    {
+        if (index.Method is "gist" or "spgist") throw PgError.NotServed($"an index USING {index.Method}");
+        if (index.Method is not ("btree" or "hash" or "brin" or "gin"))
+            throw PgError.Of("42704", $"access method \"{SqlText.Short(index.Method)}\" does not exist");
+        if (index.IsUnique && index.Method != "btree")
+            throw PgError.Of(PgError.NotServedState, $"access method \"{index.Method}\" does not support unique indexes");
+        if (index.Method == "gin") draft.Notices.Add(("01000", "an index USING gin is kept in the catalog, but makes no query faster"));
+    }
+
+    private string NameOf(IndexDeclaration index, bool isConstraint)
+    {
+        var columns = index.Role == IndexRole.PrimaryKey ? [] : ObjectNames.Distinct(index.Parts.Select(WordFor).Concat(index.Included));
+        var label = index.Role == IndexRole.PrimaryKey ? "pkey" : isConstraint ? "key" : "idx";
+        return ObjectNames.Chosen(name, columns, label, taken => draft.KindOf(taken) is not null || (isConstraint && ConstraintEdits.IsTaken(draft, taken)));
+
+        static string WordFor(IndexPart part) =>
+            part.Column ?? (TermLowering.NameOf(StoredText.Parse(part.Expression!.Text)).Name is not "?column?" and var word ? word : "expr");
+    }
+
+    /// <summary>Takes a unique index out of the table, so that it can come back as a constraint.</summary>
+    private IndexDeclaration Taken(string index)
+    {
+        var found = Table.Indexes.FirstOrDefault(one => one.Name == index) ?? throw PgError.Of("42704", $"index \"{index}\" does not exist");
+        if (found.Role > IndexRole.UniqueIndex) throw PgError.Of("55000", $"index \"{index}\" is already associated with a constraint");
+        if (!found.IsUnique || found.Where is not null || found.Parts.Any(part => part.Column is null || part.IsDescending))
+            throw PgError.Of("42809", $"\"{index}\" is not a plain unique index on columns");
+        draft.Put(Table with { Indexes = Table.Indexes.Remove(found) });
+        return found;
+    }
+
+    private ImmutableArray<string> ColumnsOf(List<PgName> names, string where) =>
+        [.. names.Select(column => Table.Find(column.Value)?.Name ?? throw PgError.Of("42703", $"column \"{column}\"{where} does not exist"))];
+
+    private IndexPart PartOf(PgIndexPart written, TableTerms terms)
+    {
+        // Texts have the order of their code points, which is that of the classes for patterns too.
+        if (written.OperatorClass is { } operators && (!operators.EndsWith("_ops", StringComparison.Ordinal) || operators.Contains("trgm", StringComparison.Ordinal)))
+            throw PgError.NotServed($"the operator class {SqlText.Short(operators)}", at: written.Value.At);
+        var part = written.Value.Term is PgTerm.Named named ? new IndexPart(ColumnsOf([named.Path[^1]], "")[0]) : new(null, terms.Indexed(written.Value));
+        return part with { IsDescending = written.IsDescending, AreNullsFirst = written.AreNullsFirst, OperatorClass = written.OperatorClass };
+    }
+}

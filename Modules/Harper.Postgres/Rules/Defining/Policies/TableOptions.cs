@@ -1,0 +1,82 @@
+using System.Text.Json;
+using Harper.Core.Agreement;
+using Harper.Core.Operations;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Reads where a table is to lie, and refuses what a table cannot keep whose writes the cluster does not decide.</summary>
+internal static class TableOptions
+{
+    private const string Residency = "residency", Export = "export", OfDatabase = "harper.";
+
+    /// <summary>PostgreSQL's own options steer how it fills and cleans its files.</summary>
+    private static readonly string[] OfFiles = ["fillfactor", "autovacuum_", "toast", "vacuum_", "parallel_workers", "log_autovacuum_", "oids"];
+
+    public static TableDeclaration Applied(TableDeclaration table, List<PgOption> options, bool isNew)
+    {
+        foreach (var (name, value) in options.Where(option => !Array.Exists(OfFiles, own => option.Name.StartsWith(own, StringComparison.Ordinal))))
+        {
+            table = name == Export ? table with { IsExported = value is not null && PgText.Truth(value) }
+                : name is not (Consistency.Field or Residency) ? throw PgError.BadArgument($"unrecognized parameter \"{SqlText.Short(name)}\"")
+                : isNew ? table with { Placement = With(table.Placement, name, value) }
+                : throw PgError.NotServed($"changing the {name} of a table", "create another one, and fill it with INSERT");
+        }
+
+        return table;
+    }
+
+    /// <summary>The options of ALTER DATABASE SET hold for the tables that are made afterwards.</summary>
+    public static DatabaseDeclaration Applied(DatabaseDeclaration database, PgOption option) =>
+        option.Name is OfDatabase + Consistency.Field or OfDatabase + Residency
+            ? database with { Placement = With(database.Placement, option.Name[OfDatabase.Length..], option.Value) }
+            : throw PgError.NotServed($"ALTER DATABASE SET {SqlText.Short(option.Name)}", "set it in the connection");
+
+    /// <param name="before">Null: the table is new.</param>
+    /// <param name="isRewritten">Its rows would have to be written again.</param>
+    public static void RefuseWhatCannotHold(DatabaseSchema schema, TableDeclaration? before, TableDeclaration table, bool isRewritten)
+    {
+        if (table.ForeignKeys.FirstOrDefault(key => !schema.Table(key.Table)!.Placement.IsByCluster) is { } toOrdinary)
+            throw Refused("a foreign key to", toOrdinary.Table);
+        if (table.Placement.IsByCluster) return;
+        if (!table.ForeignKeys.IsEmpty) throw Refused("a foreign key in", table.Name);
+        if (table.Columns.Any(column => column.Sequence is not null)) throw Refused("a serial or an identity in", table.Name);
+        if (table.Indexes.Any(index => index.IsUnique && index.Role != IndexRole.PrimaryKey)) throw Refused("UNIQUE in", table.Name);
+        if (table is { PrimaryKey: not null, Key: TableDeclaration.HiddenKey }) throw Refused("a primary key of several columns, or of this type, in", table.Name);
+
+        // Two nodes may each change one column rightly, and their changes are merged.
+        if (table.Checks.Any(check => check.Condition.Columns.Length > 1)) throw Refused("a CHECK of several columns in", table.Name);
+        if (table.Columns.Any(column => column.Generated is not null)) throw Refused("a generated column in", table.Name);
+        if (before is null or { Life.Began: 0 }) return;
+        if (isRewritten) throw Refused("a change that rewrites the rows of", table.Name);
+
+        // A node that is away goes on taking rows by the rules that it knows.
+        var isStricter = table.Checks.Length > before.Checks.Length || table.Checks.Any(check => !before.Checks.Any(old => old.Name == check.Name || old.Condition == check.Condition))
+            || table.Columns.Any(column => column.IsRequired && !before.Columns.Any(old => old.Number == column.Number && old.IsRequired));
+        if (isStricter) throw Refused("a later NOT NULL or CHECK in", table.Name);
+    }
+
+    private static OperationError Refused(string what, string table) =>
+        PgError.NotServed($"{what} the table \"{table}\"", $"every node takes its writes alone, so that needs WITH ({Consistency.Field} = '{Consistency.Cluster}')");
+
+    private static TablePlacement With(TablePlacement placement, string option, string? value)
+    {
+        if (option == Residency) return value is null ? placement with { Residency = null } : new TablePlacement(IsByCluster: false, RuleOf(value));
+        return (Consistency.IsCluster(value ?? Consistency.Cluster) ?? throw PgError.BadArgument(Consistency.Choice)) ? TablePlacement.Agreed
+            : placement with { IsByCluster = false };
+    }
+
+    private static string RuleOf(string json)
+    {
+        try
+        {
+            return ResidencyRule.Read(JsonElement.Parse(json)).Json;
+        }
+        catch (Exception wrong) when (wrong is JsonException or OperationError or InvalidOperationException)
+        {
+            throw PgError.BadArgument($"{Residency} takes a rule in JSON, such as '{{\"replicateTo\": 1}}': {wrong.Message}");
+        }
+    }
+}

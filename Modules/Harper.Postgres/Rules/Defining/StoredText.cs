@@ -1,0 +1,71 @@
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>The text of an expression or of a view, in which names follow a rename. All else stays as its author wrote it.</summary>
+internal sealed class StoredText
+{
+    private readonly string _text;
+    private readonly List<SqlToken> _tokens = [];
+
+    public StoredText(string text)
+    {
+        var lexer = new PgLexer(_text = text);
+        for (var token = lexer.Read(); token.Kind != TokenKind.End; token = lexer.Read()) _tokens.Add(token);
+    }
+
+    public IReadOnlyList<SqlToken> Tokens => _tokens;
+
+    public static PgTerm Parse(string expression) => new PgQueryParser(new PgTokens(expression)).Terms.Parse();
+
+    public static string Literal(string value) => $"'{value.Replace("'", "''", StringComparison.Ordinal)}'";
+
+    /// <summary>Writes each column of an expression by the name that it gets, and without its table.</summary>
+    public static string WithColumns(string expression, Func<PgName, string> nameOf)
+    {
+        var (tokens, text) = (new PgTokens(expression), new StoredText(expression));
+        new PgQueryParser(tokens).Terms.Parse();
+        return text.Replaced(tokens.Mentioned.Select(column => (column.At, text.EndOfPath(column.At), PgNames.Quoted(nameOf(column.Name)))));
+    }
+
+    public bool HasLiteral(string value) => _tokens.Exists(token => token.Kind == TokenKind.Text && token.Value == value);
+
+    public bool CastsTo(string type) => CastsAt(type).Any();
+
+    public string WithType(string type, string name) => Replaced(CastsAt(type).Select(token => (token.At, token.End, PgNames.Quoted(name))));
+
+    /// <summary>The end of a name such as <c>public.orders</c>, which begins here.</summary>
+    public int EndOfPath(int at) => _tokens[LastOfPath(PlaceOf(at))].End;
+
+    public SqlToken Before(int at) => _tokens.ElementAtOrDefault(PlaceOf(at) - 1);
+
+    public string Replaced(IEnumerable<(int At, int End, string With)> parts) =>
+        parts.DistinctBy(part => part.At).OrderByDescending(part => part.At).Aggregate(_text, (text, part) => text[..part.At] + part.With + text[part.End..]);
+
+    private static bool IsName(SqlToken token) => token.Kind is TokenKind.Word or TokenKind.QuotedName;
+
+    private int PlaceOf(int at) => _tokens.FindIndex(token => token.At == at);
+
+    private int LastOfPath(int place)
+    {
+        while (place + 2 < _tokens.Count && _tokens[place + 1].Is(".") && IsName(_tokens[place + 2])) place += 2;
+        return place;
+    }
+
+    /// <summary>A type stands after <c>::</c>, after the AS of a CAST, or before a literal.</summary>
+    private IEnumerable<SqlToken> CastsAt(string type)
+    {
+        var open = new Stack<bool>();
+        for (var place = 0; place < _tokens.Count; place++)
+        {
+            var before = place == 0 ? _tokens[0] : _tokens[place - 1];
+            if (_tokens[place].Is("(")) open.Push(before.Is("cast"));
+            else if (_tokens[place].Is(")")) open.TryPop(out _);
+            if (!IsName(_tokens[place])) continue;
+            place = LastOfPath(place);
+            var isType = before.Is("::") || (before.Is("as") && open.TryPeek(out var isCast) && isCast)
+                || (place + 1 < _tokens.Count && _tokens[place + 1].Kind == TokenKind.Text && !PgNames.Reserved.Contains(_tokens[place].Value));
+            if (isType && _tokens[place].Value == type) yield return _tokens[place];
+        }
+    }
+}

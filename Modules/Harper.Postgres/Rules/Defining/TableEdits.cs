@@ -1,0 +1,161 @@
+using Harper.Core.Schema;
+using static Harper.Core.Sql.Postgres.PgAlteration;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Creates or alters one table, by taking the parts of the statement in PostgreSQL's order.</summary>
+internal sealed class TableEdits(SchemaDraft draft, string name)
+{
+    private readonly ColumnEdits _columns = new(draft, name);
+    private readonly ConstraintEdits _constraints = new(draft, name);
+
+    private TableDeclaration Table => draft.Table(name);
+
+    public void Create(List<PgAlteration> parts, List<PgOption> options)
+    {
+        Begin(options);
+        List<AddConstraint> constraints = [];
+        foreach (var part in parts)
+        {
+            if (part is AddColumn column) _columns.Add(column);
+            if (part is Like like) CopyColumns(like);
+            constraints.AddRange(part switch { AddColumn added => added.Constraints, AddConstraint own => [own], _ => [] });
+        }
+
+        foreach (var column in parts.OfType<AddColumn>()) _columns.Complete(column);
+        foreach (var constraint in WithoutTwins(constraints).OrderBy(PassOf)) _constraints.Add(constraint, isNewTable: true);
+        foreach (var like in parts.OfType<Like>()) CopyConstraints(like);
+    }
+
+    public void Create(PgDefinition.CreateTableAs written)
+    {
+        var columns = ViewEdits.ColumnsOf(draft, written.Query, draft.Lowering.Query(written.Query), written.Columns);
+        Begin(written.Options);
+        foreach (var column in columns) _columns.Add(column);
+    }
+
+    public void Alter(List<PgAlteration> steps)
+    {
+        var left = new PriorityQueue<PgAlteration, (int Pass, int Place)>(steps.Select((step, place) => (step, (PassOf(step), place))));
+        while (left.TryDequeue(out var step, out var turn))
+        {
+            if (step is AddColumn added && Table.Find(added.Name) is not null)
+            {
+                draft.Skip(added.IsConditional, _columns.Twice(added.Name));
+                continue;
+            }
+
+            Apply(step);
+            foreach (var constraint in step is AddColumn column ? WithoutTwins(column.Constraints) : []) left.Enqueue(constraint, (PassOf(constraint), turn.Place));
+        }
+
+        if (steps.Exists(step => step is SetType)) CheckAfterRetyping();
+    }
+
+    /// <summary>So <c>ADD COLUMN id serial, DROP COLUMN id</c> replaces the column, and a foreign key finds a key that stands after it.</summary>
+    private static int PassOf(PgAlteration step) => step switch
+    {
+        DropColumn or DropConstraint or DropIdentity or DropExpression or SetDefault { Value: null } or SetRequired { IsRequired: false } => 0,
+        SetType => 1,
+        AddColumn => 2,
+        SetRequired => 3,
+        AddKey { IsPrimary: true } => 4,
+        AddKey => 5,
+        AddConstraint or SetDefault or AddIdentity => 6,
+        _ => 7,
+    };
+
+    /// <summary>A column that is PRIMARY KEY and UNIQUE gets one index, under the name that either has.</summary>
+    private static List<AddConstraint> WithoutTwins(List<AddConstraint> constraints)
+    {
+        List<AddConstraint> kept = [];
+        foreach (var constraint in constraints.OrderBy(one => one is not AddKey { IsPrimary: true }))
+        {
+            var twin = constraint is AddKey { IsPrimary: false } key ? kept.FindIndex(other => other is AddKey first && AreTwins(first, key)) : -1;
+            if (twin < 0) kept.Add(constraint);
+            else kept[twin] = kept[twin] with { Name = kept[twin].Name ?? constraint.Name };
+        }
+
+        return kept;
+
+        static bool AreTwins(AddKey one, AddKey other) => one.Columns.Select(column => column.Value).SequenceEqual(other.Columns.Select(column => column.Value))
+            && (one.AreNullsEqual, one.IsDeferrable, one.IsDeferred, one.Included.Count) == (other.AreNullsEqual, other.IsDeferrable, other.IsDeferred, 0);
+    }
+
+    private void Begin(List<PgOption> options)
+    {
+        var table = new TableDeclaration(draft.FreeForType(draft.Free(name))) { Placement = draft.Schema.Database.Placement };
+        draft.Put(TableOptions.Applied(table, options, isNew: true));
+    }
+
+    private void Apply(PgAlteration step)
+    {
+        switch (step)
+        {
+            case AddColumn column:
+                _columns.Add(column);
+                _columns.Complete(column);
+                break;
+            case DropExpression change: _columns.Apply(change); break;
+            case DropColumn drop: new Dropping(draft, drop.Cascades).Column(name, drop.Column, drop.IsConditional); break;
+            case RenameColumn rename: _columns.Rename(rename); break;
+            case SetType change: _columns.Apply(change); break;
+            case SetDefault change: _columns.Apply(change); break;
+            case SetRequired change: _columns.Apply(change); break;
+            case AddIdentity change: _columns.Apply(change); break;
+            case SetIdentity change: _columns.Apply(change); break;
+            case DropIdentity change: _columns.Apply(change); break;
+            case AddConstraint constraint: _constraints.Add(constraint, isNewTable: false); break;
+            case DropConstraint drop: new Dropping(draft, drop.Cascades).Constraint(name, drop.Name, drop.IsConditional); break;
+            case RenameConstraint rename: _constraints.Rename(rename.Name, rename.To); break;
+            case ValidateConstraint validate: _constraints.Validate(validate.Name); break;
+            case SetDeferral deferral: _constraints.Defer(deferral); break;
+            case SetOptions set: draft.Put(TableOptions.Applied(Table, set.Options, isNew: false)); break;
+            case Ignored { Column: { } column }: SchemaDraft.Column(Table, column); break;
+            case Rename rename:
+                new ViewEdits(draft).FollowRelation(name, draft.FreeForType(draft.Free(rename.To)));
+                (draft.Schema, draft.OldNames[rename.To]) = (draft.Schema.RenameTable(name, rename.To), name);
+                break;
+        }
+    }
+
+    private void CheckAfterRetyping()
+    {
+        new TableTerms(draft, Table).CheckAgain();
+        foreach (var key in Table.ForeignKeys) _constraints.CheckTypes(key);
+        foreach (var (child, key) in draft.Schema.ReferencesTo(name)) new ConstraintEdits(draft, child.Name).CheckTypes(key);
+    }
+
+    private void CopyColumns(Like like)
+    {
+        foreach (var source in draft.Table(like.Table).Columns)
+        {
+            var copiesDefault = like.Included.Contains("defaults") && source.Identity == IdentityKind.None;
+            var column = _columns.Add(new ColumnDeclaration(source.Name, source.Type)
+            {
+                IsRequired = source.IsRequired,
+                Default = copiesDefault ? source.Default : null,
+                Sequence = copiesDefault ? source.Sequence : null,
+                Generated = like.Included.Contains("generated") ? source.Generated : null,
+                Comment = like.Included.Contains("comments") ? source.Comment : null,
+            });
+            if (source.Identity == IdentityKind.None || !like.Included.Contains("identity")) continue;
+            var (sequence, model) = (new SequenceEdits(draft).CreateFor(name, column, new()), draft.Schema.Sequence(source.Sequence!)!);
+            draft.Put(model with { Name = sequence, Id = draft.NewId(), RestartsWith = null, Owner = new(name, column.Name), Comment = null });
+            draft.Put(name, column with { Sequence = sequence, Identity = source.Identity });
+        }
+    }
+
+    private void CopyConstraints(Like like)
+    {
+        var source = draft.Table(like.Table);
+        foreach (var check in like.Included.Contains("constraints") ? source.Checks : [])
+            draft.Put(Table with { Checks = Table.Checks.Add(new CheckDeclaration(_constraints.Free(check.Name), check.Condition)) });
+        foreach (var index in like.Included.Contains("indexes") ? source.Indexes : [])
+        {
+            if (index.Role == IndexRole.PrimaryKey && Table.PrimaryKey is not null)
+                throw PgError.Of("42P16", $"multiple primary keys for table \"{name}\" are not allowed");
+            new IndexEdits(draft, name).Add(index with { Comment = null }, given: null);
+        }
+    }
+}

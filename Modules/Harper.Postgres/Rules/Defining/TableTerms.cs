@@ -1,0 +1,162 @@
+using Harper.Core.Schema;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Checks the types and expressions that a table is to keep, so that no later write finds them wrong.</summary>
+internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
+{
+    /// <summary>What these give depends on when or by whom they are computed.</summary>
+    private static readonly string[] Changing =
+    [
+        "now", "clock_timestamp", "statement_timestamp", "transaction_timestamp", "current_timestamp", "current_date", "current_time", "localtime",
+        "localtimestamp", "random", "gen_random_uuid", "nextval", "currval", "lastval", "setval", "age",
+    ];
+
+    /// <summary>The leader computes stored expressions for every road, and has no session to ask.</summary>
+    private static readonly string[] OfSession =
+    [
+        "user", "current_user", "session_user", "current_role", "current_setting", "set_config", "current_schema", "pg_backend_pid", "pg_sleep", "nextval",
+        "currval", "lastval", "setval",
+    ];
+
+    private readonly PgLowering _lowering = draft.Lowering;
+
+    public static ColumnType TypeOf(SchemaDraft draft, PgTerm.Cast written)
+    {
+        var type = PgColumnTypes.Of(written, draft.Catalog);
+        var isForeign = type.Family == TypeFamily.Enum
+            && PgColumnTypes.Resolved(written.Type, draft.Catalog).Oid != PgColumnTypes.TypeOf(type, draft.Database).Oid;
+        return isForeign ? throw SchemaDraft.TwoSchemas() : type;
+    }
+
+    /// <summary>The column with this default, or with the sequence that it draws from.</summary>
+    public ColumnDeclaration WithDefault(ColumnDeclaration column, PgExpression? value)
+    {
+        column = column with { Default = null, Sequence = null };
+        if (value is null || Uncast(value.Term) is PgTerm.Constant { Value: null }) return column;
+        if (value.Term is PgTerm.Function { Name: "nextval", Arguments: [var named] } && Uncast(named) is PgTerm.Constant { Value: string sequence })
+            return column with { Sequence = SequenceFor(column, sequence) };
+        RefuseUnstorable(value, "DEFAULT expression");
+        if (PartsOf(value.Term).OfType<PgTerm.Named>().FirstOrDefault() is { } other)
+            throw PgError.Of(PgError.NotServedState, "cannot use column reference in DEFAULT expression", other.At);
+        var (given, type) = (Scope([]).In("DEFAULT expressions").Lower(value.Term), TypeOf(column));
+        var converted = _lowering.TryConvert(given, type, CastPlace.Assignment)
+            ?? throw PgError.Mismatch($"column \"{column.Name}\" is of type {type} but default expression is of type {given.Type}");
+
+        // A moment is spelled out, because the session's zone is not known later. A label needs no cast, which would have to follow its type's name.
+        var isSpelledOut = Uncast(value.Term) is PgTerm.Constant && (type == PgType.Timestamptz || column.Type.Family == TypeFamily.Enum);
+        return column with
+        {
+            Default = isSpelledOut && converted.Value is Literal { Value: { } constant }
+                ? StoredText.Literal(PgText.Of(constant, type, _lowering.Context)) : value.Text,
+        };
+    }
+
+    public DeclaredExpression Check(PgExpression condition) => Declared(condition, "check constraint", value => _lowering.Truth(value, "CHECK"));
+
+    public DeclaredExpression Predicate(PgExpression condition) => Declared(Immutable(condition, "index predicate"), "index predicate", value =>
+        _lowering.Truth(value, "WHERE"));
+
+    public DeclaredExpression Indexed(PgExpression value) => Declared(Immutable(value, "index expression"), "index expression", typed => typed);
+
+    public DeclaredExpression Generated(ColumnDeclaration column, PgExpression value)
+    {
+        var generated = Declared(Immutable(value, "generation expression"), "generation expression", given =>
+            _lowering.TryConvert(given, TypeOf(column), CastPlace.Assignment)
+            ?? throw PgError.Mismatch($"column \"{column.Name}\" is of type {column.Type} but default expression is of type {given.Type}"));
+        return generated.Columns.FirstOrDefault(read => table.Find(read)!.Generated is not null) is { } other
+            ? throw PgError.Of("42P17", $"cannot use generated column \"{other}\" in column generation expression") : generated;
+    }
+
+    /// <summary>The value of USING, or the column itself, must fit the new type without a cast.</summary>
+    public void CheckConversion(ColumnDeclaration column, PgTerm value, bool isGiven)
+    {
+        if (PartsOf(value).OfType<PgTerm.Nested>().FirstOrDefault() is { } query)
+            throw PgError.Of(PgError.NotServedState, "cannot use subquery in transform expression", query.At);
+        if (_lowering.TryConvert(Scope([]).In("transform expressions").Lower(value), TypeOf(column), CastPlace.Assignment) is null)
+            throw PgError.Mismatch($"{(isGiven ? "result of USING clause for " : "")}column \"{column.Name}\" cannot be cast automatically to type {column.Type}");
+    }
+
+    /// <summary>The expressions must still have a meaning after a column has got another type.</summary>
+    public void CheckAgain()
+    {
+        foreach (var check in table.Checks) Check(Stored(check.Condition.Text));
+        foreach (var index in table.Indexes)
+        {
+            if (index.Where is { } where) Predicate(Stored(where.Text));
+            foreach (var part in index.Parts.Select(part => part.Expression).OfType<DeclaredExpression>()) Indexed(Stored(part.Text));
+        }
+    }
+
+    public PgType TypeOf(ColumnDeclaration column) => PgColumnTypes.TypeOf(column.Type, draft.Database);
+
+    public static PgExpression Stored(string text) => new(0, StoredText.Parse(text), text);
+
+    public static PgTerm Uncast(PgTerm term) => term is PgTerm.Cast cast ? Uncast(cast.Value) : term;
+
+    private static IEnumerable<PgTerm> PartsOf(PgTerm whole)
+    {
+        var left = new Stack<PgTerm>([whole]);
+        while (left.TryPop(out var term))
+        {
+            yield return term;
+            PgTerm[] inner = term switch
+            {
+                PgTerm.Operator applied => applied.Sides,
+                PgTerm.Function call => call.Arguments,
+                PgTerm.Cast cast => [cast.Value],
+                PgTerm.Member member => [member.Value],
+                PgTerm.Quantified compared => [compared.Value, compared.Among],
+                _ => [],
+            };
+
+            // BETWEEN names its value twice, so nested ones would double the work at each level.
+            foreach (var part in inner.Where(part => !left.Contains(part, ReferenceEqualityComparer.Instance))) left.Push(part);
+        }
+    }
+
+    private static PgExpression Immutable(PgExpression expression, string place) =>
+        PartsOf(expression.Term).Any(part => part is PgTerm.Function call && Changing.Contains(call.Name))
+            ? throw PgError.Of("42P17", $"functions in {place} must be marked IMMUTABLE") : expression;
+
+    private static void RefuseUnstorable(PgExpression expression, string place)
+    {
+        foreach (var part in PartsOf(expression.Term))
+        {
+            if (part is PgTerm.Nested) throw PgError.Of(PgError.NotServedState, $"cannot use subquery in {place}", part.At);
+            if (part is PgTerm.Parameter parameter) throw PgError.Of("42P02", $"there is no parameter ${parameter.Number}", part.At);
+            if (part is PgTerm.Star) throw PgError.NotServed($"a whole row in a {place}", at: part.At);
+            if (part is PgTerm.Function call && (OfSession.Contains(call.Name) || call.Name.StartsWith("pg_", StringComparison.Ordinal)))
+                throw PgError.NotServed($"{call.Name} within a {place}", at: part.At);
+        }
+    }
+
+    private string SequenceFor(ColumnDeclaration column, string text)
+    {
+        var path = Array.ConvertAll(PgNames.Split(text, '.'), name => new PgName(name));
+        draft.Require(PgKind.Sequence, path);
+        return PgCasts.PlaceOf(PgType.Int8, TypeOf(column)) <= CastPlace.Assignment ? path[^1].Value
+            : throw PgError.Mismatch($"column \"{column.Name}\" is of type {column.Type} but default expression is of type bigint");
+    }
+
+    private DeclaredExpression Declared(PgExpression expression, string place, Func<Typed, Typed> check)
+    {
+        List<string> read = [];
+        RefuseUnstorable(expression, place);
+        check(Scope(read).In($"{place}s").Lower(expression.Term));
+        var text = StoredText.WithColumns(expression.Text, name => name.Among(table.Columns, column => column.Name) is [var only] ? only.Name
+            : throw PgError.NotServed($"a whole row in a {place}"));
+        return new DeclaredExpression(text, [.. read.Distinct()]);
+    }
+
+    private PgScope Scope(List<string> read)
+    {
+        var columns = table.Columns.Select(column => new ScopeColumn(column.Name, at =>
+        {
+            read.Add(column.Name);
+            return new Typed(new Column(at, [table.Name], column.Name), TypeOf(column));
+        }));
+        return new PgScope(_lowering).Inner(PgNamespace.Of(new PgFrom.Table(0, []), table.Name, columns, draft.Database));
+    }
+}

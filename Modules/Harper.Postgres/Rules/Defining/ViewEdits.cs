@@ -1,0 +1,154 @@
+using System.Collections.Immutable;
+using Harper.Core.Schema;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Makes views, and keeps their meaning while what they read changes.</summary>
+internal sealed class ViewEdits(SchemaDraft draft)
+{
+    /// <param name="column">Null: any of its columns, or none.</param>
+    public static IEnumerable<ViewDeclaration> Readers(DatabaseSchema schema, string relation, string? column = null) =>
+        schema.Views.Where(view => view.Reads.Any(source => source.Name == relation && (column is null || source.Columns.Contains(column))));
+
+    /// <summary>The columns of a view, or of a table that is made from a query. A stored column or a cast hands on its sizes.</summary>
+    public static ImmutableArray<ColumnDeclaration> ColumnsOf(SchemaDraft draft, PgQuery query, Lowered rows, List<PgName> names)
+    {
+        if (names.Count > rows.Columns.Count) throw PgError.Syntax("too many column names were specified");
+        var items = query is PgQuery.Select select && !select.Items.Exists(item => item.Value is PgTerm.Star) ? select.Items : [];
+        ImmutableArray<ColumnDeclaration> columns =
+        [
+            .. rows.Columns.Select((output, place) => new ColumnDeclaration(names.ElementAtOrDefault(place).Value ?? output.Name, TypeOf(output, place))
+            {
+                Number = place + 1,
+            }),
+        ];
+        return columns.CountBy(column => column.Name).FirstOrDefault(name => name.Value > 1).Key is { } twice
+            ? throw PgError.Of("42701", $"column \"{twice}\" specified more than once") : columns;
+
+        ColumnType TypeOf(PgOutput output, int place)
+        {
+            var type = items.ElementAtOrDefault(place)?.Value is PgTerm.Cast { Sizes: [_, ..] } cast ? PgColumnTypes.Of(cast, draft.Catalog)
+                : output.Value.Origin?.Column is { Attribute.Column: { } stored } origin && origin.Type == output.Type ? stored : PgColumnTypes.Of(output.Type);
+            return PgColumnTypes.TypeOf(type, draft.Database).Oid == output.Type.Oid || type.Family != TypeFamily.Enum ? type : throw SchemaDraft.TwoSchemas();
+        }
+    }
+
+    public void Create(PgDefinition.CreateView written)
+    {
+        if (written.Parameters > 0) throw PgError.Of("42P02", "there is no parameter $1");
+        if (written.LocksRows) throw PgError.NotServed("FOR UPDATE or FOR SHARE in a view");
+        var (name, uses) = (written.Name[^1].Value, new List<RelationUse>());
+        var rows = new QueryLowering(new PgScope(draft.Lowering) { Uses = uses }).Lower(written.Query);
+        uses.RemoveAll(use => use.Schema is PgCatalog.Own or PgCatalog.Standard);
+        if (uses.Exists(use => use.Schema != draft.Database)) throw SchemaDraft.TwoSchemas();
+        var view = new ViewDeclaration(name, written.QueryText)
+        {
+            Columns = ColumnsOf(draft, written.Query, rows, written.Columns),
+            Reads = [.. uses.GroupBy(use => use.Name, (source, all) => new ViewDeclaration.Source(source, [.. all.SelectMany(use => use.Read).Distinct()]))],
+        };
+        if (written.Replaces && draft.KindOf(name) is not null) view = Replacing(view);
+        else draft.FreeForType(draft.Free(name));
+        draft.Put(view);
+    }
+
+    public void Rename(ViewDeclaration view, string to)
+    {
+        FollowRelation(view.Name, draft.FreeForType(draft.Free(to)));
+        draft.Schema = draft.Schema.Without(view).With(view with { Name = to });
+    }
+
+    public void RenameColumn(ViewDeclaration view, string old, string to)
+    {
+        if (!view.Columns.Any(column => column.Name == old)) throw PgError.Of("42703", $"column \"{old}\" does not exist");
+        if (view.Columns.Any(column => column.Name == to)) throw PgError.Of("42701", $"column \"{to}\" of relation \"{view.Name}\" already exists");
+        FollowColumn(view.Name, old, to);
+        draft.Put(view with { Columns = [.. view.Columns.Select(column => column.Name == old ? column with { Name = to } : column)] });
+    }
+
+    /// <summary><c>FROM orders</c> becomes <c>FROM sales AS orders</c>.</summary>
+    public void FollowRelation(string old, string to)
+    {
+        foreach (var view in Readers(draft.Schema, old))
+        {
+            var reads = view.Reads.Select(source => source.Name == old ? source with { Name = to } : source);
+            draft.Put(view with { Query = Respelled(view, old, _ => PgNames.Quoted(to)), Reads = [.. reads] });
+        }
+    }
+
+    /// <summary><c>FROM orders</c> becomes <c>FROM (SELECT id, total AS price FROM orders) AS orders</c>, so no other name in the view changes.</summary>
+    public void FollowColumn(string relation, string old, string to)
+    {
+        foreach (var view in Readers(draft.Schema, relation).Where(view => Readers(draft.Schema, relation, old).Contains(view) || MayMeet(view, to)))
+        {
+            var query = Respelled(view, relation, use => Narrowed(use, column => column == old ? to : column));
+            var reads = view.Reads.Select(source =>
+                source.Name == relation ? source with { Columns = [.. source.Columns.Select(column => column == old ? to : column)] } : source);
+            draft.Put(view with { Query = query, Reads = [.. reads] });
+        }
+    }
+
+    /// <summary>A star keeps the columns that it had, and a name does not become ambiguous.</summary>
+    public void FollowNewColumn(string relation, string column)
+    {
+        foreach (var view in Readers(draft.Schema, relation).Where(view => MayMeet(view, column)))
+            draft.Put(view with { Query = Respelled(view, relation, use => Narrowed(use, name => name)) });
+    }
+
+    private static bool MayMeet(ViewDeclaration view, string column)
+    {
+        var tokens = new StoredText(view.Query).Tokens;
+        return tokens.Where((token, place) => token.Value == column || token.Is("natural") || token.Is("table") || (token.Is("*") && IsStar(place))).Any();
+
+        // A star that multiplies follows a value, and that of count(*) a parenthesis.
+        bool IsStar(int place) => tokens[place - 1] is var before && (before.Value is "select" or "distinct" or "all" or "," or "."
+            || (before.Is(")") && place + 1 < tokens.Count && tokens[place + 1].Value is "," or "from"));
+    }
+
+    private static string Narrowed(RelationUse use, Func<string, string> presentName)
+    {
+        var items = use.Columns.Where(use.Read.Contains).Select(column =>
+            presentName(column) == column ? PgNames.Quoted(column) : $"{PgNames.Quoted(presentName(column))} AS {PgNames.Quoted(column)}");
+        return $"(SELECT {string.Join(", ", items.DefaultIfEmpty("1"))} FROM {PgNames.Quoted(use.Name)})";
+    }
+
+    /// <summary>Puts another source in each place where a view names a relation.</summary>
+    private string Respelled(ViewDeclaration view, string relation, Func<RelationUse, string> sourceOf)
+    {
+        var (text, uses) = (new StoredText(view.Query), new List<RelationUse>());
+        new ViewLowering(draft.Lowering, draft.Database, view).Lower(uses);
+
+        // A column may be written as public.orders.total, but an alias has no schema.
+        var qualified =
+            from place in Enumerable.Range(0, Math.Max(0, text.Tokens.Count - 4))
+            where text.Tokens[place + 1].Is(".") && text.Tokens[place + 2].Value == relation && text.Tokens[place + 3].Is(".")
+            select (text.Tokens[place].At, text.Tokens[place + 2].At, "");
+        return text.Replaced(uses.Where(use => use.Name == relation && use.Schema == draft.Database).Select(Replacement).Concat(qualified));
+
+        (int, int, string) Replacement(RelationUse use)
+        {
+            var (before, end) = (text.Before(use.Written.At), text.EndOfPath(use.Written.At));
+            var source = use.Written.Alias is null ? $"{sourceOf(use)} AS {PgNames.Quoted(relation)}" : sourceOf(use);
+            return before.Is("table") ? (before.At, end, $"SELECT * FROM {source}") : (before.Is("only") ? before.At : use.Written.At, end, source);
+        }
+    }
+
+    /// <summary>Other views rely on its columns, so it can only get more of them.</summary>
+    private ViewDeclaration Replacing(ViewDeclaration view)
+    {
+        var old = draft.Schema.View(view.Name) ?? throw PgError.Of("42809", $"\"{view.Name}\" is not a view");
+        if (view.Columns.Length < old.Columns.Length) throw PgError.Of("42P16", "cannot drop columns from view");
+        foreach (var (before, after) in old.Columns.Zip(view.Columns))
+        {
+            if (before.Name != after.Name) throw PgError.Of("42P16", $"cannot change name of view column \"{before.Name}\" to \"{after.Name}\"");
+            if (before.Type != after.Type)
+                throw PgError.Of("42P16", $"cannot change data type of view column \"{before.Name}\" from {before.Type} to {after.Type}");
+        }
+
+        var reached = view.Reads.Select(source => source.Name).ToList();
+        for (var place = 0; place < reached.Count; place++)
+            reached.AddRange([.. (draft.Schema.View(reached[place])?.Reads ?? []).Select(source => source.Name).Except(reached)]);
+        if (reached.Contains(view.Name)) throw PgError.Of("42P17", $"infinite recursion detected in rules for relation \"{view.Name}\"");
+        foreach (var added in view.Columns.Skip(old.Columns.Length)) FollowNewColumn(view.Name, added.Name);
+        return view with { Comment = old.Comment, Columns = [.. old.Columns, .. view.Columns.Skip(old.Columns.Length)] };
+    }
+}

@@ -1,0 +1,58 @@
+using System.Runtime.CompilerServices;
+using Harper.Core.Schema;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>One place at which a view names a table or another view.</summary>
+/// <param name="Columns">All that the relation has.</param>
+internal sealed record RelationUse(PgFrom.Table Written, string Schema, string Name, List<string> Columns)
+{
+    /// <summary>A list of aliases goes by places, so the view depends on all columns that it covers.</summary>
+    public HashSet<string> Read { get; } = [.. Columns.Take(Written.Columns.Count)];
+
+    /// <summary>The same names, which note here when they are used.</summary>
+    public PgNamespace Noting(PgNamespace names)
+    {
+        List<ScopeColumn> noting = [.. names.Columns.Zip(Columns, (column, own) => column with { Use = at => Noted(own, column.Use(at)) })];
+        return new PgNamespace([names.Tables[0] with { Columns = noting }], noting);
+    }
+
+    private Typed Noted(string column, Typed value)
+    {
+        Read.Add(column);
+        return value;
+    }
+}
+
+/// <summary>Lowers the query of a view. It reads with the rights of whoever reads the view, and finds its names in its own schema.</summary>
+internal sealed class ViewLowering(PgLowering statement, string schema, ViewDeclaration view)
+{
+    private static readonly ConditionalWeakTable<ViewDeclaration, PgStatement.Read> Parsed = [];
+
+    public static PgStatement.Read StatementOf(ViewDeclaration view) => Parsed.GetValue(view, one => (PgStatement.Read)PgParser.Parse(one.Query)[0]);
+
+    /// <summary>What a statement names, also through views, each with the query that names it. A name that means nothing gives null.</summary>
+    public static List<(PgRelation? Relation, PgStatement Reader)> RelationsOf(PgStatement statement, PgCatalog catalog)
+    {
+        var found = Named(statement);
+        for (var place = 0; place < found.Count; place++)
+        {
+            if (found[place].Relation is PgView inner && StatementOf(inner.Declared) is var query && !found.Exists(one => ReferenceEquals(one.Reader, query)))
+                found.AddRange(catalog.AtHome(inner.Schema, () => Named(query)));
+        }
+
+        return found;
+
+        List<(PgRelation? Relation, PgStatement Reader)> Named(PgStatement reader) => reader.Tables.ConvertAll(path => (catalog.Find(path), reader));
+    }
+
+    /// <param name="uses">Gets what the query names itself; null: nobody asks.</param>
+    public Lowered Lower(List<RelationUse>? uses = null)
+    {
+        var rows = statement.Context.Catalog.AtHome(schema, () => new QueryLowering(new PgScope(statement) { Uses = uses }).Lower(StatementOf(view).Query));
+
+        // Only a table of a schema file can change without its views.
+        return rows.Columns.Count == view.Columns.Length ? rows with { Columns = [.. rows.Columns.Zip(view.Columns, (read, own) => read with { Name = own.Name })] }
+            : throw PgError.Of("55000", $"a table of the view \"{view.Name}\" has other columns now: drop the view, and create it again");
+    }
+}
