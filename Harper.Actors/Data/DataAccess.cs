@@ -49,6 +49,8 @@ public sealed class DataAccess(
 
     internal SpreadTables Spread => spread ?? throw OperationError.Bad("This node is part of no cluster, so records cannot lie on other nodes");
 
+    internal List<NodeName> PeersWithoutRenames => spread?.Peers.WithoutRenames() ?? [];
+
     /// <inheritdoc cref="PublicRole"/>
     internal RolePermission PublicRights => _public.In(databases.All.Select(database => database.Engine.Catalog));
 

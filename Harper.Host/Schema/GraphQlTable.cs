@@ -64,7 +64,7 @@ internal static class GraphQlTable
             HasNoTopics = GraphQlDirectives.Find(type, "export") is { } limited && GraphQlDirectives.Flag(limited, "mqtt") == false,
             ExportPath = ExportPath(type, name, problems),
             Derived = derived,
-            NestedTypes = VectorDeclarations.AddTo(nested, VectorsOf(type)),
+            NestedTypes = FormerNames.AddTo(VectorDeclarations.AddTo(nested, VectorsOf(type)), RenamesOf(type, problems)),
             Residency = GraphQlResidency.Read(type, directive, attributes, problems),
             IsAgreed = isAgreed,
             Replicate = GraphQlDirectives.Flag(directive, "replicate")
@@ -103,6 +103,21 @@ internal static class GraphQlTable
             : attribute with { IsPrimaryKey = false })];
 
     /// <summary>The attribute that a field declares; null if records do not store the field.</summary>
+    private static ImmutableDictionary<string, string?> RenamesOf(GraphQLObjectTypeDefinition type, List<string> problems)
+    {
+        var former = FormerNames.None;
+        foreach (var field in type.Fields?.Items ?? [])
+        {
+            if (GraphQlDirectives.Find(field, "renamed") is not { } renamed) continue;
+            var name = field.Name.StringValue;
+            if (GraphQlDirectives.Text(renamed, "from") is { Length: > 0 } old && old != name && !former.ContainsKey(old) && !GraphQlDerived.Is(field))
+                former = former.Add(old, name);
+            else problems.Add($"type {type.Name.StringValue}: @renamed has no effect on {name}: 'from' must be a former name of this stored field alone");
+        }
+
+        return former;
+    }
+
     private static AttributeDefinition? Attribute(GraphQLFieldDefinition field, bool isUnique = false)
     {
         var name = field.Name.StringValue;

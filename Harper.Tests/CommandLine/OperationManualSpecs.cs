@@ -59,7 +59,7 @@ public sealed class OperationManualSpecs(CommandNode fixture) : IClassFixture<Co
             + "sql transaction publish read_messages read_audit_log read_transaction_log describe_table table_digest csv_data_load upload_file "
             + "delete drop_index "
             + "add_role alter_role drop_role add_user alter_user drop_user read_log system_information set_status clear_status "
-            + "search_jobs_by_start_date describe_operation drop_attribute drop_table drop_database";
+            + "search_jobs_by_start_date describe_operation rename_attribute drop_attribute drop_table drop_database";
         foreach (var name in InOrder.Split(' '))
         {
             var call = JsonNode.Parse(OperationManual.Find(name)!.Example)!;

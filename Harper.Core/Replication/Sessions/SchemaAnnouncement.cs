@@ -46,7 +46,7 @@ public static class SchemaAnnouncement
             if (catalog?.Find(table.Table) is { } known && (known.SchemaDefined || HasAll(known, table)) && !(table.Options?.Born > known.Born)
                 && DeclaredRule.Of(table.Options?.NestedTypes).At <= DeclaredRule.Of(known.NestedTypes).At
                 && !(table.Options?.Ruled > known.Ruled) && !TellsOfAgreement(known, table) && !(table.Options is { IsRouted: true } && known.Routing is null)
-                && !(table.Options?.DroppedUpTo > known.DroppedUpTo) && !TellsOfWiderType(known, table)
+                && !(table.Options?.DroppedUpTo > known.DroppedUpTo) && !TellsOfWiderType(known, table) && !TellsOfRename(known, table)
                 && !(table.Options is { Began: > 0 and var began } && began < known.Began) && ResidencyOf(table.Options)?.Supersedes(known.Residency) != true) continue;
             edits.Add(new SchemaEdit.EnsureTable(Spec(table), Declared: false));
         }
@@ -97,6 +97,9 @@ public static class SchemaAnnouncement
 
     private static bool TellsOfWiderType(TableDefinition known, AnnouncedTable table) => table.Options is { } options && table.Attributes.Any(
         attribute => known.TakesWiderType(attribute.Name, UncheckedTypes.Of(attribute.Unchecked), options.Born, attribute.Born));
+
+    private static bool TellsOfRename(TableDefinition known, AnnouncedTable table) =>
+        FormerNames.In(table.Options?.NestedTypes) is { IsEmpty: false } theirs && !FormerNames.AreSame(theirs, FormerNames.In(known.NestedTypes));
 
     private static bool HasAll(TableDefinition known, AnnouncedTable table)
     {

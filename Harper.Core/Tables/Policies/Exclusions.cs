@@ -39,6 +39,8 @@ internal static class Exclusions
             "Records of '{table}' cannot be deleted on this node alone, because the cluster agrees on them: use 'delete', or an expiration"),
         Refused(AdditionInPut, "an addition in a put onto a stored record", Spread,
             "A put replaces the record, so it cannot add to '{name}': send a patch, or put the number itself"),
+        Refused(Renaming, "renaming an attribute", Spread,
+            "The replicas of '{table}' compare their rows by the names of the attributes, so none can be renamed: add another, and copy the values"),
         Refused(LargeFile, "files of more than 8 MiB", Spread,
             "Files of '{table}' may have 8 MiB, because they move with their spread record: keep larger ones in an ordinary table"),
         Refused(LargeFile, "files of more than 8 MiB", Agreed,

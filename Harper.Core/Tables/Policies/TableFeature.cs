@@ -23,6 +23,7 @@ internal enum TableFeature
     OlderVoter,
     OneWayWrite,
     Uniqueness,
+    Renaming,
     Rewriting,
     Locking,
     DeclaringWithRows,

@@ -35,6 +35,21 @@ internal static class FormerNames
         return name is not null && next.GetValueOrDefault(name) == name ? next.Remove(name) : next;
     }
 
+    /// <summary>The renames of both. Where they have given one attribute two names, the one that sorts first stays.</summary>
+    public static ImmutableDictionary<string, string?> United(ImmutableDictionary<string, string?> own, ImmutableDictionary<string, string?> other)
+    {
+        // What is news comes first, because it may only continue a rename that both know: a to b here, and a and b to c there.
+        var renames = other.Where(pair => pair.Value is not null);
+        foreach (var (old, name) in renames.OrderBy(pair => own.ContainsKey(pair.Key)).ThenBy(pair => pair.Key, StringComparer.Ordinal))
+        {
+            var (here, there) = (own.GetValueOrDefault(old) ?? old, own.GetValueOrDefault(name!) ?? name!);
+            if (here == there) continue;
+            own = here == old || string.CompareOrdinal(here, there) > 0 ? Adding(own, here, there) : Adding(own, there, here);
+        }
+
+        return own;
+    }
+
     /// <summary>The text for <see cref="TableDefinition.NestedTypes"/> with these names.</summary>
     public static string? AddTo(string? nestedTypes, ImmutableDictionary<string, string?> former)
     {

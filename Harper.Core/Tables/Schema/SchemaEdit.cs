@@ -108,6 +108,8 @@ public abstract record SchemaEdit
 
     public sealed record DropAttribute(TableName Table, string Attribute) : SchemaEdit;
 
+    internal sealed record RenameAttribute(TableName Table, string Attribute, string To) : SchemaEdit;
+
     /// <summary>Makes the table a spread one.</summary>
     /// <param name="Rule">Its new rule; null: it keeps the one that it has, if any.</param>
     public sealed record Spread(TableName Table, ResidencyRule? Rule) : SchemaEdit;

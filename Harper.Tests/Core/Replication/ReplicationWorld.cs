@@ -5,6 +5,7 @@ using Harper.Core.Keys;
 using Harper.Core.Membership;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
+using Harper.Core.Storage.Memory;
 using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 using Harper.Core.Verification;
@@ -27,6 +28,7 @@ internal sealed class ReplicationWorld : SimulatedNetwork
     private readonly ModelChanges _changes;
     private readonly List<SimulatedNode> _nodes = [];
     private readonly Dictionary<(int Low, int High), bool> _links = [];
+    private readonly Dictionary<SimulatedNode, MemoryStore> _backups = [];
     private readonly bool _sync;
     private bool _drops;
     private bool _lost;
@@ -108,6 +110,13 @@ internal sealed class ReplicationWorld : SimulatedNetwork
 
     /// <summary>From now on records expire, and nodes evict them.</summary>
     public SimulatedExpiry Expire(bool hasField) => Expiry = new SimulatedExpiry(Chance, _nodes, Table, hasField);
+
+    /// <summary>Null: nothing is declared by SQL.</summary>
+    public SimulatedSchemas? Schemas { get; private set; }
+
+    /// <summary>From now on tables are declared and changed, in place of the writes to the one table.</summary>
+    /// <param name="restores">Nodes are put back to their backups too.</param>
+    public SimulatedSchemas Declare(bool restores) => Schemas = new SimulatedSchemas(Chance, _nodes, NextGuid) { WritesOrdinary = !restores };
 
     /// <summary>It took a comparison to make the nodes equal.</summary>
     public bool Compared { get; private set; }
@@ -318,6 +327,8 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         for (var i = Residency is null ? 0 : Chance.Next(60); i > 0; i--) Move();
         switch (Chance.Next(1000))
         {
+            case < 3 when Schemas is { WritesOrdinary: false }: BackUpOrRestore(node); break;
+            case < 120 when Schemas is not null: Schemas.Step(node); break;
             case < 120: Write(node); break;
             case < 135: Toggle(); break;
             case < 145: Kill(node); break;
@@ -391,6 +402,15 @@ internal sealed class ReplicationWorld : SimulatedNetwork
         Residency?.Killed(node);
     }
 
+    private void BackUpOrRestore(SimulatedNode node)
+    {
+        if (_backups.TryAdd(node, node.Backup()) || !_nodes.Exists(other => other != node && Schemas!.HasLast(other))) return;
+        Note($"{node.Self} is restored");
+        foreach (var session in Sessions.Where(session => session.Receiver == node || session.Sender == node).ToList()) session.Close("stopped");
+        _backups.Remove(node, out var backup);
+        node.Restore(backup!);
+    }
+
     private void Trim(SimulatedNode node)
     {
         // What was written to a table whose birth the node has not heard of yet is not trimmed within days.
@@ -408,6 +428,7 @@ internal sealed class ReplicationWorld : SimulatedNetwork
     private string? Differences()
     {
         if (Expiry is not null) return Expiry.Differences();
+        if (Schemas is not null) return Schemas.Differences();
         var digests = _nodes.Select(Digest).ToList();
         if (digests.All(digest => digest == digests[0])) return Residency?.Misplaced();
         return string.Join('\n', _nodes.Select(Rows));

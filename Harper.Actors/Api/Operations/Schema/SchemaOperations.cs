@@ -34,6 +34,8 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
             "create_attribute", AttributeArguments.Parse, arguments => AccessDemand.Of(arguments.Database, arguments.Table, Grants.Insert, [arguments.Attribute]),
             CreateAttributeAsync),
         Drop(Entry("drop_attribute", AttributeArguments.Parse, arguments => Within(arguments.Database), DropAttributeAsync)),
+        OperationEntry.Of("rename_attribute", OperationAccess.SuperUser, call => Renamed(call.Fields), (arguments, _, _) => RenameAttributeAsync(arguments))
+            with { Forwardable = true },
         Entry("create_index", IndexArguments.Parse, arguments => Within(arguments.Database), arguments => EditIndexAsync(arguments, arguments.Creation, "created"))
             with { Forwardable = true },
         Entry("drop_index", IndexArguments.Parse, arguments => Within(arguments.Database), arguments => EditIndexAsync(arguments, arguments.Removal, "dropped"))
@@ -170,6 +172,24 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         if (database.Engine.Statistics.Rows.GetValueOrDefault(arguments.Table) == 0) return OperationAnswer.Message(message);
         var note = "Records keep their values of it, and show them when the name is used again: to erase them, set them to null before the drop";
         return OperationAnswer.Json(JsonSerializer.SerializeToElement(new { message, note }));
+    }
+
+    private static (AttributeArguments Of, string To) Renamed(OperationFields fields) => (
+        AttributeArguments.Parse(fields),
+        fields.Text("to") is { Length: > 0 } to ? to : throw OperationError.Bad("'to' is required: the new name of the attribute"));
+
+    private async ValueTask<OperationAnswer> RenameAttributeAsync((AttributeArguments Of, string To) arguments)
+    {
+        var (of, to) = arguments;
+        DatabaseLookup.RefuseOwnSchema(of.Database);
+        var database = databases.Require(of.Database, 404);
+        if (database.Require(of.Table, 404).Find(of.Attribute) is { IsWriteTime: true })
+            throw OperationError.Bad($"cannot rename internal timestamp attribute: {of.Attribute}");
+        if (AttributeNames.Problem(to) is { } problem) throw OperationError.Bad(problem);
+        if (Data?.PeersWithoutRenames is [var peer, ..])
+            throw OperationError.Bad($"Nothing was renamed, because {peer} is an original or runs an earlier version, and would keep two attributes");
+        await EditAsync(database, new SchemaEdit.RenameAttribute(of.Table, of.Attribute, to)).ConfigureAwait(false);
+        return OperationAnswer.Message($"attribute '{of.Database}.{of.Table}.{of.Attribute}' successfully renamed to '{to}'.");
     }
 
     private async ValueTask<OperationAnswer> EditIndexAsync(IndexArguments arguments, Func<TableDefinition, SchemaEdit> edit, string done)

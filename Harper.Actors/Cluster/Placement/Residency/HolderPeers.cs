@@ -64,6 +64,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     /// <summary>The members that were met, and would serve all rows of a table whose schema has a rule.</summary>
     public List<NodeName> WithoutRules() => [.. _ruling.Where(peer => !peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key).Order()];
 
+    /// <summary>The originals, and the peers of ours that know no former names.</summary>
+    internal List<NodeName> WithoutRenames() => [.. _original.Where(peer => peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key), .. WithoutSchemas()];
+
     /// <summary>The peers of ours that know no declarations by SQL.</summary>
     internal List<NodeName> WithoutSchemas() => [.. _older.Where(peer => peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key).Order()];
 

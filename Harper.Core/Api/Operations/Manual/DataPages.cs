@@ -76,6 +76,12 @@ internal static class DataPages
           full_text list instead: those of an index of words
           + replicated
           > {"table": "dog", "attributes": ["breed", "age"]}
+        rename_attribute: Gives an attribute another name, on every node. A write under the former name counts for the new one.
+          + table
+          attribute! text its name
+          to! text its new name
+          + replicated
+          > {"table": "dog", "attribute": "age", "to": "years"}
         drop_attribute: Removes an attribute and its index from the table. Records keep their values of it.
           + table
           attribute! text its name

@@ -50,6 +50,7 @@ internal static class DeclaredEdits
         SchemaEdit.DropTable drop => drop.Table,
         SchemaEdit.CreateAttribute create => create.Table,
         SchemaEdit.DropAttribute drop => drop.Table,
+        SchemaEdit.RenameAttribute rename => rename.Table,
         SchemaEdit.AddIndex index => index.Table,
         SchemaEdit.WantIndex index => index.Table,
         SchemaEdit.WidenType widen => widen.Table,

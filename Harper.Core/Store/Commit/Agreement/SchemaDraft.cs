@@ -41,7 +41,10 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
         var name = new TableName(row.Table ?? "");
         if (HiddenTables.Has(name) && row.Declaration is null) return null;
         if (group.State.Schema.Versions.GetValueOrDefault(row.Key) != row.Seen) return Overtaken($"The declaration of {row.Key.Replace('/', ' ')}");
+        if (group.State.Name.IsSystem || group.State.Name == DatabaseName.Access)
+            return new(CommitRejection.InvalidSchema, $"The schema of '{group.State.Name}' belongs to the node");
         if (row.Declaration is not TableDeclaration table) return null;
+        if (table.Name.AsSpan().ContainsAny('/', '`')) return new(CommitRejection.InvalidSchema, $"'{table.Name}' cannot name a table: leave out slashes and backticks");
         if (group.State.Tables.GetValueOrDefault(name) is { Definition.Declaration: null })
             return new(CommitRejection.TableExists, $"Table '{name}' already exists in database '{group.State.Name}'");
         if (table.Life is not { Began: 0, Stage: { } stage }) return null;

@@ -46,6 +46,8 @@ internal static class SchemaResolution
         SchemaEdit.WidenType widen => WithTable(group, widen.Table, table => TableRules.Widen(group, table, widen.Attribute, widen.Type)),
         SchemaEdit.WantIndex index => WithTable(group, index.Table, table => DeclaredIndexing.Ask(group, table, index.Index, index.IsWanted)),
         SchemaEdit.DropAttribute drop => DropAttribute(group, drop),
+        SchemaEdit.RenameAttribute rename =>
+            group.State.Tables.TryGetValue(rename.Table, out var renamed) ? RenameEdits.Apply(group, renamed, rename) : NoTable(group, rename.Table),
         SchemaEdit.Spread spread => WithTable(group, spread.Table, table => ResidencyResolution.Spread(group, table, spread.Rule)),
         SchemaEdit.JoinRouting join => WithTable(group, join.Table, table => RoutingResolution.Join(group, table)),
         SchemaEdit.Route route => WithTable(group, route.Table, table =>
@@ -68,7 +70,8 @@ internal static class SchemaResolution
     private static CommitResult.Rejected? Declare(CommitGroup group, TableSpec spec)
     {
         if (Invalid(spec) is { } invalid) return invalid;
-        spec = TableRules.WithRowsOfFile(group, spec);
+        if (RenameEdits.Refuse(group.State.Tables.GetValueOrDefault(spec.Name), spec) is { } reused) return reused;
+        spec = TableRules.WithRowsOfFile(group, RenameEdits.Take(group, spec));
         if (!group.State.Tables.TryGetValue(spec.Name, out var table))
         {
             TableChanges.MakeAnew(group, spec, declared: true);
@@ -99,7 +102,7 @@ internal static class SchemaResolution
     private static CommitResult.Rejected? Announce(CommitGroup group, TableSpec spec)
     {
         if (Invalid(spec) is { } invalid) return invalid;
-        spec = TableRules.TakeRowsOfPeer(group, spec);
+        spec = TableRules.TakeRowsOfPeer(group, RenameEdits.Take(group, spec));
         if (!group.State.Tables.TryGetValue(spec.Name, out var table))
         {
             if (!group.State.Dropped.TryGetValue(spec.Name, out var dropped)) TableChanges.Create(group, spec, declared: false);
@@ -142,6 +145,8 @@ internal static class SchemaResolution
         if (!group.State.Tables.TryGetValue(create.Table, out var table)) return NoTable(group, create.Table);
         if (table.Definition.Find(create.Attribute) is not null)
             return new(CommitRejection.AttributeExists, $"attribute '{create.Attribute}' already exists in {group.State.Name}.{create.Table}");
+        if (table.Renaming?.Former.GetValueOrDefault(create.Attribute) is { } present)
+            return new(CommitRejection.AttributeExists, $"attribute '{create.Attribute}' was renamed to '{present}', and its name cannot be used again");
         if (create.Attribute.Length == 0 || table.Stored.LastAttributeId >= Storage.Layout.StoreKeys.MaxAttributeId)
             return new(CommitRejection.InvalidSchema, $"Table '{create.Table}' cannot take the attribute '{create.Attribute}'");
         var (type, elements) = AttributeTypes.Parse(create.Type);

@@ -26,6 +26,7 @@ internal static class TableRules
     public static void Widen(CommitGroup group, TableState table, string attribute, UncheckedType type)
     {
         if (table.Definition.Find(attribute) is { } present) Alter(group, table, present, present.WidenedTo(type));
+        else if (table.Renaming?.Former.GetValueOrDefault(attribute) is { } renamed) Widen(group, table, renamed, type);
         else if (!table.Definition.SchemaDefined && table.Stored.LastAttributeId < DynamicAttributes.MaxAttributes)
             TableChanges.AddAttribute(group, table, new AttributeDefinition(0, attribute, Indexed: true) { Unchecked = type });
     }
