@@ -16,19 +16,16 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
     /// <summary>How tightly a printed expression holds together, from least to most.</summary>
     private enum Binding { Quantified, Or, And, Test, Operator, Sum, Product, Cast, Atom, Call }
 
-    public static string Quoted(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
-
     /// <param name="column">The type of the column whose default it is.</param>
     public string Print(string expression, PgType? column = null) =>
-        (Print(Parse(expression)) is var value && column is not null && value.Untyped is not null ? As(value, column) : Typed(value)).Text;
+        (Print(StoredText.Parse(expression)) is var value && column is not null && value.Untyped is not null ? As(value, column) : Typed(value)).Text;
 
     /// <summary>As it stands in CREATE INDEX.</summary>
     public string Part(IndexPart part) => part.Expression is null ? PgNames.Quoted(part.Column!)
-        : Typed(Print(Parse(part.Expression.Text))) is var value && value.Binding == Binding.Call ? value.Text : $"({value.Text})";
+        : Typed(Print(StoredText.Parse(part.Expression.Text))) is var value && value.Binding == Binding.Call ? value.Text : $"({value.Text})";
 
-    public PgType TypeOf(IndexPart part) => part.Expression is null ? table.Find(part.Column!)!.Type : Typed(Print(Parse(part.Expression.Text))).Type;
-
-    private static PgTerm Parse(string expression) => new PgQueryParser(new PgTokens(expression)).Terms.Parse();
+    public PgType TypeOf(IndexPart part) =>
+        part.Expression is null ? table.Find(part.Column!)!.Type : Typed(Print(StoredText.Parse(part.Expression.Text))).Type;
 
     private static PgType CommonOf(IEnumerable<Printed> values) => PgCasts.Common(values.Select(value => value.Type)) ?? PgType.Unknown;
 
@@ -130,7 +127,7 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
         var text = (name, given) switch
         {
             ("extract", [_, var time]) when arguments[0].Written is { } field =>
-                $"EXTRACT({(field.All(char.IsAsciiLetter) ? field : Quoted(field))} FROM {time.Text})",
+                $"EXTRACT({(field.All(char.IsAsciiLetter) ? field : StoredText.Literal(field))} FROM {time.Text})",
             ("position", [var whole, var part]) => $"POSITION(({part.Text}) IN ({whole.Text}))",
             ("timezone", [var zone, var time]) => $"({Within(time, Binding.Cast)} AT TIME ZONE {Within(zone, Binding.Cast)})",
             _ => $"{PgNames.Quoted(name)}({Listed(given)})",
@@ -156,7 +153,7 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
         var value = cast is { Value: PgTerm.Operator { Sign: "array" } list } && type.Element is { } element
             && Array.TrueForAll(list.Sides, item => item is PgTerm.Constant) ? ArrayOf(Array.ConvertAll(list.Sides, Print), element) : Print(cast.Value);
         if (cast.Sizes is []) return As(value, type);
-        return value.Untyped is { Value: string text } ? new($"{Quoted(text)}::{name}", type, Binding.Cast) : Converted(Typed(value), type, name);
+        return value.Untyped is { Value: string text } ? new($"{StoredText.Literal(text)}::{name}", type, Binding.Cast) : Converted(Typed(value), type, name);
     }
 
     private Printed Typed(Printed value) => value.Untyped is null ? value : As(value, PgType.Text);
@@ -174,7 +171,7 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
     {
         if (type == PgType.Bool && text is not null) return new(text == "t" ? "true" : "false", type);
         var isBare = text is [>= '0' and <= '9', ..] && (type == PgType.Int4 || (type == PgType.Numeric && text.Contains('.', StringComparison.Ordinal)));
-        var typed = $"{(text is null ? "NULL" : Quoted(text))}::{NameOf(type)}";
+        var typed = $"{(text is null ? "NULL" : StoredText.Literal(text))}::{NameOf(type)}";
         return (isBare ? new Printed(text!, type) : new Printed(typed, type, Binding.Cast)) with { Written = text };
     }
 

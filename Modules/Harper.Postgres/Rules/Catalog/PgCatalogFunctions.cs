@@ -73,7 +73,7 @@ internal static class PgCatalogFunctions
         Strict("pg_get_constraintdef", "oid bool? > text", a =>
             (a.Context.Catalog.ObjectOf(a.Whole(0)) as PgConstraint)?.Definition(a.Context, isPretty: a[1] is true)),
         Strict("pg_get_expr", "text oid bool? > text", a => ExpressionTree.Print(a.Text(0), a.Context, isPretty: a[2] is true)),
-        Strict("pg_get_viewdef", "regclass any? > text", a => RelationOf(a, 0) is PgView view ? ViewPrinter.Print(view, a.Context.Catalog) : null),
+        Strict("pg_get_viewdef", "regclass any? > text", a => RelationOf(a, 0) is PgView view ? ViewPrinter.Print(view, a.Context) : null),
         Strict("pg_get_serial_sequence", "text text > text", a => SerialOf(RelationOf(a, 0), a.Text(1), a.Context.Catalog)),
     ];
 

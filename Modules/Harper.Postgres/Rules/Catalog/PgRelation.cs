@@ -92,5 +92,5 @@ internal sealed class PgDefault(PgTable table, int number, ColumnDeclaration col
 
     /// <summary>Null: it has none. An identity is not a default.</summary>
     public static string? ExpressionOf(ColumnDeclaration? column) => column is { Sequence: { } sequence, Identity: IdentityKind.None }
-        ? $"nextval({ExpressionPrinter.Quoted(PgNames.Quoted(sequence))})" : column?.Generated?.Text ?? column?.Default;
+        ? $"nextval({StoredText.Literal(PgNames.Quoted(sequence))})" : column?.Generated?.Text ?? column?.Default;
 }

@@ -88,7 +88,7 @@ internal static class RelationTables
         new("pg_indexes", "*schemaname:name *tablename:name *indexname:name tablespace:name *indexdef:text",
             all => all.Catalog.Indexes.Select(one => Row(one.Schema, one.Table.Name, one.Name, one.Definition(all)))),
         new("pg_views", "*schemaname:name *viewname:name *viewowner:name *definition:text",
-            all => all.Catalog.Relations.OfType<PgView>().Select(one => Row(one.Schema, one.Name, all.Settings.User, ViewPrinter.Print(one, all.Catalog)))),
+            all => all.Catalog.Relations.OfType<PgView>().Select(one => Row(one.Schema, one.Name, all.Settings.User, ViewPrinter.Print(one, all)))),
         new("pg_sequences", "*schemaname:name *sequencename:name *sequenceowner:name *data_type:regtype *start_value:int8 *min_value:int8 *max_value:int8 "
             + "*increment_by:int8 *cycle:bool *cache_size:int8 *last_value:int8", all =>
             from one in all.Catalog.Relations.OfType<PgSequence>()

@@ -30,7 +30,7 @@ internal static class StandardTables
             all => TablesAndViews(all).SelectMany(one => one.Shape.Select((column, place) => RowOf(all, one, column, place + 1))))
         { NeedsSamples = true },
         new("views", $"{Table} *view_definition:varchar check_option:varchar=NONE is_updatable:varchar=NO is_insertable_into:varchar=NO",
-            all => all.Catalog.Relations.OfType<PgView>().Select(view => Row([.. NameOf(all, view), ViewPrinter.Print(view, all.Catalog)]))),
+            all => all.Catalog.Relations.OfType<PgView>().Select(view => Row([.. NameOf(all, view), ViewPrinter.Print(view, all)]))),
         new("sequences", "*sequence_catalog:name *sequence_schema:name *sequence_name:name *data_type:varchar *numeric_precision:int4 "
             + "numeric_precision_radix:int4=2 numeric_scale:int4 *start_value:varchar *increment:varchar *maximum_value:varchar *minimum_value:varchar "
             + "*cycle_option:varchar", all =>

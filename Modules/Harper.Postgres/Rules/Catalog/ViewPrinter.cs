@@ -1,6 +1,46 @@
+using Harper.Core.Operations;
+using Harper.Core.Sql.Syntax;
+
 namespace Harper.Core.Sql.Postgres;
 
+/// <summary>
+/// Prints the query of a view as its author wrote it, but so that it means the same in the session that asks: a table or an enum that its search path does not
+/// find gets its schema, and the columns get the names that the view gives them.
+/// </summary>
 internal static class ViewPrinter
 {
-    public static string Print(PgView view, PgCatalog catalog) => $" {view.Declared.Query};";
+    /// <summary>Null: the caller cannot read the view.</summary>
+    public static string? Print(PgView view, PgContext context)
+    {
+        var (catalog, text, uses) = (context.Catalog, new StoredText(view.Declared.Query), new List<RelationUse>());
+        if (Lower(view, context, uses) is not { } rows) return null;
+        var relations =
+            from use in uses
+            let relation = catalog.Find([new(use.Schema), new(use.Name)])!
+            select (use.Written.At, text.EndOfPath(use.Written.At), catalog.NameOf(relation, isShort: true));
+        var types =
+            from declared in catalog.SchemaOf(view.Schema).Enums
+            from cast in text.CastsAt(declared.Name)
+            where !text.Before(cast.At).Is(".")
+            select (cast.At, cast.End, catalog.NameOf(new PgEnum(view.Schema, declared).Type, modifier: null));
+        var (query, names) = (text.Replaced(relations.Concat(types)), view.Declared.Columns.Select(column => column.Name).ToList());
+        return rows.Columns.Select(column => column.Name).SequenceEqual(names) ? $" {query};"
+            : $" SELECT * FROM ({query}) AS {PgNames.Quoted(view.Name)} {PgNames.Listed(names)};";
+    }
+
+    /// <summary>Only lowering tells a table from a name of WITH. It gets a catalog of its own, since it takes no samples of the tables.</summary>
+    private static Lowered? Lower(PgView view, PgContext context, List<RelationUse> uses)
+    {
+        var apart = new PgContext(context.Host, context.Settings, DateTimeOffset.UnixEpoch);
+        var statement = new PgLowering(apart, new SqlRun(context.Host, new SqlText(view.Declared.Query), 0) { IsTyped = true }, [], values: null);
+        var queries = new QueryLowering(new PgScope(statement) { Uses = uses });
+        try
+        {
+            return apart.Catalog.AtHome(view.Schema, () => queries.Lower(ViewLowering.StatementOf(view.Declared).Query));
+        }
+        catch (OperationError error) when (error.Status == 403 || error.Sql is { State: ['4', '2', ..] })
+        {
+            return null;
+        }
+    }
 }

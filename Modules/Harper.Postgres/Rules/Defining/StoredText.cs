@@ -53,7 +53,7 @@ internal sealed class StoredText
     }
 
     /// <summary>A type stands after <c>::</c>, after the AS of a CAST, or before a literal.</summary>
-    private IEnumerable<SqlToken> CastsAt(string type)
+    public IEnumerable<SqlToken> CastsAt(string type)
     {
         var open = new Stack<bool>();
         for (var place = 0; place < _tokens.Count; place++)
