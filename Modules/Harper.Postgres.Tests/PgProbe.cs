@@ -33,6 +33,13 @@ internal sealed class PgProbe(Socket socket) : IDisposable
         return probe;
     }
 
+    public static async Task<PgProbe> LogInToAsync(string host, string database)
+    {
+        var probe = await ConnectAsync(host);
+        Assert.Equal("ready I", await probe.SendAsync(Greeting("admin", database), Message('p', SecuredNode.Password)));
+        return probe;
+    }
+
     public static byte[] Greeting(string user, string database = "data") => Message(' ', 3 << 16, "user", user, "database", database, "")[1..];
 
     public static byte[] Message(char kind, params object[] fields)

@@ -536,9 +536,8 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Theory]
-    [InlineData("CREATE TABLE t (id int)", "CREATE TABLE")]
     [InlineData("CREATE OR REPLACE TEMP VIEW v AS SELECT 1", "CREATE OR REPLACE TEMP VIEW is")]
-    [InlineData("CREATE UNIQUE INDEX ON dog (name)", "CREATE UNIQUE INDEX is")]
+    [InlineData("CREATE UNIQUE INDEX ON dog (name)", "defining \"dog\" by SQL")]
     [InlineData("REFRESH MATERIALIZED VIEW v", "REFRESH MATERIALIZED VIEW")]
     [InlineData("SET CONSTRAINTS ALL DEFERRED", "SET CONSTRAINTS")]
     [InlineData("SELECT 1 INTO t", "SELECT INTO")]

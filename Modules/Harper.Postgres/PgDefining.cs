@@ -27,10 +27,11 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
     /// <returns>The tag.</returns>
     public async ValueTask<string> RunAsync()
     {
-        var needsOwnTransaction = _statement is CreateDatabase { Kind: PgKind.Database } or Drop { Kind: PgKind.Database } or Maintain { Tag: "VACUUM" }
-            or CreateIndex { IsConcurrent: true } or Drop { IsConcurrent: true };
-        if (needsOwnTransaction && (_transaction.IsInBlock || _transaction.Pending.HasChanges))
-            throw PgError.Of("25001", $"{_statement.Tag}{(_statement is CreateIndex or Drop { Kind: PgKind.Index } ? " CONCURRENTLY" : "")} cannot run inside a transaction block");
+        var isConcurrent = _statement is CreateIndex { IsConcurrent: true } or Drop { IsConcurrent: true };
+        var standsAlone = isConcurrent
+            || _statement is CreateDatabase { Kind: PgKind.Database } or Drop { Kind: PgKind.Database } or Maintain { Tag: "VACUUM" };
+        if (standsAlone && (_transaction.IsInBlock || _transaction.Pending.HasChanges))
+            throw PgError.Of("25001", $"{_statement.Tag}{(isConcurrent ? " CONCURRENTLY" : "")} cannot run inside a transaction block");
         await _transaction.Locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), _cancellation).ConfigureAwait(false);
         if (_statement is Maintain maintain) return Checked(maintain);
         if (_transaction.Settings["transaction_read_only"] == "on") throw PgError.Of("25006", $"cannot execute {_statement.Tag} in a read-only transaction");

@@ -138,7 +138,8 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
     private bool IsItself(PgTerm value, ColumnDeclaration column) => value switch
     {
         PgTerm.Named named => named.Path[^1].Value == column.Name,
-        PgTerm.Cast { Value: PgTerm.Named } cast => cast.Type == Terms.TypeOf(column) && TableTerms.TypeOf(draft, cast) == column.Type && IsItself(cast.Value, column),
+        PgTerm.Cast { Value: PgTerm.Named } cast =>
+            cast.Type == Terms.TypeOf(column) && TableTerms.TypeOf(draft, cast) == column.Type && IsItself(cast.Value, column),
         _ => false,
     };
 

@@ -33,8 +33,9 @@ internal sealed class DatabaseEdits(SchemaDraft draft, PgKind kind)
     {
         // DROP SCHEMA public only empties the database of the connection.
         if (kind == PgKind.Schema && IsOfConnection && !isConditional && draft.Stored.Tables.Count == 0) return;
+        var taken = PgError.Of(kind == PgKind.Schema ? "42P06" : "42P04", $"{SchemaDraft.WordFor(kind)} \"{draft.Database}\" already exists");
         if (Exists)
-            draft.Skip(isConditional, PgError.Of(kind == PgKind.Schema ? "42P06" : "42P04", $"{SchemaDraft.WordFor(kind)} \"{draft.Database}\" already exists"));
+            draft.Skip(isConditional, taken);
         else if (!draft.Stored.IsDropped)
             throw PgError.NotServed($"a second database or schema with the name \"{draft.Database}\"", "all databases and their schemas share their names");
         else

@@ -122,8 +122,9 @@ internal sealed class Dropping(SchemaDraft draft, bool cascades)
         var index = draft.Table(table).Indexes.First(one => one.Name == name);
         if (!isConstraint && index.Role > IndexRole.UniqueIndex)
             throw PgError.Of("2BP01", $"cannot drop index {name} because constraint {name} on table {table} requires it");
-        foreach (var (child, key) in Schema.ReferencesTo(table).Where(pair => ConstraintEdits.IndexFor(draft.Table(table), pair.Key.ParentColumns)?.Name == name))
+        foreach (var (child, key) in Schema.ReferencesTo(table))
         {
+            if (ConstraintEdits.IndexFor(draft.Table(table), key.ParentColumns)?.Name != name) continue;
             Needed(isConstraint ? $"constraint {name} on table {table}" : $"index {name}", $"constraint {key.Name} on table {child.Name}");
             Constraint(child.Name, new PgName(key.Name), isConditional: false);
         }

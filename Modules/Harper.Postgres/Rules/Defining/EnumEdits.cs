@@ -74,13 +74,15 @@ internal sealed class EnumEdits(SchemaDraft draft)
             }
         }
 
-        var naming = draft.Schema.Tables.Where(table => ConditionsOf(table).Any(one => Names(one.Text, one.Columns.Any(column => IsOfType(table.Find(column)!))))
-                || table.Columns.Any(column => column.Default is { } text && Names(text, readsType: false)))
+        var naming = draft.Schema.Tables.Where(HasLabel)
             .Concat<Declaration>(draft.Schema.Views.Where(view => Names(view.Query, readsType: users.Count > 0)));
         if (naming.FirstOrDefault() is { } user) throw InUse(user.Name);
         draft.Schema = draft.Schema.ChangeEnum(type.Name, type with { Labels = labels });
 
         bool IsOfType(ColumnDeclaration column) => column.Type.EnumName == type.Name;
+
+        bool HasLabel(TableDeclaration table) => table.Columns.Any(column => column.Default is { } text && Names(text, readsType: false))
+            || ConditionsOf(table).Any(one => Names(one.Text, one.Columns.Any(column => IsOfType(table.Find(column)!))));
 
         bool Names(string text, bool readsType) => new StoredText(text) is var stored && stored.HasLiteral(label) && (readsType || stored.CastsTo(type.Name));
 

@@ -102,7 +102,8 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
     private IndexPart PartOf(PgIndexPart written, TableTerms terms)
     {
         // Texts have the order of their code points, which is that of the classes for patterns too.
-        if (written.OperatorClass is { } operators && (!operators.EndsWith("_ops", StringComparison.Ordinal) || operators.Contains("trgm", StringComparison.Ordinal)))
+        if (written.OperatorClass is { } operators
+            && (!operators.EndsWith("_ops", StringComparison.Ordinal) || operators.Contains("trgm", StringComparison.Ordinal)))
             throw PgError.NotServed($"the operator class {SqlText.Short(operators)}", at: written.Value.At);
         var part = written.Value.Term is PgTerm.Named named ? new IndexPart(ColumnsOf([named.Path[^1]], "")[0]) : new(null, terms.Indexed(written.Value));
         return part with { IsDescending = written.IsDescending, AreNullsFirst = written.AreNullsFirst, OperatorClass = written.OperatorClass };

@@ -19,7 +19,8 @@ internal sealed class RowConsequences
     public RowConsequences(SchemaDraft draft, PendingRows pending)
     {
         _draft = draft;
-        var all = draft.Schema.Tables.Select(table => new TableChange(draft.Before.Table(draft.OldNames.GetValueOrDefault(table.Name, table.Name)), table)).ToList();
+        var all = draft.Schema.Tables
+            .Select(table => new TableChange(draft.Before.Table(draft.OldNames.GetValueOrDefault(table.Name, table.Name)), table)).ToList();
         Changed = all.FindAll(change => change.Before != change.After);
         var written = pending.First?.Database.Value == draft.Database ? pending.Tables.Keys.Select(table => table.Value).ToHashSet() : [];
         var affected = draft.Before.Tables.Select(table => table.Name).Except(all.Select(change => change.Before?.Name).OfType<string>())

@@ -76,7 +76,8 @@ internal sealed class SequenceEdits(SchemaDraft draft)
 
         // START alone changes no counter, also not one from which nothing was drawn yet.
         if (options.Restart is { } restart) after = after with { Id = draft.NewId(), RestartsWith = restart.Value };
-        else if (!isNew && after.Start != before.Start) after = after with { RestartsWith = Math.Clamp(before.RestartsWith ?? before.Start, least, Math.Max(least, most)) };
+        else if (!isNew && after.Start != before.Start)
+            after = after with { RestartsWith = Math.Clamp(before.RestartsWith ?? before.Start, least, Math.Max(least, most)) };
         Check(after);
         return after;
     }

@@ -46,7 +46,8 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
             }
 
             Apply(step);
-            foreach (var constraint in step is AddColumn column ? WithoutTwins(column.Constraints) : []) left.Enqueue(constraint, (PassOf(constraint), turn.Place));
+            foreach (var constraint in step is AddColumn column ? WithoutTwins(column.Constraints) : [])
+                left.Enqueue(constraint, (PassOf(constraint), turn.Place));
         }
 
         if (steps.Exists(step => step is SetType)) CheckAfterRetyping();

@@ -75,7 +75,8 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         if (PartsOf(value).OfType<PgTerm.Nested>().FirstOrDefault() is { } query)
             throw PgError.Of(PgError.NotServedState, "cannot use subquery in transform expression", query.At);
         if (_lowering.TryConvert(Scope([]).In("transform expressions").Lower(value), TypeOf(column), CastPlace.Assignment) is null)
-            throw PgError.Mismatch($"{(isGiven ? "result of USING clause for " : "")}column \"{column.Name}\" cannot be cast automatically to type {column.Type}");
+            throw PgError.Mismatch(
+                $"{(isGiven ? "result of USING clause for " : "")}column \"{column.Name}\" cannot be cast automatically to type {column.Type}");
     }
 
     /// <summary>The expressions must still have a meaning after a column has got another type.</summary>

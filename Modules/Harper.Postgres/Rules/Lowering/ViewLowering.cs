@@ -52,7 +52,8 @@ internal sealed class ViewLowering(PgLowering statement, string schema, ViewDecl
         var rows = statement.Context.Catalog.AtHome(schema, () => new QueryLowering(new PgScope(statement) { Uses = uses }).Lower(StatementOf(view).Query));
 
         // Only a table of a schema file can change without its views.
-        return rows.Columns.Count == view.Columns.Length ? rows with { Columns = [.. rows.Columns.Zip(view.Columns, (read, own) => read with { Name = own.Name })] }
+        return rows.Columns.Count == view.Columns.Length
+            ? rows with { Columns = [.. rows.Columns.Zip(view.Columns, (read, own) => read with { Name = own.Name })] }
             : throw PgError.Of("55000", $"a table of the view \"{view.Name}\" has other columns now: drop the view, and create it again");
     }
 }

@@ -187,7 +187,8 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         {
             var name = string.Join('.', tokens.Path());
             tokens.TakeAny("to", "=");
-            return new PgAlteration.SetOptions([new(name, verb == "reset" || tokens.Take("default") ? null : string.Join(", ", tokens.List(_tables.OptionValue)))]);
+            var value = verb == "reset" || tokens.Take("default") ? null : string.Join(", ", tokens.List(_tables.OptionValue));
+            return new PgAlteration.SetOptions([new(name, value)]);
         }
 
         if (kind != PgKind.Type) throw PgError.NotServed($"this ALTER {kind.ToString().ToUpperInvariant()}", at: tokens.At);

@@ -7,7 +7,8 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Parses columns and constraints, and the steps of ALTER TABLE.</summary>
 internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
 {
-    private static readonly string[] Copied = ["comments", "compression", "constraints", "defaults", "generated", "identity", "indexes", "statistics", "storage"];
+    private static readonly string[] Copied =
+        ["comments", "compression", "constraints", "defaults", "generated", "identity", "indexes", "statistics", "storage"];
 
     /// <summary>No table has triggers, policies of PostgreSQL's kind or a log to choose, so these steps ask for what holds already.</summary>
     private static readonly string[][] Needless =
@@ -19,7 +20,8 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
 
     private readonly PgSequenceParser _sequences = new(tokens);
 
-    private bool IsAtConstraint => tokens.IsAny("constraint", "primary", "unique", "check", "foreign") || tokens.Is("exclude", "using") || tokens.Is("exclude", "(");
+    private bool IsAtConstraint =>
+        tokens.IsAny("constraint", "primary", "unique", "check", "foreign") || tokens.Is("exclude", "using") || tokens.Is("exclude", "(");
 
     public List<PgAlteration> Parts() => tokens.Take("(", ")") ? []
         : tokens.Enclosed<PgAlteration>(() => tokens.Take("like") ? Likeness() : IsAtConstraint ? TableConstraint() : Column());
@@ -82,7 +84,8 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
         return new PgOption(name, tokens.IsAny(",", ")") ? null : OptionValue());
     });
 
-    public string OptionValue() => tokens.TakeAny("-", "+") + (tokens.Current.Kind is TokenKind.Symbol or TokenKind.End ? throw tokens.Unexpected() : tokens.Take().Value);
+    public string OptionValue() =>
+        tokens.TakeAny("-", "+") + (tokens.Current.Kind is TokenKind.Symbol or TokenKind.End ? throw tokens.Unexpected() : tokens.Take().Value);
 
     public bool Collation()
     {

@@ -100,6 +100,6 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
 
     private static OperationError TwoDatabases() => PgError.NotServed("a transaction that writes to two databases", "commit between them");
 
-    private static OperationError BesideDefinition(string table) =>
-        PgError.NotServed($"a transaction that changes a schema and writes to \"{table}\"", "the cluster does not decide that table's writes, so commit between them");
+    private static OperationError BesideDefinition(string table) => PgError.NotServed(
+        $"a transaction that changes a schema and writes to \"{table}\"", "the cluster does not decide that table's writes, so commit between them");
 }

@@ -44,7 +44,8 @@ internal static class TableOptions
         if (!table.ForeignKeys.IsEmpty) throw Refused("a foreign key in", table.Name);
         if (table.Columns.Any(column => column.Sequence is not null)) throw Refused("a serial or an identity in", table.Name);
         if (table.Indexes.Any(index => index.IsUnique && index.Role != IndexRole.PrimaryKey)) throw Refused("UNIQUE in", table.Name);
-        if (table is { PrimaryKey: not null, Key: TableDeclaration.HiddenKey }) throw Refused("a primary key of several columns, or of this type, in", table.Name);
+        if (table is { PrimaryKey: not null, Key: TableDeclaration.HiddenKey })
+            throw Refused("a primary key of several columns, or of this type, in", table.Name);
 
         // Two nodes may each change one column rightly, and their changes are merged.
         if (table.Checks.Any(check => check.Condition.Columns.Length > 1)) throw Refused("a CHECK of several columns in", table.Name);
@@ -53,13 +54,14 @@ internal static class TableOptions
         if (isRewritten) throw Refused("a change that rewrites the rows of", table.Name);
 
         // A node that is away goes on taking rows by the rules that it knows.
-        var isStricter = table.Checks.Length > before.Checks.Length || table.Checks.Any(check => !before.Checks.Any(old => old.Name == check.Name || old.Condition == check.Condition))
+        var isStricter = table.Checks.Length > before.Checks.Length
+            || table.Checks.Any(check => !before.Checks.Any(old => old.Name == check.Name || old.Condition == check.Condition))
             || table.Columns.Any(column => column.IsRequired && !before.Columns.Any(old => old.Number == column.Number && old.IsRequired));
         if (isStricter) throw Refused("a later NOT NULL or CHECK in", table.Name);
     }
 
-    private static OperationError Refused(string what, string table) =>
-        PgError.NotServed($"{what} the table \"{table}\"", $"every node takes its writes alone, so that needs WITH ({Consistency.Field} = '{Consistency.Cluster}')");
+    private static OperationError Refused(string what, string table) => PgError.NotServed(
+        $"{what} the table \"{table}\"", $"every node takes its writes alone, so that needs WITH ({Consistency.Field} = '{Consistency.Cluster}')");
 
     private static TablePlacement With(TablePlacement placement, string option, string? value)
     {

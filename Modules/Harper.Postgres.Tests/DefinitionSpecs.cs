@@ -1,0 +1,113 @@
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Postgres.PgProbe;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>What a node does with definitions where PostgreSQL cannot be the judge: its refusals, roles, databases and kinds of table.</summary>
+public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
+{
+    private readonly LocalNode _node = kennel.Node;
+
+    [Theory]
+    [InlineData("CREATE TEMP TABLE t (id int)", "CREATE TEMP TABLE is")]
+    [InlineData("CREATE EXTENSION citext", "CREATE EXTENSION is")]
+    [InlineData("CREATE OR REPLACE FUNCTION f() RETURNS int AS 'SELECT 1' LANGUAGE sql", "CREATE OR REPLACE FUNCTION is")]
+    [InlineData("DROP TRIGGER t ON dog", "DROP TRIGGER is")]
+    [InlineData("COMMENT ON EXTENSION citext IS 'x'", "COMMENT ON EXTENSION is")]
+    [InlineData("CREATE TABLE t (id int) PARTITION BY RANGE (id)", "PARTITION BY")]
+    [InlineData("CREATE TABLE t (id int, EXCLUDE USING gist (id WITH =))", "EXCLUDE")]
+    [InlineData("CREATE TYPE t AS (id int)", "CREATE TYPE other than")]
+    [InlineData("DO $$ DECLARE n int; BEGIN END $$", "DECLARE in a DO block")]
+    [InlineData("ALTER TABLE dog ADD size int", "a schema file or an operation")]
+    [InlineData("DROP TABLE dog", "a schema file or an operation")]
+    [InlineData("CREATE TABLE t (dog int REFERENCES dog)", "a schema file or an operation")]
+    [InlineData("CREATE TABLE t (id serial) WITH (consistency = eventual)", "a serial or an identity")]
+    [InlineData("CREATE TABLE t (id int UNIQUE) WITH (consistency = eventual)", "UNIQUE")]
+    [InlineData("CREATE TABLE t (a int, b int, CHECK (a < b)) WITH (consistency = eventual)", "CHECK of several columns")]
+    [InlineData("CREATE TABLE t (id int); DELETE FROM dog WHERE id = 1", "changes a schema and writes")]
+    [InlineData("CREATE VIEW v AS TABLE dog; DELETE FROM v", "writing to a view")]
+    public async Task A_definition_that_is_not_served_should_be_refused_by_its_name_and_change_nothing(string sql, string name)
+    {
+        using var probe = await LogInAsync(_node.Address);
+        Assert.EndsWith("error 0A000; ready I", await probe.AskAsync(sql));
+        Assert.Contains(name, probe.Complaint);
+        Assert.Equal("null|null|7", await probe.RowsAsync("SELECT to_regclass('t'), to_regclass('v'), count(*) FROM dog"));
+    }
+
+    [Fact]
+    public async Task Only_a_role_that_may_change_the_structure_should_define_and_a_view_should_give_no_further_right()
+    {
+        using var admin = await LogInAsync(_node.Address);
+        Assert.Equal("CREATE VIEW; ready I", await admin.AskAsync("CREATE VIEW chips AS SELECT chip FROM dog"));
+        using var reader = await UserAsync("reader", """
+            {"data": {"tables": {"breed": {"read": true, "insert": false, "update": false, "delete": false, "attribute_permissions": []}}}}
+            """);
+        using var builder = await UserAsync("builder", """{"structure_user": ["data"]}""");
+        foreach (var sql in (string[])["CREATE TABLE own (id int)", "DROP VIEW chips", "TABLE chips", "DO 'BEGIN DROP VIEW chips; END'", "CREATE SCHEMA own"])
+            Assert.Equal("error 42501; ready I", await reader.AskAsync(sql));
+        Assert.Equal("CREATE TABLE; DROP TABLE; ready I", await builder.AskAsync("CREATE TABLE own (id int); DROP TABLE own"));
+        Assert.Equal("error 42501; ready I", await builder.AskAsync("CREATE DATABASE own"));
+        Assert.Equal("error 42501; ready I", await admin.AskAsync("CREATE TABLE system.own (id int)"));
+    }
+
+    [Fact]
+    public async Task A_database_or_a_schema_should_exist_only_between_its_commit_and_its_drop()
+    {
+        using var probe = await LogInAsync(_node.Address);
+        await probe.AskAsync("BEGIN; CREATE SCHEMA annex; CREATE TABLE annex.t (id int); INSERT INTO annex.t VALUES (1); ROLLBACK");
+        Assert.Equal("error 3F000; ready I", await probe.AskAsync("CREATE TABLE annex.t (id int)"));
+        Assert.Equal("CREATE SCHEMA; CREATE TABLE; ready I", await probe.AskAsync("CREATE SCHEMA annex; CREATE TABLE annex.t (id int)"));
+        Assert.Equal("error 2BP01; ready I", await probe.AskAsync("DROP SCHEMA annex"));
+        Assert.Equal("CREATE DATABASE; ready I", await probe.AskAsync("CREATE DATABASE trial"));
+        Assert.Equal("error 42P04; ready I", await probe.AskAsync("CREATE DATABASE trial"));
+        using (var inside = await LogInToAsync(_node.Address, "trial"))
+        {
+            Assert.Equal("CREATE TABLE; INSERT 0 1; ready I", await inside.AskAsync("CREATE TABLE t (id int); INSERT INTO t VALUES (1)"));
+            Assert.Equal("error 0A000; ready I", await inside.AskAsync("CREATE SCHEMA IF NOT EXISTS annex"));
+            Assert.Equal("error 55006; ready I", await inside.AskAsync("DROP DATABASE trial"));
+        }
+
+        Assert.Equal("DROP DATABASE; ready I", await probe.AskAsync("DROP DATABASE trial"));
+        using (var late = await ConnectAsync(_node.Address))
+            Assert.StartsWith("error 3D000", await late.SendAsync(Greeting("admin", "trial"), Message('p', SecuredNode.Password)));
+        Assert.Equal("CREATE DATABASE; ready I", await probe.AskAsync("CREATE DATABASE trial"));
+        Assert.Equal("error 42P01; ready I", await probe.AskAsync("TABLE trial.t"));
+    }
+
+    [Fact]
+    public async Task A_database_should_choose_ordinary_tables_which_change_only_in_place()
+    {
+        using var first = await LogInAsync(_node.Address);
+        await first.AskAsync("CREATE DATABASE loose");
+        using var probe = await LogInToAsync(_node.Address, "loose");
+        string[] served =
+        [
+            "ALTER DATABASE loose SET harper.consistency = eventual", "CREATE TABLE visit (id int PRIMARY KEY, page text NOT NULL DEFAULT '/', size int)",
+            "INSERT INTO visit (id) VALUES (1)", "ALTER TABLE visit RENAME page TO path", "ALTER TABLE visit DROP size, ADD bytes bigint",
+            "CREATE TABLE counted (id serial) WITH (consistency = cluster)",
+        ];
+        foreach (var sql in served) Assert.False((await probe.AskAsync(sql)).StartsWith("error", StringComparison.Ordinal), $"{sql}: {probe.Complaint}");
+        Assert.Equal("1|/|null", await probe.RowsAsync("TABLE visit"));
+        foreach (var step in (string[])["ADD UNIQUE (path)", "ADD n int DEFAULT 1", "ADD page text", "RENAME TO call", "ADD CHECK (bytes > 0)"])
+            Assert.Equal("error 0A000; ready I", await probe.AskAsync($"ALTER TABLE visit {step}"));
+    }
+
+    [Fact]
+    public async Task A_rewrite_should_keep_long_texts_and_rows_that_came_after_the_moment_of_its_transaction()
+    {
+        using PgProbe probe = await LogInAsync(_node.Address), other = await LogInAsync(_node.Address);
+        await probe.AskAsync("CREATE TABLE essay (id int PRIMARY KEY, body text); INSERT INTO essay VALUES (1, repeat('word ', 40000))");
+        await probe.AskAsync("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+        Assert.Equal("INSERT 0 1; ready I", await other.AskAsync("INSERT INTO essay VALUES (2, 'late')"));
+        Assert.Equal("ALTER TABLE; COMMIT; ready I", await probe.AskAsync("ALTER TABLE essay ADD votes int DEFAULT 3; COMMIT"));
+        Assert.Equal("1|200000|3; 2|4|3", await other.RowsAsync("SELECT id, length(body), votes FROM essay ORDER BY id"));
+    }
+
+    private async Task<PgProbe> UserAsync(string name, string permission)
+    {
+        await _node.CallAsync($$"""{"operation": "add_role", "role": "{{name}}", "permission": {{permission}} }""");
+        await _node.CallAsync(new { operation = "add_user", role = name, username = name, password = SecuredNode.Password, active = true });
+        return await LogInAsync(_node.Address, name);
+    }
+}
