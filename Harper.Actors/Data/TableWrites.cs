@@ -34,9 +34,13 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         get;
         init
         {
-            if ((field = value) is { } agreed) Pipeline.Add(agreed);
+            if ((field = value) is not { } agreed) return;
+            Pipeline.Add(agreed);
+            Pipeline.Add(Sequences);
         }
     }
+
+    internal ClusterSequences Sequences => field ??= new ClusterSequences(databases, Pipeline, NewList);
 
     /// <summary>Null: the node is part of no cluster, and the writer refuses writes to routed tables. It is set once, while the node is put together.</summary>
     internal SpreadTables? Spread

@@ -150,6 +150,7 @@ internal sealed class NodeComposition
         MaxTransactionBytes = settings.Commit.MaxTransactionBytes,
         MaxWorkingBytes = memory.WorkingBytes,
         Computed = new Schema.ComputedExpressions(),
+        Dialect = Postgres.PostgresModule.Dialect,
     };
 
     public static PeerSocketSettings SocketsOf(ReplicationConfig config) => new()

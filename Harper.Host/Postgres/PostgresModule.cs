@@ -20,6 +20,9 @@ internal sealed class PostgresModule(HarperConfig config) : INodeModule
     private readonly TaskCompletionSource<PgServer?> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private PgServer? _server;
 
+    /// <summary>Computes the defaults and checks of declared tables, also on a node that opens no port of this protocol.</summary>
+    public static Core.Constraints.IExpressionDialect Dialect => PgExpressionDialect.Instance;
+
     public static bool IsLoopback(EndPoint? remote) =>
         remote is IPEndPoint { Address: var address } && IPAddress.IsLoopback(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
 

@@ -28,6 +28,9 @@ public sealed partial class RuledRoadShapeSpecs
         // They reach only the content of a file that the caller has read or sent.
         "FileContent", "SentFiles",
 
+        // Constraints hold among all rows. These give out no hidden row, and no counter to a caller without a right to its table.
+        "SessionRows", "PgSequences",
+
         // It reads no stored record, and commits nothing.
         "UnstoredRecord",
 

@@ -68,6 +68,7 @@ internal sealed class PgCommands(PgSession session, PgReplies replies)
 
         if (tag is "DISCARD ALL" or "RESET") _transaction.Set(_ => _transaction.First, isLocal: false);
         if (tag is "DISCARD ALL") _transaction.Locks.ReleaseAllOfSession();
+        if (tag is "DISCARD ALL" or "DISCARD SEQUENCES") _transaction.Sequences.Discard();
         if (tag is "DISCARD ALL" or "DEALLOCATE ALL") session.ForgetAll();
         if (tag is "DISCARD ALL" or "CLOSE CURSOR ALL") await session.ClosePortalsAsync(static _ => true).ConfigureAwait(false);
         return tag;

@@ -62,6 +62,9 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
                 if (most < fetch.Count) throw PgError.NotServed("FETCH under a limit of rows");
                 var moved = await session.WatchAsync(cursor, () => SendAsync(cursor, fetch.IsMove ? null : portal, fetch.Count, false)).ConfigureAwait(false);
                 return $"{(fetch.IsMove ? "MOVE" : "FETCH")} {moved}";
+            case SetConstraints modes:
+                return await session.WatchAsync(portal, () => PgConstraintModes.RunAsync(session, modes, _replies, isLast, portal.Cancelling.Token))
+                    .ConfigureAwait(false);
             case LockTables tables:
                 return await session.WatchAsync(portal, () => PgTableLocking.RunAsync(session, tables, isLast, portal.Cancelling.Token)).ConfigureAwait(false);
             case PgDefinition:
@@ -149,9 +152,10 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         await BeginAsync(portal, portal.Prepared, portal.Values(portal.Open(session, locks)), locks, isLast).ConfigureAwait(false);
     }
 
-    /// <summary>No row is sent before all are locked, because the query may have to run again.</summary>
-    private async Task<(PgField[]? Columns, object?[][] Rows)> ReadLockedAsync(PgPrepared prepared, object?[] values, PgContext context)
+    /// <summary>No row is sent before all are locked and all values of sequences are drawn, because the query may have to run again.</summary>
+    private async Task<(PgField[]? Columns, object?[][] Rows)> ReadLockedAsync(PgPrepared prepared, object?[] values, PgContext context, SequenceCalls calls)
     {
+        context.Sequences = calls;
         var lowering = await PgLowering.OfAsync(prepared.Statement, context, prepared.Types, values).ConfigureAwait(false);
         var (query, rows) = (lowering.Query(QueryOf(prepared.Statement)!), new List<object?[]>());
         var bytes = 0L;
@@ -173,10 +177,12 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         }
 
         if (prepared.Statement.Tables.Count > 0) _transaction.NoteRead();
-        if (prepared.Statement is (Read or Declare) and { LocksRows: true })
+        if (prepared.Statement is (Read or Declare) and ({ LocksRows: true } or { UsesSequences: true }))
         {
             ((SqlHost)portal.Context!.Host).EndReading();
-            (portal.Columns, var rows) = await locks.RunAsync(host => ReadLockedAsync(prepared, values, locks.ContextOf(host))).ConfigureAwait(false);
+            var (calls, cancellation) = (new SequenceCalls(_transaction.Sequences, _transaction.Settings["transaction_read_only"] != "on"), portal.Cancelling.Token);
+            (portal.Columns, var rows) = await locks
+                .RunAsync(host => calls.RunAsync(() => ReadLockedAsync(prepared, values, locks.ContextOf(host), calls), cancellation)).ConfigureAwait(false);
             portal.Rows = rows.ToAsyncEnumerable().GetAsyncEnumerator();
             return;
         }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Actors.Data;
 using Harper.Actors.Operations;
+using Harper.Core.Constraints;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
@@ -15,8 +16,10 @@ using Harper.Core.Values;
 namespace Harper.Actors.Postgres;
 
 /// <summary>Turns the rows of one run of a write into pending writes. The session encodes and checks each as it does for every API.</summary>
+/// <param name="declared">Does that instead for a table that SQL has declared; null: the table is another.</param>
 internal sealed class PgRecords(
-    WriteLowering plan, PgLowering lowering, DataSession data, TableAccess access, OperationSettings limits, CancellationToken cancellation)
+    WriteLowering plan, PgLowering lowering, DataSession data, TableAccess access, DeclaredRecords? declared, OperationSettings limits,
+    CancellationToken cancellation)
 {
     /// <summary>So many records are asked of their holders at once.</summary>
     private const int Batch = 500;
@@ -38,7 +41,21 @@ internal sealed class PgRecords(
 
     private readonly HashSet<object?> _changed = new(SqlOrder.Equality);
 
-    public PendingRows Pending { get; private set; } = lowering.Context.Pending;
+    /// <summary>The rows whose keys the statement changes. They are written anew when all are deleted, so that one may take the key of another.</summary>
+    private readonly List<(RowChange Change, object?[] Row)> _moved = [];
+
+    private PendingRows _pending = lowering.Context.Pending;
+
+    /// <summary>The actions of foreign keys add to them too.</summary>
+    public PendingRows Pending
+    {
+        get => declared?.Rows.Pending ?? _pending;
+        private set
+        {
+            if (declared is null) _pending = value;
+            else declared.Rows.Pending = value;
+        }
+    }
 
     /// <summary>Stands for the times that the node assigns, until the commit.</summary>
     public double Now { get; } = lowering.Context.Host.Now.ToUnixTimeMilliseconds();
@@ -46,6 +63,18 @@ internal sealed class PgRecords(
     /// <param name="isBlind">Stored keys are left to the commit.</param>
     public async Task InsertAsync(IAsyncEnumerable<object?[]> rows, bool isBlind)
     {
+        // An agreed table is whole on this node. Its rows go one by one, so that the first that fails has drawn the last value of a sequence.
+        if (declared is { IsByCluster: true })
+        {
+            await foreach (var row in rows.ConfigureAwait(false))
+            {
+                await lowering.Run.NextRowAsync().ConfigureAwait(false);
+                Insert(Encoded(row), isBlind);
+            }
+
+            return;
+        }
+
         await foreach (var batch in rows.Select(Encoded).Chunk(Batch).ConfigureAwait(false))
         {
             var given = batch.Where(one => !isBlind && one.Write is { KeyOrigin: KeyOrigin.Given, HasRandomKey: false });
@@ -55,14 +84,14 @@ internal sealed class PgRecords(
                 await lowering.Run.NextRowAsync().ConfigureAwait(false);
                 var key = KeyOf(write.Value);
                 var same = Current(key, stored);
-                var obstacle = plan.Arbiters.Exists(column => column.Name == _key) ? same : null;
+                var obstacle = plan.Arbiters.Exists(column => column.Name == _key) || plan.ArbiterIndexes is not [] ? same : null;
                 if ((obstacle ?? await OwnerAsync(write.Value, plan.Arbiters).ConfigureAwait(false)) is { } met)
                 {
                     Meet(met, row);
                     continue;
                 }
 
-                if (same is not null) throw Violations.Taken(_table, _key, key, lowering.Context);
+                if (same is not null) throw declared?.KeyTaken(write.Key) ?? Violations.Taken(_table, _key, key, lowering.Context);
                 if (!isBlind) await RefuseTakenAsync(key, write.Value, plan.Inserted!).ConfigureAwait(false);
                 Add(key, null, write, sent, row);
             }
@@ -84,6 +113,12 @@ internal sealed class PgRecords(
                 if (Current(row[0]!, stored) is not { } before || !IsAsRead(before, change.Read, row[(1 + change.Columns.Count)..]))
                     throw new OperationError(412, "A record has changed while the statement read it");
                 var condition = new WriteCondition { Match = seen is [] ? [] : [RecordTag.Of(before, seen)], Seen = seen };
+                if (declared is not null)
+                {
+                    Change(change.Columns, row, before, condition);
+                    continue;
+                }
+
                 RefuseNulls(change.Columns, row, before);
                 if (change.Columns is []) data.Delete(access, NameOf(row[0]!), condition);
                 else data.Write(access, WriteMode.Update, NameOf(row[0]!), Changes(change, row, before), condition);
@@ -92,8 +127,48 @@ internal sealed class PgRecords(
             }
         }
 
+        foreach (var (moved, row) in _moved)
+        {
+            if (declared!.Rows.Read(moved.Table, moved.Key) is not null) throw declared.KeyTaken(moved.Key);
+            Add(KeyOf(moved.After!.Value), null, declared.Insertion(moved.After.Value), default, row);
+            declared.Note(moved);
+        }
+
         // Programs match the rows of RETURNING with those that they sent.
         if (plan is { Inserted: not null, Returning: not null }) plan.Written.Sort((one, other) => _met[KeyOf(one.Record)] - _met[KeyOf(other.Record)]);
+    }
+
+    private void Insert((LocalWrite Write, RecordKey Sent, object?[] Row) encoded, bool isBlind)
+    {
+        var (write, _, row) = encoded;
+        var key = KeyOf(write.Value);
+        if (declared!.ObstacleTo(write.Value, isChanged: plan.Change is not null) is { } obstacle)
+        {
+            Meet(obstacle, row);
+            return;
+        }
+
+        var isTaken = isBlind ? Pending.Of(_table).Rows.ContainsKey(key) : !write.HasRandomKey && declared.Rows.Read(_table.Definition, write.Key) is not null;
+        if (isTaken) throw declared.KeyTaken(write.Key);
+        Add(key, null, write, default, row);
+        if (!isBlind) declared.Note(new RowChange(_table.Definition, write.Key, null, write.Value));
+    }
+
+    /// <param name="row">The key, and then the new values of these columns.</param>
+    private void Change(List<PgColumn> columns, object?[] row, EncodedRecord before, WriteCondition condition)
+    {
+        var (change, write) = declared!.Changed(columns, row.Skip(1), before, condition);
+        if (change.MovedFrom is null)
+        {
+            Add(row[0]!, before, write, default, row);
+            declared.Note(change);
+            return;
+        }
+
+        Pending.Admit(_table);
+        Pending = Pending.With(_table, row[0]!, null, write, default);
+        if (_met.TryGetValue(row[0]!, out var turn)) _met[KeyOf(change.After!.Value)] = turn;
+        _moved.Add((change, row));
     }
 
     private static EncodedRecord Kept(EncodedRecord record) => new(record.Shape, record.Values.ToArray());
@@ -129,6 +204,8 @@ internal sealed class PgRecords(
 
     private (LocalWrite Write, RecordKey Sent, object?[] Row) Encoded(object?[] row)
     {
+        if (declared?.Inserted(row) is { } made)
+            return (made, default, plan.Change is null ? [] : Held([.. plan.Excluded.Select(column => _table.ValueOf(made.Value, column.Name))]));
         foreach (var (name, place) in _required)
             if (place < 0 || row[place] is null) throw NullIn(row, name);
         data.Write(access, WriteMode.Insert, null, JsonOf(plan.Inserted!.Zip(row).Where(pair => pair.Second is not null || pair.First.Name != _key)),
@@ -211,7 +288,7 @@ internal sealed class PgRecords(
         Pending = Pending.With(_table, key, after, write, sent);
         var shown = plan.Returning is null ? EncodedRecord.Empty : after ?? before!.Value;
         lowering.Run.Hold(Pending.Bytes - bytes + shown.Values.Length);
-        if (before is null && plan.Change is not null) _met[key] = _met.Count;
+        if (before is null && plan.Change is not null) _met.TryAdd(key, _met.Count);
         plan.Written.Add(new RowAtHand(shown, row));
     }
 

@@ -21,6 +21,29 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
 
     public async Task ApplyAsync(RowConsequences rows)
     {
+        try
+        {
+            await RewriteAsync(rows).ConfigureAwait(false);
+            Validate(rows);
+        }
+        catch (Core.Operations.OperationError broken) when (broken.Violation is not null)
+        {
+            using var host = session.HostOf(statement, cancellation);
+            throw Violations.OfStoredRows(broken, _transaction.ContextOf(host), draft.Schema.Table(broken.Violation.Table));
+        }
+    }
+
+    /// <summary>A stage has judged all but the foreign keys. The leader judges again at the commit, since a row may have come by another road.</summary>
+    private void Validate(RowConsequences rows)
+    {
+        using var host = OpenHost();
+        var constraints = new PgConstraints(session.Parts, _database, _transaction.ContextOf(host));
+        foreach (var change in rows.Changed.Where(change => change is { Before: not null, After.Placement.IsByCluster: true }))
+            constraints.Validate(rows.Rewritten.Contains(change) ? change.After with { ForeignKeys = change.Before!.ForeignKeys } : change.Before!, change.After.Name);
+    }
+
+    private async Task RewriteAsync(RowConsequences rows)
+    {
         var changes = _transaction.Pending.Schema?.Changes ?? PendingSchema.None;
         foreach (var change in rows.Rewritten)
         {
@@ -66,13 +89,20 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
 
         async Task FlushAsync()
         {
-            var lowering = await PgLowering.OfAsync(statement, context, [], []).ConfigureAwait(false);
-            await foreach (var row in rewritten.OfAsync(batch, lowering).ConfigureAwait(false)) await stage.AddAsync(row).ConfigureAwait(false);
+            var calls = new SequenceCalls(_transaction.Sequences, mayWrite: true);
+            context.Sequences = calls;
+            foreach (var row in await calls.RunAsync(ComputeAsync, cancellation).ConfigureAwait(false)) await stage.AddAsync(row).ConfigureAwait(false);
             (batch, bytes) = ([], 0);
 
             // A rewrite takes as long as its table is large, so only each batch has a deadline.
             host.Begin(cancellation);
             host.Session.RenewDeadline();
+        }
+
+        async Task<List<EncodedRecord>> ComputeAsync()
+        {
+            var lowering = await PgLowering.OfAsync(statement, context, [], []).ConfigureAwait(false);
+            return await rewritten.OfAsync(batch, lowering).ToListAsync(cancellation).ConfigureAwait(false);
         }
     }
 
@@ -87,7 +117,8 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
                 yield return hasLongTexts ? Whole(found.Record) : found.Record with { Values = found.Record.Values.ToArray() };
         }
 
-        foreach (var row in own.Values.OfType<EncodedRecord>()) yield return hasLongTexts ? Whole(row) : row;
+        foreach (var row in own.Values.OfType<EncodedRecord>().Concat(_transaction.Pending.Of(table).Unseen.Values))
+            yield return hasLongTexts ? Whole(row) : row;
 
         // A long text lies beside its row, and goes with the life that ends.
         EncodedRecord Whole(EncodedRecord row)

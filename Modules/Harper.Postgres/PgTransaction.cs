@@ -1,6 +1,7 @@
 using Harper.Actors.Agreement;
 using Harper.Actors.Data;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Sql;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Postgres;
@@ -33,6 +34,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     public PgLocks Locks => field ??= new(parts, this);
 
+    public PgSequences Sequences { get; } = new(parts);
+
     /// <summary>Null: each statement reads a moment of its own, or none has run yet.</summary>
     public PgIsolation? Isolation { get; private set; }
 
@@ -61,7 +64,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     public static OperationError Overtaken() =>
         PgError.Of("40001", "could not serialize access due to concurrent update: nothing was written, so repeat the transaction");
 
-    public PgContext ContextOf(ISqlHost host, IStatementLocks? locks = null) => new(host, Settings, Began) { Pending = Pending, Set = Set, Locks = locks };
+    public PgContext ContextOf(ISqlHost host, IStatementLocks? locks = null) =>
+        new(host, Settings, Began) { Pending = Pending, Set = Set, Locks = locks, Counters = Sequences };
 
     /// <param name="value">Null: the one that the session began with.</param>
     public string Set(string name, string? value, bool isLocal)
@@ -75,6 +79,9 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     public void Set(Func<PgSettings, PgSettings> change, bool isLocal) =>
         _now = new State(Pending, change(Settings), isLocal ? _now.Lasting : change(_now.Lasting));
+
+    /// <summary>Its writes would not meet the same modes if they ran again.</summary>
+    public void SetConstraints(DeferredChecks deferred) => (_now, _repeated) = (_now with { Pending = Pending with { Deferred = deferred } }, null);
 
     /// <summary>In PostgreSQL the earlier writes would have locked their rows during this read.</summary>
     public void NoteRead() => _repeated = Pending.Count > 0 ? null : _repeated;
@@ -100,6 +107,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         (_now, _began, _repeated, _repeatedBytes, IsInBlock, HasFailed) = (_before, null, [], 0, false, false);
         _savepoints.Clear();
         Locks.EndTransaction();
+        Sequences.EndTransaction();
         Isolation?.Dispose();
         (Isolation, HasQueried) = (null, false);
     }
@@ -176,10 +184,22 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         if ((pending.Schema?.Database ?? pending.First?.Database) is not { } name) return default;
         var (writes, database) = parts.Data.Writes.Begin(name, 404);
         foreach (var write in pending.Schema?.Changes.Writes ?? []) writes.Add(write);
+        if (pending.Schema is var (_, changes) && database.Engine.Catalog is var stored)
+            foreach (var write in Sequences.WritesOfCommit(stored.Schema, changes.Over(stored).Schema)) writes.Add(write);
         foreach (var (write, sent) in pending.Writes.Reverse()) writes.Add(write, sent);
         try
         {
             return await Locks.CommitAsync(caller, database, writes, isLast: true, cancellation).ConfigureAwait(false);
+        }
+        catch (OperationError broken) when (broken.Violation is { } violation && (broken.Status != 412 || pending.Deferred.Awaits(violation.Constraint)))
+        {
+            using var host = SqlHost.Of("COMMIT", null, parts.Data, caller, parts.Sql);
+            host.Session.PendingSchema = pending.Schema;
+            host.Begin(CancellationToken.None);
+
+            // Only a value that another write has just taken is worth another run, in which ON CONFLICT finds it.
+            var mayBeNew = violation.Kind == ViolationKind.Taken && !pending.Deferred.Awaits(violation.Constraint);
+            throw Violations.Described(broken, ContextOf(host), mayBeNew ? 409 : 400);
         }
         catch (OperationError taken) when (taken is { Status: 409, Case: WriteCase.Refused })
         {

@@ -22,6 +22,9 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     private readonly PgSettings _settings = session.Transaction.Settings;
     private readonly DateTimeOffset _began = session.Transaction.Began;
 
+    /// <summary>Each run gets the values that an earlier one has drawn.</summary>
+    private readonly SequenceCalls _sequences = new(session.Transaction.Sequences, mayWrite: true);
+
     public long Bytes => _statement.Bytes + SqlValue.Size(values) + copied.Length;
 
     /// <param name="isAlone">It is the whole transaction, and commits.</param>
@@ -38,26 +41,8 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     private async Task<(PendingRows Pending, PgWritten Answer)> RunOnceAsync(
         SqlHost host, PgStatementLocks locks, PendingRows pending, bool isAlone, bool isBlind, CancellationToken cancellation)
     {
-        var context = new PgContext(host, _settings, _began) { Pending = pending, Locks = locks };
-        var lowering = await PgLowering.OfAsync(_statement, context, prepared.Types, values).ConfigureAwait(false);
-        var plan = new WriteLowering(_statement, lowering);
-        var columns = prepared.Checked(PgField.Of(plan.Returning));
-        var records = new PgRecords(plan, lowering, host.Session, Open(plan, host.Session), session.Parts.Sql.Operations, cancellation);
-        try
-        {
-            if (plan.Inserted is { } inserted)
-                await records.InsertAsync(NewRows(plan, inserted, lowering), isBlind).ConfigureAwait(false);
-            if (plan.Change is { } change)
-                await records.ChangeAsync(change, needsWhole: !isAlone || plan.Inserted is not null || columns is not null || _statement.Tables.Count > 1)
-                    .ConfigureAwait(false);
-        }
-        finally
-        {
-            host.Session.Discard();
-        }
-
-        var verb = _statement is PgStatement.CopyIn ? "COPY" : plan.Mode == WriteMode.Insert ? "INSERT 0" : plan.Mode.ToString().ToUpperInvariant();
-        var answer = new PgWritten($"{verb} {plan.Written.Count}", columns, await ReturnedAsync(plan, lowering).ConfigureAwait(false));
+        var (plan, records, answer) = await _sequences.RunAsync(() => WriteAsync(host, locks, pending, isAlone, isBlind, cancellation), cancellation)
+            .ConfigureAwait(false);
         await locks.LockWrittenAsync(plan.Table, pending, records.Pending).ConfigureAwait(false);
         if (!isAlone) return (records.Pending, answer);
         host.EndReading();
@@ -65,11 +50,46 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         return (pending, answer);
     }
 
+    /// <summary>Makes the pending writes and the answer, and has no other effect.</summary>
+    private async Task<(WriteLowering Plan, PgRecords Records, PgWritten Answer)> WriteAsync(
+        SqlHost host, PgStatementLocks locks, PendingRows pending, bool isAlone, bool isBlind, CancellationToken cancellation)
+    {
+        var context = new PgContext(host, _settings, _began) { Pending = pending, Locks = locks, Sequences = _sequences, Counters = session.Transaction.Sequences };
+        var lowering = await PgLowering.OfAsync(_statement, context, prepared.Types, values).ConfigureAwait(false);
+        var plan = new WriteLowering(_statement, lowering);
+        var (columns, access) = (prepared.Checked(PgField.Of(plan.Returning)), Open(plan, host.Session));
+        var constraints = plan.Table.Definition.Declaration is null ? null : new PgConstraints(session.Parts, plan.Table.Database, context, _sequences);
+        var declared = constraints is null ? null : new DeclaredRecords(plan, constraints, session.Caller);
+        var records = new PgRecords(plan, lowering, host.Session, access, declared, session.Parts.Sql.Operations, cancellation);
+        try
+        {
+            if (plan.Inserted is { } inserted)
+                await records.InsertAsync(NewRows(plan, inserted, lowering), isBlind).ConfigureAwait(false);
+            if (plan.Change is { } change)
+                await records.ChangeAsync(change, needsWhole: !isAlone || plan.Inserted is not null || columns is not null || _statement.Tables.Count > 1)
+                    .ConfigureAwait(false);
+            constraints?.EndStatement(isAlone);
+        }
+        catch (OperationError broken) when (broken.Violation is { Kind: not ViolationKind.Other })
+        {
+            throw Violations.Described(broken, context);
+        }
+        finally
+        {
+            host.Session.Discard();
+        }
+
+        var verb = _statement is PgStatement.CopyIn ? "COPY" : plan.Mode == WriteMode.Insert ? "INSERT 0" : plan.Mode.ToString().ToUpperInvariant();
+        return (plan, records, new PgWritten($"{verb} {plan.Written.Count}", columns, await ReturnedAsync(plan, lowering).ConfigureAwait(false)));
+    }
+
     private static TableAccess Open(WriteLowering plan, DataSession data)
     {
         DatabaseLookup.RefuseSystem(plan.Table.Database);
         if (plan is { Inserted: not null, Change: { } update }) Allowed(WriteMode.Update, update.Columns);
         if (plan.Arbiters.Exists(column => !plan.Table.MayRead(column))) throw Denied();
+        if (plan.ArbiterIndexes.SelectMany(index => index.Reads).Any(name => plan.Table.Find(name) is not { } column || !plan.Table.MayRead(column)))
+            throw Denied();
         return Allowed(plan.Mode, plan.Inserted ?? plan.Change!.Columns);
 
         OperationError Denied() => PgError.Of("42501", $"permission denied for table {plan.Table.Name}");

@@ -19,6 +19,9 @@ public abstract record CommitResult
 
         /// <summary>The indexes of the writes that were taken although no replica has said whether their record exists; null: there are none.</summary>
         internal HashSet<int>? Unchecked { get; init; }
+
+        /// <summary>The counter from which the transaction has drawn values, as it stood before; null: it has asked for none.</summary>
+        internal Constraints.SequenceCounter? Drawn { get; init; }
     }
 
     /// <param name="Next">The version after which more rows wait; null: none do.</param>
@@ -51,6 +54,11 @@ public abstract record CommitResult
     {
         /// <summary>What the rejection means for a client's write; null: what its reason usually means (<see cref="WriteResult"/>).</summary>
         internal Operations.WriteCase? Case { get; init; }
+
+        /// <summary>The SQLSTATE; null: it follows from the reason.</summary>
+        internal string? State { get; init; }
+
+        internal Operations.Violation? Violation { get; init; }
     }
 }
 

@@ -47,6 +47,8 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <inheritdoc cref="DatabaseCatalog.Schema"/>
     public DatabaseSchema Schema { get; set; } = DatabaseSchema.None;
 
+    public Constraints.IExpressions ExpressionsAt(double now) => Settings.Dialect?.Open(Name, Schema, now) ?? Constraints.NoExpressions.Instance;
+
     public int LastTableId { get; set; }
 
     /// <summary>The stored format. It only rises, and only with the first entry that an earlier version would misread.</summary>

@@ -16,6 +16,9 @@ public sealed record EngineSettings
     /// <summary>Null: computed attributes get no indexes.</summary>
     internal Search.IComputedValues? Computed { get; init; }
 
+    /// <summary>Null: a write that needs a default or a check of SQL is refused, and expressions get no indexes.</summary>
+    internal Constraints.IExpressionDialect? Dialect { get; init; }
+
     /// <summary>The shard of this node, by which strict tables tell what it may store.</summary>
     internal int? Shard { get; init; }
 

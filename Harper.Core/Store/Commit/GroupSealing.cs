@@ -94,6 +94,8 @@ internal sealed class GroupSealing
 
     private void WriteRows(CommitGroup group)
     {
+        // Its expressions were compiled for the earlier schema.
+        if (group.SchemaChanged) _declared = null;
         foreach (var row in group.Touched)
             if (row.Changed && !row.Table.IsDropped)
                 _rows.Add(row);
@@ -124,7 +126,7 @@ internal sealed class GroupSealing
             row.Table.Rules.OnSealed(group, row);
             _index.Add(row);
             foreach (var declared in row.Table.Definition.Indexes)
-                (_declared ??= new(group.State.Settings.Computed)).Add(row.Table, declared, row.Key, row.Stored, row.Current, _index);
+                (_declared ??= DeclaredIndexing.EntriesOf(group.State)).Add(row.Table, declared, row.Key, row.Stored, row.Current, _index);
             if (Threshold.IndexBytesOfGroup.IsExceeded(_index.Bytes, IndexBytes)) _index.WriteTo(group.Batch);
         }
 

@@ -21,7 +21,12 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
     private static bool _isText;
 
     private readonly AttributeDefinition[] _required =
-        [.. table.Attributes.Where(attribute => !attribute.Nullable && !attribute.IsPrimaryKey && attribute.Assigned == AssignedTime.None)];
+    [
+        .. from attribute in table.Attributes
+           where !attribute.Nullable && !attribute.IsPrimaryKey && attribute.Assigned == AssignedTime.None
+           where table.Declaration?.Find(attribute.Name) is null or { HasDefault: false, Generated: null }
+           select attribute,
+    ];
 
     private readonly Dictionary<string, FieldType>? _nested = FieldType.Of(table);
 

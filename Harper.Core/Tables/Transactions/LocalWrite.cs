@@ -46,6 +46,19 @@ internal enum KeyOrigin : byte
     Told,
 }
 
+/// <summary>How much of what a table declares has been done for a write before the writer gets it.</summary>
+internal enum WriteSource : byte
+{
+    /// <summary>The writer gives it its defaults, and takes the actions of foreign keys.</summary>
+    Client,
+
+    /// <summary>It stands as it is, and its transaction has the writes of all actions. The writer only judges it.</summary>
+    Complete,
+
+    /// <summary>The action of a foreign key has made it, so no rule by row holds for it.</summary>
+    Action,
+}
+
 /// <summary>Which times the committer must fill in at the end of a record that this node encoded (rule 7).</summary>
 [Flags]
 public enum TimeSlots : byte
@@ -90,6 +103,8 @@ public readonly record struct LocalWrite(
     public WriteCondition? Condition { get; init; }
 
     internal KeyOrigin KeyOrigin { get; init; }
+
+    internal WriteSource Source { get; init; }
 
     /// <summary>The <see cref="Schema.TableLife.Form"/> for which its values were encoded; 0: the table was not declared by SQL, or there are no values.</summary>
     internal int Form { get; init; }

@@ -69,5 +69,7 @@ public sealed class OperationError(int status, string message) : Exception(messa
         QuotesNoRecord = QuotesNoRecord,
         Kind = Kind,
         Details = Details,
+        Sql = Sql,
+        Violation = Violation,
     };
 }

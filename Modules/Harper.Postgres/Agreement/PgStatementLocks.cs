@@ -44,7 +44,8 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
             throw PgError.Of("25006", "cannot execute SELECT FOR UPDATE in a read-only transaction");
         _isAlone = isAlone;
         var beginsMoment = !_transaction.HasQueried && _transaction.Settings.ReadsOneMoment;
-        if (beginsMoment) await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
+        if (beginsMoment || statement is PgStatement.Read { UsesSequences: true })
+            await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
         if (statement.Tables.Count > 0 && _locks.AreInUse) await PrepareTablesAsync(isBlind).ConfigureAwait(false);
         if (statement is not PgStatement.Show) _transaction.NoteQuery();
     }

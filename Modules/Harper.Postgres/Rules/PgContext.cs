@@ -8,6 +8,8 @@ internal sealed class PgContext(ISqlHost host, PgSettings settings, DateTimeOffs
 
     public PgSettings Settings => settings;
 
+    public DateTimeOffset Began => began;
+
     public PgZone Zone { get; } = settings.Zone;
 
     /// <summary>In whole milliseconds, so that a stored <c>now()</c> equals it.</summary>
@@ -20,6 +22,12 @@ internal sealed class PgContext(ISqlHost host, PgSettings settings, DateTimeOffs
 
     /// <summary>Null: the statement is only described.</summary>
     public IStatementLocks? Locks { get; init; }
+
+    /// <summary>Null: no function of sequences can run here.</summary>
+    public ISequenceCalls? Sequences { get; set; }
+
+    /// <summary>Null: the context is that of one row.</summary>
+    public ISequenceCounters? Counters { get; init; }
 
     public PendingRows Pending { get; init; } = PendingRows.None;
 }

@@ -39,7 +39,7 @@ internal sealed class DraftResolution
         if (positions.Through.GetValueOrDefault(draft.Basis.Origin) != draft.Basis.Version || positions.IsFirstCopyRunning)
             return new CommitResult.Rejected(CommitRejection.Gap, "its database is not where the last decision left it");
         var (savepoint, now) = (group.Save(), group.Now);
-        group.Now = draft.Time;
+        (group.Now, group.Constraints) = (draft.Time, null);
         try
         {
             return new DraftResolution(group, draft.Basis).Judge(draft.Requests);
@@ -47,7 +47,7 @@ internal sealed class DraftResolution
         finally
         {
             group.Restore(savepoint);
-            group.Now = now;
+            (group.Now, group.Constraints) = (now, null);
         }
     }
 
@@ -86,6 +86,7 @@ internal sealed class DraftResolution
 
         if (_bytes + bytes > Proposal.MaxBytes) return new(CommitRejection.TooLarge, Proposal.TooLarge);
         if (_unique.Refuse(changes) is { } taken) return taken;
+        if (_schema is not null && ConstrainedWrites.RefuseStored(_group, _schema.Changed) is { } broken) return broken;
         _transactions.Add(new Transaction(stamp, request.User, finished.MoveToImmutable()));
         (_last, _bytes) = (stamp, _bytes + bytes);
         return null;

@@ -44,6 +44,9 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
 
     private const byte HasForm = 128;
 
+    /// <summary>The two bits below that hold the <see cref="WriteSource"/>.</summary>
+    private const int SourceShift = 5, SourceMask = 3;
+
     private const byte HasAdds = 1, IsPartial = 2, MayDescribeBlobs = 4, HasCondition = 8, HasSentKey = 16;
 
     /// <summary>An older leader takes any proposal without writes for a current read.</summary>
@@ -170,7 +173,8 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
     {
         to.Text(write.Table.Value).Number(write.Key.Length).Bytes(write.Key.Span).Byte((byte)write.Mode).Byte((byte)write.Slots).Byte((byte)write.KeyOrigin);
         to.Byte((byte)((write.HasAdds ? HasAdds : 0) | (write.IsPartial ? IsPartial : 0) | (write.MayDescribeBlobs ? MayDescribeBlobs : 0)
-            | (write.Condition is null ? 0 : HasCondition) | (sentKey.Length > 0 ? HasSentKey : 0) | (write.Form != 0 ? HasForm : 0)));
+            | (write.Condition is null ? 0 : HasCondition) | (sentKey.Length > 0 ? HasSentKey : 0) | (write.Form != 0 ? HasForm : 0)
+            | ((int)write.Source << SourceShift)));
         if (write.Form != 0) to.Number((uint)write.Form);
         LogEntryCodec.WriteShape(to.Double(write.ExpiresAt ?? double.NaN), write.Value.Shape ?? Shape.Empty, null);
         to.Number(write.Value.Values.Length).Bytes(write.Value.Values.Span);
@@ -194,6 +198,7 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
         {
             KeyOrigin = origin,
             Form = form,
+            Source = (WriteSource)((flags >> SourceShift) & SourceMask),
             HasAdds = (flags & HasAdds) != 0,
             IsPartial = (flags & IsPartial) != 0,
             MayDescribeBlobs = (flags & MayDescribeBlobs) != 0,

@@ -1,3 +1,4 @@
+using Harper.Core.Constraints;
 using Harper.Core.Keys;
 using Harper.Core.Reading;
 using Harper.Core.Records;
@@ -16,13 +17,16 @@ internal enum EntryForm { Values, Loose, None }
 /// <see cref="IndexKeys"/>, and its key. If one of the values has no sure place in an index, the entry has a single empty value instead.
 /// In an index of words it has an entry for each of its <see cref="WordEntries"/>.
 /// </summary>
-internal sealed class DeclaredEntries(IComputedValues? computed)
+/// <param name="expressions">Only the entries of a unique index of digests need them.</param>
+internal sealed class DeclaredEntries(IComputedValues? computed, Func<IExpressions>? expressions = null)
 {
     /// <summary>Expired rows keep their entries until they are evicted.</summary>
     private readonly VisibleRecords _visible = new(double.NegativeInfinity);
 
     private readonly ByteBuilder _before = new(128), _after = new(128), _value = new(128);
+    private readonly Dictionary<(int Table, string Recipe), RowLookup?> _lookups = [];
     private WordEntries? _words;
+    private IExpressions? _expressions;
 
     public void Add(TableState table, DeclaredIndex index, RecordKey key, Row? stored, Row? current, IndexWriting entries)
     {
@@ -89,8 +93,25 @@ internal sealed class DeclaredEntries(IComputedValues? computed)
         if (form == EntryForm.None) return;
         StoreKeys.IndexStart(entry, DeclaredIndex.SpaceOf(table.Id), index.Id);
         if (form == EntryForm.Loose) entry.Bytes(DeclaredIndex.Loose);
+        else if (RowLookup.IsOfDigests(index)) WriteDigest(entry, table.Definition, index, record.Record);
         else WriteValues(entry, table.Definition, index, record.Record);
         entry.Bytes(key.Span);
+    }
+
+    private void WriteDigest(ByteBuilder entry, TableDefinition table, DeclaredIndex index, in EncodedRecord record)
+    {
+        if (!_lookups.TryGetValue((table.Id, index.Recipe), out var lookup))
+            _lookups[(table.Id, index.Recipe)] = lookup = RowLookup.NeedingDigests(table.Declaration).FirstOrDefault(one => one.Recipe == index.Recipe);
+        try
+        {
+            if (lookup?.IdentityOf(record, _expressions ??= expressions!()) is { } identity) RowLookup.AppendDigest(entry, identity);
+            else entry.Bytes(DeclaredIndex.Odd);
+        }
+        catch (Operations.OperationError)
+        {
+            // The row is decided, so no failure may keep it out. Every lookup tests the rows of such entries too.
+            entry.Bytes(DeclaredIndex.Odd);
+        }
     }
 
     private bool TryWriteValues(ByteBuilder entry, TableDefinition table, DeclaredIndex index, in EncodedRecord record)

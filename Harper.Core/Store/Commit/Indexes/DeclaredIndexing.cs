@@ -1,3 +1,4 @@
+using Harper.Core.Constraints;
 using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Schema;
@@ -16,6 +17,9 @@ internal static class DeclaredIndexing
 
     /// <summary>The mark names the life of the database, because mending a damaged one begins a new life and does not look at these entries.</summary>
     public static Guid? MarkOf(DatabaseState state, Guid incarnation) => state.HasDeclaredIndexes ? incarnation : null;
+
+    /// <summary>What an index computes does not depend on the time.</summary>
+    public static DeclaredEntries EntriesOf(DatabaseState state) => new(state.Settings.Computed, () => state.ExpressionsAt(now: 0));
 
     /// <summary>Whether a database that was just opened needs a commit before its indexes may be read.</summary>
     public static bool IsBehind(DatabaseState state)
@@ -86,7 +90,7 @@ internal static class DeclaredIndexing
     private static List<DeclaredIndex> Wanted(DatabaseState state, TableState table)
     {
         var (definition, wanted) = (table.Definition, new List<DeclaredIndex>());
-        if (table.IsDropped || (definition is { NestedTypes: null, Derived.Items: [], Indexes: [] })) return wanted;
+        if (table.IsDropped || (definition is { NestedTypes: null, Derived.Items: [], Indexes: [], Declaration: null })) return wanted;
         var declared = IndexDeclarations.OfSchema(definition);
         var present = definition.Indexes.Where(index => index.IsOwn || declared.Exists(index.IsSameAs));
         foreach (var index in present.Concat(declared))
@@ -97,6 +101,8 @@ internal static class DeclaredIndexing
             wanted.Add(recipe == index.Recipe && !state.HasStaleIndexes ? index : index with { Id = 0, Recipe = recipe });
         }
 
+        foreach (var lookup in state.Settings.Dialect is null ? [] : RowLookup.NeedingDigests(definition.Declaration).DistinctBy(one => one.Recipe))
+            wanted.Add(definition.Indexes.FirstOrDefault(index => index.Recipe == lookup.Recipe && !state.HasStaleIndexes) ?? lookup.IndexOfDigests());
         return wanted;
     }
 
@@ -106,7 +112,7 @@ internal static class DeclaredIndexing
     private static void Build(DatabaseState state, TableState table, DeclaredIndex index)
     {
         var (store, range, rows) = (state.Store, PrefixOf(table, index), StoreKeys.Table(table.Id));
-        var (entries, made) = (new IndexWriting(), new DeclaredEntries(state.Settings.Computed));
+        var (entries, made) = (new IndexWriting(), EntriesOf(state));
         using var batch = store.CreateBatch();
         batch.DeleteRange(Family.Index, range, StoreKeys.After(range));
         using var cursor = store.Cursor(Family.Rows);

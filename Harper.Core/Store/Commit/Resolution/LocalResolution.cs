@@ -34,6 +34,7 @@ internal static class LocalResolution
         var changes = new TransactionChanges(group, transaction);
         var ruled = request.Rights is null ? null : new RuledWrites(group, request);
         CommitResult.Rejected? skipped = null;
+        ConstrainedWrites? constrained = null;
         foreach (ref readonly var write in request.Writes.AsSpan())
         {
             if (write.Mode == WriteMode.Publish)
@@ -56,7 +57,8 @@ internal static class LocalResolution
             var isHidden = false;
             var forbidden = ruled?.RefuseBefore(write, row, out isHidden);
             if (forbidden is not null && !isHidden) return forbidden;
-            if (write.Condition is { } condition && Unmet(group, table.Definition, row, condition, isHidden) is { } unmet) return unmet;
+            if (write.Condition is { } condition && Unmet(group, table.Definition, row, condition, isHidden) is { } unmet)
+                return unmet.Reason == CommitRejection.RecordExists ? ConstrainedWrites.RefuseTaken(group, table.Definition, write) ?? unmet : unmet;
             if (forbidden is not null) return forbidden;
 
             // A hidden row is not there for its caller, but its key is taken.
@@ -85,6 +87,7 @@ internal static class LocalResolution
             if (write.HasAdds) value = chosen == ChangeKind.Put ? Counter.Begin(value) : Counter.EncodeLikeBase(value, row.Current);
             if (row.Key != write.Key) value = NamedRow.WithItsKey(group, row, chosen, value);
             if (ruled is not null && chosen != ChangeKind.Delete) value = ruled.Filled(row, chosen, value, exists, changes);
+            if (ConstrainedWrites.Concerns(table) && (constrained ??= new(group, changes)).Complete(write, row, ref chosen, ref value) is { } unfit) return unfit;
             if (holders is { } wish && chosen != ChangeKind.Delete) value = table.Rules.WithWish(group, value, request.Holders!, wish);
             var change = table.Present(new Change(write.Table, row.Key, chosen, value, write.ExpiresAt, Operation(write.Mode)));
             foreach (var guard in table.Guards)
@@ -98,7 +101,7 @@ internal static class LocalResolution
             return new CommitResult.Written(default, done.MoveToImmutable(), []);
         }
 
-        if (skipped is not null) return skipped;
+        if ((skipped ?? constrained?.Finish()) is { } broken) return broken;
         if (draft is null && request.Name is { IsInDoubt: true } name && OvertakenRepeat.Refuse(group, changes, name.Began) is { } overtaken)
             return overtaken;
         var added = DynamicAttributes.Add(group, changes);
@@ -108,7 +111,8 @@ internal static class LocalResolution
         if (ruled?.RefuseAfter(changes) is { } foreign) return foreign;
         if (TooLargeRow(group, changes) is { } grown) return grown;
         if (CounterRange.Refuse(group, request.Writes, changes) is { } left) return left;
-        if (draft is not null) return (CommitResult?)draft.Take(request, changes, stamp) ?? new CommitResult.Written(stamp, done.MoveToImmutable(), added);
+        if (draft?.Take(request, changes, stamp) is { } untaken) return untaken;
+        if (draft is not null) return new CommitResult.Written(stamp, done.MoveToImmutable(), added) { Drawn = constrained?.Drawn };
         if (request.Holders is { } wished) RoutingResolution.NoteWish(group, request.Writes, wished);
         changes.KeepMessages(stamp);
         group.Log(stamp, group.Positions.Through.GetValueOrDefault(stamp.Origin), request.User, logged);

@@ -24,11 +24,15 @@ internal sealed class RuledWrites(CommitGroup group, CommitRequest.Local request
     /// <summary>What the transaction writes under these keys afterwards is a new row.</summary>
     private HashSet<PendingRow>? _deleted;
 
+    /// <summary>The rows of declared tables that the caller has written itself. No rule holds for those that only the action of a foreign key changes.</summary>
+    private HashSet<PendingRow>? _named;
+
     /// <param name="isHidden">The row exists, but not for the caller.</param>
     public CommitResult.Rejected? RefuseBefore(in LocalWrite write, PendingRow row, out bool isHidden)
     {
         isHidden = false;
-        if (request.RightsOn(write.Table) is not { } rights) return null;
+        if (request.RightsOn(write.Table) is not { } rights || write.Source == WriteSource.Action) return null;
+        if (row.Table.Definition.Declaration is not null) (_named ??= []).Add(row);
         if (Admit(rights, row.Table) is { } unjudged) return unjudged;
         if (!rights.AreSimple) _scope!.Withhold(row);
         if (!row.IsVisible(group.Now)) return RefuseUnknown(write) ?? RefuseInherited(write, rights);
@@ -110,6 +114,7 @@ internal sealed class RuledWrites(CommitGroup group, CommitRequest.Local request
     private CommitResult.Rejected? RefuseChange(in Change change, PendingRow? row)
     {
         if (change.Kind == ChangeKind.Delete || request.RightsOn(change.Table) is not { } rights) return null;
+        if (row is { Table.Definition.Declaration: not null } && _named?.Contains(row) != true) return null;
         var table = group.State.Tables[change.Table];
         if (Admit(rights, table) is { } unjudged) return unjudged;
         _scope?.Old = null;

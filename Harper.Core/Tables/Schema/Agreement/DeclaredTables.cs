@@ -12,7 +12,10 @@ internal static class DeclaredTables
 
     public static TableSpec SpecOf(TableDeclaration table)
     {
-        var indexes = table.Indexes.Select(LeadingColumns).Where(columns => columns.Length > 0).DistinctBy(columns => string.Join('\0', columns)).ToList();
+        // Without an index of the referring columns, the leader would read the whole table for each parent that is deleted.
+        var referring = table.ForeignKeys.Select(key => key.Columns.Distinct().Take(DeclaredIndex.MaxAttributes).ToImmutableArray());
+        var indexes = table.Indexes.Select(LeadingColumns).Concat(referring).Where(columns => columns.Length > 0)
+            .DistinctBy(columns => string.Join('\0', columns)).ToList();
         var attributes = table.Columns.Select(column => new AttributeDefinition(
             0, column.Name, IsPrimaryKey: column.Name == table.Key, Nullable: !column.IsRequired,
             Indexed: column.Name != table.Key && indexes.Exists(columns => columns[0] == column.Name)).As(column.Type));

@@ -36,6 +36,8 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
 
     internal IndexDeclaration? PrimaryKey => Indexes.FirstOrDefault(index => index.Role == IndexRole.PrimaryKey);
 
+    internal bool HasGenerated => Columns.Any(column => column.Generated is not null);
+
     /// <summary>The attribute by which its rows are stored.</summary>
     internal string Key => PrimaryKey is { Parts: [{ Column: { } only }], Deferral: Deferral.NotDeferrable } && Find(only) is { Type.CanBeKey: true }
         ? only : HiddenKey;

@@ -34,6 +34,8 @@ internal sealed record ColumnDeclaration(string Name, ColumnType Type)
     public DeclaredExpression? Generated { get; init; }
 
     public string? Comment { get; init; }
+
+    internal bool HasDefault => (Default ?? Sequence) is not null;
 }
 
 /// <summary>A column or an expression of an index. Exactly one of the two is set.</summary>

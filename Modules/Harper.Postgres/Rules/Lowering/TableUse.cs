@@ -32,7 +32,7 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
         table.Columns.Select(column => new ScopeColumn(column.Name, at => Use(column, at))
         {
             IsHidden = !table.MayRead(column),
-            IsGenerated = column.IsGenerated,
+            IsGenerated = column.IsGenerated || table.Definition.Declaration?.Find(column.Name)?.Generated is not null,
             FullTextFields = [.. table.FullText.Where(field => field.Sources.Contains(column.Name)).Select(field => field.Name)],
         }),
         table.Schema);

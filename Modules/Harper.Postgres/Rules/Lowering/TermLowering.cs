@@ -43,6 +43,7 @@ internal sealed class TermLowering(PgScope scope)
         PgTerm.Operator { Sign: "and" or "or" or "not" } logic when logic.Sign.ToUpperInvariant() is var word =>
             Test(term.At, word, logic.Sides.Select(side => scope.Condition(side, word))),
         PgTerm.Operator applied => Operator(term.At, applied.Sign, Array.ConvertAll(applied.Sides, scope.Lower)),
+        PgTerm.Function call when SequenceFunctions.Has(call.Name) => new SequenceFunctions(scope).Lower(call),
         PgTerm.Function call when WordLowering.Takes(call) => new WordLowering(scope).Lower(call),
         PgTerm.Function call =>
             AggregateLowering.Takes(call) ? new AggregateLowering(scope, call).Lower() : Function(call, Array.ConvertAll(call.Arguments, scope.Lower)),

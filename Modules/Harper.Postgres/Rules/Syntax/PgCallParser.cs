@@ -63,6 +63,7 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
         }
 
         var (order, isWithin) = (tokens.Before(")", Order()), tokens.Take("within", "group", "("));
+        tokens.UsesSequences |= SequenceFunctions.Has(name);
         return new PgTerm.Function(at, name, [.. arguments])
         {
             IsDistinct = isDistinct,

@@ -28,6 +28,8 @@ internal sealed class PgCommandParser(PgTokens tokens)
             "commit" or "end" => new Command("COMMIT"),
             "rollback" or "abort" => new Command("ROLLBACK", tokens.Take("to") ? NameAfter("savepoint") : null),
             "savepoint" or "release" => new Command(word.ToUpperInvariant(), NameAfter("savepoint")),
+            "set" when tokens.Take("constraints") =>
+                new SetConstraints(tokens.Take("all") ? [] : tokens.List(tokens.Path), tokens.Take("deferred") || tokens.Before("immediate", false)),
             "set" => Setting(),
             "reset" => tokens.Take("all") ? new Command("RESET") : new Set("RESET", IsLocal: false, [(Parameter(), null)]),
             "show" => Shown(tokens.At),
@@ -73,7 +75,6 @@ internal sealed class PgCommandParser(PgTokens tokens)
     {
         if (tokens.Take("session", "characteristics", "as", "transaction")) return new Set("SET", IsLocal: false, Modes("default_"));
         if (tokens.Take("transaction")) return new Set("SET", IsLocal: true, Modes(""));
-        tokens.Refuse("constraints", "no constraint is deferrable", "SET CONSTRAINTS");
         var (isLocal, name) = (!tokens.Is("session", "authorization") && tokens.TakeAny("session", "local") == "local", Parameter());
         tokens.TakeAny("to", "=");
         if (name == "timezone" && tokens.Take("interval")) return new Set("SET", isLocal, [(name, PgZone.NameOf(Offset()))]);

@@ -28,14 +28,14 @@ internal sealed class PgParser(PgTokens tokens, string text)
 
     public PgStatement Next()
     {
-        (tokens.Tables, tokens.Mentioned, tokens.Parameters, tokens.LocksRows) = ([], [], 0, false);
+        (tokens.Tables, tokens.Mentioned, tokens.Parameters, tokens.LocksRows, tokens.UsesSequences) = ([], [], 0, false, false);
         return Statement();
     }
 
     /// <summary>A query that is written without SELECT, such as a condition, as a statement of its own.</summary>
     public PgStatement Query(Func<PgQueryParser, PgQuery> parse)
     {
-        (tokens.Tables, tokens.Mentioned, tokens.Parameters, tokens.LocksRows) = ([], [], 0, false);
+        (tokens.Tables, tokens.Mentioned, tokens.Parameters, tokens.LocksRows, tokens.UsesSequences) = ([], [], 0, false, false);
         return Whole(() => new Read(parse(_queries)));
     }
 
@@ -57,7 +57,16 @@ internal sealed class PgParser(PgTokens tokens, string text)
     {
         var (start, statement) = (tokens.Place, parse());
         var (bytes, parameters) = (CostOfToken * (tokens.Place - start), statement is Prepare ? 0 : tokens.Parameters);
-        return statement with { Text = text, Bytes = bytes, Tables = tokens.Tables, Names = tokens.Mentioned, Parameters = parameters, LocksRows = tokens.LocksRows };
+        return statement with
+        {
+            Text = text,
+            Bytes = bytes,
+            Tables = tokens.Tables,
+            Names = tokens.Mentioned,
+            Parameters = parameters,
+            LocksRows = tokens.LocksRows,
+            UsesSequences = tokens.UsesSequences,
+        };
     }
 
     private Explain Explained()
@@ -91,16 +100,21 @@ internal sealed class PgParser(PgTokens tokens, string text)
     private Insert Insertion()
     {
         var (table, columns) = (Target(), _queries.IsAtEnclosed() ? [] : tokens.Names());
-        tokens.Refuse("overriding", "no column is an identity", "INSERT with OVERRIDING");
+        var overriding = tokens.Take("overriding", "system", "value") ? Overriding.SystemValue
+            : tokens.Take("overriding", "user", "value") ? Overriding.UserValue : Overriding.None;
         var rows = tokens.Take("default", "values") ? new PgQuery.Values(table.At, [[]]) : _queries.Parse();
-        if (!tokens.Take("on", "conflict")) return new Insert(table, columns, rows, null);
-        var conflict = new PgConflict(tokens.Names(), tokens.Take("on", "constraint") ? tokens.Name().Value : null, [], null);
-        if (tokens.Take("do", "nothing")) return new Insert(table, columns, rows, conflict);
-        tokens.Refuse("where", "no index is partial", "WHERE in the target of ON CONFLICT");
+        return new Insert(table, columns, rows, tokens.Take("on", "conflict") ? Conflict() : null) { Overriding = overriding };
+    }
+
+    private PgConflict Conflict()
+    {
+        var parts = tokens.Is("(") ? tokens.Enclosed(_queries.Terms.Parse) : [];
+        var conflict = new PgConflict(parts, parts is [] ? null : Where(), tokens.Take("on", "constraint") ? tokens.Name().Value : null, [], null);
+        if (tokens.Take("do", "nothing")) return conflict;
         tokens.Expect("do", "update");
-        if (conflict is { Columns: [], Constraint: null })
+        if (conflict is { Parts: [], Constraint: null })
             throw PgError.Syntax("ON CONFLICT DO UPDATE requires inference specification or constraint name", tokens.At);
-        return new Insert(table, columns, rows, conflict with { Assignments = Assignments(), Where = Where() });
+        return conflict with { Assignments = Assignments(), Where = Where() };
     }
 
     private List<(PgName, PgTerm)> Assignments() => [.. tokens.Expect("set").List(Assignment).SelectMany(pairs => pairs)];

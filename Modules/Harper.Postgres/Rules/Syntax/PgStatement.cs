@@ -22,6 +22,9 @@ internal abstract record PgStatement
     /// <inheritdoc cref="PgTokens.LocksRows"/>
     public bool LocksRows { get; init; }
 
+    /// <inheritdoc cref="PgTokens.UsesSequences"/>
+    public bool UsesSequences { get; init; }
+
     public sealed record Empty : PgStatement;
 
     public sealed record Read(PgQuery Query) : PgStatement;
@@ -35,7 +38,10 @@ internal abstract record PgStatement
         public List<PgItem> Returning { get; init; } = [];
     }
 
-    public sealed record Insert(PgFrom.Table Table, List<PgName> Columns, PgQuery Rows, PgConflict? Conflict) : Write(Table);
+    public sealed record Insert(PgFrom.Table Table, List<PgName> Columns, PgQuery Rows, PgConflict? Conflict) : Write(Table)
+    {
+        public Overriding Overriding { get; init; }
+    }
 
     /// <summary>An UPDATE, or without assignments a DELETE.</summary>
     public sealed record Change(PgFrom.Table Table, List<(PgName Column, PgTerm Value)> Assignments, PgFrom? From, PgTerm? Where) : Write(Table);
@@ -48,6 +54,9 @@ internal abstract record PgStatement
     public sealed record Set(string Tag, bool IsLocal, List<(string Name, string? Value)> Values) : PgStatement;
 
     public sealed record LockTables(List<PgFrom.Table> Targets, LockMode Mode, LockWait Wait) : PgStatement;
+
+    /// <param name="Constraints">Empty: all.</param>
+    public sealed record SetConstraints(List<PgName[]> Constraints, bool IsDeferred) : PgStatement;
 
     public sealed record Declare(string Name, PgQuery Query, bool IsWithHold) : PgStatement;
 
@@ -63,5 +72,10 @@ internal abstract record PgStatement
     public sealed record Show(PgQuery Query) : PgStatement;
 }
 
+/// <summary>Whose value of an identity column an INSERT passes over.</summary>
+internal enum Overriding { None, SystemValue, UserValue }
+
+/// <param name="Parts">The columns and expressions of the index that is meant.</param>
+/// <param name="Predicate">Admits a partial index.</param>
 /// <param name="Assignments">Empty: DO NOTHING.</param>
-internal sealed record PgConflict(List<PgName> Columns, string? Constraint, List<(PgName Column, PgTerm Value)> Assignments, PgTerm? Where);
+internal sealed record PgConflict(List<PgTerm> Parts, PgTerm? Predicate, string? Constraint, List<(PgName Column, PgTerm Value)> Assignments, PgTerm? Where);

@@ -38,6 +38,9 @@ internal sealed class PgTokens
     /// <summary>The current statement has a FOR UPDATE or its like.</summary>
     public bool LocksRows { get; set; }
 
+    /// <summary>The statement calls <c>nextval</c> or another function of sequences.</summary>
+    public bool UsesSequences { get; set; }
+
     public bool IsAtName => Current.Kind == TokenKind.QuotedName || (Current.Kind == TokenKind.Word && !PgNames.Reserved.Contains(Current.Value));
 
     public bool IsAtEnd => Current.Kind == TokenKind.End || Is(";");

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Agreement;
+using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -19,6 +20,15 @@ internal sealed record PendingTable(ImmutableSortedDictionary<object, EncodedRec
 
     /// <summary>For a list of a unique attribute's name and a value, the key of the record that got this value last.</summary>
     public ImmutableDictionary<object, object> Owners { get; init; } = ImmutableDictionary.Create<object, object>(SqlOrder.Equality);
+
+    /// <summary>Of a declared table: each form that the transaction has given a row, so that constraints find rows by their values.</summary>
+    public ImmutableList<RowForm> Forms { get; init; } = [];
+
+    /// <summary>A cache over <see cref="Forms"/>, which all later states of the transaction share; null: there are none.</summary>
+    public RecentRows? Recent { get; init; }
+
+    /// <summary>The rows that an action has changed and that the caller may not see. <see cref="Rows"/> has them as deleted.</summary>
+    public ImmutableDictionary<RecordKey, EncodedRecord> Unseen { get; init; } = [];
 
     public IEnumerable<string> UniqueColumns => Owners.Keys.Select(pair => (string)((object?[])pair)[0]!).Distinct();
 }
@@ -47,7 +57,11 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     /// <summary>The memory that it takes.</summary>
     public long Bytes { get; private init; }
 
-    public PendingTable Of(PgTable table) => (First?.Database == table.Database ? Tables.GetValueOrDefault(table.Definition.Name) : null) ?? PendingTable.None;
+    public DeferredChecks Deferred { get; init; } = DeferredChecks.None;
+
+    public PendingTable Of(PgTable table) => Of(table.Database, table.Definition.Name);
+
+    public PendingTable Of(DatabaseName database, TableName table) => (First?.Database == database ? Tables.GetValueOrDefault(table) : null) ?? PendingTable.None;
 
     public PendingRows Needing(WantedLock wanted) => this with { Needed = Needed.Push(wanted), Bytes = Bytes + (WriteBytes / 4) };
 
@@ -79,18 +93,26 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     }
 
     /// <param name="write">Its condition is judged on the stored record, so only the first write of a key keeps it.</param>
-    public PendingRows With(PgTable table, object key, EncodedRecord? after, LocalWrite write, RecordKey sent)
+    /// <param name="isUnseen">The caller may not see the record as it will be.</param>
+    public PendingRows With(PgTable table, object key, EncodedRecord? after, LocalWrite write, RecordKey sent, bool isUnseen = false)
     {
-        var (rows, undeclared) = Of(table);
+        var own = Of(table);
+        var (rows, undeclared) = own;
+        if (table.Definition.Declaration is not null)
+        {
+            var unseen = isUnseen ? own.Unseen.SetItem(write.Key, after!.Value) : own.Unseen.Remove(write.Key);
+            own = own with { Forms = own.Forms.Add(new RowForm(write.Key, after)), Recent = own.Recent ?? new RecentRows(), Unseen = unseen };
+        }
+
         for (var reader = new RecordReader(write.Value); reader.MoveNext();)
             if (table.Definition.Find(reader.Name) is null or { Type: null or "Any", Assigned: AssignedTime.None })
                 undeclared = undeclared.SetItem(reader.Name, undeclared.GetValueOrDefault(reader.Name) | ValueSample.SortOf(reader.Value));
-        var owners = Of(table).Owners;
+        var owners = own.Owners;
         foreach (var attribute in table.Definition.Attributes)
             if (attribute.IsUnique && after is { } record) owners = owners.SetItem(new[] { attribute.Name, table.ValueOf(record, attribute.Name) }, key);
         return this with
         {
-            Tables = Tables.SetItem(write.Table, new PendingTable(rows.Remove(key).Add(key, after), undeclared) { Owners = owners }),
+            Tables = Tables.SetItem(write.Table, own with { Rows = rows.Remove(key).Add(key, isUnseen ? null : after), Undeclared = undeclared, Owners = owners }),
             Writes = Writes.Push((rows.ContainsKey(key) ? write with { Condition = null } : write, sent)),
             First = First ?? (table.Database, table.Definition),
             Count = Count + 1,

@@ -1,5 +1,8 @@
+using System.Collections.Immutable;
 using Harper.Core.Commit;
+using Harper.Core.Constraints;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
 namespace Harper.Core.Sql.Postgres;
@@ -14,13 +17,8 @@ internal static class Violations
     public static OperationError Null(PgTable table, string column) => Null(table, column, detail: null);
 
     /// <param name="row">Gives the values of the row as they would be stored.</param>
-    public static OperationError Null(PgTable table, string column, Func<PgColumn, object?> row, PgContext context)
-    {
-        var shown = table.Columns.FindAll(one => !one.IsGenerated && MayShow(table, one));
-        var names = table.Permission.Attributes is null ? "" : $"({string.Join(", ", shown.Select(one => one.Name))}) = ";
-        var values = shown.Select(one => Cut(TextOf(one, row(one), context)));
-        return Null(table, column, shown is [] ? null : $"Failing row contains {names}({string.Join(", ", values)}).");
-    }
+    public static OperationError Null(PgTable table, string column, Func<PgColumn, object?> row, PgContext context) =>
+        Null(table, column, RowOf(table, row, context));
 
     /// <summary>Another record has this value of the key or of a unique column.</summary>
     public static OperationError Taken(PgTable table, string column, object? value, PgContext context)
@@ -29,6 +27,55 @@ internal static class Violations
         var detail = table.Find(column) is { } known && MayShow(table, known)
             ? $"Key ({PgNames.Quoted(column)})=({TextOf(known, value, context)}) already exists." : null;
         return Duplicate(400, new Violation(table.Schema, table.Name) { Constraint = constraint, Detail = detail });
+    }
+
+    /// <summary>Adds to the breach of a declared constraint the sentence with its values.</summary>
+    /// <param name="status">409 has the statement run again.</param>
+    /// <param name="future">The table as a statement would have declared it; null: as the context has it.</param>
+    public static OperationError Described(OperationError error, PgContext context, int status = 400, TableDeclaration? future = null)
+    {
+        var broken = error.Violation!;
+        var detail = broken.Detail ?? (TableOf(broken.Table) is { Definition.Declaration: { } declared } table ? DetailOf(broken, table, future ?? declared) : null);
+        return new(status, error.Message) { Sql = error.Sql, Violation = broken with { Detail = detail } };
+
+        PgTable? TableOf(string name) => context.Catalog.Find([new PgName(broken.Database), new PgName(name)]) as PgTable;
+
+        string? DetailOf(Violation breach, PgTable table, TableDeclaration declared)
+        {
+            var index = declared.Indexes.FirstOrDefault(one => one.Name == breach.Constraint);
+            var key = declared.ForeignKeys.FirstOrDefault(one => one.Name == breach.Constraint);
+            return breach.Kind switch
+            {
+                ViolationKind.Row when breach.Row is { } row => RowOf(table, column => table.ValueOf(row, column.Name), context),
+                ViolationKind.Taken or ViolationKind.Duplicated when index is not null && KeyOf(table, index.Parts, breach, context) is { } taken =>
+                    breach.Kind == ViolationKind.Taken ? $"Key {taken} already exists." : $"Key {taken} is duplicated.",
+                ViolationKind.NoParent when breach.Values.Any(value => StoredValues.IsNull(value)) =>
+                    "MATCH FULL does not allow mixing of null and nonnull key values.",
+                ViolationKind.NoParent when key is not null => $"Key{Referring(table, key.Columns)} is not present in table \"{key.Table}\".",
+                ViolationKind.HasChildren when key is not null =>
+                    $"Key{Referring(TableOf(key.Table), key.ParentColumns)} is still referenced from table \"{table.Name}\".",
+                _ => null,
+            };
+        }
+
+        // Unlike those of an index, the columns of a foreign key stand without quotes.
+        string Referring(PgTable? table, ImmutableArray<string> columns) =>
+            table is not null && KeyOf(table, [.. columns.Select(name => new IndexPart(name))], broken, context, isQuoted: false) is { } key ? " " + key : "";
+    }
+
+    /// <summary>The same for a change of schema. A rewrite sends the present rows as new ones, but its client has written none.</summary>
+    public static OperationError OfStoredRows(OperationError error, PgContext context, TableDeclaration? table)
+    {
+        var (broken, breaches) = (error.Violation!, new Breaches(new Identity.DatabaseName(error.Violation!.Database)));
+        var stored = table is null ? error : broken switch
+        {
+            { Kind: ViolationKind.Row, Column: { } column } => breaches.StoredNull(table, column),
+            { Kind: ViolationKind.Row } => breaches.StoredCheck(table, table.Checks.First(check => check.Name == broken.Constraint)),
+            { Kind: ViolationKind.Taken } => breaches.StoredTwice(
+                table, table.Indexes.First(index => index.Name == broken.Constraint), [.. broken.Values.Select(value => (ReadOnlyMemory<byte>)value)]),
+            _ => error,
+        };
+        return Described(stored, context, future: table);
     }
 
     /// <summary>
@@ -47,6 +94,25 @@ internal static class Violations
         return inserted.Select(write => write.Table.Value).Distinct().ToList() is [var only]
             ? Duplicate(refusal.Status, new Violation(database, only) { Constraint = ConstraintOf(only, null) })
             : refusal;
+    }
+
+    private static string? RowOf(PgTable table, Func<PgColumn, object?> row, PgContext context)
+    {
+        var shown = table.Columns.FindAll(one => !one.IsGenerated && MayShow(table, one));
+        var names = table.Permission.Attributes is null ? "" : $"({string.Join(", ", shown.Select(one => one.Name))}) = ";
+        var values = shown.Select(one => Cut(TextOf(one, row(one), context)));
+        return shown is [] ? null : $"Failing row contains {names}({string.Join(", ", values)}).";
+    }
+
+    /// <summary>Such as <c>(a, b)=(1, x)</c>; null: the caller may not read all of it.</summary>
+    private static string? KeyOf(PgTable table, ImmutableArray<IndexPart> parts, Violation breach, PgContext context, bool isQuoted = true)
+    {
+        if (breach.Values.Length != parts.Length) return null;
+        if (!parts.SelectMany(part => part.Reads).All(name => table.Find(name) is { } column && MayShow(table, column))) return null;
+        var printer = new ExpressionPrinter(table, context, isPretty: true);
+        var values = parts.Zip(breach.Values, (part, encoded) => (Part: part, Value: SqlCodec.Decode(encoded))).Select(one =>
+            one.Part.Column is { } name ? TextOf(table.Find(name)!, one.Value, context) : one.Value is null ? "null" : PgValue.Text(one.Value));
+        return $"({string.Join(", ", parts.Select(part => isQuoted ? printer.Part(part) : part.Column))})=({string.Join(", ", values)})";
     }
 
     /// <param name="column">Null: the primary key.</param>

@@ -1,3 +1,4 @@
+using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Transactions;
 
@@ -24,7 +25,7 @@ internal sealed class WriteLowering
         var (returned, others) = (new TableUse(Table, statement), PgNamespace.None);
         if (write is PgStatement.Change change) others = Lower(change, returned);
         else if (write is PgStatement.Insert insert) Lower(insert);
-        else Inserted = Targets(((PgStatement.CopyIn)write).Columns, int.MaxValue);
+        else Inserted = Copied(((PgStatement.CopyIn)write).Columns);
         if (write.Returning is []) return;
         var outputs = SelectLowering.Outputs(write.Returning, _scope.Inner(returned.NamesOf(write.Table).Beside(others)).In("RETURNING"));
         Returning = new Lowered(Lowered.Of(outputs, [returned.AtHand(Written)]).Query with { With = _with }, outputs);
@@ -41,11 +42,20 @@ internal sealed class WriteLowering
     /// <summary>The unique columns in which a value that is taken is no error.</summary>
     public List<PgColumn> Arbiters { get; private set; } = [];
 
+    /// <summary>The same for a declared table.</summary>
+    public List<IndexDeclaration> ArbiterIndexes { get; private set; } = [];
+
+    /// <summary>Gives the stored value for each DEFAULT of a declared table. It is set before the first row is read.</summary>
+    public Func<ColumnDeclaration, object?>? Defaults { get; set; }
+
     /// <summary>For an INSERT, it reads <see cref="Conflicts"/>.</summary>
     public ChangePlan? Change { get; private set; }
 
-    /// <summary>The records that were in the way, each with the values that it has kept out.</summary>
+    /// <summary>The records that were in the way, each with the values that it has kept out: those of <see cref="Excluded"/>.</summary>
     public List<RowAtHand> Conflicts { get; } = [];
+
+    /// <summary>The columns for which a new row has values before it is written.</summary>
+    public List<PgColumn> Excluded => Table.Definition.Declaration is null ? Inserted! : Table.Columns;
 
     /// <summary>It reads <see cref="Written"/>.</summary>
     public Lowered? Returning { get; }
@@ -74,7 +84,10 @@ internal sealed class WriteLowering
         var (scope, columns) = (_scope.Inner(from.Names), Targets(assignments.ConvertAll(one => one.Column), 0));
         var where = condition is null ? null : scope.In("WHERE").Condition(condition, "WHERE").Value;
         var values = columns.Zip(assignments, (column, one) =>
-            Assigned(column, one.Value is PgTerm.Default ? Typed.Of(one.Value.At, null, PgType.Unknown) : scope.In("UPDATE").Lower(one.Value)).Value).ToList();
+            one.Value is PgTerm.Default ? DefaultOf(column, one.Value.At).Value
+            : DeclarationOf(column) is { Generated: not null } or { Identity: IdentityKind.Always }
+                ? throw PgError.Of("428C9", $"column \"{column.Name}\" can only be updated to DEFAULT")
+            : Assigned(column, scope.In("UPDATE").Lower(one.Value)).Value).ToList();
         var items = Lowered.ItemsOf([use.Stored(use.Used[0]), .. values, .. use.Used.Skip(1).Select(use.Stored)]);
         return new ChangePlan(new SelectStatement(items, from.Sources, _statement.Guards.OfRows(from.Sources, where)) { With = _with }, columns, use.Used[1..]);
     }
@@ -88,30 +101,67 @@ internal sealed class WriteLowering
         if (width != columns.Count)
             throw PgError.Syntax(
                 $"INSERT has more {(width > columns.Count ? "expressions than target columns" : "target columns than expressions")}", insert.Rows.At);
-        rows = rows is not null ? queries.Changed(rows, (value, place) => Assigned(columns[place], value)) : width == 0 ? Lowered.Of([], [])
+        rows = rows is not null ? queries.Changed(rows, (value, place) => Given(columns[place], value)) : width == 0 ? Lowered.Of([], [])
             : queries.Listed(values!.Rows.ConvertAll(row => columns.Zip(row, Listed).ToList()));
         NewRows = rows.Query with { With = [.. _with, .. rows.Query.With] };
 
         // The keys that a node generates without a declared type are numbers.
         if (Table.Find(Table.Definition.PrimaryKey) is { IsBlank: true } key) key.Expect(Sorts.Whole);
-        if (insert.Conflict is { } conflict) Lower(conflict, insert.Table, columns);
+        if (insert.Conflict is { } conflict) Lower(conflict, insert.Table);
 
-        Typed Listed(PgColumn column, PgTerm term) =>
-            term is PgTerm.Default ? Typed.Of(term.At, null, PgType.Text) : Assigned(column, _scope.In("VALUES").Lower(term));
+        Typed Listed(PgColumn column, PgTerm term) => term is not PgTerm.Default ? Given(column, _scope.In("VALUES").Lower(term))
+            : DeclarationOf(column) is null ? Typed.Of(term.At, null, PgType.Text) : DefaultOf(column, term.At);
+
+        Typed Given(PgColumn column, Typed value) => (DeclarationOf(column), insert.Overriding, Assigned(column, value)) switch
+        {
+            ({ Identity: not IdentityKind.None }, Overriding.UserValue, _) => DefaultOf(column, value.At),
+            ({ Generated: not null }, _, _) or ({ Identity: IdentityKind.Always }, Overriding.None, _) =>
+                throw PgError.Of("428C9", $"cannot insert a non-DEFAULT value into column \"{column.Name}\""),
+            (_, _, var assigned) => assigned,
+        };
     }
 
-    private void Lower(PgConflict conflict, PgFrom.Table written, List<PgColumn> inserted)
+    private ColumnDeclaration? DeclarationOf(PgColumn column) => Table.Definition.Declaration?.Find(column.Name);
+
+    /// <summary>The planner leaves a call where it stands if it has chance among its arguments, so each row gets a value of its own.</summary>
+    private Typed DefaultOf(PgColumn column, int at) => DeclarationOf(column) switch
+    {
+        null => Assigned(column, Typed.Of(at, null, PgType.Unknown)),
+        { HasDefault: false } => Typed.Of(at, null, column.Type),
+        var declared => _statement.Compute(at, $"default {column.Name}", column.Type, _ => Defaults!(declared), Typed.Native(at, "RANDOM", PgType.Float8)),
+    };
+
+    private List<PgColumn> Copied(List<PgName> names)
+    {
+        var columns = Targets(names, int.MaxValue);
+        if (names is not [] && columns.Find(IsComputed) is { } named) throw PgError.Of("42P10", $"column \"{named.Name}\" is a generated column");
+        return columns.FindAll(column => !IsComputed(column));
+
+        bool IsComputed(PgColumn column) => DeclarationOf(column) is { Generated: not null };
+    }
+
+    private List<PgColumn> UniqueColumnsOf(PgConflict conflict)
     {
         var keys = Table.Indexes.FindAll(index => index.IsUnique && index.Name == (conflict.Constraint ?? index.Name)).ConvertAll(index => index.Columns[0]);
-        Arbiters = conflict.Columns switch { [] => keys, [var name] => name.Among(keys, column => column.Name), _ => [] };
-        if (Arbiters is []) throw PgError.Of("42P10", "there is no unique or exclusion constraint matching the ON CONFLICT specification");
+        var meant = conflict.Parts switch { [] => keys, [PgTerm.Named { Path: [var name] }] => name.Among(keys, column => column.Name), _ => [] };
+        return meant is [] ? throw PgError.Of("42P10", "there is no unique or exclusion constraint matching the ON CONFLICT specification") : meant;
+    }
+
+    private void Lower(PgConflict conflict, PgFrom.Table written)
+    {
+        if (Table.Definition.Declaration is not { } declared) Arbiters = UniqueColumnsOf(conflict);
+        else ArbiterIndexes = new ConflictTarget(declared, _scope.Inner(TargetNames(written)).In("index expressions")).Of(conflict);
         if (conflict.Assignments is []) return;
         var use = new TableUse(Table, _statement);
         var excluded = Table.Columns.ConvertAll(column => new ScopeColumn(
-            column.Name, at => inserted.IndexOf(column) is >= 0 and var place ? use.Read(column, use.Other(place), at) : Typed.Of(at, null, column.Type)));
+            column.Name, at => Excluded.IndexOf(column) is >= 0 and var place ? use.Read(column, use.Other(place), at) : Typed.Of(at, null, column.Type)));
         var names = use.NamesOf(written).Beside(new PgNamespace([("excluded", null, excluded)], excluded));
         Change = Changing(use, new Joined([use.AtHand(Conflicts)], names), conflict.Assignments, conflict.Where);
     }
+
+    /// <summary>The target of ON CONFLICT only compares expressions, and reads no row.</summary>
+    private PgNamespace TargetNames(PgFrom.Table written) => PgNamespace.Of(
+        written, Table.Name, Table.Columns.Select(column => new ScopeColumn(column.Name, at => new Typed(new Column(at, [""], column.Name), column.Type))));
 
     /// <param name="count">Without names, so many of the first columns are meant.</param>
     private List<PgColumn> Targets(List<PgName> names, int count)
@@ -153,7 +203,8 @@ internal sealed class WriteLowering
 
         // Later a null key could not be told from DEFAULT, which gets a generated one.
         object? Stored(object?[] given) =>
-            given[0] is null && column.Attribute.IsPrimaryKey ? throw Violations.Null(Table, column.Name) : column.Stored(given[0], type, _statement.Context);
+            given[0] is null && column.Attribute.IsPrimaryKey && DeclarationOf(column) is null ? throw Violations.Null(Table, column.Name)
+            : column.Stored(given[0], type, _statement.Context);
     }
 
     private static bool IsLocalTime(PgType? type) => type == PgType.Date || type == PgType.Timestamp;

@@ -1,0 +1,214 @@
+using Harper.Core.Constraints;
+using Harper.Core.Operations;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// Holds one transaction of a client to what SQL has declared, whatever road it has come by. Rows are judged as the whole transaction leaves them, so a child
+/// may come before its parent, and two rows may swap their unique values.
+/// </summary>
+internal sealed class ConstrainedWrites
+{
+    private readonly CommitGroup _group;
+    private readonly TransactionChanges _changes;
+    private readonly ConstraintJudge _judge;
+    private readonly WriterRows _rows;
+
+    /// <summary>Some write has left the actions of foreign keys to the writer.</summary>
+    private bool _takesActions;
+
+    public ConstrainedWrites(CommitGroup group, TransactionChanges changes)
+    {
+        (_group, _changes, _judge) = (group, changes, JudgeOf(group));
+        _rows = (WriterRows)_judge.Rows;
+        _rows.Changes = changes;
+    }
+
+    /// <summary>The counter from which the transaction has drawn values, as it stood before; null: it has asked for none.</summary>
+    public SequenceCounter? Drawn { get; private set; }
+
+    public static bool Concerns(TableState table) => table.Definition.Declaration is not null || table.Name == HiddenTables.Sequences;
+
+    public static CommitResult.Rejected RefusalOf(OperationError error) =>
+        new(error.Status switch { 409 => CommitRejection.RecordExists, 413 => CommitRejection.TooLarge, _ => CommitRejection.InvalidValue }, error.Message)
+        {
+            State = error.Sql?.State,
+            Violation = error.Violation,
+        };
+
+    /// <summary>Judges the rows of the tables that a transaction has declared anew. It comes when its changes are applied.</summary>
+    public static CommitResult.Rejected? RefuseStored(CommitGroup group, List<(TableDefinition? Before, TableState Table)> changed)
+    {
+        var judge = JudgeOf(group);
+        ((WriterRows)judge.Rows).Changes = null;
+        var validation = new ConstraintValidation(judge);
+        try
+        {
+            foreach (var (before, table) in changed)
+            {
+                if (table.Definition.Declaration is not { Placement.IsByCluster: true, StagedAs: null } declared) continue;
+                var isSameLife = before?.Declaration?.Life.Began == declared.Life.Began;
+                validation.Validate(isSameLife ? before!.Declaration : null, table.Definition);
+                if (!isSameLife) validation.ValidateChildren(table.Definition);
+            }
+
+            return null;
+        }
+        catch (OperationError error)
+        {
+            return RefusalOf(error);
+        }
+    }
+
+    /// <summary>The refusal of a new row whose key is taken.</summary>
+    public static CommitResult.Rejected? RefuseTaken(CommitGroup group, TableDefinition table, in LocalWrite write) =>
+        table.Declaration is { PrimaryKey: { } key } declared && declared.Key != TableDeclaration.HiddenKey
+            ? RefusalOf(new Breaches(group.State.Name).Taken(declared, key, [StoredValues.In(write.Value, table.PrimaryKey)])) : null;
+
+    /// <summary>Gives a write its defaults and generated values, before it is added to the transaction.</summary>
+    public CommitResult.Rejected? Complete(in LocalWrite write, PendingRow row, ref ChangeKind kind, ref EncodedRecord value)
+    {
+        try
+        {
+            if (row.Table.Definition.Declaration is not { } table) value = Draw(row, value);
+            else if (kind != ChangeKind.Delete) (kind, value) = Completed(table, write, row, kind, value);
+            _takesActions |= write.Source == WriteSource.Client && row.Table.Definition.Declaration is not null;
+            return null;
+        }
+        catch (OperationError error)
+        {
+            return RefusalOf(error);
+        }
+    }
+
+    /// <summary>Takes the actions of foreign keys, and judges all rows. It comes after the last write, and before the changes are applied.</summary>
+    public CommitResult.Rejected? Finish()
+    {
+        try
+        {
+            var changes = NetChanges();
+            foreach (var change in changes) _rows.Note(_group.Find(_group.State.Tables[change.Table.Name], change.Key), change.After);
+            if (_takesActions && TakeActions(changes)) changes = NetChanges();
+            foreach (var change in changes)
+                if (change.After is { } after) _judge.CheckRow(change.Table.Declaration!, after);
+            foreach (var change in changes) _judge.CheckKeys(change, IsAlwaysDue);
+            foreach (var change in changes) _judge.CheckReferences(change, IsAlwaysDue);
+            return null;
+        }
+        catch (OperationError error)
+        {
+            return RefusalOf(error) is var refusal && IsOvertaken(error.Violation) ? refusal with { Reason = CommitRejection.ConditionFailed } : refusal;
+        }
+        finally
+        {
+            _rows.Changes = null;
+        }
+    }
+
+    /// <summary>The transactions of a group share what is compiled and indexed, as long as schema and time are the same.</summary>
+    private static ConstraintJudge JudgeOf(CommitGroup group) =>
+        group.Constraints is { Rows: WriterRows rows } known && ReferenceEquals(rows.Schema, group.State.Schema) && rows.Moment == group.Now
+            ? known : group.Constraints = new ConstraintJudge(new WriterRows(group));
+
+    private static bool IsAlwaysDue(TableDefinition table, string constraint, Deferral deferral) => true;
+
+    /// <summary>A child that has come after the statement took its actions is no error: run again, the statement acts on that child too.</summary>
+    private bool IsOvertaken(Violation? violation) => !_takesActions && violation is { Kind: ViolationKind.HasChildren }
+        && _rows.Schema.Table(violation.Table)!.ForeignKeys.First(key => key.Name == violation.Constraint) is var key
+        && (key.OnDelete > ReferentialAction.Restrict || key.OnUpdate > ReferentialAction.Restrict);
+
+    private bool TakeActions(List<RowChange> changes)
+    {
+        var written = changes.Count;
+        new ReferentialActions(_judge).Take(changes);
+        return changes.Count > written;
+    }
+
+    /// <summary>The rows of agreed tables, each as it was before the transaction and as it is now.</summary>
+    private List<RowChange> NetChanges()
+    {
+        List<RowChange> changes = [];
+        for (var i = 0; i < _changes.Count; i++)
+        {
+            if (_changes.Row(i) is { Table.Definition.Declaration.Placement.IsByCluster: true } row)
+                changes.Add(new RowChange(row.Table.Definition, row.Key, _rows.Before(row), _rows.Now(row)));
+        }
+
+        return changes;
+    }
+
+    private EncodedRecord Draw(PendingRow row, EncodedRecord value)
+    {
+        if (SequenceCounter.Asked(value) is not var (sequence, count)) return value;
+        var before = SequenceCounter.Of(sequence, _rows.Now(row));
+        Drawn = before;
+        return before.Following(sequence).Take(count).LastOrDefault(before).ToRecord(sequence, _group.Shapes);
+    }
+
+    private (ChangeKind, EncodedRecord) Completed(TableDeclaration table, in LocalWrite write, PendingRow row, ChangeKind kind, EncodedRecord value)
+    {
+        var before = _rows.Now(row);
+
+        // The cluster has every row of an agreed table, so a patch that finds none makes it.
+        if (table.Placement.IsByCluster && before is null && kind == ChangeKind.Patch) (kind, value) = (ChangeKind.Put, WithKey(row, Counter.Begin(value)));
+        if (kind == ChangeKind.Put && write.Source == WriteSource.Client && table.StagedAs is null)
+        {
+            RefuseUnfitKey(table, value);
+            value = _judge.WithDefaults(table, value);
+        }
+
+        if (write.ExpiresAt is not null && _judge.Of(row.Table.Definition).Children is [var reference, ..])
+            throw OperationError.Bad($"A row of '{table.Name}' cannot expire, because the foreign key '{reference.Key.Name}' refers to it: delete it instead");
+        if (table.HasGenerated) value = WithGenerated(table, write, value, before, kind == ChangeKind.Put ? null : before);
+        if (!table.Placement.IsByCluster) CheckAlone(table, kind, value);
+        return (kind, value);
+    }
+
+    /// <summary>Nodes merge the rows of other tables attribute by attribute, so each written value must hold by itself.</summary>
+    private void CheckAlone(TableDeclaration table, ChangeKind kind, EncodedRecord value)
+    {
+        foreach (var check in kind == ChangeKind.Put ? [] : table.Checks)
+        {
+            if (!check.Condition.Columns.Any(name => StoredValues.In(value, name) is { IsEmpty: false } given && Counter.TryReadAdd(given.Span, out _))) continue;
+            throw OperationError.Bad($"The check '{check.Name}' of '{table.Name}' cannot judge an addition, because other nodes may add at the same time: "
+                + "write the new value, or use an agreed table");
+        }
+
+        _judge.CheckRow(table, _rows.Patched(null, value), isWhole: kind == ChangeKind.Put);
+    }
+
+    private EncodedRecord WithKey(PendingRow row, EncodedRecord value)
+    {
+        var record = new RecordBuilder(_group.Shapes);
+        record.Set(row.Table.Definition.PrimaryKey, RowSpace.ValueOf(row.Table.Definition, row.Key));
+        record.AddAll(value);
+        return record.Build();
+    }
+
+    /// <summary>A key from a URL or from the node's generator has passed no check of its column's type.</summary>
+    private static void RefuseUnfitKey(TableDeclaration table, in EncodedRecord value)
+    {
+        if (table.Find(table.Key) is not { Type: var type } || StoredValues.In(value, table.Key) is not { IsEmpty: false } key) return;
+        if (StoredValues.Fitted(type, key) is not { } fitted || !StoredValues.AreEqual(type, key, fitted))
+            throw OperationError.Bad($"A new row of '{table.Name}' needs a value of type {type} in its key '{table.Key}'");
+    }
+
+    /// <summary>A client may write back a generated value that it has read, but no other.</summary>
+    private EncodedRecord WithGenerated(TableDeclaration table, in LocalWrite write, EncodedRecord value, EncodedRecord? before, EncodedRecord? patched)
+    {
+        var generated = _judge.Generated(table, _rows.Patched(patched, value));
+        foreach (var name in write.Source == WriteSource.Client && table.StagedAs is null ? generated.Shape.Names : [])
+        {
+            var (given, type) = (StoredValues.In(value, name), table.Find(name)!.Type);
+            if (StoredValues.IsNull(given) || StoredValues.AreEqual(type, given, StoredValues.In(generated, name))) continue;
+            if (!StoredValues.AreEqual(type, given, StoredValues.In(before ?? EncodedRecord.Empty, name)))
+                throw OperationError.Bad($"Column '{name}' of '{table.Name}' is generated: leave it out");
+        }
+
+        return RecordBuilder.Overlay(value, generated, _group.Shapes);
+    }
+}

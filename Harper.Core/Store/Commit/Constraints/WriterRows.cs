@@ -1,0 +1,138 @@
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Reading;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Core.Commit;
+
+/// <summary>The rows as the writer has them: the stored ones, under the changes of its group, under those of the transaction that it resolves.</summary>
+internal sealed class WriterRows(CommitGroup group) : RowSpace
+{
+    private readonly Dictionary<TableDefinition, (List<RowForm> Forms, RecentRows Index)> _written = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>It remembers whether the last shape had the key, so each table needs its own.</summary>
+    private readonly Dictionary<int, VisibleRecords> _visible = [];
+
+    /// <summary>The transaction whose changes are not applied yet; null: there is none.</summary>
+    public TransactionChanges? Changes { get; set; }
+
+    /// <summary>The time for which it computes defaults.</summary>
+    public double Moment { get; } = group.Now;
+
+    public override DatabaseName Database => group.State.Name;
+
+    public override DatabaseSchema Schema { get; } = group.State.Schema;
+
+    public override IExpressions Expressions => field ??= group.State.ExpressionsAt(Moment);
+
+    public override int MostWrites => group.State.Settings.MaxRecordsPerTransaction;
+
+    public override TableDefinition? Table(string name) => group.State.Tables.GetValueOrDefault(new TableName(name))?.Definition;
+
+    public override EncodedRecord? Read(TableDefinition table, RecordKey key)
+    {
+        var state = group.State.Tables[table.Name];
+        return group.HasUsed(state, key) ? Now(group.Find(state, key)) : Seen(table, key, group.ReadStored(state, key));
+    }
+
+    /// <summary>The row before the transaction.</summary>
+    public EncodedRecord? Before(PendingRow row) => Seen(row.Table.Definition, row.Key, row.Current);
+
+    public EncodedRecord? Now(PendingRow row) => Changes?.Of(row) switch
+    {
+        null => Before(row),
+        { Kind: ChangeKind.Delete } => null,
+        { Kind: ChangeKind.Put } put => Patched(null, put.Value),
+        { } patch => Patched(Before(row), patch.Value),
+    };
+
+    /// <summary>A record after a patch, with the sums of its additions.</summary>
+    public EncodedRecord Patched(EncodedRecord? record, in EncodedRecord patch)
+    {
+        RecordBuilder? sums = null;
+        for (var reader = new RecordReader(patch); reader.MoveNext();)
+        {
+            if (!Counter.TryReadAdd(reader.Value, out var amount)) continue;
+            (sums ??= new(group.Shapes)).Set(reader.Name, Counter.Sum(StoredValues.In(record ?? EncodedRecord.Empty, reader.Name).Span, [amount]));
+        }
+
+        var values = sums is null ? patch : RecordBuilder.Overlay(patch, sums.Build(), group.Shapes);
+        return record is { } under ? RecordBuilder.Overlay(under, values, group.Shapes) : values;
+    }
+
+    /// <summary>Comes after each change of a row, so that lookups find it.</summary>
+    public void Note(PendingRow row, EncodedRecord? record) => FormsOf(row.Table.Definition).Forms.Add(new RowForm(row.Key, record));
+
+    public override void Write(RowChange change, EncodedRecord patch)
+    {
+        var table = group.State.Tables[change.Table.Name];
+        if (change.MovedFrom is { } former) Add(group.Find(table, former), ChangeKind.Delete, EncodedRecord.Empty);
+        var row = group.Find(table, change.Key);
+        if (change.After is not { } after) Add(row, ChangeKind.Delete, EncodedRecord.Empty);
+        else if (change.MovedFrom is null) Add(row, ChangeKind.Patch, patch);
+        else Add(row, ChangeKind.Put, after);
+    }
+
+    public override long Next(string sequence)
+    {
+        var declared = Schema.Sequence(sequence) ?? throw new OperationError(400, $"relation \"{sequence}\" does not exist") { Sql = ("42P01", null) };
+        var row = group.Find(group.State.Tables[HiddenTables.Sequences], SequenceCounter.KeyOf(declared));
+        foreach (var next in SequenceCounter.Of(declared, Now(row)).Following(declared))
+        {
+            Changes!.Add(row, new Change(row.Table.Name, row.Key, ChangeKind.Put, next.ToRecord(declared, group.Shapes)));
+            return next.Last;
+        }
+
+        throw SequenceCounter.Exhausted(declared);
+    }
+
+    protected override (IReadOnlyList<RowForm> Forms, RecentRows Index) Written(TableDefinition table) => FormsOf(table);
+
+    protected override IEnumerable<KeyedRow> Stored(TableDefinition table)
+    {
+        var (prefix, shapes) = (StoreKeys.Table(table.Id), group.State.Tables[table.Name].Shapes);
+        using var cursor = group.State.Store.Cursor(Family.Rows);
+        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        {
+            var key = new RecordKey(cursor.Key[StoreKeys.TablePrefix..].ToArray());
+            if (Seen(table, key, RowCodec.Read(cursor.Value.ToArray(), shapes)) is { } record) yield return new KeyedRow(key, record);
+        }
+    }
+
+    protected override IEnumerable<RecordKey> Indexed(TableDefinition table, AttributeDefinition attribute, ReadOnlyMemory<byte> value)
+    {
+        var prefix = new ByteBuilder(64);
+        StoreKeys.IndexStart(prefix, table.Id, attribute.Id);
+        IndexKeys.Escape(prefix, IndexKeys.Cut(value.Span));
+        return Entries(table, prefix.UInt16(0).Written.ToArray());
+    }
+
+    protected override IEnumerable<RecordKey> Entries(TableDefinition table, byte[] prefix) => KeysBehind(prefix, () => group.State.Store.Cursor(Family.Index));
+
+    private void Add(PendingRow row, ChangeKind kind, EncodedRecord value)
+    {
+        Changes!.Add(row, new Change(row.Table.Name, row.Key, kind, value));
+        Note(row, Now(row));
+    }
+
+    private (List<RowForm> Forms, RecentRows Index) FormsOf(TableDefinition table)
+    {
+        if (_written.TryGetValue(table, out var known)) return known;
+        var changed = group.Touched.Where(row => row.Changed && row.Table.Id == table.Id);
+        return _written[table] = ([.. changed.Select(row => new RowForm(row.Key, Before(row)))], new RecentRows());
+    }
+
+    private EncodedRecord? Seen(TableDefinition table, RecordKey key, Row? row)
+    {
+        if (row is null) return null;
+        if (!_visible.TryGetValue(table.Id, out var visible)) _visible[table.Id] = visible = new VisibleRecords(group.Now);
+        return visible.TrySee(table, key, row, out var seen) ? seen.Record : null;
+    }
+}

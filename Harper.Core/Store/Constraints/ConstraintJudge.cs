@@ -1,0 +1,153 @@
+using System.Numerics;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.Values;
+
+namespace Harper.Core.Constraints;
+
+/// <summary>
+/// Holds written rows to what their tables declare. A session asks at each statement, so that errors come when programs expect them. The leader asks again
+/// for the whole transaction, and only its answer counts. A breach is thrown as an <see cref="OperationError"/>.
+/// </summary>
+internal sealed class ConstraintJudge(RowSpace rows)
+{
+    private readonly Dictionary<TableDefinition, TableConstraints> _tables = new(ReferenceEqualityComparer.Instance);
+
+    public RowSpace Rows => rows;
+
+    public Breaches Breaches { get; } = new(rows.Database);
+
+    public ShapeCache Shapes { get; } = new();
+
+    /// <summary>Is told of each value that no other row of a table may get under a constraint: one that a row has taken, or that a parent has given up.</summary>
+    public Action<TableDefinition, string, RecordKey>? OnValue { get; init; }
+
+    /// <summary>Is told of each parent that a row has found.</summary>
+    public Action<TableDefinition, RecordKey>? OnParent { get; init; }
+
+    public TableConstraints Of(TableDefinition table) => _tables.GetValueOrDefault(table) ?? (_tables[table] = new TableConstraints(table, rows));
+
+    public ReadOnlyMemory<byte> DefaultOf(TableDeclaration table, ColumnDeclaration column)
+    {
+        if (column.Sequence is { } sequence)
+            return StoredValues.Fitted(column.Type, SequenceCounter.Encode(new BigInteger(rows.Next(sequence)))) ?? throw Breaches.Unfit(column);
+        return column.Default is not { } text ? StoredValues.Null
+            : rows.Defaults.Compute(table, text, column.Type, EncodedRecord.Empty, table.Placement.IsByCluster ? rows.Next : null);
+    }
+
+    /// <summary>A new row with the defaults of the columns that it lacks. A null that it has stays.</summary>
+    public EncodedRecord WithDefaults(TableDeclaration table, EncodedRecord row)
+    {
+        RecordBuilder? defaults = null;
+        foreach (var column in table.Columns)
+            if (column.HasDefault && row.Shape.IndexOf(column.Name) < 0) (defaults ??= new(Shapes)).Set(column.Name, DefaultOf(table, column).Span);
+        return defaults is null ? row : RecordBuilder.Overlay(row, defaults.Build(), Shapes);
+    }
+
+    /// <summary>A patch with the generated values that the row has after it.</summary>
+    public EncodedRecord WithGenerated(TableDeclaration table, in EncodedRecord before, in EncodedRecord patch) =>
+        table.HasGenerated ? RecordBuilder.Overlay(patch, Generated(table, RecordBuilder.Overlay(before, patch, Shapes)), Shapes) : patch;
+
+    /// <summary>The values that the generated columns have in a row.</summary>
+    public EncodedRecord Generated(TableDeclaration table, in EncodedRecord row)
+    {
+        RecordBuilder? values = null;
+        foreach (var column in table.Columns)
+            if (column.Generated is { Text: var text }) (values ??= new(Shapes)).Set(column.Name, rows.Expressions.Compute(table, text, column.Type, row).Span);
+        return values?.Build() ?? EncodedRecord.Empty;
+    }
+
+    /// <summary>Judges what depends on the row alone.</summary>
+    /// <param name="isWhole">False: it is a patch, and only the columns that it has are judged.</param>
+    public void CheckRow(TableDeclaration table, EncodedRecord row, bool isWhole = true)
+    {
+        var key = table.Key;
+        foreach (var column in table.Columns)
+        {
+            if ((column.IsRequired || column.Name == key) && (isWhole || Has(column.Name)) && StoredValues.IsNull(StoredValues.In(row, column.Name)))
+                throw Breaches.Null(table, column.Name, row);
+        }
+
+        // A stage gathers the rows that a table has already, for which NOT VALID is meant.
+        var failed = table.Checks.Where(check => (check.IsValid || table.StagedAs is null) && (isWhole || check.Condition.Columns.All(Has)))
+            .Where(check => rows.Expressions.Holds(table, check.Condition, row) == false);
+        if (failed.MinBy(check => check.Name, StringComparer.Ordinal) is { } first) throw Breaches.Check(table, first, row);
+
+        bool Has(string column) => row.Shape.IndexOf(column) >= 0;
+    }
+
+    /// <summary>A row other than that of <paramref name="own"/> which has these values in a unique key.</summary>
+    public KeyedRow? Owner(TableDefinition table, UniqueKey key, ReadOnlyMemory<byte>[] values, RecordKey? own)
+    {
+        foreach (var row in rows.Find(table, key.Lookup, values))
+            if (row.Key != own && key.Covers(row.Record, rows.Expressions)) return row;
+        return null;
+    }
+
+    /// <summary>Judges the unique keys of a written row, as the row is now.</summary>
+    /// <param name="isDue">Takes the table, the name and the deferral of a constraint.</param>
+    public void CheckKeys(RowChange change, Func<TableDefinition, string, Deferral, bool> isDue)
+    {
+        if (change.After is null) return;
+        foreach (var key in Of(change.Table).Keys)
+        {
+            if (key.IsOfRows || key.ValuesOf(change.After, rows.Expressions) is not { } written) continue;
+            if (change.MovedFrom is null && AreSame(key.Lookup, key.ValuesOf(change.Before, rows.Expressions), written)) continue;
+            if (!isDue(change.Table, key.Index.Name, key.Index.Deferral)) continue;
+            if (key.ValuesOf(rows.Read(change.Table, change.Key), rows.Expressions) is not { } values) continue;
+            if (Owner(change.Table, key, values, change.Key) is not null) throw Breaches.Taken(change.Table.Declaration!, key.Index, values);
+            OnValue?.Invoke(change.Table, key.Index.Name, key.Lookup.IdentityOf(values));
+        }
+    }
+
+    /// <summary>Judges that a written row has left no children behind, and that it has its parents.</summary>
+    /// <inheritdoc cref="CheckKeys"/>
+    public void CheckReferences(RowChange change, Func<TableDefinition, string, Deferral, bool> isDue)
+    {
+        foreach (var reference in change.Before is null ? [] : Of(change.Table).Children)
+        {
+            if (LeftBy(change, reference) is not { } left || !isDue(reference.Child, reference.Key.Name, reference.Key.Deferral)) continue;
+            if (ChildrenOf(reference, left).Any() && !rows.Find(reference.Parent, reference.InParent, left).Any()) throw Breaches.HasChildren(reference, left);
+            OnValue?.Invoke(reference.Child, reference.Key.Name, reference.InParent.IdentityOf(left));
+        }
+
+        if (change.After is not { } after) return;
+        foreach (var reference in Of(change.Table).Parents)
+        {
+            var before = change is { Before: { } old, MovedFrom: null } ? reference.InChild.ValuesOf(old, rows.Expressions) : null;
+            if (AreSame(reference.InChild, before, reference.InChild.ValuesOf(after, rows.Expressions))) continue;
+            if (isDue(change.Table, reference.Key.Name, reference.Key.Deferral) && rows.Read(change.Table, change.Key) is { } row) CheckParent(reference, row);
+        }
+    }
+
+    public void CheckParent(Reference reference, in EncodedRecord child)
+    {
+        var values = reference.InChild.ValuesOf(child, rows.Expressions);
+        var nulls = values.Count(StoredValues.IsNull);
+        if (nulls == values.Length || (nulls > 0 && !reference.Key.MatchesFully)) return;
+        if (nulls > 0 || reference.InParent.Taking(reference.InChild, values) is not { } sought) throw Breaches.NoParent(reference, values);
+        foreach (var parent in rows.Find(reference.Parent, reference.InParent, sought))
+        {
+            OnParent?.Invoke(reference.Parent, parent.Key);
+            return;
+        }
+
+        throw Breaches.NoParent(reference, values);
+    }
+
+    /// <summary>The values by which children may refer to a row, and which the change has taken away; null: it has taken none.</summary>
+    public ReadOnlyMemory<byte>[]? LeftBy(RowChange change, Reference reference)
+    {
+        if (change.Before is not { } before) return null;
+        var values = reference.InParent.ValuesOf(before, rows.Expressions);
+        var kept = change.After is { } after ? reference.InParent.ValuesOf(after, rows.Expressions) : null;
+        return Array.Exists(values, StoredValues.IsNull) || AreSame(reference.InParent, kept, values) ? null : values;
+    }
+
+    public IEnumerable<KeyedRow> ChildrenOf(Reference reference, ReadOnlyMemory<byte>[] ofParent) =>
+        reference.InChild.Taking(reference.InParent, ofParent) is { } sought ? rows.Find(reference.Child, reference.InChild, sought) : [];
+
+    private static bool AreSame(RowLookup lookup, ReadOnlyMemory<byte>[]? one, ReadOnlyMemory<byte>[] other) =>
+        one is not null && lookup.IdentityOf(one) == lookup.IdentityOf(other);
+}

@@ -1,0 +1,74 @@
+using System.Runtime.InteropServices;
+using Harper.Core.Keys;
+using Harper.Core.Residency;
+using Harper.Core.Schema;
+
+namespace Harper.Core.Constraints;
+
+/// <summary>Judges the rows that a table has by the constraints that it gains.</summary>
+internal sealed class ConstraintValidation(ConstraintJudge judge)
+{
+    private readonly RowSpace _rows = judge.Rows;
+
+    /// <param name="before">The table as it was declared; null: none of its rows was judged yet.</param>
+    public void Validate(TableDeclaration? before, TableDefinition table)
+    {
+        var (now, constraints) = (table.Declaration!, judge.Of(table));
+        var required = now.Columns.Where(column => column.IsRequired && column.Name != now.Key
+            && before?.Columns.Any(old => old.Number == column.Number && old.IsRequired) != true).ToList();
+        var checks = now.Checks.Where(check => check.IsValid && before?.Checks.Any(old => old.IsValid && old.Condition.Text == check.Condition.Text) != true);
+        ValidateRows(table, required, [.. checks]);
+        foreach (var key in constraints.Keys.Where(key => !key.IsOfRows && before?.Indexes.Any(old => Implies(old, key.Index)) != true))
+            ValidateKey(table, key);
+        foreach (var reference in constraints.Parents.Where(one => one.Key.IsValid && before?.ForeignKeys.Any(old => Implies(old, one.Key)) != true))
+            ValidateReference(reference);
+    }
+
+    /// <summary>For a table whose rows were all replaced, so that those of other tables may have lost their parents.</summary>
+    public void ValidateChildren(TableDefinition table)
+    {
+        foreach (var reference in judge.Of(table).Children.Where(one => one.Key.IsValid && one.Child.Name != table.Name)) ValidateReference(reference);
+    }
+
+    private static bool Implies(IndexDeclaration old, IndexDeclaration index) =>
+        old.IsUnique && old.Where?.Text == index.Where?.Text && old.AreNullsEqual == index.AreNullsEqual
+        && old.Parts.Select(part => (part.Column, part.Expression?.Text)).SequenceEqual(index.Parts.Select(part => (part.Column, part.Expression?.Text)));
+
+    private static bool Implies(ForeignKeyDeclaration old, ForeignKeyDeclaration key) =>
+        old.IsValid && (old.Table, old.MatchesFully) == (key.Table, key.MatchesFully)
+        && old.Columns.SequenceEqual(key.Columns) && old.ParentColumns.SequenceEqual(key.ParentColumns);
+
+    private void ValidateRows(TableDefinition table, List<ColumnDeclaration> required, List<CheckDeclaration> checks)
+    {
+        if (required is [] && checks is []) return;
+        var declared = table.Declaration!;
+        foreach (var (_, row) in _rows.All(table))
+        {
+            foreach (var column in required)
+                if (StoredValues.IsNull(StoredValues.In(row, column.Name))) throw judge.Breaches.StoredNull(declared, column.Name);
+            foreach (var check in checks)
+                if (_rows.Expressions.Holds(declared, check.Condition, row) == false) throw judge.Breaches.StoredCheck(declared, check);
+        }
+    }
+
+    /// <summary>Keeps only a hash of each row. A second pass compares the values of those whose hashes collide.</summary>
+    private void ValidateKey(TableDefinition table, UniqueKey key)
+    {
+        var hashes = Identities().Select(one => StableHash.Of(one.Identity.Span)).ToList();
+        CollectionsMarshal.AsSpan(hashes).Sort();
+        var twice = hashes.Where((hash, place) => place > 0 && hashes[place - 1] == hash).ToHashSet();
+        if (twice.Count == 0) return;
+        HashSet<RecordKey> seen = [];
+        foreach (var (identity, values) in Identities())
+            if (twice.Contains(StableHash.Of(identity.Span)) && !seen.Add(identity)) throw judge.Breaches.StoredTwice(table.Declaration!, key.Index, values);
+
+        IEnumerable<(RecordKey Identity, ReadOnlyMemory<byte>[] Values)> Identities() => _rows.All(table)
+            .Select(row => key.ValuesOf(row.Record, _rows.Expressions)).OfType<ReadOnlyMemory<byte>[]>()
+            .Select(values => (key.Lookup.IdentityOf(values), values));
+    }
+
+    private void ValidateReference(Reference reference)
+    {
+        foreach (var (_, row) in _rows.All(reference.Child)) judge.CheckParent(reference, row);
+    }
+}

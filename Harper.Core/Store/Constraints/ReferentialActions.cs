@@ -1,0 +1,85 @@
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.Values;
+
+namespace Harper.Core.Constraints;
+
+/// <summary>Does what foreign keys declare for the children of a row that is deleted, or whose referenced columns change.</summary>
+internal sealed class ReferentialActions(ConstraintJudge judge)
+{
+    private readonly RowSpace _rows = judge.Rows;
+
+    /// <summary>Acts on the changes of one statement, and on those that follow from them, level by level.</summary>
+    /// <param name="changes">Gets the changes that the actions make.</param>
+    public void Take(List<RowChange> changes)
+    {
+        for (var next = 0; next < changes.Count; next++)
+        {
+            var change = changes[next];
+            foreach (var reference in change.Before is null ? [] : judge.Of(change.Table).Children)
+            {
+                var action = change.After is null ? reference.Key.OnDelete : reference.Key.OnUpdate;
+                if (action != ReferentialAction.NoAction && judge.LeftBy(change, reference) is { } left) Take(action, reference, left, change.After, changes);
+            }
+        }
+    }
+
+    private void Take(ReferentialAction action, Reference reference, ReadOnlyMemory<byte>[] left, EncodedRecord? parent, List<RowChange> changes)
+    {
+        if (action == ReferentialAction.Restrict)
+        {
+            if (judge.ChildrenOf(reference, left).Any()) throw judge.Breaches.HasChildren(reference, left);
+            return;
+        }
+
+        var children = judge.ChildrenOf(reference, left).Take(_rows.MostWrites + 1).ToList();
+        if (changes.Count + children.Count > _rows.MostWrites)
+        {
+            throw new OperationError(413, $"The action of the foreign key \"{reference.Key.Name}\" would write more rows than a transaction may: "
+                + $"first delete or change the rows of \"{reference.Child.Name}\" in parts");
+        }
+
+        foreach (var child in children)
+        {
+            var isDeleted = action == ReferentialAction.Cascade && parent is null;
+            var (change, patch) = isDeleted ? (new RowChange(reference.Child, child.Key, child.Record, null), EncodedRecord.Empty)
+                : Changed(reference.Child, child, NewValues(action, reference, parent));
+            _rows.Write(change, patch);
+            changes.Add(change);
+        }
+
+        // The default may be the very value that the parent has given up.
+        if (action == ReferentialAction.SetDefault && judge.ChildrenOf(reference, left).Any() && !_rows.Find(reference.Parent, reference.InParent, left).Any())
+            throw judge.Breaches.HasChildren(reference, left);
+    }
+
+    private EncodedRecord NewValues(ReferentialAction action, Reference reference, EncodedRecord? parent)
+    {
+        var (table, values) = (reference.Child.Declaration!, new RecordBuilder(judge.Shapes));
+        foreach (var (name, ofParent) in reference.Key.Columns.Zip(reference.Key.ParentColumns))
+        {
+            var column = table.Find(name)!;
+            var value = action switch
+            {
+                ReferentialAction.Cascade => StoredValues.Fitted(column.Type, StoredValues.In(parent!.Value, ofParent)) ?? throw Breaches.Unfit(column),
+                ReferentialAction.SetDefault => judge.DefaultOf(table, column),
+                _ => StoredValues.Null,
+            };
+            values.Set(name, (value.IsEmpty ? StoredValues.Null : value).Span);
+        }
+
+        return values.Build();
+    }
+
+    private (RowChange Change, EncodedRecord Patch) Changed(TableDefinition table, KeyedRow child, EncodedRecord patch)
+    {
+        var declared = table.Declaration!;
+        patch = judge.WithGenerated(declared, child.Record, patch);
+        var after = RecordBuilder.Overlay(child.Record, patch, judge.Shapes);
+        judge.CheckRow(declared, after);
+        var value = StoredValues.In(after, table.PrimaryKey);
+        if (RowSpace.KeyOf(table, value) is var key && key == child.Key) return (new RowChange(table, key, child.Record, after), patch);
+        return _rows.Read(table, key) is null ? (new RowChange(table, key, child.Record, after) { MovedFrom = child.Key }, patch)
+            : throw judge.Breaches.Taken(declared, declared.PrimaryKey!, [value]);
+    }
+}

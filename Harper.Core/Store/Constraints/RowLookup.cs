@@ -1,0 +1,98 @@
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using Harper.Core.Keys;
+using Harper.Core.Schema;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Values;
+
+namespace Harper.Core.Constraints;
+
+/// <summary>The columns or expressions by whose values a constraint finds rows of a table.</summary>
+internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart> parts)
+{
+    /// <summary>Begins the recipe of an index whose entries are digests of such values.</summary>
+    private const string DigestRecipe = "digest-1 ";
+
+    private const int DigestBytes = 16;
+
+    public ImmutableArray<IndexPart> Parts => parts;
+
+    /// <summary>Of each part; null: it is an expression.</summary>
+    public ImmutableArray<ColumnType?> Types { get; } = [.. parts.Select(part => part.Column is { } name ? table.Find(name)!.Type : null)];
+
+    /// <summary>Names all that its values depend on.</summary>
+    public string Recipe => field ??= DigestRecipe + string.Join('\0', parts.Select(part =>
+        $"{part.Expression?.Text} of {string.Join(',', part.Reads.Select(name => $"{name} {table.Find(name)?.Type.Spelling}"))}"));
+
+    public static RowLookup Of(TableDeclaration table, ImmutableArray<string> columns) => new(table, [.. columns.Select(name => new IndexPart(name))]);
+
+    public static bool IsOfDigests(DeclaredIndex index) => index.Recipe.StartsWith(DigestRecipe, StringComparison.Ordinal);
+
+    /// <summary>The unique indexes of a table for which no index of stored values serves, such as one on <c>lower(email)</c>.</summary>
+    public static IEnumerable<RowLookup> NeedingDigests(TableDeclaration? table) =>
+        from index in table?.Indexes ?? []
+        where index.IsUnique
+        let lookup = new RowLookup(table!, index.Parts)
+        where !lookup.Types.All(IsIndexable)
+        select lookup;
+
+    /// <summary>Whether an index of stored values finds all that equal a value of the type.</summary>
+    public static bool IsIndexable(ColumnType? type) => type is { HasOneForm: true, Family: not TypeFamily.Bytea };
+
+    /// <summary>What stands between the index and the key in an entry of digests.</summary>
+    public static ByteBuilder AppendDigest(ByteBuilder entry, RecordKey identity)
+    {
+        IndexKeys.Escape(entry, SHA256.HashData(identity.Span).AsSpan(0, DigestBytes));
+        return entry.UInt16(0);
+    }
+
+    /// <summary>An index that is yet to be built. No attribute has its name, so no search plans with it.</summary>
+    public DeclaredIndex IndexOfDigests() =>
+        new(0, [$"/unique({string.Join(", ", parts.Select(part => part.Column ?? part.Expression!.Text))})"], Recipe, IsOwn: false);
+
+    public ReadOnlyMemory<byte>[] ValuesOf(in EncodedRecord row, IExpressions expressions)
+    {
+        var values = new ReadOnlyMemory<byte>[parts.Length];
+        for (var place = 0; place < values.Length; place++)
+        {
+            values[place] = parts[place].Expression is { } expression
+                ? expressions.Compute(table, expression.Text, null, row) : StoredValues.In(row, parts[place].Column!);
+        }
+
+        return values;
+    }
+
+    /// <summary>Bytes that are the same for equal values, and for no others.</summary>
+    public RecordKey IdentityOf(ReadOnlyMemory<byte>[] values)
+    {
+        var identity = new ByteBuilder(32);
+        for (var place = 0; place < values.Length; place++) StoredValues.Append(identity, Types[place], values[place]);
+        return new RecordKey(identity.WrittenMemory);
+    }
+
+    /// <summary>Null: an expression fails for the row. No such row is stored, unless the index is partial and leaves it out.</summary>
+    public RecordKey? IdentityOf(in EncodedRecord row, IExpressions expressions)
+    {
+        try
+        {
+            return IdentityOf(ValuesOf(row, expressions));
+        }
+        catch (Operations.OperationError error) when (error.Sql is { State: ['2', '2', ..] })
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The values of another lookup in the types of this one; null: no row can have them.</summary>
+    public ReadOnlyMemory<byte>[]? Taking(RowLookup other, ReadOnlyMemory<byte>[] values)
+    {
+        var own = new ReadOnlyMemory<byte>[values.Length];
+        for (var place = 0; place < own.Length; place++)
+        {
+            if (StoredValues.Converted(values[place], other.Types[place]!, Types[place]!) is not { } converted) return null;
+            own[place] = converted;
+        }
+
+        return own;
+    }
+}

@@ -1,0 +1,171 @@
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Schema;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+using Harper.Core.Values;
+
+namespace Harper.Core.Constraints;
+
+internal readonly record struct KeyedRow(RecordKey Key, EncodedRecord Record);
+
+/// <summary>What a write has done to a row.</summary>
+/// <param name="Key">That of <paramref name="After"/>, if the write has given the row another one.</param>
+/// <param name="Before">Null: the row is new.</param>
+/// <param name="After">Null: it is deleted.</param>
+internal sealed record RowChange(TableDefinition Table, RecordKey Key, EncodedRecord? Before, EncodedRecord? After)
+{
+    /// <summary>The key that the row had; null: it has kept its key.</summary>
+    public RecordKey? MovedFrom { get; init; }
+}
+
+/// <summary>
+/// The rows of one database as a transaction has left them so far, also those that are hidden from its caller. The leader's writer has one such view, and a
+/// session of SQL another, so that both judge by the same code.
+/// </summary>
+internal abstract class RowSpace
+{
+    /// <summary>For lookups that no index serves: the keys of all stored rows, by the hash of their values.</summary>
+    private readonly Dictionary<(int Table, string Recipe), ILookup<int, RecordKey>> _scanned = [];
+
+    public abstract DatabaseName Database { get; }
+
+    public abstract DatabaseSchema Schema { get; }
+
+    public abstract IExpressions Expressions { get; }
+
+    /// <summary>A session computes defaults with its own zone and user.</summary>
+    public virtual IExpressions Defaults => Expressions;
+
+    /// <summary>How many more rows the transaction may write.</summary>
+    public abstract int MostWrites { get; }
+
+    public abstract TableDefinition? Table(string name);
+
+    /// <summary>Null: there is no such row now.</summary>
+    public abstract EncodedRecord? Read(TableDefinition table, RecordKey key);
+
+    /// <summary>Adds to the transaction what the action of a foreign key does to a row.</summary>
+    /// <param name="patch">The columns that change.</param>
+    public abstract void Write(RowChange change, EncodedRecord patch);
+
+    /// <summary>The next value of a sequence, for a default.</summary>
+    public abstract long Next(string sequence);
+
+    public static RecordKey KeyOf(TableDefinition table, ReadOnlyMemory<byte> value)
+    {
+        try
+        {
+            return KeyName.Of(value.Span, table.KeyType).Key;
+        }
+        catch (KeyFormatException error)
+        {
+            throw new Operations.OperationError(400, error.Message) { Sql = ("54000", null) };
+        }
+    }
+
+    public static byte[] ValueOf(TableDefinition table, RecordKey key)
+    {
+        var value = new RecordBuffer(32);
+        KeyName.WriteValue(key, table.KeyType, value);
+        return value.Written.ToArray();
+    }
+
+    /// <summary>The rows that have these values now. Null equals null here.</summary>
+    public IEnumerable<KeyedRow> Find(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values)
+    {
+        var identity = lookup.IdentityOf(values);
+        foreach (var key in Candidates(table, lookup, values, identity).Distinct())
+            if (Read(table, key) is { } row && lookup.IdentityOf(row, Expressions) == identity) yield return new KeyedRow(key, row);
+    }
+
+    /// <summary>Each record is valid until the next one is asked for.</summary>
+    public IEnumerable<KeyedRow> All(TableDefinition table)
+    {
+        var written = Written(table).Forms.Select(form => form.Key).ToHashSet();
+        foreach (var row in Stored(table))
+            if (!written.Contains(row.Key)) yield return row;
+        foreach (var key in written.Order())
+            if (Read(table, key) is { } row) yield return new KeyedRow(key, row);
+    }
+
+    protected static IEnumerable<RecordKey> KeysBehind(byte[] prefix, Func<IStoreCursor> open)
+    {
+        using var cursor = open();
+        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+            yield return new RecordKey(cursor.Key[prefix.Length..].ToArray());
+    }
+
+    /// <summary>All forms that rows have had since the stored indexes were written.</summary>
+    protected abstract (IReadOnlyList<RowForm> Forms, RecentRows Index) Written(TableDefinition table);
+
+    /// <summary>The rows without what is <see cref="Written"/>.</summary>
+    protected abstract IEnumerable<KeyedRow> Stored(TableDefinition table);
+
+    /// <summary>The keys of the stored rows that may have a value, which is given in the form of a key.</summary>
+    protected abstract IEnumerable<RecordKey> Indexed(TableDefinition table, AttributeDefinition attribute, ReadOnlyMemory<byte> value);
+
+    /// <summary>The keys of the entries of a declared index that begin so; null: such indexes cannot be read here.</summary>
+    protected abstract IEnumerable<RecordKey>? Entries(TableDefinition table, byte[] prefix);
+
+    private static int PlaceOf(RowLookup lookup, string column)
+    {
+        for (var place = 0; place < lookup.Parts.Length; place++)
+            if (lookup.Parts[place].Column == column && RowLookup.IsIndexable(lookup.Types[place])) return place;
+        return -1;
+    }
+
+    private IEnumerable<RecordKey> Candidates(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values, RecordKey identity)
+    {
+        if (PlaceOf(lookup, table.PrimaryKey) is >= 0 and var ofKey)
+            return StoredValues.IsNull(values[ofKey]) || values[ofKey].Length > RecordKey.MaxBytes ? [] : [KeyOf(table, values[ofKey])];
+        var (forms, recent) = Written(table);
+        var stored = ByDeclaredIndex(table, lookup, values, identity) ?? ByAttribute(table, lookup, values) ?? ByScan(table, lookup, identity);
+        return recent.Candidates(forms, lookup, identity, Expressions).Concat(stored);
+    }
+
+    private IEnumerable<RecordKey>? ByDeclaredIndex(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values, RecordKey identity)
+    {
+        var index = table.Indexes.Where(one => one is { Id: > 0, IsOfWords: false })
+            .Where(one => one.Recipe == lookup.Recipe || one.Attributes.All(name => PlaceOf(lookup, name) >= 0))
+            .MaxBy(one => RowLookup.IsOfDigests(one) ? int.MaxValue : one.Attributes.Length);
+        if (index is null) return null;
+        var prefix = new ByteBuilder(64);
+        StoreKeys.IndexStart(prefix, DeclaredIndex.SpaceOf(table.Id), index.Id);
+        if (RowLookup.IsOfDigests(index))
+        {
+            var odd = Entries(table, [.. prefix.Written, .. DeclaredIndex.Odd]);
+            return Entries(table, RowLookup.AppendDigest(prefix, identity).Written.ToArray())?.Concat(odd!);
+        }
+
+        var sought = new RecordBuilder(new ShapeCache(1));
+        foreach (var name in index.Attributes)
+            if (values[PlaceOf(lookup, name)] is { IsEmpty: false } value) sought.Set(name, value.Span);
+        new DeclaredEntries(computed: null).WriteValues(prefix, table, index, sought.Build());
+        return Entries(table, prefix.Written.ToArray());
+    }
+
+    private IEnumerable<RecordKey>? ByAttribute(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values)
+    {
+        var key = new ByteBuilder(32);
+        for (var place = 0; place < values.Length; place++)
+        {
+            if (!RowLookup.IsIndexable(lookup.Types[place]) || table.Find(lookup.Parts[place].Column!) is not { Indexed: true } attribute) continue;
+            if (!StoredValues.IsNull(values[place]) && KeyCodec.FromValue(values[place].Span, key)) return Indexed(table, attribute, key.WrittenMemory);
+        }
+
+        return null;
+    }
+
+    private IEnumerable<RecordKey> ByScan(TableDefinition table, RowLookup lookup, RecordKey identity)
+    {
+        if (!_scanned.TryGetValue((table.Id, lookup.Recipe), out var keys))
+        {
+            _scanned[(table.Id, lookup.Recipe)] = keys = Stored(table).ToLookup(
+                row => lookup.IdentityOf(row.Record, Expressions).GetHashCode(), row => new RecordKey(row.Key.Span.ToArray()));
+        }
+
+        return keys[identity.GetHashCode()];
+    }
+}

@@ -1,0 +1,120 @@
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Agreement;
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>
+/// Holds one run of a statement to what the tables of a database declare, so that it fails or cascades when PostgreSQL's would. The leader judges the
+/// transaction again at its commit.
+/// </summary>
+internal sealed class PgConstraints
+{
+    private readonly PgContext _context;
+    private readonly List<RowChange> _changes = [];
+    private readonly HashSet<WantedLock> _needed = [];
+
+    /// <param name="sequences">Null: no default is computed.</param>
+    public PgConstraints(PgParts parts, DatabaseName database, PgContext context, SequenceCalls? sequences = null)
+    {
+        _context = context;
+        Rows = new SessionRows(database, context, ((SqlHost)context.Host).Session, sequences, parts.Sql.Operations.MaxTransactionRecords);
+        Judge = new ConstraintJudge(Rows)
+        {
+            OnValue = (table, constraint, value) => Need(WantedLock.OfValue(database, table.Name, constraint, value.Span)),
+            OnParent = (table, key) => Need(WantedLock.OfRow(database, table.Name, key, LockMode.ForKeyShare)),
+        };
+    }
+
+    public SessionRows Rows { get; }
+
+    public ConstraintJudge Judge { get; }
+
+    /// <summary>The row with the defaults of the columns that it lacks, and with its generated values. It has passed NOT NULL and CHECK.</summary>
+    public EncodedRecord Completed(TableDeclaration table, EncodedRecord row)
+    {
+        row = Judge.WithGenerated(table, EncodedRecord.Empty, Judge.WithDefaults(table, row));
+        Judge.CheckRow(table, row);
+        return row;
+    }
+
+    /// <summary>The row that keeps a new one out of one of these unique indexes, with that index.</summary>
+    public (KeyedRow Row, OperationError Error)? ObstacleTo(TableDefinition table, EncodedRecord row, List<IndexDeclaration> arbiters)
+    {
+        foreach (var key in Judge.Of(table).Keys.Where(key => arbiters.Exists(index => index.Name == key.Index.Name)))
+        {
+            if (key.ValuesOf(row, Rows.Expressions) is { } values && Judge.Owner(table, key, values, own: null) is { } owner)
+                return (owner, Judge.Breaches.Taken(table.Declaration!, key.Index, values));
+        }
+
+        return null;
+    }
+
+    /// <summary>Comes when the row is pending. The unique values of a new one are judged at once, and those of a changed one when all are written.</summary>
+    public void Note(RowChange change)
+    {
+        _changes.Add(change);
+        if (change.Before is null) Judge.CheckKeys(change, static (_, _, deferral) => deferral == Deferral.NotDeferrable);
+    }
+
+    /// <summary>Takes the actions of foreign keys, and judges what is due at the end of the statement.</summary>
+    /// <param name="isAlone">The statement is its whole transaction, so nothing can be deferred.</param>
+    public void EndStatement(bool isAlone)
+    {
+        new ReferentialActions(Judge).Take(_changes);
+        foreach (var change in _changes)
+        {
+            _context.Host.CheckDeadline();
+            Judge.CheckKeys(change, (_, name, deferral) => (change.Before is not null || deferral != Deferral.NotDeferrable) && IsDue(change, name, deferral));
+        }
+
+        foreach (var change in _changes)
+        {
+            _context.Host.CheckDeadline();
+            Judge.CheckReferences(change, (_, name, deferral) => IsDue(change, name, deferral));
+        }
+
+        bool IsDue(RowChange change, string constraint, Deferral declared)
+        {
+            var deferred = Rows.Pending.Deferred;
+            if (isAlone || !deferred.Defers(constraint, declared)) return true;
+            Rows.Pending = Rows.Pending with { Deferred = deferred with { Waiting = deferred.Waiting.Add(new DeferredCheck(constraint, change)) } };
+            return false;
+        }
+    }
+
+    /// <summary>Judges the waiting checks that are no longer deferred.</summary>
+    /// <param name="names">Empty: all.</param>
+    public void JudgeDeferred(List<string> names)
+    {
+        var deferred = Rows.Pending.Deferred;
+        foreach (var (constraint, change) in deferred.Waiting.Where(IsMeant))
+        {
+            _context.Host.CheckDeadline();
+            if (Rows.Table(change.Table.Name.Value) is not { Declaration: not null } table) continue;
+            Judge.CheckKeys(change with { Table = table }, (_, name, _) => name == constraint);
+            Judge.CheckReferences(change with { Table = table }, (_, name, _) => name == constraint);
+        }
+
+        Rows.Pending = Rows.Pending with { Deferred = deferred with { Waiting = deferred.Waiting.RemoveAll(IsMeant) } };
+
+        bool IsMeant(DeferredCheck check) => names is [] || names.Contains(check.Constraint);
+    }
+
+    /// <summary>Judges the rows of a table, pending ones too, by what a statement has added to it. The context must have the new schema.</summary>
+    public void Validate(TableDeclaration before, string table) => new ConstraintValidation(new ConstraintJudge(Rows)).Validate(before, Rows.Table(table)!);
+
+    public OperationError KeyTaken(TableDefinition table, RecordKey key) =>
+        Judge.Breaches.Taken(table.Declaration!, table.Declaration!.PrimaryKey!, [RowSpace.ValueOf(table, key)]);
+
+    private void Need(WantedLock wanted)
+    {
+        if (_needed.Add(wanted)) Rows.Pending = Rows.Pending.Needing(wanted);
+    }
+}

@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Memory;
+using Harper.Core.Permissions;
+using Harper.Core.Reading;
+using Harper.Core.Schema;
+using Harper.Core.Search;
+using Harper.Core.Sql;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>Lets the core compute what tables declare in PostgreSQL's dialect.</summary>
+internal sealed class PgExpressionDialect : IExpressionDialect
+{
+    public static readonly PgExpressionDialect Instance = new();
+
+    private static readonly PgSettings OfNode = new("harper", "") { FindZone = NamedZones.Find };
+
+    /// <summary>Computes in UTC, so that all nodes and sessions judge a row alike.</summary>
+    public IExpressions Open(DatabaseName database, DatabaseSchema schema, double now) =>
+        Open(database, schema, OfNode, DateTimeOffset.UnixEpoch.AddMilliseconds(Math.Floor(now)));
+
+    /// <summary>For the defaults of a session, which follow its zone, its user and the beginning of its transaction.</summary>
+    public static IExpressions Open(DatabaseName database, DatabaseSchema schema, PgSettings settings, DateTimeOffset began)
+    {
+        var host = new RowHost(new DatabaseCatalog(database, System.Collections.Frozen.FrozenDictionary<TableName, TableDefinition>.Empty) { Schema = schema });
+        var own = (settings with { Database = database.Value }).With("search_path", PgNames.Quoted(database.Value));
+        return new RowExpressions(host, own, began, host.Begin);
+    }
+
+    /// <summary>All that an expression over one row may use: the clock, chance, and the types of its database.</summary>
+    private sealed class RowHost(DatabaseCatalog catalog) : ISqlHost, ISqlNode
+    {
+        /// <summary>The writer of a database waits for each value.</summary>
+        private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
+
+        private long _began = Stopwatch.GetTimestamp();
+
+        public IQueryScope Scope => throw Unavailable();
+
+        public IShapes Shapes => throw Unavailable();
+
+        public DateTimeOffset Now => DateTimeOffset.UtcNow;
+
+        public long StepBytes => 1 << 20;
+
+        public MemoryLease Memory => field ??= new(MemoryBudget.Unbounded);
+
+        ISqlNode ISqlHost.Node => this;
+
+        public RolePermission Sight => RolePermission.Super;
+
+        public IEnumerable<DatabaseCatalog> Databases => [catalog];
+
+        public void Begin() => _began = Stopwatch.GetTimestamp();
+
+        public double NextRandom() => Random.Shared.NextDouble();
+
+        public Guid NewId() => Guid.NewGuid();
+
+        public void CheckDeadline()
+        {
+            if (Stopwatch.GetElapsedTime(_began) > Deadline) throw PgError.Of("57014", "an expression of the table has taken more than two seconds for one row");
+        }
+
+        public ValueTask PauseIfDueAsync() => default;
+
+        public RowSource? InformationSchema(TableSource source) => null;
+
+        public VisibleRecord WithTexts(DatabaseName database, TableName table, in VisibleRecord record) => record;
+
+        public IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query) => throw Unavailable();
+
+        public IAsyncEnumerable<VisibleRecord> SampleAsync(DatabaseName database, TableName table, SearchQuery query) => throw Unavailable();
+
+        public ValueTask<List<KindCheck>> PassedAsync(DatabaseName database, TableDefinition table, List<KindCheck> checks) => throw Unavailable();
+
+        public Task SleepAsync(double seconds) => throw Unavailable();
+
+        public long WriteScratch(ReadOnlySpan<byte> bytes) => throw Unavailable();
+
+        public void ReadScratch(long offset, Span<byte> into) => throw Unavailable();
+
+        private static Core.Operations.OperationError Unavailable() => PgError.NotServed("a default, a check or an index that reads more than its row");
+    }
+}

@@ -1,0 +1,107 @@
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>A sequence with the database that has it.</summary>
+internal sealed record SequenceIn(DatabaseName Database, SequenceDeclaration Declared)
+{
+    public string Id => Declared.Id;
+}
+
+/// <summary>
+/// The sequences as one session uses them. The cluster decides each step of a counter at once, and no rollback takes it back. Only a sequence that the
+/// transaction has made or restarted counts in the session, since no other can see it yet.
+/// </summary>
+internal sealed class PgSequences(PgParts parts) : ISequenceCounters
+{
+    /// <summary>The most values that a session keeps for CACHE.</summary>
+    private const int MostCached = 100_000;
+
+    private readonly Dictionary<string, SequenceCounter> _uncommitted = [];
+    private readonly Dictionary<string, Queue<long>> _cached = [];
+
+    /// <summary>What <c>currval</c> gives, by the ids of the sequences.</summary>
+    public Dictionary<string, long> Current { get; } = [];
+
+    /// <summary>The id of the sequence whose value <c>lastval</c> gives; null: the session has drawn none.</summary>
+    public string? Last { get; set; }
+
+    /// <summary>The counter as this node has it. Another node may have moved it on.</summary>
+    public SequenceCounter CounterOf(SequenceIn sequence)
+    {
+        if (!IsCommitted(sequence)) return _uncommitted.TryGetValue(sequence.Id, out var own) ? own : SequenceCounter.Of(sequence.Declared, null);
+        using var view = parts.Data.Databases.Find(sequence.Database)!.OpenView();
+        return SequenceCounter.In(view, sequence.Declared);
+    }
+
+    public SequenceCounter Of(PgSequence sequence) => CounterOf(new SequenceIn(new DatabaseName(sequence.Schema), sequence.Declared));
+
+    /// <summary>The counter from which the next values of this session will probably follow.</summary>
+    public SequenceCounter Expected(SequenceIn sequence) =>
+        _cached.GetValueOrDefault(sequence.Id)?.TryPeek(out var next) == true ? new(next, IsGiven: false) : CounterOf(sequence);
+
+    /// <returns>Fewer values if the sequence has no more.</returns>
+    public async ValueTask<List<long>> DrawAsync(SequenceIn sequence, int count, CancellationToken cancellation)
+    {
+        var declared = sequence.Declared;
+        if (!IsCommitted(sequence))
+        {
+            var steps = CounterOf(sequence).Following(declared).Take(count).ToList();
+            if (steps is [.., var last]) _uncommitted[sequence.Id] = last;
+            return steps.ConvertAll(step => step.Last);
+        }
+
+        if (!_cached.Remove(sequence.Id, out var ready)) ready = [];
+        if (ready.Count < count)
+        {
+            var drawn = (int)Math.Max(count - ready.Count, Math.Min(declared.Cache, MostCached));
+            var before = await parts.Data.Writes.Sequences.DrawAsync(sequence.Database, declared, drawn, cancellation).ConfigureAwait(false);
+            foreach (var step in before.Following(declared).Take(drawn)) ready.Enqueue(step.Last);
+        }
+
+        List<long> values = [];
+        while (values.Count < count && ready.TryDequeue(out var value)) values.Add(value);
+        if (ready.Count > 0) _cached[sequence.Id] = ready;
+        return values;
+    }
+
+    public Task SetAsync(SequenceIn sequence, SequenceCounter counter, CancellationToken cancellation)
+    {
+        _cached.Remove(sequence.Id);
+        if (IsCommitted(sequence)) return parts.Data.Writes.Sequences.SetAsync(sequence.Database, sequence.Declared, counter, cancellation);
+        _uncommitted[sequence.Id] = counter;
+        return Task.CompletedTask;
+    }
+
+    /// <summary>What a commit that changes the schema must store of counters: those of its new sequences, and the end of those that it drops.</summary>
+    public IEnumerable<LocalWrite> WritesOfCommit(DatabaseSchema stored, DatabaseSchema next)
+    {
+        var kept = next.Sequences.Select(sequence => sequence.Id).ToHashSet();
+        foreach (var gone in stored.Sequences.Where(sequence => !kept.Contains(sequence.Id)))
+            yield return new LocalWrite(HiddenTables.Sequences, SequenceCounter.KeyOf(gone), WriteMode.Delete, Core.Values.EncodedRecord.Empty);
+        foreach (var sequence in next.Sequences)
+            if (_uncommitted.TryGetValue(sequence.Id, out var counter)) yield return counter.ToWrite(sequence);
+    }
+
+    public void EndTransaction() => _uncommitted.Clear();
+
+    /// <summary>DISCARD SEQUENCES.</summary>
+    public void Discard()
+    {
+        _cached.Clear();
+        Current.Clear();
+        Last = null;
+    }
+
+    public static OperationError OutOfBounds(SequenceDeclaration sequence, long value) => PgError.Of(
+        "22003", FormattableString.Invariant($"setval: value {value} is out of bounds for sequence \"{sequence.Name}\" ({sequence.Least}..{sequence.Most})"));
+
+    private bool IsCommitted(SequenceIn sequence) =>
+        parts.Data.Databases.Find(sequence.Database)?.Engine.Catalog.Schema is { } schema
+        && (schema.Sequence(sequence.Declared.Name)?.Id == sequence.Id || schema.Sequences.Any(stored => stored.Id == sequence.Id));
+}

@@ -1,0 +1,178 @@
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>
+/// The calls of sequences in one statement. An expression cannot wait for the leader, so a run goes on with the values that it expects. Afterwards the cluster
+/// draws as many in one round. If another node has drawn in between, the statement runs again, with the values that are its own by then.
+/// </summary>
+internal sealed class SequenceCalls(PgSequences session, bool mayWrite) : ISequenceCalls
+{
+    /// <summary>A run that needs more values than the one before is rare, so so many in a row mean that the number depends on the values.</summary>
+    private const int MostRuns = 100;
+
+    private readonly Dictionary<string, Track> _tracks = [];
+    private Track? _last;
+
+    /// <summary>Runs until the values that the run has used are those that the cluster gives. A run must have no lasting effect.</summary>
+    public async Task<T> RunAsync<T>(Func<Task<T>> run, CancellationToken cancellation)
+    {
+        for (var runs = 0; runs < MostRuns; runs++)
+        {
+            foreach (var track in _tracks.Values) track.BeginRun();
+            _last = null;
+            T result;
+            try
+            {
+                result = await run().ConfigureAwait(false);
+            }
+            catch (OperationError error) when (error.Sql is { State: ['2', ..] })
+            {
+                // As in PostgreSQL a row that fails has used up its values. It may also have failed only for a value that is not its own.
+                if (await ConfirmAsync(cancellation).ConfigureAwait(false)) throw;
+                continue;
+            }
+
+            if (await ConfirmAsync(cancellation).ConfigureAwait(false)) return result;
+        }
+
+        throw PgTransaction.Overtaken();
+    }
+
+    /// <summary>For a default, which needs no right to its sequence.</summary>
+    public long Next(SequenceIn sequence)
+    {
+        var track = _last = TrackOf(sequence, "nextval");
+        return track.Next() ?? throw SequenceCounter.Exhausted(sequence.Declared);
+    }
+
+    public long Next(PgCatalog catalog, PgName[] sequence) => Next(Find(catalog, sequence, Grants.Insert));
+
+    public long Set(PgCatalog catalog, PgName[] sequence, long value, bool isGiven)
+    {
+        var found = Find(catalog, sequence, Grants.Update);
+        if (value < found.Declared.Least || value > found.Declared.Most) throw PgSequences.OutOfBounds(found.Declared, value);
+        TrackOf(found, "setval").Set(new SequenceCounter(value, isGiven));
+        return value;
+    }
+
+    public long Current(PgCatalog catalog, PgName[]? sequence)
+    {
+        if (sequence is null)
+            return ValueOf(_last?.Sequence.Id ?? session.Last) ?? throw PgError.Of("55000", "lastval is not yet defined in this session");
+        var found = Find(catalog, sequence, Grants.None);
+        return ValueOf(found.Id) ?? throw PgError.Of("55000", $"currval of sequence \"{found.Declared.Name}\" is not yet defined in this session");
+
+        long? ValueOf(string? id) => id is null ? null : _tracks.GetValueOrDefault(id)?.Current ?? (session.Current.TryGetValue(id, out var value) ? value : null);
+    }
+
+    /// <summary>A role has no rights to sequences, so those to the tables that draw from one stand for them.</summary>
+    private static SequenceIn Find(PgCatalog catalog, PgName[] path, Grants needed)
+    {
+        var relation = catalog.Find(path) ?? throw catalog.Missing(path);
+        if (relation is not PgSequence { Declared: var declared }) throw PgError.Of("42809", $"\"{relation.Name}\" is not a sequence");
+        var database = new DatabaseName(relation.Schema);
+        var users = catalog.SchemaOf(relation.Schema).Tables.Where(table => table.Name == declared.Owner?.Table
+            || table.Columns.Any(column => column.Sequence == declared.Name));
+        return catalog.Sight.SuperUser || users.Any(table => catalog.Sight.On(database, new TableName(table.Name)).Granted.HasFlag(needed))
+            ? new SequenceIn(database, declared) : throw PgError.Of("42501", $"permission denied for sequence {declared.Name}");
+    }
+
+    private Track TrackOf(SequenceIn sequence, string function) =>
+        !mayWrite ? throw PgError.Of("25006", $"cannot execute {function}() in a read-only transaction")
+        : _tracks.GetValueOrDefault(sequence.Id) ?? (_tracks[sequence.Id] = new Track(sequence, session));
+
+    /// <returns>False: the run has used a value that is not its own.</returns>
+    private async Task<bool> ConfirmAsync(CancellationToken cancellation)
+    {
+        var areRight = true;
+        foreach (var track in _tracks.Values) areRight &= await track.ConfirmAsync(cancellation).ConfigureAwait(false);
+        if (!areRight) return false;
+        foreach (var (id, track) in _tracks)
+            if (track.Current is { } value) session.Current[id] = value;
+        session.Last = _last?.Sequence.Id ?? session.Last;
+        return true;
+    }
+
+    /// <param name="Counter">As the call leaves it; null: it was a <c>nextval</c> that found no value left.</param>
+    private readonly record struct Call(bool IsSet, SequenceCounter? Counter);
+
+    /// <summary>The calls of one sequence, in their order.</summary>
+    private sealed class Track(SequenceIn sequence, PgSequences session)
+    {
+        private readonly List<Call> _calls = [];
+
+        /// <summary>So many of the calls are decided, and so many of them the present run has made.</summary>
+        private int _decided, _made;
+
+        public SequenceIn Sequence => sequence;
+
+        /// <summary>Null: the run has given <c>currval</c> no value.</summary>
+        public long? Current { get; private set; }
+
+        public void BeginRun()
+        {
+            _calls.RemoveRange(_decided, _calls.Count - _decided);
+            (_made, Current) = (0, null);
+        }
+
+        /// <summary>Null: the sequence has no value left.</summary>
+        public long? Next()
+        {
+            if (_made == _calls.Count || _calls[_made].IsSet)
+            {
+                var from = _made > _decided && _calls[_made - 1].Counter is { } last ? last : session.Expected(sequence);
+                Expect(new Call(IsSet: false, from.Following(sequence.Declared).Cast<SequenceCounter?>().FirstOrDefault()));
+            }
+
+            var value = _calls[_made++].Counter?.Last;
+            Current = value ?? Current;
+            return value;
+        }
+
+        public void Set(SequenceCounter counter)
+        {
+            var call = new Call(IsSet: true, counter);
+            if (_made == _calls.Count || _calls[_made] != call) Expect(call);
+            _made++;
+            if (counter.IsGiven) Current = counter.Last;
+        }
+
+        public async ValueTask<bool> ConfirmAsync(CancellationToken cancellation)
+        {
+            var areRight = true;
+            while (_decided < _calls.Count && areRight)
+            {
+                if (_calls[_decided] is { IsSet: true, Counter: { } counter })
+                {
+                    await session.SetAsync(sequence, counter, cancellation).ConfigureAwait(false);
+                    _decided++;
+                    continue;
+                }
+
+                var count = _calls.Skip(_decided).TakeWhile(call => !call.IsSet).Count();
+                var values = await session.DrawAsync(sequence, count, cancellation).ConfigureAwait(false);
+                for (var place = 0; place < count; place++, _decided++)
+                {
+                    var drawn = new Call(IsSet: false, place < values.Count ? new SequenceCounter(values[place], IsGiven: true) : null);
+                    areRight &= _calls[_decided] == drawn;
+                    _calls[_decided] = drawn;
+                }
+            }
+
+            return areRight;
+        }
+
+        /// <summary>Where a run departs from the one before, the further values of that one are a gap.</summary>
+        private void Expect(Call call)
+        {
+            _calls.RemoveRange(_made, _calls.Count - _made);
+            _decided = Math.Min(_decided, _made);
+            _calls.Add(call);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Permissions;
+using Harper.Core.Reading;
+using Harper.Core.Schema;
+using Harper.Core.Sql;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Storage;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>
+/// The rows of a database as a statement has them: its snapshot under the writes of its transaction. As in PostgreSQL, constraints see the rows that are hidden
+/// from the caller too, and actions change them.
+/// </summary>
+/// <param name="sequences">Null: the statement draws no values.</param>
+internal sealed class SessionRows(DatabaseName database, PgContext context, Data.DataSession data, SequenceCalls? sequences, int mostWrites) : RowSpace
+{
+    private readonly Dictionary<TableDefinition, PgTable> _tables = new(ReferenceEqualityComparer.Instance);
+
+    public PendingRows Pending { get; set; } = context.Pending;
+
+    public override DatabaseName Database => database;
+
+    public override DatabaseSchema Schema => View.Catalog.Schema;
+
+    public override IExpressions Expressions => field ??= PgExpressionDialect.Instance.Open(database, Schema, context.Host.Now.ToUnixTimeMilliseconds());
+
+    public override IExpressions Defaults => field ??= PgExpressionDialect.Open(database, Schema, context.Settings, context.Began);
+
+    public override int MostWrites => mostWrites - context.Pending.Count;
+
+    private IReadView View => field ??= context.Host.Scope.ViewWithHiddenRows(database);
+
+    public override TableDefinition? Table(string name) => View.Catalog.Find(new TableName(name));
+
+    public override EncodedRecord? Read(TableDefinition table, RecordKey key)
+    {
+        var own = Pending.Of(database, table.Name);
+        if (own.Unseen.TryGetValue(key, out var unseen)) return unseen;
+        if (!own.Rows.IsEmpty && own.Rows.TryGetValue(SqlKeyOf(table, key), out var written)) return written;
+        return View.TryRead(table, key, out var stored) ? stored.Record : null;
+    }
+
+    public override void Write(RowChange change, EncodedRecord patch)
+    {
+        var asRead = new WriteCondition { Match = [RecordTag.Of(change.Before!.Value, null)] };
+        if (change.MovedFrom is { } former) Add(change.Table, former, WriteMode.Delete, EncodedRecord.Empty, null, asRead);
+        if (change.After is not { } after) Add(change.Table, change.Key, WriteMode.Delete, EncodedRecord.Empty, null, asRead);
+        else if (change.MovedFrom is null) Add(change.Table, change.Key, WriteMode.Update, patch, after, asRead);
+        else Add(change.Table, change.Key, WriteMode.Insert, after, after, WriteCondition.New);
+    }
+
+    public override long Next(string sequence) => sequences is null ? throw PgError.NotServed("nextval in this place")
+        : sequences.Next(new SequenceIn(database, Schema.Sequence(sequence) ?? throw PgError.Of("42P01", $"relation \"{sequence}\" does not exist")));
+
+    /// <summary>Whether the caller's rule by row lets it see a record.</summary>
+    public bool Shows(TableDefinition table, RecordKey key, EncodedRecord record) =>
+        data.Caller.Rules is null || data.Shows(data.Table(database, table.Name, Grants.None), new VisibleRecord(key, record, 0, null));
+
+    protected override (IReadOnlyList<RowForm> Forms, RecentRows Index) Written(TableDefinition table) =>
+        Pending.Of(database, table.Name) is { Recent: { } index } own ? (own.Forms, index) : ([], new RecentRows());
+
+    protected override IEnumerable<KeyedRow> Stored(TableDefinition table)
+    {
+        using var cursor = View.Scan(table);
+        while (cursor.MoveNext())
+        {
+            context.Host.CheckDeadline();
+            yield return new KeyedRow(cursor.Current.Key, cursor.Current.Record);
+        }
+    }
+
+    protected override IEnumerable<RecordKey> Indexed(TableDefinition table, AttributeDefinition attribute, ReadOnlyMemory<byte> value)
+    {
+        using var cursor = View.ScanIndex(table, attribute, new IndexRange(value, To: value));
+        while (cursor.MoveNext()) yield return cursor.Current.Key;
+    }
+
+    protected override IEnumerable<RecordKey>? Entries(TableDefinition table, byte[] prefix) =>
+        View.StoreOf(table) is { } store ? KeysBehind(prefix, () => store.Snapshot.Cursor(Family.Index)) : null;
+
+    private static object SqlKeyOf(TableDefinition table, RecordKey key) => SqlCodec.Decode(ValueOf(table, key))!;
+
+    private void Add(TableDefinition table, RecordKey key, WriteMode mode, EncodedRecord value, EncodedRecord? after, WriteCondition condition)
+    {
+        if (!_tables.TryGetValue(table, out var known)) _tables[table] = known = new PgTable(database, table, context.Host);
+        var write = new LocalWrite(table.Name, key, mode, value) { Condition = condition, Source = WriteSource.Action, Form = table.Declaration!.Life.Form };
+        Pending = Pending.With(known, SqlKeyOf(table, key), after, write, default, isUnseen: after is { } record && !Shows(table, key, record));
+    }
+}
