@@ -21,7 +21,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public Caller Caller { get; private set; } = caller;
 
-    public PgTransaction Transaction { get; } = new(parts, settings);
+    public PgTransaction Transaction => field ??= new(parts, settings) { Cursors = _portals.Keys };
 
     public bool IsActive => _running is not null;
 

@@ -70,16 +70,11 @@ internal sealed class SequenceCalls(PgSequences session, bool mayWrite) : ISeque
         long? ValueOf(string? id) => id is null ? null : _tracks.GetValueOrDefault(id)?.Current ?? (session.Current.TryGetValue(id, out var value) ? value : null);
     }
 
-    /// <summary>A role has no rights to sequences, so those to the tables that draw from one stand for them.</summary>
     private static SequenceIn Find(PgCatalog catalog, PgName[] path, Grants needed)
     {
         var relation = catalog.Find(path) ?? throw catalog.Missing(path);
-        if (relation is not PgSequence { Declared: var declared }) throw PgError.Of("42809", $"\"{relation.Name}\" is not a sequence");
-        var database = new DatabaseName(relation.Schema);
-        var users = catalog.SchemaOf(relation.Schema).Tables.Where(table => table.Name == declared.Owner?.Table
-            || table.Columns.Any(column => column.Sequence == declared.Name));
-        return catalog.Sight.SuperUser || users.Any(table => catalog.Sight.On(database, new TableName(table.Name)).Granted.HasFlag(needed))
-            ? new SequenceIn(database, declared) : throw PgError.Of("42501", $"permission denied for sequence {declared.Name}");
+        if (relation is not PgSequence found) throw PgError.Of("42809", $"\"{relation.Name}\" is not a sequence");
+        return found.Allows(needed, catalog) ? new SequenceIn(new DatabaseName(found.Schema), found.Declared) : throw found.Denied();
     }
 
     private Track TrackOf(SequenceIn sequence, string function) =>

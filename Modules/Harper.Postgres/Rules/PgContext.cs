@@ -29,5 +29,8 @@ internal sealed class PgContext(ISqlHost host, PgSettings settings, DateTimeOffs
     /// <summary>Null: the context is that of one row.</summary>
     public ISequenceCounters? Counters { get; init; }
 
+    /// <summary>The names of the session's open cursors.</summary>
+    public IEnumerable<string> Cursors { get; init; } = [];
+
     public PendingRows Pending { get; init; } = PendingRows.None;
 }

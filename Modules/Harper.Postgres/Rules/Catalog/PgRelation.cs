@@ -1,3 +1,7 @@
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
 using Harper.Core.Schema;
 
 namespace Harper.Core.Sql.Postgres;
@@ -68,6 +72,16 @@ internal sealed class PgSequence(string schema, SequenceDeclaration declared) : 
 
     public override IEnumerable<PgAttribute> Shape =>
         [new("last_value", PgType.Int8, true), new("log_cnt", PgType.Int8, true), new("is_called", PgType.Bool, true)];
+
+    /// <summary>A role has no rights to sequences, so those to the tables that draw from one stand for them.</summary>
+    public bool Allows(Grants needed, PgCatalog catalog) => catalog.Sight.SuperUser || catalog.SchemaOf(Schema).Tables
+        .Where(table => table.Name == declared.Owner?.Table || table.Columns.Any(column => column.Sequence == Name))
+        .Any(table => catalog.Sight.On(new DatabaseName(Schema), new TableName(table.Name)).Granted.HasFlag(needed));
+
+    public OperationError Denied() => PgError.Of("42501", $"permission denied for sequence {Name}");
+
+    /// <summary>Null: the caller may not read it.</summary>
+    public SequenceCounter? CounterFor(PgContext context) => Allows(Grants.Read, context.Catalog) ? context.Counters?.Of(this) : null;
 }
 
 /// <summary>A row of <c>pg_type</c> that SQL has declared. Its oid is that of its type.</summary>

@@ -95,7 +95,7 @@ internal static class RelationTables
             let options = one.Declared
             select Row(
                 one.Schema, one.Name, all.Settings.User, one.Type.Oid, options.Start, options.Least, options.Most, options.Increment, options.Cycles,
-                options.Cache, null)),
+                options.Cache, one.CounterFor(all) is { IsGiven: true } counter ? counter.Last : null)),
         new("pg_stat_user_tables", "*relid *schemaname:name *relname:name *n_live_tup:int8",
             all => all.Catalog.Tables.Select(one => Row(one.Oid, one.Schema, one.Name, one.Records))),
         new("pg_stat_user_indexes", "*relid *indexrelid *schemaname:name *relname:name *indexrelname:name idx_scan:int8?",

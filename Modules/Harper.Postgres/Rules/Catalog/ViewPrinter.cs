@@ -31,7 +31,7 @@ internal static class ViewPrinter
     /// <summary>Only lowering tells a table from a name of WITH. It gets a catalog of its own, since it takes no samples of the tables.</summary>
     private static Lowered? Lower(PgView view, PgContext context, List<RelationUse> uses)
     {
-        var apart = new PgContext(context.Host, context.Settings, DateTimeOffset.UnixEpoch);
+        var apart = new PgContext(context.Host, context.Settings, context.Began) { Counters = context.Counters };
         var statement = new PgLowering(apart, new SqlRun(context.Host, new SqlText(view.Declared.Query), 0) { IsTyped = true }, [], values: null);
         var queries = new QueryLowering(new PgScope(statement) { Uses = uses });
         try

@@ -83,10 +83,10 @@ internal sealed class FromLowering(PgScope outer)
 
     private Joined Relation(PgFrom.Table written, PgRelation found, string alias, PgTerm? where)
     {
-        if (found is PgView view)
+        if (found is PgView or PgSequence)
         {
-            var query = new ViewLowering(_statement, view.Schema, view.Declared).Lower();
-            var names = PgNamespace.Of(written, view.Name, PgNamespace.ColumnsOf(query.From(alias)), view.Schema);
+            var query = found is PgView view ? new ViewLowering(_statement, view.Schema, view.Declared).Lower() : RowOf((PgSequence)found, written.At);
+            var names = PgNamespace.Of(written, found.Name, PgNamespace.ColumnsOf(query.From(alias)), found.Schema);
             return new Joined([Lowered.SourceOf(new Derived(query.Query), alias)], names);
         }
 
@@ -96,6 +96,13 @@ internal sealed class FromLowering(PgScope outer)
         { IsHidden = column.Name == CatalogTable.TableOid });
         var rows = Lowered.SourceOf(new Provided(_ => own.RowsFor(_statement.Context)), alias);
         return new Joined([rows], PgNamespace.Of(written, own.Name, columns, own.Schema));
+    }
+
+    private Lowered RowOf(PgSequence sequence, int at)
+    {
+        var (last, isGiven) = sequence.CounterFor(_statement.Context) ?? throw sequence.Denied();
+        object[] values = [PgValue.Whole(last, PgType.Int8), 0d, isGiven];
+        return Lowered.Of([.. sequence.Shape.Zip(values, (column, value) => new PgOutput(column.Name, Typed.Of(at, value, column.Type)))], []);
     }
 
     /// <summary>Those parts of a condition that need only these names. The planner cannot move them into rows that the dialect makes.</summary>
