@@ -19,6 +19,9 @@ internal sealed class PgProbe(Socket socket) : IDisposable
     /// <summary>The words of the last error.</summary>
     public string Complaint { get; private set; } = "";
 
+    /// <summary>The fields of the last error, by their letters.</summary>
+    public Dictionary<char, string> Fields { get; private set; } = [];
+
     public static async Task<PgProbe> ConnectAsync(string host, int port = 5432)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -78,6 +81,7 @@ internal sealed class PgProbe(Socket socket) : IDisposable
                 var body = new byte[BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(1)) - 4];
                 await _stream.ReadExactlyAsync(body);
                 if (head[0] == 'E') lines.RemoveRange(whole, lines.Count - whole);
+                if (head[0] == 'E') Fields = Encoding.UTF8.GetString(body).TrimEnd('\0').Split('\0').ToDictionary(field => field[0], field => field[1..]);
                 if (LineOf(new PgMessage((char)head[0], body)) is { } line) lines.Add(line);
                 if (head[0] == 'C') whole = lines.Count;
             }
