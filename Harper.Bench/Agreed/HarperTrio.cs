@@ -13,9 +13,10 @@ internal sealed class HarperTrio : IDecidingTrio
     private readonly BenchNode[] _nodes;
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
 
-    public HarperTrio(SystemUnderTest system, string folder)
+    /// <param name="postgresPort">Null: the nodes have none.</param>
+    public HarperTrio(SystemUnderTest system, string folder, int? postgresPort = null)
     {
-        _nodes = [.. Enumerable.Range(2, 3).Select(number => new BenchNode(system, $"n{number}", $"127.0.0.{number}", folder))];
+        _nodes = [.. Enumerable.Range(2, 3).Select(number => new BenchNode(system, $"n{number}", $"127.0.0.{number}", folder) { PostgresPort = postgresPort })];
         _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", RawConnection.Credentials);
         _http.DefaultRequestHeaders.IfNoneMatch.Add(EntityTagHeaderValue.Any);
         foreach (var node in _nodes)
@@ -28,6 +29,8 @@ internal sealed class HarperTrio : IDecidingTrio
     }
 
     public IEnumerable<int> ProcessIds => _nodes.Select(node => node.ProcessId);
+
+    public IEnumerable<string> Addresses => _nodes.Select(node => node.Address);
 
     public int FindLeader()
     {

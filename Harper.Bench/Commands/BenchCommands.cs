@@ -38,6 +38,7 @@ internal static class BenchCommands
         root.Subcommands.Add(JoinedQueries());
         root.Subcommands.Add(Mqtt());
         root.Subcommands.Add(AgreedWrites());
+        root.Subcommands.Add(Transfers());
         root.Subcommands.Add(NearVectors());
         root.Subcommands.Add(Micro());
         root.Subcommands.Add(FarLink());
@@ -145,6 +146,13 @@ internal static class BenchCommands
     {
         var command = AgreedCommand.Create();
         command.SetAction(parse => Guard(() => AgreedCommand.Execute(Settings(parse), parse)));
+        return command;
+    }
+
+    private static Command Transfers()
+    {
+        var command = PgbenchCommand.Create();
+        command.SetAction(parse => Guard(() => PgbenchCommand.Execute(Settings(parse), parse)));
         return command;
     }
 

@@ -25,6 +25,9 @@ internal sealed class BenchNode(SystemUnderTest system, string name, string addr
     /// <summary>Where peers reach the node; null: at its own port.</summary>
     public string? AdvertisedUrl { get; init; }
 
+    /// <summary>Null: the node does not speak PostgreSQL's protocol.</summary>
+    public int? PostgresPort { get; init; }
+
     public IPEndPoint Operations { get; } = new(IPAddress.Parse(address), 9925);
 
     public IPEndPoint Rest { get; } = new(IPAddress.Parse(address), 9926);
@@ -129,6 +132,7 @@ internal sealed class BenchNode(SystemUnderTest system, string name, string addr
             settings["REPLICATION_URL"] = $"wss://{address}:9933";
             settings["HARPER_CONFIG"] = certificates.ConfigOf(address);
         }
+        if (PostgresPort is { } port) settings["POSTGRES_PORT"] = $"{address}:{port}";
         if (Hubs.Length > 0) settings["REPLICATION_HUBS"] = string.Join(',', Hubs);
         if (routes.Length > 0) settings["REPLICATION_ROUTES"] = $"[{string.Join(',', routes.Select(route => $"\"{scheme}://{route}:9933\""))}]";
         return settings;

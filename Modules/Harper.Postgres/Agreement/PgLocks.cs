@@ -28,6 +28,9 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     /// <inheritdoc cref="ClusterLocks.AreInUse"/>
     public bool AreInUse => _cluster.AreInUse;
 
+    /// <inheritdoc cref="ClusterLocks.IsCutOff"/>
+    public bool IsCutOff => _cluster.IsCutOff;
+
     /// <inheritdoc cref="LockHolder.Depth"/>
     public int Depth => _holder.Depth;
 
@@ -96,7 +99,7 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     /// <summary>The same for a statement that must also work while this node is cut off.</summary>
     public async Task TryCatchUpAsync(DatabaseName database, CancellationToken cancellation)
     {
-        if (!AreInUse || _cluster.IsCutOff) return;
+        if (!AreInUse || IsCutOff) return;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(ShortPatience);
         await CatchUpAsync(database, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -196,11 +196,22 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         static bool MayLock(PgTable table) => (table.Permission.Granted & ~Grants.Read) != 0;
     }
 
-    private Task BecomeCurrentAsync()
+    /// <summary>A table that SQL has not made can be dropped on one node alone, which only the dearer question finds out.</summary>
+    private async Task BecomeCurrentAsync()
     {
+        var (database, table) = (_target!.Database, _target.Definition);
         _isCurrent = true;
-        return _target!.Definition.Declaration is null ? session.Parts.Data.CatchUpAsync(_target.Database, _target.Definition.Name, cancellation)
-            : _locks.CatchUpAsync(_target.Database, cancellation);
+        try
+        {
+            await (table.Declaration is null ? AskAsync() : _locks.CatchUpAsync(database, cancellation)).ConfigureAwait(false);
+        }
+        catch (OperationError error) when (error.LacksAgreement && !_locks.IsCutOff)
+        {
+            // The leader may have changed during the question.
+            await AskAsync().ConfigureAwait(false);
+        }
+
+        Task AskAsync() => session.Parts.Data.CatchUpAsync(database, table.Name, cancellation);
     }
 
     private bool HasChangedRows(IEnumerable<WantedLock> locks) => locks.Where(one => one.Name.Kind == LockKind.Row).GroupBy(one => one.Name.OfItsTable)

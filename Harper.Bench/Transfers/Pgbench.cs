@@ -1,0 +1,58 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Harper.Bench.Measure;
+using Harper.Bench.Systems;
+
+namespace Harper.Bench.Transfers;
+
+/// <summary>A system that pgbench runs against.</summary>
+internal interface IBank : IDisposable
+{
+    /// <summary>The connection strings of the nodes that take clients.</summary>
+    IReadOnlyList<string> Connections { get; }
+
+    IEnumerable<int> ProcessIds { get; }
+}
+
+/// <param name="CpuMilliseconds">Of all servers together, for one transaction.</param>
+internal sealed record TransferFigures(double PerSecond, double CpuMilliseconds);
+
+/// <summary>PostgreSQL's own pgbench with its usual transaction.</summary>
+/// <param name="programs">The folder of PostgreSQL's programs.</param>
+internal sealed partial class Pgbench(string programs)
+{
+    private const string SumsAgree = "SELECT count(DISTINCT total) FROM (SELECT sum(abalance) AS total FROM pgbench_accounts UNION ALL "
+        + "SELECT sum(tbalance) FROM pgbench_tellers UNION ALL SELECT sum(bbalance) FROM pgbench_branches UNION ALL SELECT sum(delta) FROM pgbench_history) sums";
+
+    /// <returns>How long it took.</returns>
+    public TimeSpan Fill(IBank bank, int scale)
+    {
+        var began = Stopwatch.GetTimestamp();
+        var output = Run("pgbench", "--initialize", "--quiet", $"--scale={scale}", bank.Connections[0]);
+        return output.Contains("done in", StringComparison.Ordinal) ? Stopwatch.GetElapsedTime(began) : throw new BenchFailure($"pgbench -i failed: {output}");
+    }
+
+    /// <summary>The clients are dealt out to the nodes.</summary>
+    public TransferFigures Transfer(IBank bank, int clients, int seconds)
+    {
+        var (cpu, nodes) = (CpuSeconds(), bank.Connections.Count);
+        var runs = bank.Connections.Select((connection, node) => Task.Factory.StartNew(
+            () => Run("pgbench", "--no-vacuum", $"--client={(clients + node) / nodes}", $"--time={seconds}", connection),
+            default, TaskCreationOptions.LongRunning, TaskScheduler.Default)).ToList();
+        var results = runs.ConvertAll(run => Result().Match(run.Result) is { Success: true } result && !run.Result.Contains("aborted", StringComparison.Ordinal)
+            ? (Count: Number(result, "count"), Rate: Number(result, "rate")) : throw new BenchFailure($"a transaction failed, so there is no figure: {run.Result}"));
+        var figures = new TransferFigures(results.Sum(result => result.Rate), (CpuSeconds() - cpu) * 1000 / results.Sum(result => result.Count));
+        return Run("psql", "-XAtc", SumsAgree, bank.Connections[^1]).Trim() == "1" ? figures : throw new BenchFailure("the sums differ: no figure");
+
+        double CpuSeconds() => bank.ProcessIds.Sum(ProcessUsage.CpuSecondsWithChildren);
+
+        static double Number(Match result, string name) => double.Parse(result.Groups[name].Value, CultureInfo.InvariantCulture);
+    }
+
+    [GeneratedRegex(@"actually processed: (?<count>\d+)\s+number of failed transactions: 0 .*tps = (?<rate>[\d.]+)", RegexOptions.Singleline)]
+    private static partial Regex Result();
+
+    private string Run(string program, params string[] arguments) =>
+        Tool.Run(Path.Combine(programs, program), arguments) ?? throw new BenchFailure($"{program} is missing: install the package postgresql");
+}

@@ -1,0 +1,59 @@
+using System.Diagnostics;
+using Harper.Bench.Measure;
+using Harper.Bench.Rivals;
+using Harper.Bench.Systems;
+
+namespace Harper.Bench.Transfers;
+
+/// <summary>A primary whose commits wait for the disk of one standby, so that they too survive the loss of a node.</summary>
+internal sealed class PostgresBank : IBank
+{
+    private const string Primary = "127.0.0.52", Standby = "127.0.0.53";
+    private const int Port = 5499;
+
+    private readonly List<Process> _servers = [];
+    private readonly string _programs, _folder;
+
+    public PostgresBank(SystemUnderTest system, string folder)
+    {
+        (_programs, _folder) = (Path.GetDirectoryName(system.Program)!, Directory.CreateDirectory(folder).FullName);
+        if (Environment.IsPrivilegedProcess) Tool.Run("chown", "postgres", _folder);
+        Run("initdb", "-A", "trust", "-U", "postgres", "--locale=C", "-E", "UTF8", "-D", Path.Combine(_folder, Primary));
+        Serve(Primary, "--synchronous_standby_names=*");
+        Wait.Until("the primary answers", TimeSpan.FromMinutes(1), () => Ask("SELECT 1") == "1", pauseMs: 100);
+        Run("pg_basebackup", "--checkpoint=fast", "--write-recovery-conf", "-d", Connections[0], "-D", Path.Combine(_folder, Standby));
+        Serve(Standby);
+        Wait.Until("the standby follows", TimeSpan.FromMinutes(1), () => Ask("SELECT sync_state FROM pg_stat_replication") == "sync", pauseMs: 100);
+    }
+
+    public IReadOnlyList<string> Connections { get; } = [$"host={Primary} port={Port} user=postgres sslmode=disable"];
+
+    public IEnumerable<int> ProcessIds => _servers.Select(server => server.Id);
+
+    public void Dispose()
+    {
+        foreach (var server in _servers)
+        {
+            RunningNodes.Stop(server, "INT");
+            server.Dispose();
+        }
+    }
+
+    private string? Run(string program, params string[] arguments) =>
+        Tool.Run(PostgresPair.AsUser[0], [.. PostgresPair.AsUser[1..], Path.Combine(_programs, program), .. arguments]);
+
+    private string? Ask(string query) => Tool.Run(Path.Combine(_programs, "psql"), "-XAtc", query, Connections[0])?.Trim();
+
+    private void Serve(string address, params string[] settings)
+    {
+        var data = Path.Combine(_folder, address);
+        string[] command =
+        [
+            .. PostgresPair.AsUser, Path.Combine(_programs, "postgres"), "-D", data, $"--listen_addresses={address}", $"--port={Port}",
+            "--unix_socket_directories=", "--shared_buffers=512MB", "--max_wal_size=4GB", .. settings,
+        ];
+        var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" >>\"$0\" 2>&1 </dev/null", data + ".log", .. command]) { WorkingDirectory = _folder };
+        _servers.Add(Process.Start(start)!);
+        RunningNodes.Add(_servers[^1]);
+    }
+}
