@@ -92,7 +92,10 @@ internal static partial class TestBinding
     private static SearchOperand OfJson(JsonElement json, string? type, CoercionRules rules, Comparator comparator)
     {
         var value = new RecordBuffer(64);
-        JsonValueReader.Read(json, value);
+
+        // A float would lose the last digits of a decimal.
+        if (type == ColumnValues.DecimalName && json.ValueKind == JsonValueKind.Number) new ValueWriter(value).Text(json.GetRawText());
+        else JsonValueReader.Read(json, value);
         return SearchOperand.Of(value.Written, type, rules, comparator);
     }
 

@@ -122,6 +122,21 @@ public sealed class TypedTableSpecs : IAsyncLifetime
         Assert.Single(reader.Read("type A @table(database: \"a/b\") { id: ID }").Problems);
     }
 
+    [Theory]
+    [InlineData("n: Decimal }", "numeric", null)]
+    [InlineData("n: [Decimal!] @decimal(precision: 10, scale: 2) }", "numeric(10,2)[]", null)]
+    [InlineData("n: Decimal }\nscalar Decimal", null, null)]
+    [InlineData("n: Decimal @decimal(precision: 2, scale: 3) }", null, "a scale from 0 to its precision")]
+    [InlineData("n: Decimal @primaryKey }", null, "a Decimal that is the key needs a precision")]
+    [InlineData("n: Float @decimal(precision: 2) }", null, "is no Decimal")]
+    public void A_decimal_should_be_a_column_unless_the_file_defines_the_type(string rest, string? column, string? problem)
+    {
+        var schema = new GraphQlSchemaReader().Read("type A @table { id: ID " + rest);
+        Assert.Equal(column, Assert.Single(schema.Tables).Spec.Attributes[1].Column?.Spelling);
+        if (problem is null) Assert.Empty(schema.Problems);
+        else Assert.Contains(problem, Assert.Single(schema.Problems), StringComparison.Ordinal);
+    }
+
     /// <summary>Each line is what somebody typed, with what is said of it.</summary>
     [Theory]
     [InlineData("type A @tabel { id: ID @primaryKey }", "line 1: type A: unknown directive @tabel has no effect; did you mean @table?")]

@@ -71,6 +71,23 @@ public sealed class DecimalSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Contains(words, body.GetRawText(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_peer_should_learn_the_type_and_keep_it_over_a_restart()
+    {
+        await FillAsync(_node, "shared");
+        await _node.CallAsync(new { operation = "create_attribute", table = "shared", attribute = "later", type = "[Decimal(20,1)]" });
+        await using var peer = new LocalNode(_node.Address[..^1] + "3");
+        await peer.StartAndWaitAsync();
+        var authorization = new { username = "admin", password = SecuredNode.Password };
+        await peer.CallAsync(new { operation = "add_node", url = $"ws://{_node.Address}:9933", authorization });
+        var read = new { operation = "search_by_id", table = "shared", ids = (int[])[1], get_attributes = (string[])["wide", "later"] };
+        await Wait.UntilAsync(async () => (await peer.RunAsync(read)).Body.GetRawText().Contains("10.00", StringComparison.Ordinal), "the peer has the row");
+        await peer.StopAsync();
+        await peer.StartAgainAsync();
+        await peer.CallAsync("""{"operation": "update", "table": "shared", "records": [{"id": 1, "wide": 0.125, "later": [1]}]}""");
+        Assert.Equal("""[{"wide":"0.13","later":["1.0"]}]""", (await peer.CallAsync(read)).GetRawText());
+    }
+
     private static string IdsOf(JsonElement records) => string.Join(',', records.EnumerateArray().Select(record => record.GetProperty("id")));
 
     private static async Task FillAsync(TestNode node, string table)

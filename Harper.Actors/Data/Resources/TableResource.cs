@@ -55,6 +55,8 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
         var publishes = request.Target.Query == TableMessages.Query;
         var table = request.Data.Table(Database, Table.Name, publishes ? Grants.Read | Grants.Update : Grants.Read);
         var asked = publishes ? request with { Target = request.Target with { Query = "" } } : request;
+        if (request.Header("Content-Type")?.Split(';')[0] == LiveQuery.ContentType)
+            LiveQuery.CheckSort(asked.Target.Query, table.Definition, name => table.Permission.MayRead(name, false));
         var events = NamedRecord.HasFormEnding(asked.Target, table) ? EventsBeforeEndingAsync(asked, table, after, cancellation)
             : new TableEvents(asked, table, after).ReadAsync(cancellation);
         return publishes ? TableMessages.WhilePublishingAsync(request, table, events, cancellation) : events;

@@ -1,5 +1,7 @@
 using System.Text.Json;
 using Harper.Core.Operations;
+using Harper.Core.Queries;
+using Harper.Core.Schema;
 
 namespace Harper.Core.Rest;
 
@@ -9,6 +11,9 @@ namespace Harper.Core.Rest;
 internal sealed record LiveQuery(string Path, string Query, string? After)
 {
     public const int Most = 100, MostBodyBytes = 1 << 20;
+
+    /// <summary>Of the request that lists them.</summary>
+    public const string ContentType = "application/vnd.harper.live";
 
     /// <exception cref="OperationError">400: the body is no list of subscriptions.</exception>
     public static LiveQuery[] Parse(ReadOnlySpan<byte> body)
@@ -22,6 +27,15 @@ internal sealed record LiveQuery(string Path, string Query, string? After)
         {
             throw Malformed();
         }
+    }
+
+    /// <summary>The client sorts the records of a live query by their values, and would put "10.00" before "9.50".</summary>
+    public static void CheckSort(string query, TableDefinition table, Func<string, bool> mayRead)
+    {
+        if (!table.HasRanked) return;
+        var sorted = UrlQueryParser.Parse(query).Sort.Select(term => term.Path[0]);
+        if (sorted.FirstOrDefault(name => mayRead(name) && table.Find(name)?.Column is { IsRanked: true }) is { } ranked)
+            throw OperationError.Bad($"A live query cannot be sorted by {ranked}, which has the type {table.Find(ranked)!.Column}: sort it in the listener");
     }
 
     private static LiveQuery Of(JsonElement asked)

@@ -14,7 +14,7 @@ internal enum TypeFamily : byte
 
 /// <summary>
 /// The type of a column, such as <c>varchar(30)</c> or <c>numeric(10,2)[]</c>. It narrows one of the types that every release and every original knows, its
-/// <see cref="PlainType"/>, and its values are plain values of that type. So a node that knows nothing of it still reads them rightly (ADR 37).
+/// <see cref="PlainType"/>, and its values are plain values of that type. So a node that knows nothing of it still reads them rightly (ADR 29).
 /// </summary>
 internal sealed record ColumnType(TypeFamily Family)
 {

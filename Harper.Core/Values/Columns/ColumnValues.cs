@@ -11,20 +11,23 @@ namespace Harper.Core.Schema;
 /// <summary>Gives a single encoded value, or an element of an array, the one form in which a <see cref="ColumnType"/> stores it.</summary>
 internal static class ColumnValues
 {
+    /// <summary>The <see cref="CastName"/> of the decimals that are stored as texts.</summary>
+    public const string DecimalName = "a decimal";
+
     /// <summary>
     /// The names under which <see cref="Coercion"/> casts a constant to a type that has many spellings for one stored text. No schema can name a type so.
     /// </summary>
     private static readonly (TypeFamily Family, string Name)[] CastNames =
     [
         (TypeFamily.Uuid, "a UUID"), (TypeFamily.Date, "a day"), (TypeFamily.Time, "a time of day"), (TypeFamily.Timestamp, "a local time"),
-        (TypeFamily.TimestampTz, "a moment"), (TypeFamily.Char, "a padded text"),
+        (TypeFamily.TimestampTz, "a moment"), (TypeFamily.Char, "a padded text"), (TypeFamily.Numeric, DecimalName),
     ];
 
     /// <summary>Null: constants are cast to its plain type.</summary>
     public static string? CastName(this ColumnType type)
     {
         foreach (var (family, name) in CastNames)
-            if (family == type.Family) return name;
+            if (family == type.Family && type.PlainType == "String") return name;
         return null;
     }
 
@@ -151,6 +154,7 @@ internal static class ColumnValues
     private static string? Spelled(ReadOnlySpan<byte> value, TypeFamily family) => family switch
     {
         TypeFamily.Char => TextOf(value)?.TrimEnd(' '),
+        TypeFamily.Numeric => DecimalText.Parse(TextOf(value))?.ToString(),
         TypeFamily.Uuid => Guid.TryParse(TextOf(value), out var id) ? id.ToString() : null,
         _ => TimeOf(value, family) is { } time ? TimeText.Of(time, family) : Endless(value, family),
     };

@@ -15,7 +15,7 @@ internal sealed class SharedStream(HttpContext context, LogInWatch watch, Func<E
 {
     public const string Path = "/.well-known/harper-live";
 
-    private const string ContentType = "application/vnd.harper.live";
+    private const string ContentType = Core.Rest.LiveQuery.ContentType;
 
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(5), ReaderPatience = TimeSpan.FromSeconds(30);
     private static readonly byte[] Comment = [.. ":\n\n"u8];
