@@ -97,6 +97,13 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
             Opening = [Upload],
             Ending = [Upload, Download, Download],
         },
+        new("migrations", 211, Nothing, Migrate.Draw, Migrate.Draw, Migrate.Draw)
+        {
+            GoesBySeed = true,
+            YieldsTo = ["restores", "confirmations by default", "row rules", "rules with paths"],
+            Opening = [Migrate.Draw, Migrate.Draw],
+            Ending = [Migrate.Draw],
+        },
         new("a bucket", 300, Nothing, _ => new NoteMoment())
         {
             GoesBySeed = true,

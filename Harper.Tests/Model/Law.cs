@@ -43,6 +43,9 @@ internal enum Law
 
     /// <summary>An undo brings back the records of its moment, and replaces none of a table that was made anew. One that is refused changes nothing.</summary>
     UndosKeepNewRecords,
+    /// <summary>A change of schema by SQL and the writes of its transaction show together or not at all, also on a node that was away.</summary>
+    SchemasChangeWithTheirRows,
+
     NoInputGives500,
 }
 

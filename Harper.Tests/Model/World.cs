@@ -47,6 +47,11 @@ internal sealed class World(RealCluster real, int patience)
 
     public NamedLock Lock { get; } = new();
 
+    public Ledger Ledger { get; set; } = Ledger.None;
+
+    /// <summary>False: the history has declared nothing by SQL.</summary>
+    public bool HasMigrated { get; set; }
+
     /// <summary>Runs the steps, makes the cluster whole, compares everything, and leaves the cluster as it was before.</summary>
     /// <returns>Null: all laws held.</returns>
     public static async Task<Difference?> RunAsync(RealCluster real, IEnumerable<Step> steps, int patience, Costs costs)
@@ -225,6 +230,7 @@ internal sealed class World(RealCluster real, int patience)
                 throw new Difference(Law.NodesEndEqual, $"{node} cannot read {table}, although all nodes run");
         }
         foreach (var subscriber in Subscribers) await subscriber.CompareAsync(this);
+        foreach (var node in HasMigrated ? Expected.Nodes : []) await Ledger.CompareAsync(real[node]);
         await Published.AuditAsync(this);
         AuditConflicts();
         if (Moments is not null) await Moments.AuditAsync();
@@ -274,6 +280,7 @@ internal sealed class World(RealCluster real, int patience)
             await new Heal().RunAsync(this);
             await ReplicateAsync();
             if (Expected.ReleaseAt('a') != Release.First) await new Deploy('a', Release.First).RunAsync(this);
+            if (HasMigrated) await Migrate.TidyAsync(real['a']);
             var keys = Expected.Written.Union(differs ? await StoredAsync() : []).ToList();
             Write[] writes = [.. new[] { Verb.Upsert, Verb.Delete }.SelectMany(verb => keys.Select(key => new Write(verb, key.Table, key.Key, Json.NoValues)))];
             await real.UntilRoutedAsync(Shop.Tables);

@@ -325,9 +325,12 @@ internal sealed class ReplicationWorld : SimulatedNetwork
 
         // Values are given up only when changes have arrived, so nodes get more done between two events.
         for (var i = Residency is null ? 0 : Chance.Next(60); i > 0; i--) Move();
+
+        // Copies must come far enough to meet the changes of schema.
+        for (var i = Schemas is null ? 0 : Chance.Next(2 * _nodes.Count * _nodes.Count); i > 0; i--) Move();
         switch (Chance.Next(1000))
         {
-            case < 3 when Schemas is { WritesOrdinary: false }: BackUpOrRestore(node); break;
+            case < 6 when Schemas is { WritesOrdinary: false }: BackUpOrRestore(node); break;
             case < 120 when Schemas is not null: Schemas.Step(node); break;
             case < 120: Write(node); break;
             case < 135: Toggle(); break;

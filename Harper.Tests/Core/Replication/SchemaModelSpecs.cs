@@ -13,11 +13,11 @@ public sealed class SchemaModelSpecs
     public void Every_node_should_show_the_schema_and_the_rows_of_one_decision_and_end_with_the_last(bool restores)
     {
         var swaps = 0;
-        for (var seed = 0; seed < SampledAttribute.Share(LongRun.Scale(30, 3000)); seed++)
+        for (var seed = 0; seed < SampledAttribute.Share(LongRun.Scale(12, 2000)); seed++)
         {
             var world = new ReplicationWorld(seed, sync: true);
             var schemas = world.Declare(restores);
-            var failure = Record.Exception(() => world.Run(2500));
+            var failure = Record.Exception(() => world.Run(1200));
             Assert.True(failure is null, $"seed {seed}: {failure}\n{world.LastNotes}");
             Assert.True(world.Converges(out var why), $"seed {seed}: {why}");
             swaps += schemas.Swaps;

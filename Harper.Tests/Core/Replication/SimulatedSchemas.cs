@@ -43,6 +43,8 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
         CheckMoment(node);
         if (WritesOrdinary && chance.Next(4) == 0) WriteOrdinary(node);
         if (nodes.Where(HasLast).OrderBy(_ => chance.Next()).FirstOrDefault() is not { } leader) return;
+        leader.CommitSome(int.MaxValue);
+        if (!HasLast(leader)) return;
         var name = Names[chance.Next(Names.Length)];
         if (_rewrite is { } rewrite && chance.Next(3) > 0) GoOn(leader, rewrite);
         else if (WritesOrdinary && chance.Next(12) == 0) AlterOrdinary(leader);

@@ -53,7 +53,7 @@ internal sealed class PostgresRoad(RealNode node, long start) : Road(node, start
         return record;
     }
 
-    private static async Task<string[]> AskAsync(PgProbe probe, string sql) => (await probe.AskAsync(sql)).Split("; ") switch
+    public static async Task<string[]> AskAsync(PgProbe probe, string sql) => (await probe.AskAsync(sql)).Split("; ") switch
     {
         ["error 57P03", ..] => throw new Refusal(probe.Complaint.Contains("more writes waiting") ? 503 : 502, sql, probe.Complaint),
         ["error XX000" or "error 40003", ..] or [.., "closed"] => throw new Refusal(500, sql, probe.Complaint),

@@ -1,0 +1,30 @@
+using Harper.Tests.Buckets;
+using Harper.Tests.Postgres;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Buckets.TestBucket;
+
+namespace Harper.Tests.Agreement;
+
+/// <summary>The bucket has what SQL declares, because declarations are rows of the log.</summary>
+public sealed class DeclaredBucketSpecs : BucketNodes
+{
+    [Fact]
+    public async Task A_restore_should_give_the_schema_of_its_moment_with_its_rows()
+    {
+        var node = await Node([("STORAGE_BUCKET_URL", Bucket.Url), ("POSTGRES_PORT", "5432"), .. Bucket.Secrets]).StartAndWaitAsync();
+        using var probe = await PgProbe.LogInAsync(node.Address);
+        await RunAsync("CREATE TABLE first (id int PRIMARY KEY)");
+        await UntilFollowingAsync(node);
+        await RunAsync("CREATE TABLE dog (id int PRIMARY KEY, age int, chip text); INSERT INTO dog VALUES (1, 3, 'a'), (2, 4, 'b')");
+        await RunAsync("ALTER TABLE dog RENAME age TO years");
+        var renamed = await MomentAsync();
+        await RunAsync("ALTER TABLE dog DROP chip; ALTER TABLE dog RENAME TO pet; DELETE FROM pet WHERE id = 2");
+        await StopAsync(node);
+
+        Assert.Equal("3:a 4:b", await RestoredAsync(renamed, "SELECT years, chip FROM data.dog ORDER BY id"));
+        Assert.Equal("1:3", await RestoredAsync(null, "SELECT * FROM data.pet"));
+
+        async Task RunAsync(string sql) => Assert.DoesNotContain("error", await probe.AskAsync(sql), StringComparison.Ordinal);
+    }
+}
