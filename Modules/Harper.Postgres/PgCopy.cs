@@ -1,6 +1,5 @@
 using Harper.Core.Postgres;
 using Harper.Core.Sql.Postgres;
-using Harper.Core.Storage.Layout;
 
 namespace Harper.Actors.Postgres;
 
@@ -23,30 +22,44 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
         return count;
     }
 
-    /// <summary>The data is one transaction, and so has the limit of one.</summary>
-    public async Task<ReadOnlyMemory<byte>> ReceiveAsync(PgStatement.CopyIn copy, CancellationToken cancellation)
+    /// <summary>Takes the data, and inserts it as one write. More than that holds becomes a <see cref="PgLoad"/>, if the table allows one.</summary>
+    public async Task<PgWritten> ReceiveAsync(PgPrepared prepared, bool isLast, CancellationToken cancellation)
     {
-        using (var host = session.HostOf(copy, default))
-        {
-            var plan = new WriteLowering(copy, await PgLowering.OfAsync(copy, session.Transaction.ContextOf(host), [], null).ConfigureAwait(false));
-            _replies.BeginCopy(isIn: true, format, [.. plan.Inserted!.Select(column => new PgField(column.Name, column.Type))]);
-        }
-
+        var table = await session.Transaction.Locks.WithCurrentNamesAsync(() => DescribeAsync((PgStatement.CopyIn)prepared.Statement)).ConfigureAwait(false);
         await channel.FlushAsync().ConfigureAwait(false);
-        var (data, most) = (new ByteBuilder(), session.Parts.Sql.Operations.MaxTransactionBytes);
+        var (data, load, mayLoad) = (new CopyPieces(format), new PgLoad(session, prepared, [], cancellation), PgLoad.IsPossible(table, session));
+        var most = session.Parts.Sql.Operations.MaxTransactionBytes;
         while (await channel.ReadAsync(session.Parts.Limits.Holding, leaving: CancellationToken.None).ConfigureAwait(false) is { Kind: not 'c' } message)
         {
             cancellation.ThrowIfCancellationRequested();
             if (message.Kind is 'H' or 'S') continue;
             if (message.Kind != 'd')
                 throw message.Kind == 'f' ? PgError.Of("57014", "COPY from stdin failed") : PgError.Protocol("unexpected message during COPY");
-            if (data.Length + message.Rest.Length > most)
+            if (data.Bytes + message.Rest.Length > most)
                 throw PgError.Of("54000", $"COPY takes at most {most >> 20} MiB: load a larger file with harper import");
-            session.Hold(2L * (data.Length + message.Rest.Length));
-            data.Bytes(message.Rest.Span);
+            session.Hold(2L * (data.Bytes + message.Rest.Length));
+            data.Add(message.Rest.Span);
+            if (mayLoad && !load.HasBegun && PgLoad.IsNeeded(table, session.Transaction.Pending, data.Rows, data.Bytes))
+                await load.BeginAsync(table).ConfigureAwait(false);
+            while (load.HasBegun && data.Rows > 0 && (data.Rows >= PgLoad.BatchRows || data.Bytes >= PgLoad.BatchBytes))
+                await load.AddAsync(data.Take(Math.Min(data.Rows, PgLoad.BatchRows)), format).ConfigureAwait(false);
         }
 
         await session.CheckRightsAsync().ConfigureAwait(false);
-        return data.WrittenMemory;
+        if (!load.HasBegun)
+            return await session.Transaction.WriteAsync(new PgWrite(session, prepared, [], data.Rest().Data), isLast, cancellation).ConfigureAwait(false);
+        await load.AddAsync(data.Rest(), format).ConfigureAwait(false);
+        await load.FinishAsync().ConfigureAwait(false);
+        return new PgWritten($"COPY {load.Count}", null, []);
+    }
+
+    /// <summary>Tells the client the columns. A load locks the table before its first row, so the right to insert is checked here.</summary>
+    private async ValueTask<PgTable> DescribeAsync(PgStatement.CopyIn copy)
+    {
+        using var host = session.HostOf(copy, default);
+        var plan = new WriteLowering(copy, await PgLowering.OfAsync(copy, session.Transaction.ContextOf(host), [], null).ConfigureAwait(false));
+        if (PgLoad.IsPossible(plan.Table, session)) _ = PgWrite.Open(plan, host.Session);
+        _replies.BeginCopy(isIn: true, format, [.. plan.Inserted!.Select(column => new PgField(column.Name, column.Type))]);
+        return plan.Table;
     }
 }

@@ -1,7 +1,5 @@
 using Harper.Actors.Describe;
 using Harper.Actors.Operations.Sql;
-using Harper.Core.Identity;
-using Harper.Core.Operations;
 using Harper.Core.Postgres;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Planning;
@@ -23,22 +21,13 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
     {
         await AdmitAsync(statement).ConfigureAwait(false);
         PgType[] types = [.. given, .. Enumerable.Repeat(PgType.Unknown, Math.Max(0, statement.Parameters - given.Length))];
-        try
-        {
-            await AddAsync([.. types]).ConfigureAwait(false);
-        }
-        catch (OperationError error) when (error.Sql is { State: ['4', '2', ..] } && _transaction.Locks.AreInUse)
-        {
-            // Another node may just have made what the statement names.
-            await _transaction.Locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), default).ConfigureAwait(false);
-            await AddAsync(types).ConfigureAwait(false);
-        }
+        session.Add(name, await _transaction.Locks.WithCurrentNamesAsync(() => DescribeAsync([.. types])).ConfigureAwait(false));
 
-        async ValueTask AddAsync(PgType[] inferred)
+        async ValueTask<PgPrepared> DescribeAsync(PgType[] inferred)
         {
             using var host = session.HostOf(statement, default);
             var columns = Describe(statement, await PgLowering.OfAsync(statement, _transaction.ContextOf(host), inferred, null).ConfigureAwait(false));
-            session.Add(name, new PgPrepared(statement, inferred, columns));
+            return new PgPrepared(statement, inferred, columns);
         }
     }
 
@@ -204,13 +193,12 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
     {
         if (_transaction.Settings["transaction_read_only"] == "on") throw PgError.Of("25006", "cannot write in a read-only transaction");
         _ = PgMessage.Each(prepared.Columns is null ? [] : portal.Formats, prepared.Columns?.Length ?? 0);
-        var copied = prepared.Statement is CopyIn copy
-            ? await new PgCopy(session, channel, copy.Format).ReceiveAsync(copy, portal.Cancelling.Token).ConfigureAwait(false) : default;
 
         // Each run of the write is listed as a query of its own.
         ((SqlHost)portal.Context!.Host).EndReading();
-        (portal.Tag, portal.Columns, var rows) = await _transaction.WriteAsync(new(session, prepared, values, copied), isLast, portal.Cancelling.Token)
-            .ConfigureAwait(false);
+        var writing = prepared.Statement is CopyIn copy ? new PgCopy(session, channel, copy.Format).ReceiveAsync(prepared, isLast, portal.Cancelling.Token)
+            : _transaction.WriteAsync(new PgWrite(session, prepared, values, default), isLast, portal.Cancelling.Token);
+        (portal.Tag, portal.Columns, var rows) = await writing.ConfigureAwait(false);
         portal.Rows = rows.ToAsyncEnumerable().GetAsyncEnumerator();
         if (_transaction.Pending.Count > 0) session.Hold(0);
     }

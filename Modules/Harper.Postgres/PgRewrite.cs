@@ -1,10 +1,6 @@
 using Harper.Actors.Agreement;
-using Harper.Actors.Operations;
-using Harper.Actors.Operations.Sql;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
-using Harper.Core.Search;
-using Harper.Core.Sql;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Values;
 
@@ -17,7 +13,6 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
 
     private readonly PgTransaction _transaction = session.Transaction;
     private readonly DatabaseName _database = draft.Stored.Database;
-    private readonly ShapeCache _shapes = new();
 
     public async Task ApplyAsync(RowConsequences rows)
     {
@@ -36,7 +31,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
     /// <summary>A stage has judged all but the foreign keys. The leader judges again at the commit, since a row may have come by another road.</summary>
     private void Validate(RowConsequences rows)
     {
-        using var host = OpenHost();
+        using var host = WholeTable.OpenHost(session, statement, cancellation);
         var constraints = new PgConstraints(session.Parts, _database, _transaction.ContextOf(host));
         foreach (var change in rows.Changed.Where(change => change is { Before: not null, After.Placement.IsByCluster: true }))
             constraints.Validate(rows.Rewritten.Contains(change) ? change.After with { ForeignKeys = change.Before!.ForeignKeys } : change.Before!, change.After.Name);
@@ -63,22 +58,13 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         _transaction.Define(_transaction.Pending.Under(_database, changes.With(draft.Before, draft.Schema), rows.Folded));
     }
 
-    /// <summary>It reads the present rows, and all of them: neither the moment of the transaction nor a rule by row may leave one out.</summary>
-    private SqlHost OpenHost()
-    {
-        var host = SqlHost.Of(statement.Text, null, session.Parts.Data, new Caller(session.Caller.User, SuperUser: true), session.Parts.Sql);
-        host.Session.PendingSchema = _transaction.Pending.Schema;
-        host.Begin(cancellation);
-        return host;
-    }
-
     private async Task CopyAsync(TableChange change, TableStage stage)
     {
-        using var host = OpenHost();
+        using var host = WholeTable.OpenHost(session, statement, cancellation);
         var context = _transaction.ContextOf(host);
         var table = (PgTable)context.Catalog.Find([new PgName(_database.Value), new PgName(change.Before!.Name)])!;
         var (rewritten, batch, bytes) = (new RewrittenRows(draft, change, table), new List<RowAtHand>(), 0L);
-        await foreach (var row in RowsAsync(host, table).ConfigureAwait(false))
+        await foreach (var row in WholeTable.RowsAsync(host, table, _transaction.Pending.Of(table)).ConfigureAwait(false))
         {
             batch.Add(new RowAtHand(row, []));
             if ((bytes += row.Values.Length) >= BatchBytes || batch.Count == BatchRows) await FlushAsync().ConfigureAwait(false);
@@ -103,29 +89,6 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         {
             var lowering = await PgLowering.OfAsync(statement, context, [], []).ConfigureAwait(false);
             return await rewritten.OfAsync(batch, lowering).ToListAsync(cancellation).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>The stored rows that the transaction has not written, and then its own.</summary>
-    private async IAsyncEnumerable<EncodedRecord> RowsAsync(SqlHost host, PgTable table)
-    {
-        var (own, key) = (_transaction.Pending.Of(table).Rows, table.Definition.PrimaryKey);
-        var hasLongTexts = host.Scope.View(_database).HasBlobs;
-        await foreach (var found in host.SearchAsync(_database, table.Definition.Name, new SearchQuery(null)).ConfigureAwait(false))
-        {
-            if (own.IsEmpty || !own.ContainsKey(table.ValueOf(found.Record, key)!))
-                yield return hasLongTexts ? Whole(found.Record) : found.Record with { Values = found.Record.Values.ToArray() };
-        }
-
-        foreach (var row in own.Values.OfType<EncodedRecord>().Concat(_transaction.Pending.Of(table).Unseen.Values))
-            yield return hasLongTexts ? Whole(row) : row;
-
-        // A long text lies beside its row, and goes with the life that ends.
-        EncodedRecord Whole(EncodedRecord row)
-        {
-            var whole = new RecordBuilder(_shapes);
-            foreach (var name in row.Shape.Names) whole.Set(name, SqlCodec.Encode(table.ValueOf(row, name)));
-            return whole.Build();
         }
     }
 }

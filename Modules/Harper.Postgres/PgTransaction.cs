@@ -135,7 +135,17 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     public async Task<PgWritten> WriteAsync(PgWrite write, bool isLast, CancellationToken cancellation)
     {
         var isAlone = isLast && !IsInBlock && !Pending.HasChanges && !Settings.ReadsOneMoment;
-        var (pending, told) = await RepeatAsync(isFirst => write.RunAsync(Pending, isAlone, isFirst, cancellation), cancellation).ConfigureAwait(false);
+        PendingRows pending;
+        PgWritten told;
+        try
+        {
+            (pending, told) = await RepeatAsync(isFirst => write.RunAsync(Pending, isAlone, isFirst, cancellation), cancellation).ConfigureAwait(false);
+        }
+        catch (PgLoad.NeededException large)
+        {
+            return await write.LoadAsync(large.Table, cancellation).ConfigureAwait(false);
+        }
+
         _now = _now with { Pending = pending };
         if (_repeated?.Count == MostRepeated) _repeated = null;
         _repeated?.Add((write, told));

@@ -25,6 +25,10 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     /// <summary>Each run gets the values that an earlier one has drawn.</summary>
     private readonly SequenceCalls _sequences = new(session.Transaction.Sequences, mayWrite: true);
 
+    /// <summary>Once the client has its answer, a further run must give pending writes again.</summary>
+    private bool _mayBecomeLoad = prepared.Statement is PgStatement.Insert { Conflict: null, Returning: [], Rows: not PgQuery.Values }
+        and { UsesSequences: false, LocksRows: false };
+
     public long Bytes => _statement.Bytes + SqlValue.Size(values) + copied.Length;
 
     /// <param name="isAlone">It is the whole transaction, and commits.</param>
@@ -35,7 +39,19 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         // The commit refuses a key that is taken, so the usual INSERT reads nothing.
         var isBlind = isAlone && isFirst && _statement is PgStatement.CopyIn or PgStatement.Insert { Conflict: null };
         await locks.BeginAsync(isAlone && isFirst, isBlind).ConfigureAwait(false);
-        return await locks.RunAsync(host => RunOnceAsync(host, locks, pending, isAlone, isBlind, cancellation)).ConfigureAwait(false);
+        var outcome = await locks.RunAsync(host => RunOnceAsync(host, locks, pending, isAlone, isBlind, cancellation)).ConfigureAwait(false);
+        _mayBecomeLoad = false;
+        return outcome;
+    }
+
+    /// <summary>Runs an INSERT that has thrown <see cref="PgLoad.NeededException"/>.</summary>
+    public async Task<PgWritten> LoadAsync(PgTable table, CancellationToken cancellation)
+    {
+        var load = new PgLoad(session, prepared, values, cancellation);
+        await load.BeginAsync(table).ConfigureAwait(false);
+        await load.AddSelectedAsync().ConfigureAwait(false);
+        await load.FinishAsync().ConfigureAwait(false);
+        return new PgWritten($"INSERT 0 {load.Count}", null, []);
     }
 
     private async Task<(PendingRows Pending, PgWritten Answer)> RunOnceAsync(
@@ -83,7 +99,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         return (plan, records, new PgWritten($"{verb} {plan.Written.Count}", columns, await ReturnedAsync(plan, lowering).ConfigureAwait(false)));
     }
 
-    private static TableAccess Open(WriteLowering plan, DataSession data)
+    public static TableAccess Open(WriteLowering plan, DataSession data)
     {
         DatabaseLookup.RefuseSystem(plan.Table.Database);
         if (plan is { Inserted: not null, Change: { } update }) Allowed(WriteMode.Update, update.Columns);
@@ -118,7 +134,12 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
                 if (provisional.Equals(row[place])) row[place] = output.Type.Form == PgForm.Float ? commit.Version : Math.Floor(commit.Version);
     }
 
-    private IAsyncEnumerable<object?[]> NewRows(WriteLowering plan, List<PgColumn> columns, PgLowering lowering) =>
-        _statement is PgStatement.CopyIn copy ? new CopiedRows(copied, copy.Format, plan.Table, columns, lowering.Context).Read().ToAsyncEnumerable()
-            : lowering.Rows(plan.NewRows!);
+    private IAsyncEnumerable<object?[]> NewRows(WriteLowering plan, List<PgColumn> columns, PgLowering lowering)
+    {
+        if (_statement is PgStatement.CopyIn copy)
+            return new CopiedRows(new CopyPiece(copied), copy.Format, plan.Table, columns, lowering.Context).Read().ToAsyncEnumerable();
+        var (rows, bytes) = (lowering.Rows(plan.NewRows!), 0L);
+        return !_mayBecomeLoad || !PgLoad.IsPossible(plan.Table, session) ? rows : rows.Select((row, count) =>
+            PgLoad.IsNeeded(plan.Table, lowering.Context.Pending, count, bytes += SqlValue.Size(row)) ? throw new PgLoad.NeededException(plan.Table) : row);
+    }
 }

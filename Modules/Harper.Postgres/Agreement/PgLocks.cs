@@ -106,6 +106,20 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
         cancellation.ThrowIfCancellationRequested();
     }
 
+    /// <summary>Describes a statement, and again after catching up if a name is missing, since another node may just have made it.</summary>
+    public async ValueTask<T> WithCurrentNamesAsync<T>(Func<ValueTask<T>> describe)
+    {
+        try
+        {
+            return await describe().ConfigureAwait(false);
+        }
+        catch (OperationError error) when (error.Sql is { State: ['4', '2', ..] } && AreInUse)
+        {
+            await TryCatchUpAsync(Database, default).ConfigureAwait(false);
+            return await describe().ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Commits writes while the locks are still held.</summary>
     /// <param name="isLast">They end the transaction, and so its locks.</param>
     /// <param name="cancellation">Ends only a wait for locks.</param>

@@ -5,20 +5,21 @@ using Harper.Core.Storage.Layout;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>Reads the data of COPY FROM as the values that its columns store.</summary>
-internal sealed class CopiedRows(ReadOnlyMemory<byte> data, CopyFormat format, PgTable table, List<PgColumn> columns, PgContext context)
+internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable table, List<PgColumn> columns, PgContext context)
 {
     private readonly ByteBuilder _field = new();
     private int _at;
     private bool? _endsWithReturn;
 
-    private ReadOnlySpan<byte> Rest => data.Span[_at..];
+    private ReadOnlySpan<byte> Rest => piece.Data.Span[_at..];
 
     public IEnumerable<object?[]> Read()
     {
-        if (format.IsBinary && !Take(CopyFormat.Signature.Length).SequenceEqual(CopyFormat.Signature)) throw Malformed("COPY file signature not recognized");
-        if (format.HasHeader) Fields();
-        for (var line = format.HasHeader ? 2 : 1; Rest is not ([] or [0xFF, 0xFF] or [(byte)'\\', (byte)'.'] or [(byte)'\\', (byte)'.', 10 or 13, ..]); line++)
-            yield return Row(line);
+        var line = piece.LinesBefore + 1;
+        if (line == 1 && format.IsBinary && !Take(CopyFormat.Signature.Length).SequenceEqual(CopyFormat.Signature))
+            throw Malformed("COPY file signature not recognized");
+        if (line == 1 && format.HasHeader) (_, line) = (Fields(), 2);
+        while (Rest is not ([] or [0xFF, 0xFF] or [(byte)'\\', (byte)'.'] or [(byte)'\\', (byte)'.', 10 or 13, ..])) yield return Row(line++);
     }
 
     private static OperationError Malformed(string reason) => PgError.Of("22P04", reason);
@@ -54,7 +55,7 @@ internal sealed class CopiedRows(ReadOnlyMemory<byte> data, CopyFormat format, P
         return PgText.Parse(text, column.Type, context);
     }
 
-    private ReadOnlySpan<byte> Take(int length) => length <= Rest.Length ? data.Span[_at..(_at += length)] : throw Malformed("unexpected end of COPY data");
+    private ReadOnlySpan<byte> Take(int length) => length <= Rest.Length ? piece.Data.Span[_at..(_at += length)] : throw Malformed("unexpected end of COPY data");
 
     private object? Binary(PgType type) =>
         BinaryPrimitives.ReadInt32BigEndian(Take(4)) is >= 0 and var length ? PgBinary.Read(Take(length), type, context) : null;

@@ -1,0 +1,43 @@
+using Harper.Actors.Operations;
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Search;
+using Harper.Core.Sql;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>Reads a table for its next life. Neither the moment of the transaction nor a rule by row may leave a row out.</summary>
+internal static class WholeTable
+{
+    public static SqlHost OpenHost(PgSession session, PgStatement statement, CancellationToken cancellation)
+    {
+        var host = SqlHost.Of(statement.Text, null, session.Parts.Data, new Caller(session.Caller.User, SuperUser: true), session.Parts.Sql);
+        host.Session.PendingSchema = session.Transaction.Pending.Schema;
+        host.Begin(cancellation);
+        return host;
+    }
+
+    /// <summary>The stored rows that the transaction has not written, and then its own.</summary>
+    public static async IAsyncEnumerable<EncodedRecord> RowsAsync(SqlHost host, PgTable table, PendingTable pending)
+    {
+        var (own, key, shapes) = (pending.Rows, table.Definition.PrimaryKey, new ShapeCache());
+        var hasLongTexts = host.Scope.View(table.Database).HasBlobs;
+        await foreach (var found in host.SearchAsync(table.Database, table.Definition.Name, new SearchQuery(null)).ConfigureAwait(false))
+        {
+            if (own.IsEmpty || !own.ContainsKey(table.ValueOf(found.Record, key)!))
+                yield return hasLongTexts ? Whole(found.Record) : found.Record with { Values = found.Record.Values.ToArray() };
+        }
+
+        foreach (var row in own.Values.OfType<EncodedRecord>().Concat(pending.Unseen.Values))
+            yield return hasLongTexts ? Whole(row) : row;
+
+        // A long text lies beside its row, and goes with the life that ends.
+        EncodedRecord Whole(EncodedRecord row)
+        {
+            var whole = new RecordBuilder(shapes);
+            foreach (var name in row.Shape.Names) whole.Set(name, SqlCodec.Encode(table.ValueOf(row, name)));
+            return whole.Build();
+        }
+    }
+}
