@@ -9,7 +9,7 @@ using Xunit;
 
 namespace Harper.Tests.Routing;
 
-/// <summary>Replicas lose writes that they had confirmed, as on a disk that was put back or that lies about its syncs (rule 47).</summary>
+/// <summary>Replicas lose rows that they have had, as on a disk that was put back or that lies about its syncs (rule 47).</summary>
 public sealed class SetBackReplicaSpecs
 {
     private const string Folders = "/databases", Gone = "Records may be gone for good";
@@ -42,9 +42,61 @@ public sealed class SetBackReplicaSpecs
         if (course == SetBackCourse.CopiesFirst) replica = await cluster.StartAgainAsync(replica);
         if (course != SetBackCourse.LogIsTrimmedFirst) writer = await cluster.StartAgainAsync(writer);
 
-        await Wait.UntilAsync(() => Array.TrueForAll(Ids, id => RoutedCluster.Stored(replica, id) is not null), "the replica has its share");
+        await UntilStoredAsync(replica);
         await cluster.UntilProvenAsync();
         Assert.DoesNotContain(Gone, await StatusAsync(writer), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Records_should_come_back_although_their_writer_never_does()
+    {
+        var (cluster, images) = await WriteAndTrimAsync(setBack: 1);
+        await using var ended = cluster;
+        var (replica, other, writer) = (cluster[0], cluster[1], cluster[2]);
+        await Wait.UntilAsync(
+            () => PositionsOf(other).SeenRuns.GetValueOrDefault(new NodeName(replica.Name), []).Contains(PositionsOf(replica).Run!), "the other is a witness");
+        await cluster.StopAsync(writer);
+
+        replica = await cluster.StartAgainAsync(replica, options => options with { Stores = images[0] });
+        await UntilStoredAsync(replica);
+    }
+
+    [Fact]
+    public async Task A_single_copy_that_was_handed_over_and_lost_should_raise_an_alarm()
+    {
+        var (cluster, disks) = await StartAsync(2, new { nodes = (string[])["127.0.0.1"] });
+        await using var ended = cluster;
+        var (former, replica) = (cluster[0], cluster[1]);
+        await former.CallAsync(new { operation = "insert", table = "dog", records = Ids.Select(id => new { id }) });
+        await Wait.UntilAsync(() => PositionsOf(replica).Through.GetValueOrDefault(new NodeName(former.Name)) >= WrittenBy(former), "it has every write");
+        var image = ImageOf(disks[replica.Name]);
+        await former.CallAsync(new { operation = "set_residency", table = "dog", residency = new { nodes = (string[])[replica.Name] } });
+        await UntilStoredAsync(replica);
+        await cluster.UntilProvenAsync();
+
+        await cluster.StartAgainAsync(replica, options => options with { Stores = image });
+        await UntilAlarmAsync(former, isRaised: true);
+    }
+
+    [Fact]
+    public void A_loss_should_be_found_once_although_the_replica_has_gone_on_and_started_again_with_a_clock_that_stands()
+    {
+        var disk = SetBackReplica.Changed(new ReplicationPositions { Incarnation = Guid.Empty, Head = 0 }, runId: 1, now: 5);
+        ReplicaRun[] lost = [SetBackReplica.Changed(disk, runId: 1, now: 5).Run!, SetBackReplica.Changed(disk, runId: 2, now: 5).Run!];
+        var later = Enumerable.Range(3, 20).Aggregate(disk, (positions, id) => SetBackReplica.Changed(positions, id, now: 5));
+
+        Assert.Equal(lost, SetBackReplica.Lost(later, [disk.Run!, .. lost, later.Run!]));
+        Assert.Empty(SetBackReplica.Lost(SetBackReplica.Accept(later, [.. lost]), [.. lost]));
+    }
+
+    [Fact]
+    public void A_run_that_is_too_old_to_be_kept_should_not_count_as_lost()
+    {
+        var first = SetBackReplica.Changed(new ReplicationPositions { Incarnation = Guid.Empty, Head = 0 }, runId: 0, now: 5);
+        var later = Enumerable.Range(1, 100).Aggregate(first, (positions, id) => SetBackReplica.Changed(positions, id, now: 5));
+
+        Assert.DoesNotContain(first.Run, later.EarlierRuns);
+        Assert.Empty(SetBackReplica.Lost(later, [first.Run!]));
     }
 
     [Fact]
@@ -53,13 +105,12 @@ public sealed class SetBackReplicaSpecs
         var (cluster, images) = await WriteAndTrimAsync(setBack: 2);
         await using var ended = cluster;
         var (first, second, writer) = (cluster[0], cluster[1], cluster[2]);
-        var written = WrittenBy(writer);
+        var (written, life) = (WrittenBy(writer), RoutedCluster.Routed(first).Table.Life);
         foreach (var replica in new[] { first, second }) await cluster.StopAsync(replica);
-        await ReturnAsync(cluster, first, images[0], writer, written);
+        first = await ReturnAsync(cluster, first, images[0], writer, written);
+        await Wait.UntilAsync(() => RoutedCluster.Routed(first).Table.Life != life, "the first replica has heard of its loss");
         await cluster.StopAsync(writer);
-        var routed = RoutedCluster.Routed(second = await ReturnAsync(cluster, second, images[1], writer, written));
-        await Wait.UntilAsync(() => routed.Reports.Values.Any(report => !report.LostWrites.IsEmpty), "the second replica has heard of the loss");
-        Assert.False(routed.Steering.Report().Walked);
+        await UntilAlarmAsync(await ReturnAsync(cluster, second, images[1], writer, written), isRaised: true);
 
         writer = await cluster.StartAgainAsync(writer);
         await UntilAlarmAsync(writer, isRaised: true);
@@ -68,22 +119,25 @@ public sealed class SetBackReplicaSpecs
         foreach (var node in cluster.Nodes) await UntilAlarmAsync(node, isRaised: false);
     }
 
-    /// <returns>A cluster whose third node has written and given up its rows, and the disks of the first replicas from before that.</returns>
-    private static async Task<(RoutedCluster Cluster, List<MemoryStoreFactory> Images)> WriteAndTrimAsync(int setBack)
+    private static async Task<(RoutedCluster Cluster, Dictionary<string, MemoryStoreFactory> Disks)> StartAsync(int nodes, object residency)
     {
         var disks = new Dictionary<string, MemoryStoreFactory>();
-        var cluster = await RoutedCluster.StartAsync(3, Replicas, options: options =>
+        var cluster = await RoutedCluster.StartAsync(nodes, residency, options: options =>
         {
             disks[options.Name] = options.Stores;
             return options with { IsBrisk = true };
         });
         await cluster.UntilStreamingAsync();
+        return (cluster, disks);
+    }
+
+    /// <returns>A cluster whose third node has written and given up its rows, and the disks of the first replicas from before that.</returns>
+    private static async Task<(RoutedCluster Cluster, List<MemoryStoreFactory> Images)> WriteAndTrimAsync(int setBack)
+    {
+        var (cluster, disks) = await StartAsync(3, Replicas);
         var (writer, images) = (cluster[2], cluster.Nodes[..setBack].ConvertAll(replica => ImageOf(disks[replica.Name])));
         await writer.CallAsync(new { operation = "insert", table = "dog", records = Ids.Select(id => new { id }) });
-        await Wait.UntilAsync(
-            () => Array.TrueForAll(Ids, id => RoutedCluster.Stored(writer, id) is null)
-                && PositionsOf(writer).ConfirmedShares.Values.Count(version => version == WrittenBy(writer)) == 2,
-            "the writer has given its rows up");
+        await Wait.UntilAsync(() => Array.TrueForAll(Ids, id => RoutedCluster.Stored(writer, id) is null), "the writer has given its rows up");
         await TrimAsync(cluster);
         return (cluster, images);
     }
@@ -101,6 +155,9 @@ public sealed class SetBackReplicaSpecs
     private static ReplicationPositions PositionsOf(ClusterNode node) => node.Databases.Find(DatabaseName.Data)!.Engine.Positions;
 
     private static double WrittenBy(ClusterNode writer) => PositionsOf(writer).Through[new NodeName(writer.Name)];
+
+    private static Task UntilStoredAsync(ClusterNode replica) =>
+        Wait.UntilAsync(() => Array.TrueForAll(Ids, id => RoutedCluster.Stored(replica, id) is not null), "the replica has its share");
 
     private static Task UntilAlarmAsync(ClusterNode node, bool isRaised) => Wait.UntilAsync(
         async () => (await StatusAsync(node)).Contains(Gone, StringComparison.Ordinal) == isRaised, $"{node.Name} has the alarm: {isRaised}",

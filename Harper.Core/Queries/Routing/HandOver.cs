@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Residency;
 
@@ -42,6 +43,9 @@ internal static class HandOver
     /// <summary>The version up to which the node has removed tombstones.</summary>
     public const byte Forgotten = 25;
 
+    /// <summary>As <see cref="Prints"/> and <see cref="Take"/>, but the answer begins with the run in which the node vouches (rule 47).</summary>
+    public const byte PrintsWithRun = 26, TakeWithRun = 27;
+
     public static ReadOnlyMemory<byte> Write(IReadOnlyCollection<RecordKey> keys, ReadOnlyMemory<byte> rest = default)
     {
         var bytes = new ArrayBufferWriter<byte>();
@@ -78,6 +82,21 @@ internal static class HandOver
         var bytes = new ArrayBufferWriter<byte>();
         foreach (var version in versions) new StoredWriter(bytes).Double(version);
         return bytes.WrittenMemory;
+    }
+
+    public static ReadOnlyMemory<byte> WithRun(ReplicaRun? run, ReadOnlyMemory<byte> answer)
+    {
+        var bytes = new ArrayBufferWriter<byte>(answer.Length + 16);
+        var to = new StoredWriter(bytes);
+        to.Counted(run is null ? [] : ReplicaRun.Write(run));
+        to.Bytes(answer.Span);
+        return bytes.WrittenMemory;
+    }
+
+    public static (ImmutableArray<ReplicaRun> Runs, ReadOnlyMemory<byte> Answer) ReadWithRun(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new StoredReader(bytes);
+        return (ReplicaRun.ReadAll(from.Counted().Span), from.Rest());
     }
 
     public static Handling[] ReadOutcomes(ReadOnlyMemory<byte> bytes, int count) =>

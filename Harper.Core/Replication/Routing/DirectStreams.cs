@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Positions;
 using Harper.Core.Sessions;
 
 namespace Harper.Core.Routing;
@@ -39,6 +40,10 @@ internal sealed class DirectStreams
     public double LastBegan(NodeName peer, TableName table) =>
         _streams.GetValueOrDefault(peer, []).LastOrDefault(stream => stream.Filter.Allows(table))?.From ?? 0;
 
+    /// <summary>The runs in which each peer has confirmed.</summary>
+    public IEnumerable<KeyValuePair<NodeName, ImmutableArray<ReplicaRun>>> Runs =>
+        _streams.Select(peer => KeyValuePair.Create(peer.Key, peer.Value.Select(stream => stream.Run).OfType<ReplicaRun>().ToImmutableArray()));
+
     /// <summary>The highest position that the peer has confirmed in a stream; 0: none.</summary>
     public double ConfirmedBy(NodeName peer) => _streams.GetValueOrDefault(peer, []).Select(stream => stream.To).DefaultIfEmpty().Max();
 
@@ -55,6 +60,9 @@ internal sealed class DirectStream(double from, TableFilter filter, double early
     public double From => from;
 
     public TableFilter Filter => filter;
+
+    /// <summary>What came with the last confirmation. It is set before <see cref="To"/>, so that no reader has a position without its run.</summary>
+    public ReplicaRun? Run { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The confirmed position. The versions of this node are positions of its log.</summary>
     public double To

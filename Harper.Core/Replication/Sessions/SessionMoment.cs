@@ -12,4 +12,7 @@ public readonly record struct SessionMoment(double Now, ReplicationPositions Pos
 
     /// <inheritdoc cref="Commit.EngineStatistics.IsUnsynced"/>
     internal bool IsUnsynced { get; init; }
+
+    /// <inheritdoc cref="Commit.EngineStatistics.SyncedRun"/>
+    internal ReplicaRun? SyncedRun { get; init; }
 }

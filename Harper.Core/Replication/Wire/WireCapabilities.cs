@@ -57,6 +57,9 @@ public static class WireCapabilities
     /// <summary>The node holds its users to the rules by row of schema files, and judges those that come with a write.</summary>
     internal const string Rows = "rows-1";
 
+    /// <summary>The node takes the run of a replica with its confirmations.</summary>
+    internal const string Runs = "runs-1";
+
     /// <summary>The node derives tables from what SQL has declared. Only such nodes get a database that has declarations.</summary>
     internal const string Schemas = "schemas-1";
 
@@ -68,5 +71,8 @@ public static class WireCapabilities
 
     /// <summary>What every node of this version announces.</summary>
     public static readonly System.Collections.Immutable.ImmutableArray<string> All =
-        [Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain, Rows, Schemas];
+    [
+        Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain, Rows, Runs,
+        Schemas,
+    ];
 }

@@ -107,6 +107,9 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     /// <summary>Null: no transaction of the group has needed one, or rows have changed past it.</summary>
     public Core.Constraints.ConstraintJudge? Constraints { get; set; }
 
+    /// <summary>The group changes rows or the layout of a routed table (<see cref="ReplicationPositions.Run"/>).</summary>
+    public bool AdvancesRun { get; set; }
+
     public long BeginTransaction() => ++_transaction;
 
     /// <summary>The memory for the changes of the transaction that is being resolved. Only one transaction may use it at a time.</summary>

@@ -337,11 +337,11 @@ public abstract record PositionUpdate
 
     public sealed record Confirmed(NodeName Peer, double Position) : PositionUpdate;
 
-    /// <summary>Raises <see cref="ReplicationPositions.ConfirmedShares"/>.</summary>
-    internal sealed record ConfirmedShares(ImmutableDictionary<NodeName, double> Versions) : PositionUpdate;
+    /// <summary>Adds to <see cref="ReplicationPositions.SeenRuns"/>.</summary>
+    internal sealed record RunsSeen(ImmutableDictionary<NodeName, ImmutableArray<ReplicaRun>> Runs) : PositionUpdate;
 
-    /// <summary>An origin says of which of its writes this node has last confirmed its share; 0: of none.</summary>
-    internal sealed record Compare(NodeName Origin, double Version) : PositionUpdate;
+    /// <summary>A peer has seen runs of this node that its files lack.</summary>
+    internal sealed record RunsLost(ImmutableArray<ReplicaRun> Runs) : PositionUpdate;
 
     /// <summary>Sets <see cref="ReplicationPositions.ClosedFloors"/>.</summary>
     internal sealed record Closed(NodeName Origin, ClosedFloor Floor) : PositionUpdate;

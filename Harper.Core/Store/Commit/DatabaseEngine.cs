@@ -37,7 +37,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
         _state = state;
         _log = new LogScan(state);
         _catalog = state.Catalog();
-        _positions = state.Positions = RoutingResolution.AtStart(state);
+        _positions = state.Positions;
         state.Shares = Routing.Shares.AtStart(state.Positions, state.Self);
         _statistics = Measure(allTables: true);
         _sealing.Copy(Mending.DefinitionCopies.Missing(state.Store));
@@ -207,7 +207,6 @@ public sealed class DatabaseEngine : IDatabaseEngine
         }
 
         DatabaseLoading.Load(state);
-        state.Positions = state.Positions with { Compared = _positions.Compared };
         state.Shares = Routing.Shares.AtStart(state.Positions, state.Self);
         DeclaredIndexing.IsBehind(state);
         lock (_changing)
@@ -362,6 +361,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
             Shares = _state.Shares,
             OwnVersion = ShareTracking.OwnVersion(_state),
             IsUnsynced = !_state.Settings.Sync && _state.MayBeUnsynced,
+            SyncedRun = _state.MayBeUnsynced ? _statistics?.SyncedRun : _state.Positions.Run,
         };
     }
 

@@ -105,6 +105,9 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>False only while the last write is known to have been synced.</summary>
     internal bool MayBeUnsynced { get; set; } = true;
 
+    /// <summary>The <see cref="ReplicaRun.Id"/> of this start; null: no routed table has changed since.</summary>
+    internal int? RunId { get; set; }
+
     public long Records { get; set; }
 
     /// <inheritdoc cref="EngineStatistics.MergedChanges"/>

@@ -56,6 +56,7 @@ internal sealed class GroupSealing
         foreach (var table in group.ChangedTables) table.VectorIndexes?.Begin(group.State.Commits + 1);
         if (group.SchemaChanged) RaiseFormatOfTables(group);
         if (!group.Positions.RowFilters.IsEmpty) RaiseFormat(group, MetaKeys.RoutedFormat);
+        RoutingResolution.AdvanceRun(group);
         var positions = group.Positions with { Head = group.Head, ReceiptsFrom = group.Positions.ReceiptsFrom ?? group.State.Positions.Through };
         if (positions.Skipped is (var opened, null) && group.Head > opened)
             positions = positions with { Skipped = (opened, group.Logged is [var first, ..] ? first.Position : group.Head) };

@@ -183,6 +183,11 @@ public sealed record EngineStatistics(
     /// <summary>The operator has asked for no syncs, and a power cut could take changes that the writer has answered.</summary>
     internal bool IsUnsynced { get; init; }
 
+    /// <summary>
+    /// <see cref="ReplicationPositions.Run"/> as of the last sync since the start. Peers hear only this, so that a power cut does not look like an older disk.
+    /// </summary>
+    internal ReplicaRun? SyncedRun { get; init; }
+
     /// <summary>How often counters of partial rows were settled since the start.</summary>
     public long PartialSums { get; init; }
 }

@@ -27,6 +27,9 @@ internal static class PositionsStore
         if (before?.Since != after.Since) Put(batch, MetaKind.Since, key, value, to => to.Double(after.Since ?? 0));
         if ((before?.SettledTo ?? 0) != after.SettledTo) Put(batch, MetaKind.SettledTo, key, value, to => to.Double(after.SettledTo));
         if ((before?.TrimmedTo ?? 0) != after.TrimmedTo) Put(batch, MetaKind.TrimmedTo, key, value, to => to.Double(after.TrimmedTo));
+        if (before?.Run != after.Run) Put(batch, MetaKind.Run, key, value, to => to.Bytes(after.Run is { } run ? ReplicaRun.Write(run) : []));
+        if ((before?.EarlierRuns ?? []) != after.EarlierRuns)
+            Put(batch, MetaKind.EarlierRuns, key, value, to => to.Bytes(ReplicaRun.Write(after.EarlierRuns.AsSpan())));
         WriteEach(batch, MetaKind.Settled, before?.Settled, after.Settled, origins, static (to, settled) => to.Double(settled.Through).Double(settled.Cursor).Double(settled.Aged));
         WriteEach(batch, MetaKind.Through, before?.Through, after.Through, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.Floor, before?.Floor, after.Floor, origins, static (to, position) => to.Double(position));
@@ -38,9 +41,7 @@ internal static class PositionsStore
         WriteEach(batch, MetaKind.MessagesTo, before?.MessagesTo, after.MessagesTo, origins, static (to, reach) => to.Double(reach.After).Double(reach.Until));
         WriteEach(batch, MetaKind.RowsOwed, before?.RowsOwed, after.RowsOwed, origins, static (to, position) => to.Double(position));
         WriteEach(batch, MetaKind.Confirmed, before?.Confirmed, after.Confirmed, origins, static (to, position) => to.Double(position));
-        WriteEach(batch, MetaKind.ConfirmedShares, before?.ConfirmedShares, after.ConfirmedShares, origins, static (to, version) => to.Double(version));
-        WriteEach(batch, MetaKind.StartedWith, before?.StartedWith, after.StartedWith, origins, static (to, version) => to.Double(version));
-        WriteEach(batch, MetaKind.LostWrites, before?.LostWrites, after.LostWrites, origins, static (to, version) => to.Double(version));
+        WriteEach(batch, MetaKind.SeenRuns, before?.SeenRuns, after.SeenRuns, origins, static (to, runs) => to.Bytes(ReplicaRun.Write(runs.AsSpan())));
         WriteEach(batch, MetaKind.PeerIncarnation, before?.PeerIncarnations, after.PeerIncarnations, origins, static (to, guid) => to.Guid(guid));
         WriteEach(batch, MetaKind.Taken, before?.Taken, after.Taken, origins, WriteFilter);
         WriteEach(batch, MetaKind.Covers, before?.Covers, after.Covers, origins, WriteFilter);
@@ -87,9 +88,9 @@ internal static class PositionsStore
                 positions with { MessagesTo = positions.MessagesTo.SetItem(origins.Name(origin), (parser.Double(), parser.Double())) },
             MetaKind.RowsOwed => positions with { RowsOwed = positions.RowsOwed.SetItem(origins.Name(origin), parser.Double()) },
             MetaKind.Confirmed => positions with { Confirmed = positions.Confirmed.SetItem(origins.Name(origin), parser.Double()) },
-            MetaKind.ConfirmedShares => positions with { ConfirmedShares = positions.ConfirmedShares.SetItem(origins.Name(origin), parser.Double()) },
-            MetaKind.StartedWith => positions with { StartedWith = positions.StartedWith.SetItem(origins.Name(origin), parser.Double()) },
-            MetaKind.LostWrites => positions with { LostWrites = positions.LostWrites.SetItem(origins.Name(origin), parser.Double()) },
+            MetaKind.Run => positions with { Run = ReplicaRun.Read(value) },
+            MetaKind.EarlierRuns => positions with { EarlierRuns = ReplicaRun.ReadAll(value) },
+            MetaKind.SeenRuns => positions with { SeenRuns = positions.SeenRuns.SetItem(origins.Name(origin), ReplicaRun.ReadAll(value)) },
             MetaKind.PeerIncarnation => positions with { PeerIncarnations = positions.PeerIncarnations.SetItem(origins.Name(origin), parser.Guid()) },
             MetaKind.Taken => positions with { Taken = positions.Taken.SetItem(origins.Name(origin), ReadFilter(ref parser)) },
             MetaKind.Covers => positions with { Covers = positions.Covers.SetItem(origins.Name(origin), ReadFilter(ref parser)) },

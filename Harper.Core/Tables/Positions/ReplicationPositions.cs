@@ -155,19 +155,14 @@ public sealed record ReplicationPositions
     /// <summary>Peer → the highest position of this log that the peer confirmed with message 144 (rule 15).</summary>
     public ImmutableDictionary<NodeName, double> Confirmed { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
 
-    /// <summary>Replica of a routed table → the last write of this node of which it has confirmed its share (rule 47).</summary>
-    internal ImmutableDictionary<NodeName, double> ConfirmedShares { get; init; } = [];
+    /// <summary>The last run in which this node has changed a routed table; null: it never has (rule 47).</summary>
+    internal ReplicaRun? Run { get; init; }
 
-    /// <summary>
-    /// The peers that have told this node since its start what it had confirmed. Null: it has started without a routed table. Not stored.
-    /// </summary>
-    internal ImmutableHashSet<NodeName>? Compared { get; init; }
+    /// <summary>The runs before <see cref="Run"/>, oldest first, with those that this node is known to have lost.</summary>
+    internal ImmutableArray<ReplicaRun> EarlierRuns { get; init; } = [];
 
-    /// <summary>Origin → <see cref="Through"/> as of a start, if a relay or a copy has moved it before the origin was <see cref="Compared"/>.</summary>
-    internal ImmutableDictionary<NodeName, double> StartedWith { get; init; } = [];
-
-    /// <summary>Origin → the last of its writes that this node had confirmed, and lacked at a start.</summary>
-    internal ImmutableDictionary<NodeName, double> LostWrites { get; init; } = [];
+    /// <summary>Replica of a routed table → its runs, oldest first, as far as it has had them on its disk.</summary>
+    internal ImmutableDictionary<NodeName, ImmutableArray<ReplicaRun>> SeenRuns { get; init; } = [];
 
     /// <summary>Peer → the incarnation of its database when it was last connected. Guid.Empty: void, so this node copies from the peer first.</summary>
     public ImmutableDictionary<NodeName, Guid> PeerIncarnations { get; init; } = ImmutableDictionary<NodeName, Guid>.Empty;

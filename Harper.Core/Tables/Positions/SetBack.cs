@@ -30,6 +30,9 @@ public static class SetBack
             Through = own > 0 ? ImmutableDictionary<NodeName, double>.Empty.Add(self, own) : ImmutableDictionary<NodeName, double>.Empty,
             Floor = own > 0 ? floor.SetItem(self, own) : floor,
             Seen = seen,
+            Run = positions.Run,
+            EarlierRuns = positions.EarlierRuns,
+            SeenRuns = positions.SeenRuns,
             SetBackAt = positions.Head,
             PeerIncarnations = Void(positions),
         };

@@ -1,34 +1,56 @@
+using System.Collections.Immutable;
 using Harper.Core.Identity;
 
 namespace Harper.Core.Positions;
 
 /// <summary>
-/// Finds out that a replica of a routed table has lost writes which it had confirmed (rule 47). No copy brings such a table, and a relay only parts of it, yet
-/// both move the vector. So both sides store their evidence until they have met: the origin what the replica has confirmed, and the replica the vector with
-/// which it has started. A disk goes back only while its node is stopped, so one comparison with each origin after each start is enough.
+/// Finds out that the files of a replica are older than they were (rule 47). Its vector cannot show that: copies and relays move it without bringing a routed
+/// table, and hand-overs bring rows without moving it. So the replica tells how far its run is on its disk, and its peers store that and show it again.
+/// Say run 7 had come to 12:05 when the disk of 12:00 was put back. The replica now knows run 7 up to 12:00, so any peer that has seen more proves the loss.
 /// </summary>
 internal static class SetBackReplica
 {
-    public static ReplicationPositions AtStart(ReplicationPositions positions, bool isReplica) =>
-        isReplica || !positions.StartedWith.IsEmpty ? positions with { Compared = [] } : positions;
+    /// <summary>Only the latest runs are kept. A replica keeps more of its own, because a witness may have been away for several of them.</summary>
+    private const int MostSeen = 8, MostOwn = 64;
 
-    public static bool AwaitsWordOf(ReplicationPositions positions, NodeName origin) => positions.Compared?.Contains(origin) == false;
-
-    /// <summary>Comes before an origin's version rises.</summary>
-    public static ReplicationPositions KeepStart(ReplicationPositions positions, NodeName origin) =>
-        AwaitsWordOf(positions, origin) && !positions.StartedWith.ContainsKey(origin)
-            ? positions with { StartedWith = positions.StartedWith.Add(origin, positions.Through.GetValueOrDefault(origin)) }
-            : positions;
-
-    /// <summary>Whether this node has started without a write, and has yet to hear from its origin whether it had confirmed it.</summary>
-    public static bool MayHaveLost(ReplicationPositions positions, NodeName origin, double version) =>
-        AwaitsWordOf(positions, origin) && positions.StartedWith.GetValueOrDefault(origin, positions.Through.GetValueOrDefault(origin)) < version;
-
-    /// <param name="confirmed">The origin's last write that this node has confirmed, as the origin says.</param>
-    public static ReplicationPositions Compare(ReplicationPositions positions, NodeName origin, double confirmed) => positions with
+    /// <summary>The positions of a batch that changes a routed table.</summary>
+    public static ReplicationPositions Changed(ReplicationPositions positions, int runId, double now)
     {
-        Compared = positions.Compared?.Add(origin),
-        StartedWith = positions.StartedWith.Remove(origin),
-        LostWrites = MayHaveLost(positions, origin, confirmed) ? positions.LostWrites.SetItem(origin, confirmed) : positions.LostWrites,
-    };
+        var (run, earlier) = (positions.Run, positions.EarlierRuns);
+        if (run is not null && run.Id != runId) earlier = Unite(earlier, [run], MostOwn);
+        var before = Math.Max(run?.ChangedAt ?? 0, earlier is [.., var last] ? last.ChangedAt : 0);
+        return positions with { Run = new ReplicaRun(runId, Math.Max(now, Math.BitIncrement(before))), EarlierRuns = earlier };
+    }
+
+    /// <summary>Those of the runs that a peer has seen of this node which its files lack, in whole or in part.</summary>
+    public static ImmutableArray<ReplicaRun> Lost(ReplicationPositions positions, ImmutableArray<ReplicaRun> seen) =>
+        seen.RemoveAll(run => positions.Run?.Includes(run) == true || Has(positions.EarlierRuns, run, MostOwn));
+
+    /// <summary>Peers go on showing lost runs. Those count as this node's own from now on, so that each loss is found once.</summary>
+    public static ReplicationPositions Accept(ReplicationPositions positions, ImmutableArray<ReplicaRun> lost) =>
+        positions with { EarlierRuns = Unite(positions.EarlierRuns, lost, MostOwn) };
+
+    /// <returns>The same object if nothing is new.</returns>
+    public static ImmutableDictionary<NodeName, ImmutableArray<ReplicaRun>> Unite(
+        ImmutableDictionary<NodeName, ImmutableArray<ReplicaRun>> seen, IEnumerable<KeyValuePair<NodeName, ImmutableArray<ReplicaRun>>> more)
+    {
+        foreach (var (replica, runs) in more)
+        {
+            var known = seen.GetValueOrDefault(replica, []);
+            if (Unite(known, runs, MostSeen) is var united && united != known) seen = seen.SetItem(replica, united);
+        }
+
+        return seen;
+    }
+
+    private static ImmutableArray<ReplicaRun> Unite(ImmutableArray<ReplicaRun> known, ImmutableArray<ReplicaRun> more, int most)
+    {
+        foreach (var run in more)
+            if (!Has(known, run, most)) known = [.. known.Where(each => each.Id != run.Id).Append(run).OrderBy(each => each.ChangedAt).TakeLast(most)];
+        return known;
+    }
+
+    /// <summary>A run from before the oldest one of a full list may have been in that list.</summary>
+    private static bool Has(ImmutableArray<ReplicaRun> known, ReplicaRun run, int most) =>
+        known.Any(each => each.Includes(run)) || (known.Length >= most && run.ChangedAt <= known[0].ChangedAt);
 }

@@ -54,7 +54,12 @@ internal sealed class OurSendingEnd(SimulatedSession session, SimulatedNode node
         {
             // An original asks without waiting for the answer to its name, and the actor reads on only after the writer's turn.
             if (State is { Phase: SendingPhase.Naming }) node.CommitSome(int.MaxValue);
-            if (frame is ControlFrame.CommittedUpdate committed) _progress.Heard(committed.Position, node.Now);
+            if (frame is ControlFrame.CommittedUpdate committed)
+            {
+                _progress.Heard(committed.Position, node.Now);
+                _direct?.Run = committed.Run;
+            }
+
             On(new SendingEvent.FrameReceived(frame));
             return;
         }

@@ -49,11 +49,14 @@ internal sealed record RoutedTraits(string[] Rules, bool Settles = false, bool L
     /// <summary>A record enters the filter of the edge while the only node with one of its writes is out of reach.</summary>
     public bool HidesWrite { get; init; }
 
-    /// <summary>In the end a replica gets an older disk back; null: none does.</summary>
+    /// <summary>In the end a replica gets an older disk back; null: none does. An attached node is the writer of what it loses.</summary>
     public SetBackCourse? SetsBack { get; init; }
+
+    /// <summary>Every other node reports as an earlier version does, so it is asked for no runs and is no witness.</summary>
+    public bool HasEarlierNodes { get; init; }
 }
 
-/// <summary>What follows when a replica has lost writes that it had confirmed.</summary>
+/// <summary>What follows when a replica has lost rows that it had confirmed, or vouched for.</summary>
 public enum SetBackCourse
 {
     /// <summary>No log has them any more, and the replica meets their writer first.</summary>
@@ -73,6 +76,12 @@ public enum SetBackCourse
 
     /// <summary>All replicas but the writer have lost them. One hears that from the writer, which is then out of reach for a while.</summary>
     AllHaveLost,
+
+    /// <summary>Nobody has written. The lost rows were handed over to the replica under a new rule.</summary>
+    WereHandedOver,
+
+    /// <summary>Their writer has left the cluster for good.</summary>
+    WriterIsGone,
 }
 
 /// <summary>A cluster with a routed table in virtual time, from a seed. Engine, sessions, steering, keepers, writers and readers are the real ones.</summary>
@@ -96,6 +105,7 @@ internal sealed class RoutedWorld : SimulatedNetwork
     private readonly List<Task> _watched = [];
     private NodeName? _gone;
     private bool _isHealed = true;
+    private bool _arePollsLate;
     private SimulatedNode? _leaving;
     private SimulatedOriginal? _original;
 
@@ -117,6 +127,9 @@ internal sealed class RoutedWorld : SimulatedNetwork
     /// <summary>The nodes whose peers have all their writes, and which hand their rows over or have left.</summary>
     public HashSet<NodeName> Drained { get; } = [];
 
+    /// <summary>The nodes that have got an older disk back.</summary>
+    public HashSet<NodeName> SetBackNodes { get; } = [];
+
     /// <summary>Null: all nodes are central.</summary>
     public SimulatedAttachments? Attached => _traits.Attaches.Length == 0 ? null : field ??= new(_nodes, _traits.Guards);
 
@@ -137,6 +150,13 @@ internal sealed class RoutedWorld : SimulatedNetwork
     public override void Received(SimulatedNode node, CommitRequest request)
     {
         if (request is CommitRequest.FilteredRows rows) Assert.DoesNotContain(rows.Changes, each => each.Copied.Change.Key == Secret);
+    }
+
+    public RoutingReport ReportOf(SimulatedHolder holder)
+    {
+        var report = holder.Table.Routed.Steering.Report();
+        if (_traits.HasEarlierNodes && holder.Node.Index % 2 == 1) return report with { Runs = null };
+        return _arePollsLate ? report with { Runs = report.Runs!.Remove(holder.Self) } : report;
     }
 
     /// <summary>The task may end with an error for its caller, but with no other exception.</summary>
@@ -187,13 +207,17 @@ internal sealed class RoutedWorld : SimulatedNetwork
         for (var i = early; i < steps; i++) Happen();
         if (_traits.EndsRouting) _nodes.ForEach(node => node.Enqueue(new CommitRequest.Schema([NextRule()]), _ => { }));
         if (_traits.ReplacesAll) ReplaceAll();
-        if (_traits.Loses) Lose();
+        if (_traits.Loses) Lose(Any());
         if (_traits.Drains && Drained.Count == 0) _leaving ??= Any();
         _cut.Clear();
         _isHealed = true;
         ComeToRest();
-        Assert.All(_nodes, node => Assert.Empty(node.Engine.Positions.LostWrites));
-        if (_traits.SetsBack is { } course) SetBack(course, _nodes[^1], writer: _nodes[0]);
+        if (_traits.SetsBack is { } course)
+        {
+            var (replica, writer) = Attached is null ? (_nodes[^1], _nodes[0]) : (_nodes[0], _nodes.MaxBy(node => node.Index)!);
+            SetBack(course, replica, writer);
+        }
+
         Done = Done with { Handed = Done.Handed + _holders.Values.Sum(holder => holder.Table.Status.Handed) };
     }
 
@@ -420,9 +444,8 @@ internal sealed class RoutedWorld : SimulatedNetwork
         Note($"{node.Self} has left");
     }
 
-    private void Lose()
+    private void Lose(SimulatedNode gone)
     {
-        var gone = Any();
         Kill(gone);
         _nodes.Remove(gone);
         _gone = gone.Self;
@@ -488,10 +511,22 @@ internal sealed class RoutedWorld : SimulatedNetwork
     private void SetBack(SetBackCourse course, SimulatedNode replica, SimulatedNode writer)
     {
         var others = _nodes.FindAll(node => node != writer && node != replica);
+        if (course == SetBackCourse.WereHandedOver) WriteMany();
         var disks = (course == SetBackCourse.AllHaveLost ? others : []).Append(replica).ToDictionary(node => node, node => node.Backup());
-        Write(writer, [.. Enumerable.Range(0, 4 * Keys).Select(key => PutOf(KeyCodec.FromNumber(100 + key), x: 1))]);
-        ComeToRest();
-        MoveUntil(() => disks.Keys.All(node => HasAll(node) && writer.Engine.Positions.ConfirmedShares.GetValueOrDefault(node.Self) == Written()));
+
+        // No poll tells a central writer how far the replica has come. So confirmations and the answers to hand-overs must do so.
+        _arePollsLate = Attached is null;
+        if (course == SetBackCourse.WereHandedOver) ChangeRule("""{"copies":3}""");
+        else WriteMany();
+        MoveUntil(() => disks.Keys.All(node => HasAll(node) && (course == SetBackCourse.WereHandedOver || IsWitnessed(node))));
+        if (course == SetBackCourse.WriterIsGone)
+        {
+            Lose(writer);
+            Known.Remove(writer);
+            MoveUntil(() => _nodes.TrueForAll(node => !HolderOf(node)!.Table.Routed.Layout.Names(writer.Self)));
+            ComeToRest();
+        }
+
         _nodes.ForEach(node => Cut(replica, node));
         if (course == SetBackCourse.LogIsTrimmedFirst)
         {
@@ -507,9 +542,10 @@ internal sealed class RoutedWorld : SimulatedNetwork
         {
             Kill(node);
             node.SetBack(disk);
+            SetBackNodes.Add(node.Self);
         }
 
-        var isWriterLate = course is SetBackCourse.CopiesFirst or SetBackCourse.IsRelayedFirst;
+        var isWriterLate = course is SetBackCourse.CopiesFirst or SetBackCourse.IsRelayedFirst or SetBackCourse.WriterIsGone;
         LinkOnly(replica, isWriterLate ? others[0] : writer);
         MoveUntil(() => HasAll(replica));
         if (course is SetBackCourse.WriterRestarts or SetBackCourse.CopiesFirst) Kill(isWriterLate ? replica : writer);
@@ -522,12 +558,28 @@ internal sealed class RoutedWorld : SimulatedNetwork
 
         _cut.Clear();
         if (course != SetBackCourse.AllHaveLost) ComeToRest();
-        else MoveUntil(() => HolderOf(writer)!.Table.Routed.Routing!.Loss is not null);
+        else MoveUntil(() => HolderOf(_nodes[0])!.Table.Routed.Routing!.Loss is not null);
         if (course != SetBackCourse.AllHaveLost) Assert.All(_holders.Values, holder => Assert.Null(holder.Table.Routed.Routing!.Loss));
+
+        void WriteMany()
+        {
+            Write(writer, [.. Enumerable.Range(0, 4 * Keys).Select(key => PutOf(KeyCodec.FromNumber(100 + key), x: 1))]);
+            ComeToRest();
+        }
+
+        bool IsWitnessed(SimulatedNode node) => writer.Engine.Positions.SeenRuns.GetValueOrDefault(node.Self, []).Contains(node.Engine.Positions.Run!);
 
         double Written() => writer.Engine.Positions.Through[writer.Self];
 
         bool HasAll(SimulatedNode node) => node.Engine.Positions.Through.GetValueOrDefault(writer.Self) >= Written();
+    }
+
+    private void ChangeRule(string json)
+    {
+        var rule = ResidencyRule.Read(JsonElement.Parse(json));
+        _nodes[0].Enqueue(new CommitRequest.Schema([new SchemaEdit.Spread(Table, rule)]), _ => { });
+        MoveUntil(() => _nodes.TrueForAll(node => HolderOf(node)!.Table.Routed.Layout.Rule.Json == rule.Json));
+        ComeToRest();
     }
 
     private void LinkOnly(params SimulatedNode[] linked)

@@ -66,8 +66,23 @@ public sealed class RoutingModelSpecs
         CheckAsync(new(ByKey[..2]) { SetsBack = course }, seed);
 
     [Fact]
+    public Task A_replica_that_has_lost_only_what_was_handed_over_should_get_its_share_again() =>
+        CheckAsync(new(ByKey[..1]) { SetsBack = SetBackCourse.WereHandedOver }, 0);
+
+    [Fact]
+    public Task A_replica_that_has_lost_writes_should_get_its_share_again_although_their_writer_is_gone() =>
+        CheckAsync(new(ByKey[1..2]) { SetsBack = SetBackCourse.WriterIsGone }, 1);
+
+    [Fact]
+    public Task Records_should_move_between_nodes_of_which_some_know_no_runs() => CheckAsync(new(Single) { HasEarlierNodes = true }, 0);
+
+    [Fact]
     public Task Replicas_that_have_all_lost_what_they_confirmed_should_report_the_loss() =>
         CheckAsync(new(ByKey[..1]) { SetsBack = SetBackCourse.AllHaveLost }, 0);
+
+    [Fact]
+    public Task A_leaf_should_be_the_witness_when_all_central_nodes_have_lost_its_writes() =>
+        CheckAsync(new(ByKey[..1]) { SetsBack = SetBackCourse.AllHaveLost, Attaches = [Attaching.Leaf] }, 0);
 
     [Fact]
     public Task Attached_leaves_and_chains_should_read_and_write_every_record_and_keep_none() =>

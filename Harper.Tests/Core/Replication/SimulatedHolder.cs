@@ -6,6 +6,7 @@ using Harper.Core.Residency;
 using Harper.Core.Routing;
 using Harper.Core.Schema;
 using Harper.Core.Time;
+using Xunit;
 
 namespace Harper.Tests.Core.Replication;
 
@@ -74,8 +75,9 @@ internal sealed class SimulatedHolder : IHolders, IClock
     {
         try
         {
-            var report = await _world.Call(this, peer, asked => Task.FromResult(asked.Table.Routed.Steering.Report().Write())).ConfigureAwait(false);
+            var report = await _world.Call(this, peer, asked => Task.FromResult(_world.ReportOf(asked).Write())).ConfigureAwait(false);
             Table.Routed.Hear(peer, RoutingReport.Read(report));
+            Assert.False(Table.Routed.Witness.IsSetBack && !_world.SetBackNodes.Contains(Self), $"{Self} takes its disk for an older one");
             _heardAt[peer] = NowMs;
             _present.Add(peer);
         }

@@ -79,7 +79,8 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
         _commitsAtOnce = false;
     }
 
-    public SessionMoment Moment() => new(Now, Engine.Positions, Engine.Catalog) { IsUnsynced = Engine.Statistics.IsUnsynced };
+    public SessionMoment Moment() =>
+        new(Now, Engine.Positions, Engine.Catalog) { IsUnsynced = Engine.Counts.IsUnsynced, SyncedRun = Engine.Counts.SyncedRun };
 
     public void Enqueue(CommitRequest request, Action<CommitResult> answer) => _commits.Enqueue((request, answer));
 

@@ -215,6 +215,7 @@ public sealed class ControlFrameSpecs
             ["DISCONNECT"] = ControlFrame.Disconnect.Instance,
             ["SEQUENCE_ID_UPDATE"] = new ControlFrame.SequenceIdUpdate(1795418215493.6653),
             ["COMMITTED_UPDATE"] = new ControlFrame.CommittedUpdate(1795418215493),
+            ["COMMITTED_UPDATE of a replica"] = new ControlFrame.CommittedUpdate(1795418215493) { Run = new(-7, 1795418215493.6653) },
             ["DB_SCHEMA of ours"] = new ControlFrame.DbSchema([table], new("data"), new byte[] { 0x05 }),
             ["BLOB_CHUNK"] = new ControlFrame.BlobChunk("1a", 70000, true, "x", new byte[300], "t1", "ENOENT"),
             ["SUBSCRIPTION_UPDATE"] = new ControlFrame.SubscriptionUpdate([a], [b]),

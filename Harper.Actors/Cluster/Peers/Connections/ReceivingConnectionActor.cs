@@ -259,7 +259,7 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
 
     private void OnClose(ConnectionProtocol.Close close)
     {
-        if (_state.Owed is { } durable && !Moment().IsUnsynced) _shell.Writer.Send(new ControlFrame.CommittedUpdate(durable));
+        if (_state.Owed is { } durable && Moment() is { IsUnsynced: false } moment) _shell.Writer.Send(ReceivingConfirmations.FrameOf(_state, moment, durable));
         if (close.ForGood) _shell.Writer.Send(ControlFrame.Disconnect.Instance);
         End(ConnectionEndKind.Asked, close.Code, close.Reason);
     }
@@ -279,7 +279,8 @@ public sealed class ReceivingConnectionActor : DescribedActor, IWithTimers
     private SessionMoment Moment()
     {
         var engine = _connection.Database.Engine;
-        return new SessionMoment(_services.Clock.NowMs, engine.Positions, engine.Catalog) { IsUnsynced = engine.Counts.IsUnsynced };
+        var (positions, counts) = (engine.Positions, engine.Counts);
+        return new SessionMoment(_services.Clock.NowMs, positions, engine.Catalog) { IsUnsynced = counts.IsUnsynced, SyncedRun = counts.SyncedRun };
     }
 
     private ConnectionStatus Status() => ReceivingStatus.Of(_state, _connection, _services.Clock.NowMs, _lastError) with

@@ -115,6 +115,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             {
                 _listening.Heard();
                 _progress.Heard(committed.Position, services.Clock.NowMs);
+                _direct?.Run = committed.Run;
             }
 
             if (frame.Frame is ControlFrame.LinkWished wished) _link.Hear(wished.Wish);

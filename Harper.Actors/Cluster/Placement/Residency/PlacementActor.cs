@@ -92,7 +92,9 @@ internal sealed class PlacementActor : DescribedActor
     {
         if (steered.By != this) return;
         Warn(steered.Failure);
-        _turn!.Giver.Tell(steered);
+        if (_turn!.Table.Routed.Witness.TakeNewLife())
+            Context.GetLogger().Warning("Spread table [{0}]: this node has lost writes of which a peer has proof, so it gets its share again", _turn.Table);
+        _turn.Giver.Tell(steered);
         if (_steering == Need.RunsAgain) Steer(_turn);
         else _steering = Need.None;
     }

@@ -48,8 +48,6 @@ internal sealed class Deliveries(RoutedTable routed)
 
     private IDatabaseHandle Database => routed.Table.Database;
 
-    private ConfirmedShares Confirmed => field ??= new(Database, routed.Self);
-
     /// <summary>The version of this node's last write of which the peer has a share. Of later versions the peer hears only after a moment.</summary>
     public double OwedTo(NodeName peer) => Database.Engine.Counts.Shares.OwedTo(peer);
 
@@ -84,7 +82,7 @@ internal sealed class Deliveries(RoutedTable routed)
         if (routed.Routing is not { } routing) return;
         var before = _swept is { } last && last.Under.Since == routing.Since && last.Under.Layout.Id == routing.Layout.Id ? last : null;
         var delivered = await HeldWrites.AppliedAsync(routed, ToAll(routing), before?.Delivered ?? []).ConfigureAwait(false);
-        if (!await Confirmed.StoreAsync(delivered.Keys).ConfigureAwait(false)) return;
+        if (!await routed.Witness.StoreAsync().ConfigureAwait(false)) return;
 
         var now = Database.Now;
         var next = before is null ? new Sweep(routing, delivered, delivered, [], now)

@@ -5,7 +5,6 @@ using Harper.Actors.Residency;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
-using Harper.Core.Positions;
 using Harper.Core.Reading;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
@@ -70,10 +69,8 @@ internal sealed class RoutedSteering(RoutedTable routed)
             WatchProgress(sight);
             WatchChanges(sight.Situation);
             await NoteFormerValuesAsync(sight.Situation).ConfigureAwait(false);
-            var edit = Table.IsAttached ? await Table.Attachment.NextEditAsync().ConfigureAwait(false) : EditFor(sight.Situation);
-            if (edit is not null && Table.Definition is not null)
+            if (await routed.Witness.AcceptLossAsync().ConfigureAwait(false) || await StoreNextAsync(sight.Situation).ConfigureAwait(false))
             {
-                await Table.Database.CommitOrThrowAsync<CommitResult.SchemaChanged>(new CommitRequest.Schema([edit])).ConfigureAwait(false);
                 _seen = Look();
                 routed.Changed();
             }
@@ -105,6 +102,15 @@ internal sealed class RoutedSteering(RoutedTable routed)
         Table.Definition?.Former.OnPeers is { } before && now.FormerOnPeers(before) is var next && !next.SetEquals(before)
             ? Table.Database.CommitOrThrowAsync<CommitResult.Maintained>(new CommitRequest.HearOfFormerValues(Table.Name, now.Own.Types, next))
             : Task.CompletedTask;
+
+    /// <summary>False: all stays as it is.</summary>
+    private async ValueTask<bool> StoreNextAsync(RoutingSituation now)
+    {
+        var edit = Table.IsAttached ? await Table.Attachment.NextEditAsync().ConfigureAwait(false) : EditFor(now);
+        if (edit is null || Table.Definition is null) return false;
+        await Table.Database.CommitOrThrowAsync<CommitResult.SchemaChanged>(new CommitRequest.Schema([edit])).ConfigureAwait(false);
+        return true;
+    }
 
     private SchemaEdit? EditFor(RoutingSituation now)
     {
@@ -155,7 +161,7 @@ internal sealed class RoutedSteering(RoutedTable routed)
     private RoutingReport Report(RoutingReport seen)
     {
         // This comes first, because the commit that ends the doubt may also begin a new life.
-        var mayVouch = !MayLackLostWrites();
+        var mayVouch = !routed.Witness.IsSetBack;
         var definition = Table.Definition;
         var routing = definition?.Routing;
         return seen with
@@ -169,17 +175,10 @@ internal sealed class RoutedSteering(RoutedTable routed)
             Disguised = Table.Notes?.Disguised.Known ?? seen.Disguised,
             Types = definition is null ? 0 : StoredTypes.Of(definition).Hash,
             Former = definition?.Former.Here ?? seen.Former,
-            LostWrites = Table.Database.Engine.Positions.LostWrites,
+            Runs = routed.Witness.Show(),
             Records = Table.Database.Engine.Counts.Rows.GetValueOrDefault(Table.Name),
         };
     }
-
-    /// <summary>
-    /// Say both replicas have lost the same writes, and only A knows yet. If B vouched for A's new life, and A then for B's, no loss would be reported.
-    /// </summary>
-    private bool MayLackLostWrites() => Table.Database.Engine.Positions is { Compared: not null } positions
-        && routed.Reports.Values.SelectMany(report => report.LostWrites).Any(lost => lost.Key != Table.Self
-            && SetBackReplica.MayHaveLost(positions, lost.Key, lost.Value) && Table.Share().Map.Nodes.Any(node => node.Name == lost.Key));
 
     /// <summary>What there is to see now.</summary>
     public Sight Look()

@@ -26,6 +26,7 @@ internal sealed class RoutedTable
     public RoutedTable(SpreadTable table)
     {
         (Table, Steering, Deliveries, Reunion) = (table, new RoutedSteering(this), new Deliveries(this), new Reunion(this, table));
+        Witness = new RunWitness(this);
         FilesTo = table.Database.Engine.Positions.SetBackAt ?? table.Now;
     }
 
@@ -39,6 +40,8 @@ internal sealed class RoutedTable
     public Deliveries Deliveries { get; }
 
     public Reunion Reunion { get; }
+
+    public RunWitness Witness { get; }
 
     public RoutedKeeper Keeper => LazyInitializer.EnsureInitialized(ref field, () => new RoutedKeeper(this));
 
@@ -77,7 +80,7 @@ internal sealed class RoutedTable
     public ImmutableDictionary<NodeName, double> Delivered => Deliveries.ToAll();
 
     /// <inheritdoc cref="RoutingReport.IsBehind"/>
-    public bool IsBehind { get => _isBehind || Deliveries.IsBehind; set => _isBehind = value; }
+    public bool IsBehind { get => _isBehind || Witness.IsSetBack || Deliveries.IsBehind; set => _isBehind = value; }
 
     /// <inheritdoc cref="RoutedHeader.Drops"/>
     public long Drops => Interlocked.Read(ref _drops);
@@ -114,6 +117,7 @@ internal sealed class RoutedTable
     public void Hear(NodeName peer, RoutingReport? report)
     {
         foreach (var (attribute, disguises) in report?.Disguised ?? Disguises.None) Table.Notes?.Disguised.Add(attribute, disguises);
+        if (report?.Runs is { } runs) Witness.Hear(runs);
         ImmutableInterlocked.Update(ref _reports, reports => report is null ? reports.Remove(peer) : reports.SetItem(peer, report));
     }
 

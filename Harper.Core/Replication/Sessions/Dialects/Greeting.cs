@@ -19,7 +19,7 @@ internal static class Greeting
         // v5 waits until its request's id comes back, when that is promised. 4.7 ignores this element.
         new V5Capabilities(SubscriptionSetupAck: true, null) { SafeCopyAudit = true },
         moment is { } known
-            ? Announcement(context.NodeId, known.Positions, peer) with { Confirmed = known.Positions.ConfirmedShares.GetValueOrDefault(peer) }
+            ? Announcement(context.NodeId, known.Positions, peer)
             : new PeerAnnouncement(WireCapabilities.All, context.NodeId, Incarnations.Absent, 0));
 
     /// <summary>What a peer of ours says of itself; null for any other.</summary>

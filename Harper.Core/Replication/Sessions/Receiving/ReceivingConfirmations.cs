@@ -72,7 +72,7 @@ internal static class ReceivingConfirmations
         }
 
         var isForbidden = step.Dialect.ForbidsConfirming(step.State);
-        if (!isForbidden) step.Send(new ControlFrame.CommittedUpdate(sync.Position));
+        if (!isForbidden) step.Send(FrameOf(step.State, step.Moment, sync.Position));
         step.Confirming = step.Confirming with { Syncing = null, IsOwed = isForbidden || step.Confirming.Durable > sync.Position };
         return true;
     }
@@ -83,7 +83,7 @@ internal static class ReceivingConfirmations
     {
         if (NeedsSync(step) && step.Confirming.Durable > copiedTo)
         {
-            step.Send(new ControlFrame.CommittedUpdate(copiedTo));
+            step.Send(FrameOf(step.State, step.Moment, copiedTo));
             step.Confirming = step.Confirming with { IsOwed = true };
         }
         else if (step.Confirming.Durable is { } position)
@@ -91,6 +91,9 @@ internal static class ReceivingConfirmations
             Send(step, position);
         }
     }
+
+    public static ControlFrame.CommittedUpdate FrameOf(ReceivingState state, in SessionMoment moment, double position) =>
+        new(position) { Run = moment.SyncedRun is { } run && state.Dialect.TakesRuns(state) ? run : null };
 
     private static bool NeedsSync(ReceivingSteps step) => step.Moment.IsUnsynced && step.Dialect.ReliesOnConfirmations;
 
@@ -110,7 +113,7 @@ internal static class ReceivingConfirmations
 
     private static void Send(ReceivingSteps step, double position)
     {
-        step.Send(new ControlFrame.CommittedUpdate(position));
+        step.Send(FrameOf(step.State, step.Moment, position));
         if (step.Confirming is { PatienceMs: > 0 } or { IsOwed: true } or { Syncing: not null })
             step.Confirming = step.Confirming with { ToldAt = step.Moment.Now, IsOwed = false, Syncing = null };
     }

@@ -133,6 +133,9 @@ internal abstract class ReceivingDialect
     /// <summary>Whether the peer gives up what this node has confirmed: it trims its log, drops rows and tombstones, or leaves the cluster.</summary>
     public virtual bool ReliesOnConfirmations => false;
 
+    /// <summary>Whether the peer hears with each confirmation how far this node's run has come (rule 47).</summary>
+    public virtual bool TakesRuns(ReceivingState state) => false;
+
     /// <summary>Called first at each tick.</summary>
     public virtual void OnTick(ReceivingSteps step) { }
 

@@ -99,7 +99,11 @@ public abstract record ControlFrame
     }
 
     /// <summary>144, D to A: the dialler has durably stored everything up to this position of the acceptor's log.</summary>
-    public sealed record CommittedUpdate(double Position) : ControlFrame;
+    public sealed record CommittedUpdate(double Position) : ControlFrame
+    {
+        /// <summary>Only between ours: how far the speaker's run is on its disk; null: it has none, or does not say (rule 47).</summary>
+        internal ReplicaRun? Run { get; init; }
+    }
 
     /// <summary>145: definitions of a database's tables.</summary>
     /// <param name="SetupRequestId">v5: the id of the request that this message answers. Empty: none.</param>

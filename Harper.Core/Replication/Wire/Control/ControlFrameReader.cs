@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using static Harper.Core.Wire.Control.ControlFrame;
 
@@ -33,7 +34,7 @@ internal static class ControlFrameReader
             ControlCommand.Disconnect => Disconnect.Instance,
             ControlCommand.SequenceIdUpdate => FloorFrames.Read(ref reader, ref left),
             // 4.7 sends 144 with nil or undefined when it stored a message without a position. Such a confirmation says nothing.
-            ControlCommand.CommittedUpdate => TakeElement(ref reader, ref left) ? new CommittedUpdate(reader.Time("the position")) : new Unknown((int)command),
+            ControlCommand.CommittedUpdate => TakeElement(ref reader, ref left) ? Committed(ref reader, ref left) : new Unknown((int)command),
             ControlCommand.DbSchema => SchemaFrames.Schema(ref reader, ref left),
             ControlCommand.BlobChunk => RecordFrames.Blob(ref reader, ref left),
             ControlCommand.SubscriptionUpdate => SubscriptionFrames.Update(ref reader, ref left),
@@ -120,6 +121,16 @@ internal static class ControlFrameReader
             else vector[new NodeName(name)] = reader.Time(what);
         }
         return vector.ToImmutable();
+    }
+
+    /// <summary>A later original may put something else in the place of the run.</summary>
+    private static CommittedUpdate Committed(ref ControlReader reader, ref int left)
+    {
+        var position = reader.Time("the position");
+        if (left == 0 || reader.Next != ControlToken.Bytes) return new CommittedUpdate(position);
+        left--;
+        var run = ReplicaRun.Read(reader.Bytes("the run"));
+        return new CommittedUpdate(position) { Run = run, HasMore = run is null };
     }
 
     private static NodeNameToIdMap OriginMap(ref ControlReader reader, ref int left)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Positions;
 using static Harper.Core.Wire.Control.ControlFrame;
 
 namespace Harper.Core.Wire.Control;
@@ -37,6 +38,11 @@ internal static class ControlFrameWriter
                 break;
             case Disconnect: to.Message(ControlCommand.Disconnect, 0); break;
             case SequenceIdUpdate update: Single(to, ControlCommand.SequenceIdUpdate, update.Position); break;
+            case CommittedUpdate { Run: { } run } update:
+                to.Message(ControlCommand.CommittedUpdate, 2);
+                to.Number(update.Position);
+                to.Bytes(ReplicaRun.Write(run));
+                break;
             case CommittedUpdate update: Single(to, ControlCommand.CommittedUpdate, update.Position); break;
             case CopyComplete complete: SubscriptionFrames.Write(to, complete); break;
             case HolderRequest request:

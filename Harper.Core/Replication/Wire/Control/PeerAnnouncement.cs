@@ -12,11 +12,7 @@ namespace Harper.Core.Wire.Control;
 /// <param name="Head">The newest position of the announcer's log.</param>
 /// <param name="Through">The version up to which the announcer has the receiver's own changes; null when it has none (rule 16).</param>
 public sealed record PeerAnnouncement(
-    ImmutableArray<string> Capabilities, Guid NodeId, Guid Incarnation, double Head, double? Through = null)
-{
-    /// <summary>The speaker's last write of which the other side has confirmed its share of a routed table; 0: none (rule 47).</summary>
-    internal double Confirmed { get; init; }
-}
+    ImmutableArray<string> Capabilities, Guid NodeId, Guid Incarnation, double Head, double? Through = null);
 
 /// <summary>The fifth element of NODE_NAME, as v5 sends it.</summary>
 public sealed record V5Capabilities(bool SubscriptionSetupAck, double? SubscriptionSetupBudgetMs)

@@ -45,7 +45,7 @@ internal static class PeerNameFrames
 
     private static void Write(ControlWriter to, PeerAnnouncement ours)
     {
-        to.Map(4 + (ours.Through is null ? 0 : 1) + (ours.Confirmed > 0 ? 1 : 0));
+        to.Map(ours.Through is null ? 4 : 5);
         to.Text("capabilities");
         to.Array(ours.Capabilities.Length);
         foreach (var capability in ours.Capabilities) to.Text(capability);
@@ -53,7 +53,6 @@ internal static class PeerNameFrames
         to.Member("incarnation", ours.Incarnation.ToString());
         to.Member("head", ours.Head);
         if (ours.Through is { } through) to.Member("through", through);
-        if (ours.Confirmed > 0) to.Member("confirmed", ours.Confirmed);
     }
 
     private static V5Capabilities? ReadV5(ref ControlReader reader)
@@ -89,7 +88,7 @@ internal static class PeerNameFrames
             return null;
         }
         ImmutableArray<string> capabilities = [];
-        var (node, incarnation, head, confirmed) = (Guid.Empty, Guid.Empty, 0.0, 0.0);
+        var (node, incarnation, head) = (Guid.Empty, Guid.Empty, 0.0);
         double? through = null;
         for (var count = reader.MapHeader("the announcement"); count > 0; count--)
         {
@@ -102,10 +101,9 @@ internal static class PeerNameFrames
                 case "incarnation": incarnation = Id(ref reader, member); break;
                 case "head": head = reader.Time(member); break;
                 case "through": through = reader.Time(member); break;
-                case "confirmed": confirmed = reader.Time(member); break;
                 default: reader.Skip(); break;
             }
         }
-        return new PeerAnnouncement(capabilities, node, incarnation, head, through) { Confirmed = confirmed };
+        return new PeerAnnouncement(capabilities, node, incarnation, head, through);
     }
 }

@@ -60,7 +60,7 @@ internal static class CopyResolution
     {
         if (group.Logged.Count > 0 || group.SchemaChanged || group.Positions.Incarnation != group.State.Positions.Incarnation) return false;
         foreach (var request in requests)
-            if (request is not (CommitRequest.CopyChunk or CommitRequest.Positions { Updates: [PositionUpdate.Confirmed or PositionUpdate.ConfirmedShares] }))
+            if (request is not (CommitRequest.CopyChunk or CommitRequest.Positions { Updates: [PositionUpdate.Confirmed or PositionUpdate.RunsSeen] }))
                 return false;
         return group.State.Quarantine == group.QuarantineBefore;
     }
@@ -317,7 +317,7 @@ internal static class CopyResolution
         // A source that claims to be in the far future must not carry this node's clock along (rule 8). The clock moves in any case, so that a
         // position from before the copy differs from one after it.
         group.Head = Math.Max(Math.BitIncrement(group.Head), Math.Min(version, group.Now + group.State.Settings.MaxClockAheadMs));
-        return SetBackReplica.KeepStart(positions, origin) with
+        return positions with
         {
             CopiedAt = positions.CopiedAt.SetItem(origin, group.Head),
             Through = positions.Through.SetItem(origin, version),

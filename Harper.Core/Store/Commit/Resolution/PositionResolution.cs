@@ -16,7 +16,7 @@ internal static class PositionResolution
     {
         foreach (var update in request.Updates)
         {
-            if (update is PositionUpdate.Compare said) RoutingResolution.Compare(group, said);
+            if (update is PositionUpdate.RunsLost lost) RoutingResolution.Lost(group, lost.Runs);
             else Apply(group, update);
         }
 
@@ -35,9 +35,7 @@ internal static class PositionResolution
         {
             Cursors = positions.Cursors.Remove(peer),
             Confirmed = positions.Confirmed.Remove(peer),
-            ConfirmedShares = positions.ConfirmedShares.Remove(peer),
-            StartedWith = positions.StartedWith.Remove(peer),
-            LostWrites = positions.LostWrites.Remove(peer),
+            SeenRuns = positions.SeenRuns.Remove(peer),
             ClosedFloors = positions.ClosedFloors.Remove(peer),
             PeerIncarnations = positions.PeerIncarnations.Remove(peer),
             Taken = positions.Taken.Remove(peer),
@@ -152,11 +150,7 @@ internal static class PositionResolution
             {
                 Confirmed = positions.Confirmed.SetItem(confirmed.Peer, Math.Max(confirmed.Position, positions.Confirmed.GetValueOrDefault(confirmed.Peer))),
             },
-            PositionUpdate.ConfirmedShares(var versions) => positions with
-            {
-                ConfirmedShares = positions.ConfirmedShares.SetItems(
-                    versions.Where(each => each.Value > positions.ConfirmedShares.GetValueOrDefault(each.Key))),
-            },
+            PositionUpdate.RunsSeen(var runs) => positions with { SeenRuns = SetBackReplica.Unite(positions.SeenRuns, runs) },
             PositionUpdate.Closed(var origin, var floor) => positions with { ClosedFloors = positions.ClosedFloors.SetItem(origin, floor) },
             PositionUpdate.PeerIncarnation peer => positions.PeerIncarnations.ContainsKey(peer.Peer)
                 ? positions : positions with { PeerIncarnations = positions.PeerIncarnations.Add(peer.Peer, peer.Incarnation) },

@@ -83,7 +83,6 @@ internal static class RemoteResolution
         var positions = group.Positions;
         var through = positions.Through.GetValueOrDefault(stamp.Origin);
         if (through >= stamp.Version) return;
-        positions = SetBackReplica.KeepStart(positions, stamp.Origin);
         group.Positions = positions = positions with { Through = positions.Through.SetItem(stamp.Origin, stamp.Version) };
         if (under is null || stamp.Origin == group.State.Self) return;
         var covered = positions.CoveredOf(stamp.Origin);

@@ -99,7 +99,11 @@ internal sealed class RoutedRowRules : RowRules
         return true;
     }
 
-    public override void OnSealed(CommitGroup group, PendingRow row) => PartialRowRules.Instance.OnSealed(group, row);
+    public override void OnSealed(CommitGroup group, PendingRow row)
+    {
+        PartialRowRules.Instance.OnSealed(group, row);
+        group.AdvancesRun = true;
+    }
 
     public override void OnRemoved(CommitGroup group, PendingRow row) =>
         group.State.DroppedKeys.Note(row.Table.Id, row.Key, group.State.Commits + 1, group.Now);

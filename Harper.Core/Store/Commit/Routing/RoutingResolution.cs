@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Core.Positions;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
@@ -27,7 +28,7 @@ internal static class RoutingResolution
         if (AttachedSteps.AwaitsCopy(next, group.State.Self)) WantCopy(group, table);
 
         // Peers drop rows on the word that this node is under a layout.
-        group.MustSync = true;
+        (group.MustSync, group.AdvancesRun) = (true, true);
         if (before is not { IsRouted: true } || next is { IsRouted: true }) return;
 
         // The log lacks the changes of other origins that did not concern this node, so a peer that needs all of them must copy.
@@ -63,22 +64,25 @@ internal static class RoutingResolution
     }
 
     /// <summary>The files are older than what the other nodes take this one to have.</summary>
-    public static void Restored(CommitGroup group)
+    public static void Restored(CommitGroup group) => BeginLives(group, group.Now, static _ => true);
+
+    /// <summary>
+    /// A replica whose files were set back begins a new life, as after a restore. It gets its share again, or a loss is reported. A life that has begun after
+    /// the lost changes, as by a restore, makes up for them already.
+    /// </summary>
+    public static void Lost(CommitGroup group, ImmutableArray<ReplicaRun> runs)
     {
-        foreach (var table in group.State.Tables.Values)
-            if (table.Definition.Routing is { } routing) Route(group, table, routing with { Joined = Math.Max(group.Now, Math.BitIncrement(routing.Joined)) });
+        if (SetBackReplica.Lost(group.Positions, runs) is not [_, ..] lost) return;
+        var lostTo = lost.Max(run => run.ChangedAt);
+        group.Positions = SetBackReplica.Accept(group.Positions, lost);
+        BeginLives(group, Math.Max(group.Now, lostTo), routing => routing.Joined < lostTo);
     }
 
-    public static ReplicationPositions AtStart(DatabaseState state) =>
-        SetBackReplica.AtStart(state.Positions, isReplica: state.Tables.Values.Any(table => table.Definition.Routing is not null));
-
-    /// <summary>A replica that has lost what it had confirmed begins a new life, as after a restore. It gets its share again, or a loss is reported.</summary>
-    public static void Compare(CommitGroup group, PositionUpdate.Compare said)
+    /// <summary>Comes last in a group. A change that goes into the quarantine is confirmed too, so it counts like one of a row.</summary>
+    public static void AdvanceRun(CommitGroup group)
     {
-        // A restore has begun a new life already.
-        var hasLost = group.Positions.SetBackAt is null && SetBackReplica.MayHaveLost(group.Positions, said.Origin, said.Version);
-        group.Positions = SetBackReplica.Compare(group.Positions, said.Origin, said.Version);
-        if (hasLost) Restored(group);
+        if (!group.AdvancesRun && (group.Positions.Run is null || group.State.Quarantine == group.QuarantineBefore)) return;
+        group.Positions = SetBackReplica.Changed(group.Positions, group.State.RunId ??= group.State.NewGuid().GetHashCode(), group.Now);
     }
 
     /// <summary>The write is placed under the layout of now. The next layout knows of its wish, and the walk then moves its records.</summary>
@@ -88,6 +92,15 @@ internal static class RoutingResolution
         {
             if (group.State.Tables.GetValueOrDefault(write.Table) is { Definition.Routing: { } routing } table
                 && TableRouting.Fewest(routing.Wished, wish.Fewest) != routing.Wished) Route(group, table, routing with { Wished = wish.Fewest });
+        }
+    }
+
+    private static void BeginLives(CommitGroup group, double at, Func<TableRouting, bool> isOutdated)
+    {
+        foreach (var table in group.State.Tables.Values)
+        {
+            if (table.Definition.Routing is { } routing && isOutdated(routing))
+                Route(group, table, routing with { Joined = Math.Max(at, Math.BitIncrement(routing.Joined)) });
         }
     }
 }

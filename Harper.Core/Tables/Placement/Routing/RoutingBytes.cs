@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 
 namespace Harper.Core.Routing;
@@ -26,6 +27,23 @@ internal static class RoutingBytes
         var vector = ImmutableDictionary<NodeName, double>.Empty;
         for (var left = from.Count(); left > 0; left--) vector = vector.SetItem(new NodeName(from.Text()), from.Double());
         return vector;
+    }
+
+    public static void Write(StoredWriter to, ImmutableDictionary<NodeName, ImmutableArray<ReplicaRun>> seen)
+    {
+        to.Number(seen.Count);
+        foreach (var (node, runs) in seen)
+        {
+            to.Text(node.Value);
+            to.Counted(ReplicaRun.Write(runs.AsSpan()));
+        }
+    }
+
+    public static ImmutableDictionary<NodeName, ImmutableArray<ReplicaRun>> ReadRuns(ref StoredReader from)
+    {
+        var seen = ImmutableDictionary<NodeName, ImmutableArray<ReplicaRun>>.Empty;
+        for (var left = from.Count(); left > 0; left--) seen = seen.SetItem(new NodeName(from.Text()), ReplicaRun.ReadAll(from.Counted().Span));
+        return seen;
     }
 
     public static void Write(StoredWriter to, ImmutableArray<NodeName> names)

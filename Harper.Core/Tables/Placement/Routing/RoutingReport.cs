@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Positions;
 using Harper.Core.Records;
 using Harper.Core.Residency;
 using Harper.Core.Schema;
@@ -54,11 +55,11 @@ internal sealed record RoutingReport(TableName Table, string Life)
     /// <summary>The attributes of which the node may store values of a former type.</summary>
     public ImmutableSortedSet<string> Former { get; init; } = FormerValues.NoNames;
 
-    /// <inheritdoc cref="Positions.ReplicationPositions.LostWrites"/>
-    public ImmutableDictionary<NodeName, double> LostWrites { get; init; } = ImmutableDictionary<NodeName, double>.Empty;
+    /// <summary>What the node has seen of the runs of replicas, with its own last one. Null: it is of an earlier version, which knows no runs.</summary>
+    public ImmutableDictionary<NodeName, ImmutableArray<ReplicaRun>>? Runs { get; init; }
 
     /// <summary>Changes with all that peers must hear at once, and not with the figures that every write moves.</summary>
-    public ulong News => StableHash.Of((this with { PlacedTo = 0, Delivered = Delivered.Clear(), Records = 0 }).Write().Span);
+    public ulong News => StableHash.Of((this with { PlacedTo = 0, Delivered = Delivered.Clear(), Records = 0, Runs = null }).Write().Span);
 
     /// <exception cref="InvalidDataException">The bytes are no report.</exception>
     public static RoutingReport Read(ReadOnlyMemory<byte> bytes)
@@ -80,7 +81,7 @@ internal sealed record RoutingReport(TableName Table, string Life)
             Disguised = Disguises.ReadRest(ref from),
             Types = from.AtEnd ? 0 : RoutingBytes.ReadId(ref from),
             Former = from.AtEnd ? FormerValues.NoNames : FormerValues.ReadNames(ref from),
-            LostWrites = from.AtEnd ? ImmutableDictionary<NodeName, double>.Empty : RoutingBytes.ReadVector(ref from),
+            Runs = from.AtEnd ? null : RoutingBytes.ReadRuns(ref from),
         };
     }
 
@@ -99,10 +100,10 @@ internal sealed record RoutingReport(TableName Table, string Life)
         to.Double(Records);
         RoutingBytes.Write(to, Delivered);
         Disguises.Write(to, Disguised);
-        if (Types == 0 && LostWrites.IsEmpty) return bytes.WrittenMemory;
+        if (Types == 0 && Runs is null) return bytes.WrittenMemory;
         RoutingBytes.WriteId(to, Types);
         FormerValues.Write(to, Former);
-        if (!LostWrites.IsEmpty) RoutingBytes.Write(to, LostWrites);
+        if (Runs is not null) RoutingBytes.Write(to, Runs);
         return bytes.WrittenMemory;
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Harper.Actors.Residency;
@@ -112,7 +113,14 @@ internal sealed class Attachment(SpreadTable table)
     {
         var from = new StoredReader(question);
         var known = RoutingBytes.ReadId(ref from);
-        if (table.Roles?.Neighbours.Contains(peer) == true) _placed[peer] = from.Double();
+        if (table.Roles?.Neighbours.Contains(peer) == true)
+        {
+            _placed[peer] = from.Double();
+
+            // An earlier version shows no runs, and a node that keeps its rows has given none up on the word of a replica.
+            if (!from.AtEnd && !table.Holders.Keeps(table, peer)) table.Routed.Witness.Hear(RoutingBytes.ReadRuns(ref from));
+        }
+
         var answer = ReportFor(peer).Write();
         return RoutingPoll.HashOf(answer) == known ? default : answer;
     }
@@ -138,8 +146,12 @@ internal sealed class Attachment(SpreadTable table)
     private Task<(Heard?, string?)> AskAsync(NodeName hub, TableRouting? own, bool hasItsRows, CancellationToken cancellation)
     {
         var last = _heard;
-        var body = HandOver.WriteVersions(BitConverter.UInt64BitsToDouble(last?.Hash ?? 0), table.Routed.PlacedTo);
-        return table.AskAsync(hub, HubQuestions.Of(table, HubQuestions.Centre, body), Read, Patience, cancellation);
+        var body = new ArrayBufferWriter<byte>();
+        var to = new StoredWriter(body);
+        RoutingBytes.WriteId(to, last?.Hash ?? 0);
+        to.Double(table.Routed.PlacedTo);
+        RoutingBytes.Write(to, table.Routed.Witness.Show());
+        return table.AskAsync(hub, HubQuestions.Of(table, HubQuestions.Centre, body.WrittenMemory), Read, Patience, cancellation);
 
         Heard Read(ReadOnlyMemory<byte> answer) => answer.IsEmpty && last is not null ? new(hub, last.Centre, last.Hash, own, hasItsRows)
             : new(hub, CentreReport.Read(answer), RoutingPoll.HashOf(answer), own, hasItsRows);

@@ -18,9 +18,10 @@ internal static class KeeperAnswers
         var (routing, (keys, details)) = (RoutingOf(routed, question), HandOver.Read(question.Body));
         var answer = question.Topic switch
         {
-            HandOver.Prints => await VouchAsync(routed.Table, keys).ConfigureAwait(false),
+            HandOver.Prints or HandOver.PrintsWithRun => await VouchAsync(routed.Table, keys).ConfigureAwait(false),
             HandOver.Rows => HandOver.Write(RowsOf(routed.Table, keys)),
-            HandOver.Take => HandOver.Write(await TakeAsync(routed, routing.Layout, HandOver.ReadRows(details, keys), cancellation).ConfigureAwait(false)),
+            HandOver.Take or HandOver.TakeWithRun =>
+                HandOver.Write(await TakeAsync(routed, routing.Layout, HandOver.ReadRows(details, keys), cancellation).ConfigureAwait(false)),
             HandOver.Drop => HandOver.Write(
                 await DropAsync(routed, routing, [.. keys.Zip(HolderAnswer.ReadFingerprints(details, keys.Length))], null).ConfigureAwait(false)),
             HandOver.Placed => HandOver.WriteVersions(routed.Table.Database.Engine.Positions.Head, routed.Keeper.PlacedOn(question.Asker, routing)),
@@ -28,7 +29,9 @@ internal static class KeeperAnswers
             _ => throw OperationError.Bad(HolderAnswers.UnknownTopic),
         };
         RoutingOf(routed, question);
-        return answer;
+        return question.Topic is HandOver.PrintsWithRun or HandOver.TakeWithRun
+            ? HandOver.WithRun(routed.Table.Database.Engine.Counts.SyncedRun, answer)
+            : answer;
     }
 
     public static async Task<Handling[]> TakeAsync(

@@ -59,6 +59,7 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
                 if (Layout.IsScattered) await UniteAsync(items, expiry).ConfigureAwait(false);
                 await HandAsync(items).ConfigureAwait(false);
                 if (Layout.IsStrict && items.Find(LacksNodes) is { } waiting) onAway(waiting.Key, Nobody);
+                if (!await routed.Witness.StoreAsync().ConfigureAwait(false)) items.ForEach(item => item.IsOpen = true);
                 await DropAsync(items, readAt).ConfigureAwait(false);
                 open.AddRange(items.Where(item => item.IsOpen || item.HasMoved).Select(item => item.Key));
             }
@@ -85,7 +86,7 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
             }
 
             var body = HandOver.Write([.. some.Select(each => each.Key)], HandOver.Write(some.Select(each => each.Row)));
-            var taken = await AskAsync(node, HandOver.Take, body, answer => HandOver.ReadOutcomes(answer, some.Length)).ConfigureAwait(false);
+            var taken = await AskToVouchAsync(node, HandOver.Take, body, answer => HandOver.ReadOutcomes(answer, some.Length)).ConfigureAwait(false);
             done.AddRange(taken ?? new Handling[some.Length]);
         }
 
@@ -124,7 +125,7 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
             }
         }
 
-        var answers = await AskEachAsync(asked, (node, some) => AskAsync(
+        var answers = await AskEachAsync(asked, (node, some) => AskToVouchAsync(
             node, HandOver.Prints, HandOver.Write(KeysOf(some)), answer => HolderAnswer.ReadFingerprints(answer, some.Count))).ConfigureAwait(false);
         foreach (var (node, some, prints) in answers)
         {
@@ -268,6 +269,19 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
             var some = group.ToList();
             return (group.Key, some, await ask(group.Key, some).ConfigureAwait(false));
         }));
+
+    /// <summary>Asks what a node has on its disk, and in which run. A node of an earlier version knows only the first.</summary>
+    private Task<T?> AskToVouchAsync<T>(NodeName node, byte topic, ReadOnlyMemory<byte> body, Func<ReadOnlyMemory<byte>, T> read)
+        where T : class
+    {
+        if (routed.Reports.GetValueOrDefault(node)?.Runs is null) return AskAsync(node, topic, body, read);
+        return AskAsync(node, topic == HandOver.Take ? HandOver.TakeWithRun : HandOver.PrintsWithRun, body, bytes =>
+        {
+            var (runs, answer) = HandOver.ReadWithRun(bytes);
+            routed.Witness.Note([new(node, runs)]);
+            return read(answer);
+        });
+    }
 
     /// <summary>Null: the node gave no answer that can be used.</summary>
     private async Task<T?> AskAsync<T>(NodeName node, byte topic, ReadOnlyMemory<byte> body, Func<ReadOnlyMemory<byte>, T> read)

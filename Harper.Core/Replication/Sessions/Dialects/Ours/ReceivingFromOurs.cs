@@ -17,6 +17,8 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
 
     public override bool ReliesOnConfirmations => true;
 
+    public override bool TakesRuns(ReceivingState state) => state.Theirs!.Capabilities.Contains(WireCapabilities.Runs);
+
     /// <summary>
     /// The peer does not have this database, so nothing is asked for. A copy of nothing would only keep this node from serving others. The peer closes the
     /// socket when the database appears there, and this node dials again.
@@ -26,8 +28,7 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
     public override void OnNamed(ReceivingSteps step, ControlFrame.PeerName name)
     {
         if (IsAbsentThere(step.State)) return;
-        CompareConfirmed(step, step.State.Theirs!.Confirmed);
-        Compare(step, step.State.Theirs);
+        Compare(step, step.State.Theirs!);
         step.HandshakeEndsHere();
         ReceivingTurns.AskTurn(step);
     }
@@ -143,16 +144,6 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
     private static bool IsNarrowerWay(ReceivingSteps step, NodeName origin) => step.Relay.Direct.Contains(origin)
         && step.Moment.Positions.FilterOfEdge(origin) is not null
         && step.State.Passing.Under(origin)?.Includes(step.Moment.Positions.CoveredOf(origin)) == false;
-
-    /// <summary>This is the session's first commit, so that the outcome is stored before the peer gets another confirmation (rule 47).</summary>
-    private static void CompareConfirmed(ReceivingSteps step, double confirmed)
-    {
-        var (peer, positions) = (step.Context.Peer, step.Moment.Positions);
-        if (!SetBackReplica.AwaitsWordOf(positions, peer)) return;
-        if (SetBackReplica.MayHaveLost(positions, peer, confirmed))
-            step.Alarm($"this node has lost writes of {peer} that it had confirmed, up to {confirmed:R}: it gets its share of routed tables again");
-        step.Remember(new PositionUpdate.Compare(peer, confirmed));
-    }
 
     /// <summary>Checks the peer's incarnation, and whether it has more writes of this node than are here (rules 16, 17).</summary>
     private static void Compare(ReceivingSteps step, PeerAnnouncement theirs)
