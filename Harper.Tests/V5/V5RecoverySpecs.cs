@@ -327,7 +327,7 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         return dialled.Cursor;
     }
 
-    /// <summary>Row 2 is copied here from a second member, while v5 excludes that member and follows this log to its head.</summary>
+    /// <summary>Row 2 is copied here from a second member, while v5 excludes that member and follows this log to its end.</summary>
     private async Task<(V5Node Peer, ClusterNode Node, double Cursor)> BesideExcludedAsync(bool isWritten)
     {
         var (peer, node) = (new V5Node(V5), await StartAsync(V5));
@@ -339,7 +339,10 @@ public sealed class V5RecoverySpecs : ClusterSpecBase
         await using var dialled = await DialAsync(peer);
         await dialled.AskAsync(cursor, null, null, null, Second);
         if (isWritten) await StreamAsync(node, peer, 10);
-        await Wait.UntilAsync(() => dialled.Cursor >= Engine(node).Positions.Head, "v5 stands at the head");
+
+        // Not the head: if the session of the first socket outlives the copy, it moves the head without an entry (V5OwedCopy.AwaitsNewHead).
+        var copiedAt = Engine(node).Positions.CopiedAt.Values.DefaultIfEmpty().Max();
+        await Wait.UntilAsync(() => dialled.Cursor >= copiedAt && Engine(node).ReadLog(dialled.Cursor, 1).Transactions.IsEmpty, "v5 has read the whole log");
         return (peer, node, dialled.Cursor);
     }
 
