@@ -1,6 +1,7 @@
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Positions;
+using Harper.Core.Routing;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Memory;
 using Harper.Tests.Core.Replication;
@@ -87,6 +88,19 @@ public sealed class SetBackReplicaSpecs
 
         Assert.Equal(lost, SetBackReplica.Lost(later, [disk.Run!, .. lost, later.Run!]));
         Assert.Empty(SetBackReplica.Lost(SetBackReplica.Accept(later, [.. lost]), [.. lost]));
+    }
+
+    [Fact]
+    public void A_report_should_have_its_runs_behind_the_vector_of_earlier_builds()
+    {
+        var (node, run) = (new NodeName("a"), new ReplicaRun(1, 5));
+        var plain = new RoutingReport(new TableName("dog"), "life") { Types = 1 };
+        var written = (plain with { Runs = SetBackReplica.Unite([], [new(node, [run])]) }).Write();
+        byte[] earlier = [.. plain.Write().Span, 1, 1, (byte)'a', .. new byte[sizeof(double)]];
+
+        Assert.Equal(0, written.Span[plain.Write().Length]);
+        Assert.Equal(run, Assert.Single(RoutingReport.Read(written).Runs![node]));
+        Assert.Null(RoutingReport.Read(earlier).Runs);
     }
 
     [Fact]

@@ -81,7 +81,7 @@ internal sealed record RoutingReport(TableName Table, string Life)
             Disguised = Disguises.ReadRest(ref from),
             Types = from.AtEnd ? 0 : RoutingBytes.ReadId(ref from),
             Former = from.AtEnd ? FormerValues.NoNames : FormerValues.ReadNames(ref from),
-            Runs = from.AtEnd ? null : RoutingBytes.ReadRuns(ref from),
+            Runs = ReadRuns(ref from),
         };
     }
 
@@ -103,7 +103,16 @@ internal sealed record RoutingReport(TableName Table, string Life)
         if (Types == 0 && Runs is null) return bytes.WrittenMemory;
         RoutingBytes.WriteId(to, Types);
         FormerValues.Write(to, Former);
-        if (Runs is not null) RoutingBytes.Write(to, Runs);
+        if (Runs is null) return bytes.WrittenMemory;
+        RoutingBytes.Write(to, Delivered.Clear());
+        RoutingBytes.Write(to, Runs);
         return bytes.WrittenMemory;
+    }
+
+    /// <summary>An unused vector comes first, because some earlier builds read and write one in this place.</summary>
+    private static ImmutableDictionary<NodeName, ImmutableArray<ReplicaRun>>? ReadRuns(ref StoredReader from)
+    {
+        if (!from.AtEnd) RoutingBytes.ReadVector(ref from);
+        return from.AtEnd ? null : RoutingBytes.ReadRuns(ref from);
     }
 }
