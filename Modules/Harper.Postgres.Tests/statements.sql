@@ -160,6 +160,8 @@ SELECT id, tags < '5', tags >= '"x"', tags -> 'a' > '0.5' FROM dog ORDER BY tags
 SELECT j FROM unnest(ARRAY['[]', 'null', '10', '9.5', '"a"', 'true', '[[]]', '[1, 2]', '[3]', '{"b": 1}', '{"aa": 0}', '{"a": 1, "b": 0}']::jsonb[]) j ORDER BY j
 SELECT jsonb_path_query_first(tags, '$.bb."c"'), jsonb_path_query_array(tags, '$[*]'), jsonb_path_query_array(tags, '$.*'), tags @? '$[1]' FROM dog ORDER BY id
 BEGIN; DECLARE listed CURSOR FOR SELECT 1; SELECT name FROM pg_cursors; COMMIT
+SELECT current_setting('enable_seqscan'), set_config('enable_seqscan', 'off', true)
+SELECT d.id, b.name FROM dog d, unnest(ARRAY[d.breed, d.age]) u (n) LEFT JOIN breed b ON b.id = n ORDER BY 1, 2
 SELECT jsonb_path_query('{"a": [{"b": 1}, {"b": [2, 3]}, 4]}', '$.a.b[last]')
 -- Padded texts, addresses, infinity, and microseconds far from 1970.
 SELECT 'a'::char(3), 'abcd'::char(3), 'a'::char(3) || 'b', length('a '::char(3)), 'a'::char(3) = 'a  ', 'a'::char(3) = 'a '::text, 'a'::char(3) LIKE 'a'

@@ -1,5 +1,4 @@
 using Harper.Core.Schema;
-using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Postgres;
 
@@ -30,7 +29,7 @@ internal sealed class Dependencies(PgCatalog catalog)
         PgTable table => [InSchema(table), .. OnEnums(table)],
         PgView view => [InSchema(view), .. OnEnums(view), .. OfRule(view)],
         PgSequence sequence => [InSchema(sequence), .. OnOwner(sequence)],
-        PgDefault value => [Row(value, Automatic, value.Table, value.Number), .. SequencesOf(value).Select(sequence => Row(value, Normal, sequence))],
+        PgDefault value => [Row(value, Automatic, value.Table, value.Number), .. OnSequence(value)],
         PgIndex { IsConstraint: false } index => OnColumns(index, Automatic, index.Table, index.Declared.Reads),
         PgConstraint.Key key => [.. OnColumns(key, Automatic, key.Table, key.Columns), Row(key.Index, Internal, key)],
         PgConstraint.ForeignKey key =>
@@ -66,14 +65,8 @@ internal sealed class Dependencies(PgCatalog catalog)
         return [Row(sequence, isIdentity ? Internal : Automatic, table, table.NumberOf(owner.Column))];
     }
 
-    private IEnumerable<PgSequence> SequencesOf(PgDefault value)
-    {
-        for (var tokens = new PgTokens(value.Expression); !tokens.IsAtEnd; tokens.Take())
-        {
-            if (tokens.Is("nextval", "(") && tokens[2].Kind == TokenKind.Text && Beside(value, PgNames.Split(tokens[2].Value, '.')[^1]) is PgSequence found)
-                yield return found;
-        }
-    }
+    private IEnumerable<object?[]> OnSequence(PgDefault value) =>
+        value.Column.Sequence is { } name && Beside(value, name) is { } sequence ? [Row(value, Normal, sequence)] : [];
 
     private PgRelation? Beside(PgObject one, string name) => catalog.Find([new(one.Schema), new(name)]);
 }

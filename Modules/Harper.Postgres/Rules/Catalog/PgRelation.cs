@@ -101,6 +101,8 @@ internal sealed class PgDefault(PgTable table, int number, ColumnDeclaration col
 
     public int Number => number;
 
+    public ColumnDeclaration Column => column;
+
     /// <summary>In PostgreSQL's dialect.</summary>
     public string Expression => ExpressionOf(column)!;
 

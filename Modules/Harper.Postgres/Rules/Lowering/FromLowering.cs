@@ -41,7 +41,7 @@ internal sealed class FromLowering(PgScope outer)
 
     public Joined Beside(Joined left, PgFrom.Join join, PgTerm? where)
     {
-        if (join.Right is PgFrom.Table or PgFrom.Join) return Paired(left, Lower(join.Right, join.Kind == JoinKind.Inner ? where : null), join);
+        if (join.Right is PgFrom.Table or PgFrom.Join) return BesideTables(left, join, where);
         var (alias, isLateral) = (_statement.NewName(), false);
         var scope = join.Right is PgFrom.Nested { IsLateral: false } ? outer : outer.Inner(left.Names) with { OnUse = () => isLateral = true };
         if (join.Right is PgFrom.Function function)
@@ -60,8 +60,25 @@ internal sealed class FromLowering(PgScope outer)
         return Lateral(left, join, [list], PgNamespace.Of(join.Right, null, PgNamespace.ColumnsOf(fields)), alias, where);
     }
 
+    private static bool BeginsLaterally(PgFrom from) => from is PgFrom.Function or PgFrom.Nested { IsLateral: true }
+        || (from is PgFrom.Join { Kind: JoinKind.Inner or JoinKind.Left, Using: null, Alias: null } join && BeginsLaterally(join.Left));
+
     private static IEnumerable<PgTerm> PartsOf(PgTerm? condition) =>
         condition switch { null => [], PgTerm.Operator { Sign: "and" } all => all.Sides.SelectMany(PartsOf), _ => [condition] };
+
+    private Joined BesideTables(Joined left, PgFrom.Join join, PgTerm? where)
+    {
+        try
+        {
+            return Paired(left, Lower(join.Right, join.Kind == JoinKind.Inner ? where : null), join);
+        }
+        catch (OperationError missing) when (missing.Sql is { State: "42703" or "42P01" }
+            && join is { Kind: JoinKind.Inner, On: null, Using: null, Right: PgFrom.Join later } && BeginsLaterally(later))
+        {
+            // In "a, unnest(a.x) JOIN b ON ...", the function reads a. Joining it with a first gives the same rows.
+            return _statement.Nested(() => Beside(Beside(left, join with { Right = later.Left }, where), later, where));
+        }
+    }
 
     private Joined Join(PgFrom.Join join, PgTerm? where) => Beside(Lower(join.Left, join.Kind.HasFlag(JoinKind.Right) ? null : where), join, where);
 

@@ -31,7 +31,7 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
     /// <summary>It reads a table without a schema, in which nobody has chosen that numbers are floats and days are texts.</summary>
     public bool ReadsLooseValues { get; set; }
 
-    /// <summary>It does nothing but call <c>set_config</c>. Any other part would still see the settings that the statement began with.</summary>
+    /// <summary>It only reads settings, and then calls <c>set_config</c>. Any later part would still see the settings that it began with.</summary>
     public bool OnlySets { get; private init; }
 
     public bool IsDescribed => values is null;
@@ -189,8 +189,9 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     private static bool SetsAlone(PgStatement statement) => statement is PgStatement.Read { Query: PgQuery.Select { Order: [] } select }
         && select.From is null or PgFrom.Table { Path: [.., { Value: SystemTables.Settings }] }
-        && select.Items.TrueForAll(item => item.Value is PgTerm.Function { Name: "set_config" } call
-            && (select.Items.Count == 1 || Array.TrueForAll(call.Arguments, argument => argument is PgTerm.Constant or PgTerm.Parameter)));
+        && select.Items.SkipWhile(item => item.Value is PgTerm.Function { Name: "current_setting", Arguments: [PgTerm.Constant] })
+            .All(item => item.Value is PgTerm.Function { Name: "set_config" } call
+                && (select.Items.Count == 1 || Array.TrueForAll(call.Arguments, argument => argument is PgTerm.Constant or PgTerm.Parameter)));
 
     private Typed Call(int at, SqlFunction function, PgType result, Typed[] arguments)
     {
