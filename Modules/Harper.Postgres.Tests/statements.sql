@@ -162,6 +162,11 @@ SELECT jsonb_path_query_first(tags, '$.bb."c"'), jsonb_path_query_array(tags, '$
 BEGIN; DECLARE listed CURSOR FOR SELECT 1; SELECT name FROM pg_cursors; COMMIT
 SELECT current_setting('enable_seqscan'), set_config('enable_seqscan', 'off', true)
 SELECT d.id, b.name FROM dog d, unnest(ARRAY[d.breed, d.age]) u (n) LEFT JOIN breed b ON b.id = n ORDER BY 1, 2
+SELECT j #- '{a,b}', j #- '{c,-1}', j #- '{x,y}', j - ARRAY['a', 'n'], (j -> 'c') - 0, (j -> 'c') - 5, jsonb_strip_nulls(j) FROM (SELECT '{"a": {"b": 1, "z": null}, "c": [1, null], "n": null}'::jsonb j) t
+SELECT jsonb_insert('{"c": [1, 2]}', '{c,0}', '5'), jsonb_insert('[1, 2]', '{-1}', '5', true), jsonb_insert('[1]', '{-9}', '5', true), jsonb_insert('{}', '{a}', '5')
+SELECT jsonb_insert('{"a": 1}', '{a}', '5')
+SELECT make_interval(1, 2, 3, 4, 5, 6, 7.25), make_interval(secs => 1.5, days => age), array_replace(ARRAY[1, age], 3, 0), quote_nullable(name), cot(0.5) FROM dog ORDER BY id
+SELECT breed, bit_and(age), bit_or(chip), bit_xor(age) FROM dog GROUP BY 1 ORDER BY 1
 SELECT jsonb_path_query('{"a": [{"b": 1}, {"b": [2, 3]}, 4]}', '$.a.b[last]')
 -- Padded texts, addresses, infinity, and microseconds far from 1970.
 SELECT 'a'::char(3), 'abcd'::char(3), 'a'::char(3) || 'b', length('a '::char(3)), 'a'::char(3) = 'a  ', 'a'::char(3) = 'a '::text, 'a'::char(3) LIKE 'a'

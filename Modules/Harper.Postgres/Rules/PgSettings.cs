@@ -36,6 +36,7 @@ internal sealed record PgSettings(string User, string Database)
         ["lc_collate"] = ("C", []),
         ["lc_ctype"] = ("C.UTF-8", []),
         ["max_identifier_length"] = ("63", []),
+        ["max_prepared_transactions"] = ("0", []),
         ["max_index_keys"] = ("32", []),
         ["in_hot_standby"] = ("off", []),
         ["role"] = ("none", []),

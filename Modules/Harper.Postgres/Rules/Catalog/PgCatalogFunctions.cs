@@ -39,7 +39,7 @@ internal static class PgCatalogFunctions
         Strict("pg_get_userbyid", "oid > name", a => a.Whole(0) == PgCatalog.UserOid ? a.Context.Settings.User : $"unknown (OID={a.Whole(0)})"),
         Strict("pg_table_is_visible", "oid > bool", a => RelationOf(a, 0) is { } relation ? a.Context.Catalog.IsVisible(relation) : null),
         Strict("pg_type_is_visible", "oid > bool", a => a.Context.Catalog.EnumOf(a.Whole(0)) is not { } type || a.Context.Catalog.IsVisible(type)),
-        Strict("pg_function_is_visible pg_collation_is_visible pg_opclass_is_visible", "oid > bool", _ => true),
+        Strict("pg_function_is_visible pg_collation_is_visible pg_opclass_is_visible pg_opfamily_is_visible", "oid > bool", _ => true),
         Strict("pg_indexam_has_property", "oid text > bool", a => a.Text(1) == "can_order" ? a.Whole(0) == RelationTables.MethodOf("btree")
             : throw PgError.NotServed($"the property {a.Text(1)} of an index method")),
         Strict("obj_description", "oid name? > text", a => a.Context.Catalog.ObjectOf(a.Whole(0))?.Comment
@@ -61,7 +61,7 @@ internal static class PgCatalogFunctions
         // A node has no partitions, triggers, rules or functions of users, so there is nothing to describe.
         Rows("pg_partition_ancestors", "regclass > regclass", _ => Array.Empty<object>()),
         Strict("pg_get_partkeydef pg_get_triggerdef pg_get_ruledef pg_get_statisticsobjdef_columns pg_get_function_result pg_get_function_arguments "
-            + "pg_tablespace_location", "any ... > text", _ => null),
+            + "pg_get_function_identity_arguments pg_get_functiondef pg_tablespace_location", "any ... > text", _ => null),
     ];
 
     /// <summary>These give back the SQL that would declare something.</summary>

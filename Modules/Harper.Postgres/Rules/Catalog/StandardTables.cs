@@ -38,6 +38,7 @@ internal static class StandardTables
             where !IsOfIdentity(one, all.Catalog)
             select Row([.. NameOf(all, one), one.Type.ToString(), 8 * one.Type.Length, .. OptionsOf(one.Declared)])),
         new("character_sets", "character_set_catalog:name character_set_schema:name character_set_name:name=UTF8", _ => [[]]),
+        new("domains", "domain_catalog:name domain_schema:name domain_name:name data_type:varchar"),
         new("routines", "specific_name:name routine_catalog:name routine_schema:name routine_name:name routine_type:varchar data_type:varchar"),
         new("triggers", "trigger_catalog:name trigger_schema:name trigger_name:name event_manipulation:varchar event_object_catalog:name "
             + "event_object_schema:name event_object_table:name action_statement:varchar action_orientation:varchar action_timing:varchar"),

@@ -26,8 +26,8 @@ internal static class SystemTables
             from label in one.Declared.Labels.Index()
             select Row(OidOf($"{one.Oid}/{label.Item}"), one.Oid, label.Index + 1, label.Item)),
         new("pg_proc", "*oid *proname:name pronamespace:oid=11 proowner:oid=10 prolang provariadic prokind:char=f prosecdef:bool proisstrict:bool=t "
-            + "proretset:bool provolatile:char=s *pronargs:int2 *prorettype proargtypes:oidvector proallargtypes:_oid proargmodes:_char proargnames:_text "
-            + "proargdefaults:text *prosrc:text proacl:_text",
+            + "proretset:bool provolatile:char=s proparallel:char=s *pronargs:int2 *prorettype proargtypes:oidvector proallargtypes:_oid "
+            + "proargmodes:_char proargnames:_text proargdefaults:text *prosrc:text proacl:_text",
             _ => PgProcedure.All.Select(known => Row(known.Oid, known.Name, known.Arguments.Split(',').Length, known.Result, known.Name)))
         { Oid = 1255 },
         new("pg_collation", "*oid collname:name=default collnamespace:oid=11 collowner:oid=10 collprovider:char=d collisdeterministic:bool=t "
@@ -55,6 +55,8 @@ internal static class SystemTables
 
     private static CatalogTable[] Empty =>
     [
+        new("pg_available_extensions", "name:name default_version:text installed_version:text comment:text"),
+        new("pg_prepared_xacts", "transaction gid:text prepared:timestamptz owner:name database:name"),
         new("pg_auth_members", "roleid member grantor admin_option:bool"),
         new("pg_shdescription", "objoid classoid description:text"),
         new("pg_event_trigger", "oid evtname:name evtevent:name evtowner evtfoid evtenabled:char evttags:_text"),

@@ -20,9 +20,13 @@ internal static class PgJsonFunctions
         Strict("?&", "jsonb _text > bool", a => a.List(1).OfType<string>().All(NamesOf(a.Json(0)).Contains)),
         Strict("||", "jsonb jsonb > jsonb", a => (a.Text(0)[0], a.Text(1)[0]) == ('{', '{') ? ObjectOf(Texts(a.Json(0)).Concat(Texts(a.Json(1))))
             : ArrayOf(AsItems(a.Json(0)).Concat(AsItems(a.Json(1))).Select(item => item.GetRawText()))),
-        Strict("-", "jsonb text > jsonb", a => a.Text(0)[0] == '{' ? ObjectOf(Texts(a.Json(0)).Where(member => member.Name != a.Text(1)))
-            : ArrayOf(Items(a.Json(0)).Select(item => item.GetRawText()).Where(item => item != Quoted(a.Text(1))))),
-        Strict("-", "jsonb any > jsonb", a => throw PgError.NotServed($"jsonb - {a.Types[1]}")),
+        Strict("-", "jsonb text > jsonb", a => WithoutNames(a.Json(0), [a[1]])),
+        Strict("-", "jsonb _text > jsonb", a => WithoutNames(a.Json(0), a.List(1))),
+        Strict("-", "jsonb int4 > jsonb", a => a.Text(0)[0] == '[' ? Without(a.Json(0), a.Shown(1)!)
+            : throw PgError.BadArgument("cannot delete from a scalar or an object by an integer index")),
+        Strict("#-", "jsonb _text > jsonb", a => Edited(a, Without)),
+        Strict("jsonb_insert", "jsonb _text jsonb bool? > jsonb", a => Edited(a, (parent, step) => Inserted(parent, step, a.Text(2), isAfter: a[3] is true))),
+        Strict("jsonb_strip_nulls", "jsonb > jsonb", a => WithoutNulls(a.Json(0))),
         Strict("jsonb_set", "jsonb _text jsonb bool? > jsonb", a => a.Text(0)[0] is not ('{' or '[') ? throw PgError.BadArgument("cannot set path in scalar")
             : a.List(1) is [] ? a[0] : With(a.Json(0), a.List(1), a.Text(2), creates: a[3] is not false)),
     ];
@@ -95,6 +99,44 @@ internal static class PgJsonFunctions
         };
     }
 
+    private static string WithoutNames(JsonElement whole, object?[] names) => whole.ValueKind == JsonValueKind.Object
+        ? ObjectOf(Texts(whole).Where(member => !names.Contains(member.Name)))
+        : ArrayOf(Items(whole).Where(item => item.ValueKind != JsonValueKind.String || !names.Contains(item.GetString())).Select(item => item.GetRawText()));
+
+    private static string WithoutNulls(JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.Object =>
+            ObjectOf(Members(value).Where(one => one.Value.ValueKind != JsonValueKind.Null).Select(one => (one.Name, WithoutNulls(one.Value)))),
+        JsonValueKind.Array => ArrayOf(Items(value).Select(WithoutNulls)),
+        _ => value.GetRawText(),
+    };
+
+    /// <summary>Changes the object or the array in which a path ends. A path that leads nowhere changes nothing.</summary>
+    /// <param name="edit">Takes that one and the last step, and gives its new text.</param>
+    private static string Edited(PgArguments a, Func<JsonElement, string, string> edit)
+    {
+        if (a.Text(0)[0] is not ('{' or '[')) throw PgError.BadArgument("cannot change a path in a scalar");
+        if (a.List(1).Contains(null)) throw PgError.Of("22004", "a path element is null");
+        return a.List(1) is [.. var way, string last] && At(a.Json(0), way) is { ValueKind: JsonValueKind.Object or JsonValueKind.Array } parent
+            ? With(a.Json(0), way, edit(parent, last), creates: false) : a.Text(0);
+    }
+
+    private static string Without(JsonElement parent, string step) => parent.ValueKind == JsonValueKind.Object ? WithoutNames(parent, [step])
+        : ArrayOf(Items(parent).Where((_, place) => place != PlaceOf(step, parent.GetArrayLength())).Select(item => item.GetRawText()));
+
+    private static string Inserted(JsonElement parent, string step, string value, bool isAfter)
+    {
+        if (parent.ValueKind == JsonValueKind.Object)
+            return At(parent, [step]) is null ? ObjectOf(Texts(parent).Append((step, value))) : throw PgError.BadArgument("cannot replace existing key");
+        var items = Items(parent).Select(item => item.GetRawText()).ToList();
+        items.Insert(Math.Clamp(PlaceOf(step, items.Count) + (isAfter ? 1 : 0), 0, items.Count), value);
+        return ArrayOf(items);
+    }
+
+    /// <summary>A step below zero counts from the end.</summary>
+    private static int PlaceOf(string step, int count) =>
+        int.TryParse(step, out var given) ? Math.Min(given < 0 ? given + count : given, count) : throw PgError.BadText(PgType.Int4, step);
+
     private static string With(JsonElement whole, object?[] path, string value, bool creates)
     {
         if (path is not [var first, .. var rest]) return value;
@@ -103,8 +145,7 @@ internal static class PgJsonFunctions
         if (inner is null || whole.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array)) return whole.GetRawText();
         if (whole.ValueKind == JsonValueKind.Object) return ObjectOf(Texts(whole).Append((step, inner)));
         var items = Items(whole).Select(item => item.GetRawText()).ToList();
-        var place = int.TryParse(step, out var given) ? Math.Min(given < 0 ? given + items.Count : given, items.Count)
-            : throw PgError.BadText(PgType.Int4, step);
+        var place = PlaceOf(step, items.Count);
         return ArrayOf([.. items.Take(place), inner, .. items.Skip(place + 1)]);
     }
 }

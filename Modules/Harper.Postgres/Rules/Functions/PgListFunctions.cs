@@ -25,6 +25,7 @@ internal static class PgListFunctions
         Lax("array_position", "_T T > int4", a =>
             Array.FindIndex(a.List(0), item => SqlOrder.Compare(item, a[1]) == 0) is >= 0 and var at ? at + a.Types[0].First : null),
         Lax("array_remove", "_T T > _T", a => a[0] is null ? null : a.List(0).Where(item => SqlOrder.Compare(item, a[1]) != 0)),
+        Lax("array_replace", "_T T T > _T", a => a[0] is null ? null : a.List(0).Select(item => SqlOrder.Compare(item, a[1]) == 0 ? a[2] : item)),
         Lax("array_to_string", "_T text text? > text", a => a[0] is null || a[1] is null ? null
             : TextFunctions.Join(a.Text(1), a.List(0).Select(item => item is null ? a[2] : PgText.Of(item, a.Types[0].Element!, a.Context)), a.Run)),
         Lax("string_to_array", "text text text? > _text", a => a[0] is null ? null : Split(a).Select(part => part.Equals(a[2]) ? null : part)),

@@ -24,6 +24,7 @@ internal static class PgNumberFunctions
         OfOne("round", Math.Round), OfOne("trunc", Math.Truncate), OfOne("floor", Math.Floor), OfOne("ceil ceiling", Math.Ceiling),
         OfOne("sign", x => Math.Sign(x)), OfOne("cbrt", Math.Cbrt), OfOne("degrees", x => x / (Math.PI / 180)), OfOne("radians", x => x * (Math.PI / 180)),
         OfOne("sin", Math.Sin), OfOne("cos", Math.Cos), OfOne("tan", Math.Tan), OfOne("asin", Math.Asin), OfOne("acos", Math.Acos), OfOne("atan", Math.Atan),
+        OfOne("cot", x => 1 / Math.Tan(x)),
     ];
 
     private static IEnumerable<PgFunction> OfNumerics =>

@@ -48,6 +48,7 @@ internal static partial class PgTextFunctions
         Strict("decode", "text text > bytea", a => IsHex(a.Text(1)) ? PgText.Parse("\\x" + a.Text(0), PgType.Bytea, a.Context)
             : Base64.IsValid(a.Text(0)) ? Convert.ToHexStringLower(Convert.FromBase64String(a.Text(0))) : throw PgError.BadArgument("invalid base64")),
         Strict("quote_ident", "text > text", a => PgNames.Quoted(a.Text(0))),
+        Lax("quote_nullable", "any > text", a => a[0] is null ? "NULL" : AsLiteral(Cast(a, 0))),
         Strict("quote_literal", "any > text", a => AsLiteral(Cast(a, 0))),
         Strict("parse_ident", "text > _text", a => PgNames.Split(a.Text(0), '.')),
         Strict("gen_random_uuid", "> uuid", a => a.Run.Host.Node.NewId().ToString()) with { IsVolatile = true },

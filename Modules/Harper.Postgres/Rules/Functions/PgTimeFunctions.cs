@@ -36,6 +36,9 @@ internal static class PgTimeFunctions
         Strict("date_trunc", "text timestamptz text > timestamptz", a => Truncated(a.Text(0), a.Time(1), ZoneOf(a, 2))),
         Strict("date_trunc", "text interval > interval", a => Truncated(a.Text(0), a.Span(1))),
         Strict("to_timestamp", "float8 > timestamptz", a => checked(((long)a.Float(0) * Second) + (long)Math.Round(a.Float(0) % 1 * Second))),
+        Strict("make_interval", "int4? int4? int4? int4? int4? int4? float8? > interval", a => checked(new PgInterval(
+            (int)((12 * a.Whole(0)) + a.Whole(1)), (int)((7 * a.Whole(2)) + a.Whole(3)),
+            (((60 * a.Whole(4)) + a.Whole(5)) * 60_000_000) + (a.Count < 7 ? 0 : (long)Math.Round(a.Float(6) * 1e6))))),
         Strict("make_date", "int4 int4 int4 > date", a => DayOf(a.Whole(0), a.Whole(1), a.Whole(2))),
         Strict("make_time", "int4 int4 float8 > time", a => ClockOf(a.Whole(0), a.Whole(1), a.Float(2))),
         Strict("make_timestamp", "int4 int4 int4 int4 int4 float8 > timestamp", a =>

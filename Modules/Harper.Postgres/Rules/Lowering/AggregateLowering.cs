@@ -11,7 +11,7 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
 {
     private static readonly FrozenSet<string> Names = (
         "count sum avg min max bool_and bool_or every string_agg array_agg json_agg jsonb_agg json_object_agg jsonb_object_agg stddev stddev_samp stddev_pop "
-        + "variance var_samp var_pop corr percentile_cont percentile_disc mode").Split(' ').ToFrozenSet();
+        + "bit_and bit_or bit_xor variance var_samp var_pop corr percentile_cont percentile_disc mode").Split(' ').ToFrozenSet();
 
     private readonly PgLowering _statement = scope.Statement;
     private readonly PgScope _inner = scope.In(call.Over is null ? "the argument of an aggregate" : null);
@@ -59,6 +59,7 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
         ("min" or "max", [{ Type.Category: not ('B' or 'U') } value]) =>
             Engine(call.Name.ToUpperInvariant(), value.Type.Category == 'S' && value.Type != Bpchar ? Text : value.Type, Comparisons.Ordered(value)),
         ("bool_and" or "every" or "bool_or", [{ Type.Category: 'B' } value]) => Engine(call.Name == "bool_or" ? "MAX" : "MIN", Bool, value),
+        ("bit_and" or "bit_or" or "bit_xor", [{ Type.IsInteger: true } value]) => Collected(value, value.Type, Bits),
         ("sum", [{ Type.Category: 'N' or 'T' } value]) => Sum(value),
         ("avg", [{ Type.Category: 'N' or 'T' } value]) => Apply("/", value.Type.IsInteger ? Exact(Sum(value)) : Sum(Wide(value)), Count(value)),
         (['s', 't', 'd', ..] or ['v', ..], [{ Type.Category: 'N' } value]) => Variance(value),
@@ -83,6 +84,9 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
 
     private Typed Collected(Typed value, PgType type, Func<object?[], object?> end) =>
         _statement.Map(call.Name, Engine("ARRAY", Record, value), type, items => items is object?[] { Length: > 0 } all ? end(all) : null);
+
+    private object? Bits(object?[] items) => items.OfType<object>().Select(PgValue.Long).ToList() is [_, ..] numbers
+        ? PgValue.Whole(numbers.Aggregate((all, one) => call.Name switch { "bit_and" => all & one, "bit_or" => all | one, _ => all ^ one }), Int8) : null;
 
     private Typed AsJson(Typed value, Func<object?[], object?> end) =>
         _statement.Convert(Collected(value, PgType.Json, end), call.Name[4] == 'b' ? Jsonb : PgType.Json, CastPlace.Explicit);

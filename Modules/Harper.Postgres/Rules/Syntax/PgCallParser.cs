@@ -21,6 +21,8 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
                 name = tokens.TakeAny("both", "leading", "trailing") switch { "leading" => "ltrim", "trailing" => "rtrim", _ => "btrim" };
                 var first = tokens.Is("from") ? [] : tokens.List(terms.Parse);
                 return tokens.Before(")", new PgTerm.Function(at, name, terms.After("from") is { } text ? [text, .. first] : [.. first]));
+            case "make_interval" when tokens[1].Is("=>"):
+                return new(at, name, Named("years", "months", "weeks", "days", "hours", "mins", "secs"));
             case "overlay" or "rollup" or "cube" or "grouping":
                 throw PgError.NotServed(name.ToUpperInvariant(), at: at);
             default:
@@ -44,6 +46,22 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
             window = window with { Frame = tokens.Take("between") ? (unit, tokens.Before("and", Edge()), Edge()) : (unit, Edge(), new PgEdge(0, null)) };
         tokens.Refuse("exclude", name: "a window frame with EXCLUDE");
         return tokens.Before(")", window);
+    }
+
+    /// <summary>Arguments such as <c>days => 2</c>, in the order of the parameters. One that is left out is 0.</summary>
+    private PgTerm[] Named(params string[] parameters)
+    {
+        var arguments = new PgTerm?[parameters.Length];
+        do
+        {
+            var place = Array.IndexOf(parameters, tokens.Current.Value);
+            if (place < 0 || arguments[place] is not null) throw tokens.Unexpected();
+            tokens.Take();
+            tokens.Expect("=>");
+            arguments[place] = terms.Parse();
+        }
+        while (tokens.Take(","));
+        return tokens.Before(")", Array.ConvertAll(arguments, argument => argument ?? new PgTerm.Constant(tokens.At, 0d, PgType.Int4)));
     }
 
     private PgEdge Edge()
