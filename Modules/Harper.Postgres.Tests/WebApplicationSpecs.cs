@@ -27,8 +27,8 @@ public sealed class WebApplicationSpecs : IAsyncDisposable
 
     private string[] Settings =>
     [
-        $"--chdir={_folder.Path}", $"PGHOST={_balancer!.Address}", "PGPORT=5432", $"PGDATABASE={Database}", "PGUSER=admin", $"PGPASSWORD={SecuredNode.Password}",
-        $"PATH={Installed}/bin:{Environment.GetEnvironmentVariable("PATH")}", $"NODE_PATH={Installed}/js/node_modules",
+        $"--chdir={_folder.Path}", $"PGHOST={_balancer!.Address}", "PGPORT=5432", $"PGDATABASE={Database}", "PGUSER=admin",
+        $"PGPASSWORD={SecuredNode.Password}", $"PATH={Installed}/bin:{Environment.GetEnvironmentVariable("PATH")}", $"NODE_PATH={Installed}/js/node_modules",
     ];
 
     [LongRunFact]
@@ -115,7 +115,8 @@ public sealed class WebApplicationSpecs : IAsyncDisposable
             if (!node.IsRunning) await node.StartAgainAsync();
             var said = "";
             await Wait.UntilAsync(
-                async () => (said = await RunAsync("psql", "-XAt", "-h", node.Address, "-c", query)) == rows + "\n", $"{node.Address} has all", seen: () => said);
+                async () => (said = await RunAsync("psql", "-XAt", "-h", node.Address, "-c", query)) == rows + "\n", $"{node.Address} has all",
+                seen: () => said);
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Harper.Core.Values;
 using static Harper.Core.Sql.Postgres.PgFunction;
 using static Harper.Core.Sql.Postgres.PgJson;
 

@@ -6,7 +6,7 @@ using static Harper.Core.Sql.Postgres.PgFunction;
 
 namespace Harper.Core.Sql.Postgres;
 
-/// <summary>The functions that take a JSON path of members and subscripts, such as <c>$.lines[*].price</c>. Paths are lax: what is missing gives nothing.</summary>
+/// <summary>The functions that take a JSON path of members and subscripts, such as <c>$.lines[*].price</c>. What is missing gives nothing.</summary>
 internal static partial class PgJsonPaths
 {
     public static IEnumerable<PgFunction> All =>
