@@ -42,12 +42,13 @@ internal sealed record CopyFormat(string Kind, char Delimiter, string Null, bool
     {
         var name = tokens.Take("force", "quote") ? "force_quote" : tokens.Label().Value;
         if (name is "csv" or "binary") return ("format", name);
-        if (name == "header" && (!isEnclosed || tokens.IsAny(",", ")"))) return (name, "on");
+        if (name is "header" or "freeze" && (!isEnclosed || tokens.IsAny(",", ")"))) return (name, "on");
         tokens.Take("as");
         var value = tokens.Take().Value;
-        return (name, value.ToLowerInvariant()) is ("format" or "delimiter" or "null" or "quote" or "escape", _) or ("header", not "match") or ("force_quote",
-            "*")
-            or ("encoding", "utf8" or "utf-8") ? (name, value) : throw PgError.NotServed($"COPY with this {name.ToUpperInvariant()}");
+
+        // FREEZE spares PostgreSQL a later vacuum, which a node does not need.
+        return (name, value.ToLowerInvariant()) is ("format" or "delimiter" or "null" or "quote" or "escape" or "freeze", _) or ("header", not "match")
+            or ("force_quote", "*") or ("encoding", "utf8" or "utf-8") ? (name, value) : throw PgError.NotServed($"COPY with this {name.ToUpperInvariant()}");
     }
 
     private string Quoted(string field) => !QuotesAll && field != Null && field != "\\." && !field.AsSpan().ContainsAny([Delimiter, Quote, '\n', '\r']) ? field
