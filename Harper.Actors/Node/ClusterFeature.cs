@@ -114,7 +114,7 @@ public sealed class ClusterFeature
         if (View.Settings.IsLeaf) AddAlarms((_leaf = new LeafTroubles(View, Board)).Alarms);
         _calls = new PeerCalls(_transport, parts.Membership.Self, parts.Sockets) { Owner = _sockets };
         _operations.Relay = _calls.Relay = new RelayedCalls(View, Board, _calls);
-        Confirmations = new PeerConfirmations(View, parts.ConfirmationDeadline);
+        Confirmations = new PeerConfirmations(View, parts.ConfirmationDeadline) { IsOriginal = peer => Others.IsOriginal(peer) };
         Spread = new SpreadTables(View, parts.Clock, parts.Residency, DialAsync);
         AddAlarms(() => Spread.All.SelectMany(ResidencyReport.AlarmsOf));
         Consensus = new ConsensusFeature(View, new ControlDoor(View, parts.Certificates?.Tls.Live));

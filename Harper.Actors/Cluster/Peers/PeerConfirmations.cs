@@ -30,6 +30,9 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
     /// <summary>Whether a write asked for confirmations within the last second, or still waits for them.</summary>
     internal bool AreAwaited => Environment.TickCount64 < Volatile.Read(ref _awaitedUntil) || !_waiting.IsEmpty;
 
+    /// <summary>An original confirms the writes of a table that SQL has declared, without getting them.</summary>
+    internal Func<NodeName, bool> IsOriginal { get; init; } = _ => false;
+
     /// <summary>Takes a confirmation: the peer has stored durably everything up to this position of this node's log.</summary>
     public void Report(DatabaseName database, NodeName peer, double position)
     {
@@ -108,8 +111,15 @@ public sealed class PeerConfirmations(IClusterMembers members, TimeSpan deadline
     {
         if (members is not MembershipView view || written.Version <= 0) return null;
         List<(NodeName, DatabaseLink)>? narrow = null;
+        var catalog = database.Engine.Catalog;
         foreach (var (name, peer) in view.Current.Plan.Peers)
-            if (peer.Links.GetValueOrDefault(database.Name) is { } link && link.Sends != TableFilter.All) (narrow ??= []).Add((name, link));
+        {
+            if (peer.Links.GetValueOrDefault(database.Name) is not { } link) continue;
+            if (catalog.Hidden.Count > 0 && IsOriginal(name))
+                link = link with { Sends = link.Sends.And(TableFilter.AllBut(catalog.Tables.Keys.Where(table => catalog.Tables[table].IsOfSql))) };
+            if (link.Sends != TableFilter.All) (narrow ??= []).Add((name, link));
+        }
+
         if (narrow is null) return null;
 
         // A decided write lies somewhere after its version, and any other at it.
