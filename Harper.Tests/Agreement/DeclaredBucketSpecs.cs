@@ -1,6 +1,5 @@
 using Harper.Tests.Buckets;
 using Harper.Tests.Postgres;
-using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Buckets.TestBucket;
 

@@ -25,8 +25,8 @@ public sealed class DeclaredSchemaSpecs : IDisposable
     private readonly TestDatabase _node = new(withTable: false);
     private readonly Declaring _leader = new(Guid.NewGuid());
 
-    public DeclaredSchemaSpecs() =>
-        Assert.Equal("Written", Declare(schema => schema.With(Indexed(Table("pets", "age"), "age")), Put("pets", "a", ("age", 3)), Put("pets", "b", ("age", 1))));
+    public DeclaredSchemaSpecs() => Assert.Equal(
+        "Written", Declare(schema => schema.With(Indexed(Table("pets", "age"), "age")), Put("pets", "a", ("age", 3)), Put("pets", "b", ("age", 1))));
 
     private DatabaseCatalog Catalog => _node.Engine.Catalog;
 
@@ -64,7 +64,8 @@ public sealed class DeclaredSchemaSpecs : IDisposable
     [Fact]
     public void Of_two_transactions_that_change_one_table_the_second_should_fail_and_one_about_another_table_should_not()
     {
-        var (emptying, creating) = (Changing(Catalog, schema => schema.With(schema.Table("pets")!.Emptied())), Changing(Catalog, schema => schema.With(Table("cats"))));
+        var emptying = Changing(Catalog, schema => schema.With(schema.Table("pets")!.Emptied()));
+        var creating = Changing(Catalog, schema => schema.With(Table("cats")));
         var referring = Changing(Catalog, schema => schema.With(Table("toys") with { ForeignKeys = [new("owner", ["id"], "pets", ["id"])] }));
         Assert.Equal("Written", Declare(schema => schema.DropTable("pets")));
 
@@ -163,6 +164,23 @@ public sealed class DeclaredSchemaSpecs : IDisposable
         using var view = other.Engine.OpenView(other.Now);
         Assert.Equal(["age=3 id=a", "age=1 id=b"], Rows(view, view.Catalog.Find(Pets)!));
         Assert.Equal(["id=own"], Rows(view, view.Catalog.Tables.Values.Single(table => table.Name.Value.StartsWith("pets_before_", StringComparison.Ordinal))));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_cluster_that_is_joined_should_keep_the_rows_of_a_table_whose_name_the_other_has_declared_later(bool isDropped)
+    {
+        using var other = new TestDatabase(self: new NodeName("other"), withTable: false);
+        var leader = new Declaring(Guid.NewGuid());
+        leader.Decide(other.Engine, other.Commit, _node.Now += 10, Changing(other.Engine.Catalog, schema => schema.With(Table("pets"))).Writes);
+        if (isDropped) leader.Decide(other.Engine, other.Commit, _node.Now += 10, Changing(other.Engine.Catalog, schema => schema.DropTable("pets")).Writes);
+        foreach (var request in leader.Decision!.CommitsFor(Catalog, 0)!) _node.Commit(request with { Previous = RemoteResolution.Unordered });
+        _node.Reopen();
+
+        var kept = Catalog.Tables.Values.Single(table => table.Name != Pets);
+        Assert.Equal(["age=3 id=a", "age=1 id=b"], Read(kept.Name.Value));
+        Assert.True(kept is { Declaration: null, Replicate: false });
     }
 
     [Fact]

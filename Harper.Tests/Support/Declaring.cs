@@ -10,7 +10,7 @@ using Harper.Core.Values;
 
 namespace Harper.Tests.Support;
 
-/// <summary>Stands in for the leader of a cluster: it decides transactions with declarations at an engine, through the bytes of proposals and decisions.</summary>
+/// <summary>Stands in for the leader of a cluster: it decides declarations at an engine, through the bytes of proposals and decisions.</summary>
 internal sealed class Declaring(Guid origin)
 {
     public Stamp Last { get; private set; } = new(0, AgreedOrigin.Of(origin));

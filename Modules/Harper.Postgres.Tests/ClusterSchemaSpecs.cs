@@ -13,7 +13,8 @@ public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
     [SlowData(6000)]
     public async Task A_node_that_was_away_and_one_that_joins_should_get_every_change_of_schema_with_its_rows(int rows)
     {
-        await RunAsync(Nodes[0], $"CREATE TABLE pet (id int PRIMARY KEY, age int, gone text); INSERT INTO pet SELECT n, 1, 'x' FROM generate_series(1, {rows}) n");
+        await RunAsync(Nodes[0], "CREATE TABLE pet (id int PRIMARY KEY, age int, gone text); "
+            + $"INSERT INTO pet SELECT n, 1, 'x' FROM generate_series(1, {rows}) n");
         await RunAsync(Nodes[1], "CREATE TABLE old (id int PRIMARY KEY); INSERT INTO old VALUES (1)");
         await UntilAsync(Nodes[2], "SELECT count(*) FROM data.old", "1");
         await Nodes[2].StopAsync();

@@ -106,7 +106,7 @@ public readonly record struct LocalWrite(
 
     internal WriteSource Source { get; init; }
 
-    /// <summary>The <see cref="Schema.TableLife.Form"/> for which its values were encoded; 0: the table was not declared by SQL, or there are no values.</summary>
+    /// <summary>The <see cref="Schema.TableLife.Form"/> for which its values were encoded; 0: it has none, or SQL has not declared the table.</summary>
     internal int Form { get; init; }
 
     /// <summary>The key is a GUID that was made for this write, so no node has a row under it.</summary>

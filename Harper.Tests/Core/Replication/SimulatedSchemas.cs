@@ -82,7 +82,8 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
     private static string Shown(SimulatedNode node)
     {
         using var view = node.OpenView();
-        return string.Join('\n', view.Catalog.Tables.Values.Where(table => table.Name.Value is not ("t" or Ordinary)).Select(Table).Order(StringComparer.Ordinal));
+        var agreed = view.Catalog.Tables.Values.Where(table => table.Name.Value is not ("t" or Ordinary));
+        return string.Join('\n', agreed.Select(Table).Order(StringComparer.Ordinal));
 
         string Table(TableDefinition table)
         {
@@ -113,8 +114,9 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
     {
         var (key, row, rows) = ($"k{chance.Next(10)}", NewRow(table), _rows[table.Name]);
         var put = Puts(table.Name, table, [KeyValuePair.Create(key, row)]).Single();
+        var patched = rows.GetValueOrDefault(key, row).SetItems(row);
         if (chance.Next(5) == 0) Commit(leader, null, [put with { Mode = WriteMode.Delete }], () => _rows[table.Name] = rows.Remove(key));
-        else Commit(leader, null, [put with { Mode = WriteMode.Upsert }], () => _rows[table.Name] = rows.SetItem(key, rows.GetValueOrDefault(key, row).SetItems(row)));
+        else Commit(leader, null, [put with { Mode = WriteMode.Upsert }], () => _rows[table.Name] = rows.SetItem(key, patched));
     }
 
     private void Alter(SimulatedNode leader, TableDeclaration table)
@@ -129,7 +131,8 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
             3 or 4 when freeColumn is not null && column != "id" => (_schema.RenameColumn(name, column, freeColumn, text => text), name),
             5 when column != "id" => (_schema.DropColumn(name, column), name),
             6 when freeName is not null => (_schema.RenameTable(name, freeName), freeName),
-            7 when column != "id" => (_schema.With(table.Indexes.Length > 1 ? table with { Indexes = table.Indexes[..1] } : Declaring.Indexed(table, column)), name),
+            7 when column != "id" =>
+                (_schema.With(table.Indexes.Length > 1 ? table with { Indexes = table.Indexes[..1] } : Declaring.Indexed(table, column)), name),
             _ => (_schema, name),
         };
         if (after.Table(target) is { NeedsRewrite: true } changed) Begin(leader, name, after, changed);
@@ -197,7 +200,8 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
 
         expect();
         _schema = leader.Engine.Catalog.Schema;
-        _moments[_leader.Last.Version] = string.Join('\n', _rows.Select(table => Expected(_schema.Table(table.Key)!, table.Value)).Order(StringComparer.Ordinal));
+        _moments[_leader.Last.Version] =
+            string.Join('\n', _rows.Select(table => Expected(_schema.Table(table.Key)!, table.Value)).Order(StringComparer.Ordinal));
 
         // Voters get a decision from their own logs too, unless they are behind.
         foreach (var voter in nodes.Where(node => chance.Next(3) == 0 && node.Engine.Positions.Through.GetValueOrDefault(before.Origin) == before.Version))

@@ -30,6 +30,9 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     private static readonly TimeSpan ArrivalDeadline = TimeSpan.FromSeconds(5);
 
+    /// <summary>A change of schema has arrived only when its indexes are built.</summary>
+    private static readonly TimeSpan SchemaDeadline = TimeSpan.FromSeconds(60);
+
     private readonly ConcurrentDictionary<DatabaseName, double> _droppedTo = new();
 
     private UnmarkedDrops Unmarked => LazyInitializer.EnsureInitialized(ref field, () => new UnmarkedDrops(actors.Parts));
@@ -182,7 +185,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
         if (proposal.IsDrop || (onlyReads && !database.Engine.Catalog.HasAgreedTables)) return verdict.Result;
 
         // A refusal waits too, so that a caller who reads again finds what made it fail.
-        var hasArrived = await database.WaitForVersionAsync(verdict.Last, ArrivalDeadline, cancellation).ConfigureAwait(false);
+        var patience = proposal.ChangesSchema && verdict.Result is CommitResult.Written ? SchemaDeadline : ArrivalDeadline;
+        var hasArrived = await database.WaitForVersionAsync(verdict.Last, patience, cancellation).ConfigureAwait(false);
         if (hasArrived && proposal.Tables.IsEmpty && verdict.Last.Version > 0)
             hasArrived = await database.WaitUntilAsync(() => Covers(database, verdict.Last.Origin), ArrivalDeadline, cancellation).ConfigureAwait(false);
         if (verdict.Result is CommitResult.Rejected { Reason: CommitRejection.Overloaded } busy) throw Unavailable(busy.Message);

@@ -20,7 +20,9 @@ internal sealed class LeftStages
         var catalog = database.Engine.Catalog;
         if (_seen.Count == 0 && !catalog.Hidden.Keys.Any(name => HiddenTables.IsStage(name.Value))) return null;
         _seen = catalog.Hidden.Values.Where(table => HiddenTables.IsStage(table.Name.Value)).ToDictionary(table => table.Name, table =>
-            database.Engine.ChangedIn(table) is var commit && _seen.TryGetValue(table.Name, out var seen) && seen.ChangedIn == commit ? seen : (commit, database.Now));
+            database.Engine.ChangedIn(table) is var commit && _seen.TryGetValue(table.Name, out var seen) && seen.ChangedIn == commit
+                ? seen
+                : (commit, database.Now));
         var left = _seen.Where(stage => database.Now - stage.Value.At > IdleMs).Select(stage => SchemaRow.EndOf(stage.Key.Value)).ToList();
         return left is [] ? null : Proposal.Of(catalog, new CommitRequest.Local([.. left], null));
     }

@@ -27,7 +27,8 @@ internal static class DeclaredEdits
         if (table?.Definition is not { Declaration: not null } declared) return true;
         if (edit is SchemaEdit.EnsureTable { Table: var file } && OnlyExports(file, declared))
         {
-            var exported = declared with { Exported = file.Exported || declared.Declaration.IsExported, ExportPath = file.ExportPath, HasNoTopics = file.HasNoTopics };
+            var isExported = file.Exported || declared.Declaration.IsExported;
+            var exported = declared with { Exported = isExported, ExportPath = file.ExportPath, HasNoTopics = file.HasNoTopics };
             if (exported != declared) TableChanges.Become(group, table, table.Stored with { Definition = exported });
         }
         else if (edit is not SchemaEdit.WidenType)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
@@ -18,13 +19,13 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
     public CommitResult.Rejected? Apply(ref CommitRequest.Local request)
     {
         var proposed = SchemaRow.Leading(request.Writes).ToList();
-        foreach (var (index, row) in proposed.Index())
-            if ((request.Writes[index].Mode == WriteMode.Check ? RefuseChanged(new TableName(row.Table!), row.Seen) : Refuse(row)) is { } refusal) return refusal;
+        foreach (var (row, write) in proposed.Zip(request.Writes))
+            if ((write.Mode == WriteMode.Check ? RefuseChanged(new TableName(row.Table!), row.Seen) : Refuse(row)) is { } refusal) return refusal;
 
         var before = proposed.Select(row => row.Declaration is TableDeclaration ? new TableName(row.Table!) : default(TableName?)).OfType<TableName>()
             .Select(name => (Name: name, group.State.Tables.GetValueOrDefault(name)?.Definition)).ToList();
         var writes = request.Writes.Select((write, index) =>
-            index < proposed.Count && write.Mode == WriteMode.Put ? Stored(proposed[index]).ToWrite() : write).ToImmutableArray();
+            index < proposed.Count && write.Mode == WriteMode.Put ? Stored(proposed[index], write.Key).ToWrite() : write).ToImmutableArray();
         request = request with { Writes = writes };
         var declarations = writes.Take(proposed.Count).Where(write => write.Mode == WriteMode.Put);
         SchemaFollowing.Precede(group, declarations.Select(write => new Change(write.Table, write.Key, ChangeKind.Put, write.Value)), stamp);
@@ -44,7 +45,8 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
         if (group.State.Name.IsSystem || group.State.Name == DatabaseName.Access)
             return new(CommitRejection.InvalidSchema, $"The schema of '{group.State.Name}' belongs to the node");
         if (row.Declaration is not TableDeclaration table) return null;
-        if (table.Name.AsSpan().ContainsAny('/', '`')) return new(CommitRejection.InvalidSchema, $"'{table.Name}' cannot name a table: leave out slashes and backticks");
+        if (table.Name.AsSpan().ContainsAny('/', '`'))
+            return new(CommitRejection.InvalidSchema, $"'{table.Name}' cannot name a table: leave out slashes and backticks");
         if (group.State.Tables.GetValueOrDefault(name) is { Definition.Declaration: null })
             return new(CommitRejection.TableExists, $"Table '{name}' already exists in database '{group.State.Name}'");
         if (table.Life is not { Began: 0, Stage: { } stage }) return null;
@@ -62,12 +64,14 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
         return written.Concat([table.DecidedTo, table.Definition.Began, table.Definition.DroppedUpTo]).Max() > since ? Overtaken($"Table '{name}'") : null;
     }
 
-    private SchemaRow Stored(SchemaRow row)
+    private SchemaRow Stored(SchemaRow row, RecordKey key)
     {
-        if (row.Declaration is not TableDeclaration { Life: { Began: 0 } life } table) return row with { Seen = 0 };
-        life = life.Stage is { } stage
+        var earlier = group.State.Tables.TryGetValue(HiddenTables.Schema, out var rows) ? group.Find(rows, key).Current : null;
+        row = row with { Seen = 0, Line = earlier is { Alive: true } ? SchemaRow.Read(key, earlier.Value).Line : stamp.Version };
+        if (row.Declaration is not TableDeclaration { Life: var life } table) return row;
+        life = life.Began > 0 ? life : life.Stage is { } stage
             ? life with { Began = group.State.Tables[new TableName(stage)].Definition.Began, SwappedAt = stamp.Version }
             : life with { Began = stamp.Version };
-        return new SchemaRow(row.Key, table with { Life = life });
+        return row with { Declaration = table with { Life = life with { Line = row.Line } } };
     }
 }

@@ -37,7 +37,7 @@ internal static class SchemaFollowing
             group.Apply(group.Find(TableChanges.FindOrMake(group, change.Table)!, change.Key), change, stamp);
     }
 
-    /// <summary>Makes a hidden table that a change names. Null: it is a stage, which has ended, since its declaration would have come before its rows.</summary>
+    /// <summary>Makes a hidden table that a change names. Null: it is a stage that has ended, since a declaration comes before its rows.</summary>
     public static TableState? Make(CommitGroup group, TableName name)
     {
         if (HiddenTables.IsStage(name.Value))
@@ -71,8 +71,10 @@ internal static class SchemaFollowing
         // A peer may have announced a later table of this name, and thereby the end of this one.
         var name = new TableName(table);
         if ((state.Tables.GetValueOrDefault(name) ?? state.Dropped.GetValueOrDefault(name))?.Definition.DroppedUpTo >= version) return;
+        var present = state.Tables.GetValueOrDefault(name);
+        if (now.Line > 0 && present?.Definition.Declaration is { } other && other.Life.Line != now.Line) Displace(group, present, version);
         if (now.Declaration is not TableDeclaration declared) End(group, name, version);
-        else if (state.Tables.GetValueOrDefault(name) is { } same && same.Definition.Declaration?.Life.Began == declared.Life.Began) Alter(group, same, declared);
+        else if (state.Tables.GetValueOrDefault(name)?.Definition.Declaration?.Life.Began == declared.Life.Began) Alter(group, present!, declared);
         else Begin(group, name, declared);
     }
 
@@ -98,7 +100,9 @@ internal static class SchemaFollowing
         if (earlier is { Declaration: null }) Displace(group, state.Tables[name], life.Began);
         else if (earlier is not null) End(group, name, Math.BitDecrement(life.Began));
         var hadName = state.Dropped.ContainsKey(name);
-        var table = life.Stage is { } stage && state.Tables.TryGetValue(new TableName(stage), out var staged) ? staged : TableChanges.Create(group, spec, declared: true);
+        var table = life.Stage is { } stage && state.Tables.TryGetValue(new TableName(stage), out var staged)
+            ? staged
+            : TableChanges.Create(group, spec, declared: true);
         if (table.Name != name) Rename(group, table, name);
         if (life.Stage is not null) Put(group, state.Dropped, new TableName(life.Stage), table);
         Change(group, table, table.Definition with
@@ -133,9 +137,10 @@ internal static class SchemaFollowing
             wanted with { Id = before.Find(wanted.Name) is { } present && (present.Indexed || !wanted.Indexed) ? present.Id : ++last };
     }
 
-    /// <summary>An operation or a schema file has made a table of this name on a node that had not heard of the declaration. Its rows stay on that node.</summary>
+    /// <summary>A node that had not heard of the declaration has made a table of this name, or another cluster has. Its rows stay on this node.</summary>
     private static void Displace(CommitGroup group, TableState table, double version)
     {
+        if (table.Definition.Declaration?.Life.Stage is { } stage) Put(group, group.State.Dropped, new TableName(stage), null);
         if (table.Rows == 0 && !group.Touched.Any(row => row.Table == table && row.Changed))
         {
             TableChanges.Drop(group, table);
@@ -143,7 +148,7 @@ internal static class SchemaFollowing
         }
 
         Rename(group, table, new TableName(string.Create(CultureInfo.InvariantCulture, $"{table.Name}_before_{version:0}")));
-        Change(group, table, table.Definition with { Replicate = false, AgreedSince = 0, Exported = false });
+        Change(group, table, table.Definition with { Declaration = null, Replicate = false, AgreedSince = 0, Exported = false });
     }
 
     private static void Rename(CommitGroup group, TableState table, TableName name)
@@ -169,5 +174,6 @@ internal static class SchemaFollowing
         }
     }
 
-    private static void Change(CommitGroup group, TableState table, TableDefinition next) => TableChanges.Become(group, table, table.Stored with { Definition = next });
+    private static void Change(CommitGroup group, TableState table, TableDefinition next) =>
+        TableChanges.Become(group, table, table.Stored with { Definition = next });
 }

@@ -35,7 +35,7 @@ internal static class DeclaredIndexing
         if (group.SchemaChanged || group.State.HasUncheckedIndexes) Revise(group);
     }
 
-    /// <summary>For a draft, which is never sealed. The indexes that would go stay in the definition, so that no new one takes an id that readers use.</summary>
+    /// <summary>For a draft, which is never sealed. Indexes that would go stay in the definition, so that no new one takes their ids.</summary>
     public static void BuildAhead(CommitGroup group, TableState table)
     {
         var wanted = Wanted(group.State, table);

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Text.RegularExpressions;
 using Harper.Core.Schema;
 
@@ -18,11 +17,20 @@ internal static class RenameEdits
         if (former.GetValueOrDefault(edit.Attribute) == edit.To) return null;
         if (definition.Find(edit.Attribute) is null)
             return new(CommitRejection.NoSuchAttribute, $"attribute '{edit.Attribute}' does not exist in {group.State.Name}.{table.Name}");
-        if (definition.Find(edit.To) is not null || definition.Derived.Find(edit.To) is not null || table.StoredShapes.MayName(edit.To) || former.ContainsKey(edit.To))
-            return new(CommitRejection.AttributeExists, $"Table '{table.Name}' has or has had an attribute '{edit.To}', whose values records may hold: choose another name");
+        if (definition.Find(edit.To) is not null || definition.Derived.Find(edit.To) is not null
+            || table.StoredShapes.MayName(edit.To) || former.ContainsKey(edit.To))
+        {
+            return new(CommitRejection.AttributeExists,
+                $"Table '{table.Name}' has or has had an attribute '{edit.To}', whose values records may hold: choose another name");
+        }
+
         if (definition.Refuses(TableFeature.Renaming) is { } spread) return Invalid(spread);
         if (IsMentioned(definition, edit.Attribute))
-            return Invalid($"The schema file of '{table.Name}' says more about '{edit.Attribute}' than its type: rename it there, with @renamed(from: \"{edit.Attribute}\")");
+        {
+            return Invalid($"The schema file of '{table.Name}' says more about '{edit.Attribute}' than its type: "
+                + $"rename it there, with @renamed(from: \"{edit.Attribute}\")");
+        }
+
         AttributeRenames.Follow(group, table, FormerNames.Adding(former, edit.Attribute, edit.To));
         return null;
     }
@@ -63,8 +71,8 @@ internal static class RenameEdits
     }
 
     /// <summary>Rules by row, nested types, indexes and computed attributes name attributes in their texts.</summary>
-    private static bool IsMentioned(TableDefinition table, string attribute) =>
-        Regex.IsMatch(FormerNames.AddTo(table.NestedTypes, ImmutableDictionary<string, string?>.Empty) + table.Derived.ToText(), $@"(?<!\w){Regex.Escape(attribute)}(?!\w)");
+    private static bool IsMentioned(TableDefinition table, string attribute) => Regex.IsMatch(
+        FormerNames.AddTo(table.NestedTypes, FormerNames.None) + table.Derived.ToText(), $@"(?<!\w){Regex.Escape(attribute)}(?!\w)");
 
     private static CommitResult.Rejected Invalid(string message) => new(CommitRejection.InvalidSchema, message);
 }

@@ -53,7 +53,8 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
     public string? Dangling() => (
         from table in Tables
         from key in table.ForeignKeys
-        where Table(key.Table)?.Indexes.Any(index => index.IsUnique && index.Parts.Select(part => part.Column!).ToHashSet().SetEquals(key.ParentColumns)) != true
+        let unique = Table(key.Table)?.Indexes.Where(index => index.IsUnique) ?? []
+        where !unique.Any(index => index.Parts.Select(part => part.Column!).ToHashSet().SetEquals(key.ParentColumns))
         select $"the key of '{key.Table}' to which '{key.Name}' refers").Concat(
         from table in Tables
         from column in table.Columns

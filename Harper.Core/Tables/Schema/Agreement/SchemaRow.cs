@@ -11,9 +11,12 @@ namespace Harper.Core.Schema;
 /// <param name="Seen">In a proposal: the version of the row that its transaction has seen, or 0 if there was none.</param>
 internal sealed record SchemaRow(string Key, Declaration? Declaration, double Seen = 0)
 {
-    private const string Declared = "declaration", SeenAt = "seen";
+    private const string Declared = "declaration", SeenAt = "seen", LineAt = "line";
 
     private static readonly ShapeCache Shapes = new(8);
+
+    /// <inheritdoc cref="TableLife.Line"/>
+    public double Line { get; init; }
 
     /// <summary>The table that a row of this key declares; null: it declares something else.</summary>
     public string? Table => Key.StartsWith("table/", StringComparison.Ordinal) ? Key["table/".Length..] : Key is ['~', .. var stage] ? stage : null;
@@ -29,7 +32,8 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
     public static SchemaRow Read(RecordKey key, in EncodedRecord record) => new(
         KeyOf(key),
         RecordReader.TryFind(record, Declared, out var text) ? Schema.Declaration.Parse(Encoding.UTF8.GetString(new ValueReader(text).ReadText())) : null,
-        RecordReader.TryFind(record, SeenAt, out var seen) ? new ValueReader(seen).ReadNumber() : 0);
+        RecordReader.TryFind(record, SeenAt, out var seen) ? new ValueReader(seen).ReadNumber() : 0)
+    { Line = RecordReader.TryFind(record, LineAt, out var line) ? new ValueReader(line).ReadNumber() : 0 };
 
     /// <summary>The rows with which a transaction begins.</summary>
     public static IEnumerable<SchemaRow> Leading(IEnumerable<LocalWrite> writes) =>
@@ -48,6 +52,7 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
         record.SetText(HiddenTables.Key, Key);
         if (Declaration is not null) record.SetText(Declared, Declaration.ToText());
         if (Seen > 0) record.SetNumber(SeenAt, Seen);
+        if (Line > 0) record.SetNumber(LineAt, Line);
         var mode = Declaration is null && Table is { } table && HiddenTables.IsStage(table) ? WriteMode.Delete : WriteMode.Put;
         return new LocalWrite(HiddenTables.Schema, KeyCodec.FromText(Key), mode, record.Build());
     }

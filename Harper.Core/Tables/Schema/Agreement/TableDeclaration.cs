@@ -29,7 +29,7 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
 
     public TableLife Life { get; init; } = TableLife.None;
 
-    /// <summary>The hidden table that this declares, while it gathers rows for the table of <see cref="Declaration.Name"/>; null: it declares that table.</summary>
+    /// <summary>The hidden table that gathers rows for <see cref="Declaration.Name"/>; null: this declares that table itself.</summary>
     public string? StagedAs { get; init; }
 
     internal override string RowKey => RowKeyOf(StagedAs ?? Name);

@@ -22,7 +22,10 @@ internal sealed record TableLife(string Table, string Key, int Form)
     /// <summary>The version of the decision that made the <see cref="Stage"/> this table.</summary>
     public double SwappedAt { get; init; }
 
-    /// <summary>The name under which its changes of a version were written. A peer that reads the log has not swapped before it comes to that decision.</summary>
+    /// <summary>The version that first declared its name. It differs between two clusters that each had such a table before they were joined.</summary>
+    public double Line { get; init; }
+
+    /// <summary>The name under which its changes of a version were written. A peer that reads the log swaps only when it comes to that decision.</summary>
     public string NameAt(double version) => version >= Began && version < SwappedAt ? Stage! : Table;
 
     /// <inheritdoc cref="FormerNames"/>
