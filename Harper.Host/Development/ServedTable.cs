@@ -57,6 +57,10 @@ internal sealed record ServedTable(string Name, string Key, IReadOnlyList<string
                 ("assigned_updated_time", "updatedTime"), ("expires_at", "expiresAt"),
             ];
             var directives = string.Concat(marks.Where(mark => Says(attribute, mark.Member)).Select(mark => $" @{mark.Directive}"));
+
+            // JSON spells all values but objects as GraphQL does.
+            if (attribute.TryGetProperty("default", out var value) && value.GetRawText() is var text && !text.Contains('{', StringComparison.Ordinal))
+                directives += $" @default(value: {text})";
             fields.Add($"{Checked(field)}: {type ?? "Any"}{(attribute.TryGetProperty("nullable", out _) ? "!" : "")}{directives}");
         }
         return new ServedTable(Checked(name), key, fields, columns, sort);

@@ -14,7 +14,7 @@ internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLoca
     private static readonly string[] OfTypes = ["table", "export", "sealed", "replicate", "residency", "index", "rows", "splitSegments"];
     private static readonly string[] OfFields =
         ["primaryKey", "indexed", "unique", "createdTime", "updatedTime", "expiresAt", "relationship", "computed", "enumerable", "allow", "fullText",
-            "renamed", GraphQlDecimals.Directive];
+            "renamed", Core.Schema.AttributeDefaults.Field, GraphQlDecimals.Directive];
     private static readonly string[] OfTable =
         ["table", "database", "schema", "expiration", "eviction", "scanInterval", "audit", "replicate", "replicateTo", "consistency"];
     private static readonly string[] Numbers = ["expiration", "eviction", "scanInterval"];

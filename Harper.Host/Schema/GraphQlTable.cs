@@ -74,6 +74,7 @@ internal static class GraphQlTable
             EvictionSeconds = GraphQlDirectives.Number(directive, "eviction"),
             ScanIntervalSeconds = GraphQlDirectives.Number(directive, "scanInterval"),
         };
+        spec = GraphQlDefaults.AddTo(spec, type, problems);
         return new DeclaredTable(new DatabaseName(database), GraphQlIndexes.AddTo(spec, type, problems)) { HasAddedKey = hasAddedKey };
     }
 

@@ -38,6 +38,10 @@ internal enum Law
 
     /// <summary>A lock is granted exactly when it is free, and with a greater fence each time.</summary>
     LocksHaveOneHolder,
+
+    /// <summary>Every road takes exactly the writes that keep what SQL has declared, with their defaults and the actions of foreign keys.</summary>
+    ConstraintsHold,
+
     /// <summary>A restore from the bucket has the writes of all nodes up to its moment, and no others.</summary>
     MomentsComeBack,
 

@@ -33,6 +33,7 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
     [SlowData(3, "cuts", "migrations")]
     [SlowData(1, "trimmed logs", "migrations")]
     [SlowData(1, "a leaf", "migrations")]
+    [SlowData(2, "cuts", "restarts", "constraints")]
     [SlowData(3, "a leaf", "messages", "counters")]
     [SlowData(3, "a leaf", "agreed tables", "locks")]
     [SlowData(2, "a leaf", "spread tables", "strict tables", "subscribers")]

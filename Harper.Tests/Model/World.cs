@@ -52,6 +52,9 @@ internal sealed class World(RealCluster real, int patience)
     /// <summary>False: the history has declared nothing by SQL.</summary>
     public bool HasMigrated { get; set; }
 
+    /// <summary>Null: the history has declared no tables by SQL.</summary>
+    public Family? Family { get; set; }
+
     /// <summary>Runs the steps, makes the cluster whole, compares everything, and leaves the cluster as it was before.</summary>
     /// <returns>Null: all laws held.</returns>
     public static async Task<Difference?> RunAsync(RealCluster real, IEnumerable<Step> steps, int patience, Costs costs)
@@ -233,6 +236,7 @@ internal sealed class World(RealCluster real, int patience)
         foreach (var node in HasMigrated ? Expected.Nodes : []) await Ledger.CompareAsync(real[node]);
         await Published.AuditAsync(this);
         AuditConflicts();
+        if (Family is not null) await Family.AuditAsync(this);
         if (Moments is not null) await Moments.AuditAsync();
     }
 

@@ -31,9 +31,11 @@ internal sealed class PgRecords(
     /// <summary>The attributes that a new record needs, each with its place among the inserted columns, or -1.</summary>
     private readonly (string Name, int Place)[] _required =
     [
-        .. from attribute in plan.Table.Definition.Attributes
+        .. from attribute in declared is null ? plan.Table.Definition.Attributes : []
            where attribute is { Nullable: false, IsPrimaryKey: false, Assigned: AssignedTime.None }
-           select (attribute.Name, plan.Inserted?.FindIndex(column => column.Name == attribute.Name) ?? -1),
+           let place = plan.Inserted?.FindIndex(column => column.Name == attribute.Name) ?? -1
+           where place >= 0 || plan.ConstantDefault(attribute.Name) is null
+           select (attribute.Name, place),
     ];
 
     /// <summary>The keys that this statement has inserted or found in its way, each with its turn.</summary>

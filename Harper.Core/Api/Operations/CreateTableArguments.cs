@@ -35,8 +35,23 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
             IsAgreed = Consistency.IsAskedIn(fields),
             Residency = ResidencyRule.Read(fields) is { } rule ? new TableResidency(rule) : null,
         };
+        spec = WithDefaults(spec, check);
         check.Throw();
         return new CreateTableArguments(new DatabaseName(database), spec);
+    }
+
+    private static TableSpec WithDefaults(TableSpec table, FieldCheck check)
+    {
+        if (check.Fields.Element("attributes") is not { ValueKind: JsonValueKind.Array } list) return table;
+        foreach (var item in list.EnumerateArray().Where(item => item.ValueKind == JsonValueKind.Object))
+        {
+            var name = Text(item, "name") ?? Text(item, "attribute");
+            if (Find(item, AttributeDefaults.Field) is not { } value || table.Attributes.FirstOrDefault(one => one.Name == name) is not { } attribute) continue;
+            if (Writes.DefaultValues.Problem(attribute, table.NestedTypes, value) is { } problem) check.Problem($"the default of '{name}' is refused: {problem}");
+            else table = table with { NestedTypes = AttributeDefaults.With(table.NestedTypes, attribute.Name, value) };
+        }
+
+        return table;
     }
 
     /// <summary>A dynamic table starts with its key and the two times.</summary>

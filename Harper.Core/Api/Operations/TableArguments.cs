@@ -50,6 +50,8 @@ public sealed record AttributeArguments(DatabaseName Database, TableName Table, 
 
     internal bool IsUnique { get; init; }
 
+    internal System.Text.Json.JsonElement? Default { get; init; }
+
     public static AttributeArguments Parse(OperationFields fields)
     {
         var check = new FieldCheck(fields);
@@ -59,6 +61,7 @@ public sealed record AttributeArguments(DatabaseName Database, TableName Table, 
             Indexed = fields.Flag("indexed"),
             IsReplicated = fields.Flag(ReplicatedFlag.Name),
             IsUnique = fields.Flag("unique"),
+            Default = fields.IsNull(Schema.AttributeDefaults.Field) ? null : fields.Element(Schema.AttributeDefaults.Field),
         };
         check.Throw();
         return arguments;

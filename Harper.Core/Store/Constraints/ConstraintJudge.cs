@@ -41,7 +41,11 @@ internal sealed class ConstraintJudge(RowSpace rows)
     {
         RecordBuilder? defaults = null;
         foreach (var column in table.Columns)
-            if (column.HasDefault && row.Shape.IndexOf(column.Name) < 0) (defaults ??= new(Shapes)).Set(column.Name, DefaultOf(table, column).Span);
+        {
+            if (column.HasDefault && (!RecordReader.TryFind(row, column.Name, out var given) || new ValueReader(given).Kind == ValueKind.Undefined))
+                (defaults ??= new(Shapes)).Set(column.Name, DefaultOf(table, column).Span);
+        }
+
         return defaults is null ? row : RecordBuilder.Overlay(row, defaults.Build(), Shapes);
     }
 

@@ -35,6 +35,7 @@ public sealed class TableEncoder
     {
         _table = table;
         _policy = new TablePolicy(table);
+        Defaults = DefaultValues.Of(table);
         _reader = new JsonRecordReader(_shapes, new JsonRecordOptions
         {
             PrimaryKey = table.PrimaryKey,
@@ -86,6 +87,7 @@ public sealed class TableEncoder
         if (odd is not null && mode != WriteMode.Put && write.Key == EmptyKey) throw odd;
         if (cleared is not null)
         {
+            write = write with { Value = Defaults?.Fill(write.Value, cleared) ?? write.Value };
             ImmutableArray<string> gone = [.. cleared.Where(name => write.Value.Shape.IndexOf(name) < 0)];
             foreach (var required in Lacking(write.Value.Shape).Intersect(gone)) TablePolicy.Refuse(AttributeCheck.RequiredProblem(required));
             write = write with { Value = Cleared(write.Value, gone) };
@@ -138,6 +140,9 @@ public sealed class TableEncoder
 
     public bool HasRequired => _policy.HasRequired;
 
+    /// <summary>Null: the table has none.</summary>
+    internal DefaultValues? Defaults { get; }
+
     /// <inheritdoc cref="TablePolicy.Lacking"/>
     internal IEnumerable<string> Lacking(Shape shape) => _policy.Lacking(shape);
 
@@ -182,6 +187,7 @@ public sealed class TableEncoder
         }
         if (known is not null || isRandom) _policy.CheckKey(record);
         if (!_table.Derived.Items.IsEmpty) record = WithoutDerived(record, key, writes.Derived);
+        if (Defaults is not null && mode is WriteMode.Insert or WriteMode.Put && writes.Source == WriteSource.Client) record = Defaults.Fill(record);
         if (mode is WriteMode.Insert or WriteMode.Put && _policy.HasRequired) _policy.CheckRequired(record.Shape);
         return new LocalWrite(_table.Name, key, mode, record, slots, expiresAt)
         {

@@ -20,13 +20,7 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
     [ThreadStatic]
     private static bool _isText;
 
-    private readonly AttributeDefinition[] _required =
-    [
-        .. from attribute in table.Attributes
-           where !attribute.Nullable && !attribute.IsPrimaryKey && attribute.Assigned == AssignedTime.None
-           where table.Declaration?.Find(attribute.Name) is null or { HasDefault: false, Generated: null }
-           select attribute,
-    ];
+    private readonly AttributeDefinition[] _required = RequiredOf(table);
 
     private readonly Dictionary<string, FieldType>? _nested = FieldType.Of(table);
 
@@ -37,6 +31,20 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
     /// <summary>The current record's key as the client sent it, if the key's declared type changed it; otherwise null.</summary>
     [ThreadStatic]
     private static byte[]? _sentKey;
+
+    /// <summary>The attributes that a client must give to a new record.</summary>
+    public static AttributeDefinition[] RequiredOf(TableDefinition table)
+    {
+        var defaults = DefaultValues.Of(table);
+        return
+        [
+            .. from attribute in table.Attributes
+               where !attribute.Nullable && !attribute.IsPrimaryKey && attribute.Assigned == AssignedTime.None
+               where defaults is null || defaults.Find(attribute.Name).IsEmpty
+               where table.Declaration?.Find(attribute.Name) is null or { HasDefault: false, Generated: null }
+               select attribute,
+        ];
+    }
 
     private static List<string> Problems => _problems ??= [];
 

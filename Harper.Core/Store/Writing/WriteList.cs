@@ -72,6 +72,9 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
     /// <summary>Null: no value is taken for a computed or related attribute.</summary>
     internal IDerivedValues? Derived { get; set; }
 
+    /// <summary>That of the writes that are added from now on.</summary>
+    internal WriteSource Source { get; set; }
+
     /// <summary>The caller learns the key of the next write before the commit.</summary>
     internal bool TellsKey { get; set; }
 
@@ -107,6 +110,7 @@ public sealed class WriteList(int maxRecords, long maxBytes, MemoryBudget? memor
         if (_growingCount == _growing.Length || _growingCount == PieceLength) Grow();
         if (sentKey.Length > 0) (_sentKeys ??= []).Add(Count, sentKey);
         _growing[_growingCount++] = write;
+        if (Source != WriteSource.Client) _growing[_growingCount - 1] = write with { Source = Source };
         _keyOrigins |= 1 << (int)write.KeyOrigin;
         HasConditions |= write.Condition is not null;
         Count++;

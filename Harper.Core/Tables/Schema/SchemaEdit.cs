@@ -95,6 +95,9 @@ public abstract record SchemaEdit
     {
         /// <summary>The rules that the attribute is to have in place of <see cref="Type"/>.</summary>
         internal AttributeDefinition? Rules { get; init; }
+
+        /// <summary>One of the <see cref="AttributeDefaults"/>; null: it has none.</summary>
+        internal System.Text.Json.JsonElement? Default { get; init; }
     }
 
     /// <summary>Builds the index of an attribute, unless it has one.</summary>

@@ -120,10 +120,11 @@ internal static class OpenApi
             if (attribute is { Nullable: true, IsPrimaryKey: false }) AllowNull(type);
             if (type["items"] is JsonObject items) AllowNull(items);
             if (attribute.IsWriteTime) type["readOnly"] = true;
+            if (AttributeDefaults.In(table.NestedTypes).TryGetValue(attribute.Name, out var value)) type["default"] = JsonNode.Parse(value.GetRawText());
             properties[attribute.Name] = type;
         }
         var schema = new JsonObject { ["type"] = "object", ["properties"] = properties };
-        var required = table.Attributes.Where(attribute => !attribute.Nullable && !attribute.IsPrimaryKey && attribute.Assigned == AssignedTime.None).Select(attribute => (JsonNode)attribute.Name).ToArray();
+        var required = Core.Operations.Writes.TablePolicy.RequiredOf(table).Select(attribute => (JsonNode)attribute.Name).ToArray();
         if (required.Length > 0) schema["required"] = new JsonArray(required);
         if (table.Sealed) schema["additionalProperties"] = false;
         return schema;

@@ -215,6 +215,9 @@ internal sealed class TableUndo(
             foreach (var change in changes.Where(change => change.Writes))
             {
                 session.WritesTo(access).MaySplit = true;
+
+                // An undo writes what the table had and nothing else: it fills no default, and no foreign key acts on another table.
+                session.WritesTo(access).Source = WriteSource.Complete;
                 if (change.Then is { } then) await PutAsync(session, access, records, then).ConfigureAwait(false);
                 else session.Delete(access, new KeyName(change.Key));
             }

@@ -141,7 +141,9 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         if (arguments.IsUnique) throw OperationError.Bad("'unique' is not served for create_attribute: declare it in a schema file, or in create_table");
         var wanted = Decimals.Resolved(new AttributeDefinition(0, arguments.Attribute, type, Indexed: true, Elements: elements), out var misfit);
         if (misfit.Length > 0) throw OperationError.Bad($"attribute '{arguments.Attribute}': {misfit}");
-        if (table.Find(arguments.Attribute) is { } known && arguments.Indexed)
+        if (arguments.Default is { } value && Core.Operations.Writes.DefaultValues.Problem(wanted, table.NestedTypes, value) is { } unfit)
+            throw OperationError.Bad($"the default of '{arguments.Attribute}' is refused: {unfit}");
+        if (table.Find(arguments.Attribute) is { } known && arguments is { Indexed: true, Default: null })
         {
             if (type is not null && (wanted.Type, wanted.Elements) != (known.Type ?? "Any", known.Elements))
                 throw OperationError.Bad($"attribute '{arguments.Attribute}' exists with another type: leave 'type' out, or change it in a schema file");
@@ -152,7 +154,11 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         }
         if (table.Find(arguments.Attribute) is not null)
             throw OperationError.Bad($"attribute '{arguments.Attribute}' already exists in {arguments.Database}.{arguments.Table}");
-        var edit = new SchemaEdit.CreateAttribute(arguments.Table, arguments.Attribute, arguments.Type) { Rules = wanted.Column is null ? null : wanted };
+        var edit = new SchemaEdit.CreateAttribute(arguments.Table, arguments.Attribute, arguments.Type)
+        {
+            Rules = wanted.Column is null ? null : wanted,
+            Default = arguments.Default,
+        };
         await EditAsync(database, edit).ConfigureAwait(false);
         return OperationAnswer.Message($"attribute '{arguments.Database}.{arguments.Table}.{arguments.Attribute}' successfully created.");
     }

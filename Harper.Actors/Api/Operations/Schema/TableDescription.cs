@@ -56,7 +56,8 @@ internal static class TableDescription
         foreach (var attribute in computed ? table.Derived.Items : [])
             if (attribute.Relationship is null && permission.Knows(attribute.Name, false)) WriteComputed(json, attribute);
         json.WriteEndArray();
-        var indexes = table.Indexes.Where(index => index.Attributes.All(name => permission.Knows(name, name == table.PrimaryKey))).ToList();
+        var indexes = table.Indexes
+            .Where(index => !Core.Constraints.RowLookup.IsOfDigests(index) && index.Attributes.All(name => permission.Knows(name, name == table.PrimaryKey))).ToList();
         WriteIndexes(json, [.. indexes.Where(index => !index.IsOfWords)]);
         WriteWordIndexes(json, table, indexes.FindAll(index => index.IsOfWords));
         json.WriteNumber("db_size", hidesRows ? 0 : statistics.Bytes);
@@ -101,11 +102,21 @@ internal static class TableDescription
         else VectorDeclarations.Describe(table, attribute, json);
         if (!attribute.Nullable && !attribute.IsPrimaryKey) json.WriteBoolean("nullable", false);
         if (attribute.IsUnique) json.WriteBoolean("unique", true);
+        WriteDefault(json, table, attribute.Name);
         // The time attributes of dynamic tables are known by their names. The original marks only declared ones.
         if (attribute.Assigned == AssignedTime.Updated && attribute.Name != CreateTableArguments.UpdatedTime) json.WriteBoolean("assigned_updated_time", true);
         if (attribute.Assigned == AssignedTime.Created && attribute.Name != CreateTableArguments.CreatedTime) json.WriteBoolean("assigned_created_time", true);
         if (attribute.Assigned == AssignedTime.ExpiresAt) json.WriteBoolean("expires_at", true);
         json.WriteEndObject();
+    }
+
+    private static void WriteDefault(Utf8JsonWriter json, TableDefinition table, string attribute)
+    {
+        if (table.Declaration?.Find(attribute) is { HasDefault: true } column)
+            json.WriteString("default_expression", column.Default ?? $"nextval('{column.Sequence}')");
+        if (!AttributeDefaults.In(table.NestedTypes).TryGetValue(attribute, out var value)) return;
+        json.WritePropertyName(AttributeDefaults.Field);
+        value.WriteTo(json);
     }
 
     private static void WriteIndexes(Utf8JsonWriter json, DeclaredIndex[] indexes)

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Harper.Core.Keys;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Residency;
@@ -58,13 +59,13 @@ internal static class LocalResolution
             var forbidden = ruled?.RefuseBefore(write, row, out isHidden);
             if (forbidden is not null && !isHidden) return forbidden;
             if (write.Condition is { } condition && Unmet(group, table.Definition, row, condition, isHidden) is { } unmet)
-                return unmet.Reason == CommitRejection.RecordExists ? ConstrainedWrites.RefuseTaken(group, table.Definition, write) ?? unmet : unmet;
+                return unmet.Reason == CommitRejection.RecordExists ? Taken(group, table, write) : unmet;
             if (forbidden is not null) return forbidden;
 
             // A hidden row is not there for its caller, but its key is taken.
             if (isHidden) exists = write.Mode == WriteMode.Insert;
             var kind = Kind(write.Mode, exists || (routed?.IsBlind(write) == true && changes.Exists(row) is null));
-            if (kind is null && write.Condition is { Refusal: UnmetCondition.Exists }) return new CommitResult.Rejected(CommitRejection.RecordExists, "Record already exists");
+            if (kind is null && write.Condition is { Refusal: UnmetCondition.Exists }) return Taken(group, table, write);
             if (kind is null && skipped is null && request.Steps is { } steps && !steps.MaySkip(done.Count))
             {
                 skipped = WriteRefusals.Skipped(write, steps.PlaceOf(done.Count));
@@ -86,7 +87,12 @@ internal static class LocalResolution
                 return WriteRefusals.Described(described);
             if (write.HasAdds) value = chosen == ChangeKind.Put ? Counter.Begin(value) : Counter.EncodeLikeBase(value, row.Current);
             if (row.Key != write.Key) value = NamedRow.WithItsKey(group, row, chosen, value);
-            if (ruled is not null && chosen != ChangeKind.Delete) value = ruled.Filled(row, chosen, value, exists, changes);
+            if (ruled is not null && chosen != ChangeKind.Delete && write.Source != WriteSource.Action)
+                value = ruled.Filled(row, chosen, value, exists, changes);
+
+            // Only the writer knows that an upsert makes a record. The encoder has given other new records their defaults.
+            if (write.Mode == WriteMode.Upsert && chosen == ChangeKind.Put && table.Definition.NestedTypes is not null)
+                value = TableEncoder.Of(table.Definition).Defaults?.Fill(value) ?? value;
             if (ConstrainedWrites.Concerns(table) && (constrained ??= new(group, changes)).Complete(write, row, ref chosen, ref value) is { } unfit) return unfit;
             if (holders is { } wish && chosen != ChangeKind.Delete) value = table.Rules.WithWish(group, value, request.Holders!, wish);
             var change = table.Present(new Change(write.Table, row.Key, chosen, value, write.ExpiresAt, Operation(write.Mode)));
@@ -190,6 +196,9 @@ internal static class LocalResolution
                 : "There is no record for which the conditions of the request could hold"),
         };
     }
+
+    private static CommitResult.Rejected Taken(CommitGroup group, TableState table, in LocalWrite write) =>
+        ConstrainedWrites.RefuseTaken(group, table.Definition, write) ?? new(CommitRejection.RecordExists, "Record already exists");
 
     private static ChangeKind? Kind(WriteMode mode, bool exists) => mode switch
     {

@@ -154,6 +154,7 @@ internal static class SchemaResolution
         {
             Born = Math.Max(group.NextVersion, Math.BitIncrement(table.Stored.FindDropped(create.Attribute)?.Life.Born ?? 0)),
         });
+        TableRules.SetDefault(group, table, create.Attribute, create.Default);
         if (table.Stored.Declared) TableRules.NoteChange(group, table);
         return null;
     }
@@ -166,6 +167,7 @@ internal static class SchemaResolution
         if (attribute.IsPrimaryKey)
             return new(CommitRejection.InvalidSchema, $"attribute '{drop.Attribute}' is the primary key of {group.State.Name}.{drop.Table}");
         TableChanges.DropAttribute(group, table, attribute);
+        TableRules.SetDefault(group, table, attribute.Name, null);
         return null;
     }
 

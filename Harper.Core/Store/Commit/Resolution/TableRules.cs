@@ -22,6 +22,15 @@ internal static class TableRules
         if (table.Stored.Declared) NoteChange(group, table);
     }
 
+    /// <param name="value">Null: the attribute has none.</param>
+    public static void SetDefault(CommitGroup group, TableState table, string attribute, System.Text.Json.JsonElement? value)
+    {
+        var nested = AttributeDefaults.With(table.Definition.NestedTypes, attribute, value);
+        if (nested == table.Definition.NestedTypes) return;
+        TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { NestedTypes = nested } });
+        NoteChange(group, table);
+    }
+
     /// <summary>The rules do not become the newest by this: peers merge unchecked types, so that two nodes may widen at the same time.</summary>
     public static void Widen(CommitGroup group, TableState table, string attribute, UncheckedType type)
     {

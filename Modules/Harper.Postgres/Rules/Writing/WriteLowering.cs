@@ -65,6 +65,10 @@ internal sealed class WriteLowering
 
     public WriteMode Mode => Inserted is not null ? WriteMode.Insert : Change!.Columns is [] ? WriteMode.Delete : WriteMode.Update;
 
+    /// <summary>The stored value that a schema file or an operation has declared as the default of an attribute; null: it has none.</summary>
+    public object? ConstantDefault(string attribute) =>
+        Operations.Writes.TableEncoder.Of(Table.Definition).Defaults is { } defaults ? SqlCodec.Decode(defaults.Find(attribute)) : null;
+
     private PgNamespace Lower(PgStatement.Change change, TableUse returned)
     {
         var (use, from) = (new TableUse(Table, _statement), new FromLowering(_scope));
@@ -110,7 +114,7 @@ internal sealed class WriteLowering
         if (insert.Conflict is { } conflict) Lower(conflict, insert.Table);
 
         Typed Listed(PgColumn column, PgTerm term) => term is not PgTerm.Default ? Given(column, _scope.In("VALUES").Lower(term))
-            : DeclarationOf(column) is null ? Typed.Of(term.At, null, PgType.Text) : DefaultOf(column, term.At);
+            : DeclarationOf(column) is null ? Typed.Of(term.At, ConstantDefault(column.Name), PgType.Text) : DefaultOf(column, term.At);
 
         Typed Given(PgColumn column, Typed value) => (DeclarationOf(column), insert.Overriding, Assigned(column, value)) switch
         {
@@ -126,6 +130,7 @@ internal sealed class WriteLowering
     /// <summary>The planner leaves a call where it stands if it has chance among its arguments, so each row gets a value of its own.</summary>
     private Typed DefaultOf(PgColumn column, int at) => DeclarationOf(column) switch
     {
+        null when ConstantDefault(column.Name) is { } constant => Typed.Of(at, constant, column.Type),
         null => Assigned(column, Typed.Of(at, null, PgType.Unknown)),
         { HasDefault: false } => Typed.Of(at, null, column.Type),
         var declared => _statement.Compute(at, $"default {column.Name}", column.Type, _ => Defaults!(declared), Typed.Native(at, "RANDOM", PgType.Float8)),
@@ -153,8 +158,9 @@ internal sealed class WriteLowering
         else ArbiterIndexes = new ConflictTarget(declared, _scope.Inner(TargetNames(written)).In("index expressions")).Of(conflict);
         if (conflict.Assignments is []) return;
         var use = new TableUse(Table, _statement);
-        var excluded = Table.Columns.ConvertAll(column => new ScopeColumn(
-            column.Name, at => Excluded.IndexOf(column) is >= 0 and var place ? use.Read(column, use.Other(place), at) : Typed.Of(at, null, column.Type)));
+        var excluded = Table.Columns.ConvertAll(column => new ScopeColumn(column.Name, at => Excluded.IndexOf(column) is >= 0 and var place
+            ? use.Read(column, use.Other(place), at)
+            : Typed.Of(at, ConstantDefault(column.Name) is { } constant ? column.Read(constant) : null, column.Type)));
         var names = use.NamesOf(written).Beside(new PgNamespace([("excluded", null, excluded)], excluded));
         Change = Changing(use, new Joined([use.AtHand(Conflicts)], names), conflict.Assignments, conflict.Where);
     }
