@@ -26,4 +26,26 @@ public sealed class DeclaredBucketSpecs : BucketNodes
 
         async Task RunAsync(string sql) => Assert.DoesNotContain("error", await probe.AskAsync(sql), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task An_undo_should_keep_the_constraints_and_write_only_what_its_table_had()
+    {
+        var node = await Node([("STORAGE_BUCKET_URL", Bucket.Url), ("POSTGRES_PORT", "5432"), .. Bucket.Secrets]).StartAndWaitAsync();
+        using var probe = await PgProbe.LogInAsync(node.Address);
+        await probe.AskAsync("CREATE TABLE team (id int PRIMARY KEY, name text); CREATE TABLE mate (team int REFERENCES team ON DELETE CASCADE)");
+        await UntilFollowingAsync(node);
+        await probe.AskAsync("INSERT INTO team VALUES (1); INSERT INTO mate VALUES (1)");
+        var until = await MomentAsync();
+        await probe.AskAsync("ALTER TABLE team ALTER name SET DEFAULT 'new'");
+        await probe.AskAsync("DELETE FROM team; INSERT INTO team VALUES (2); INSERT INTO mate VALUES (2)");
+
+        Assert.Contains("violates foreign key constraint", await UndoAsync("mate", deletesNewer: false, "ERROR"), StringComparison.Ordinal);
+        Assert.Contains("violates foreign key constraint", await UndoAsync("team", deletesNewer: true, "ERROR"), StringComparison.Ordinal);
+        await UndoAsync("team", deletesNewer: false, "COMPLETE");
+        await UndoAsync("mate", deletesNewer: false, "COMPLETE");
+        Assert.Equal("1|null; 2|new", await probe.RowsAsync("SELECT id, name FROM team JOIN mate ON mate.team = id ORDER BY id"));
+
+        async Task<string> UndoAsync(string table, bool deletesNewer, string ending) =>
+            $"{await JobAsync(node, new { operation = "undo_table", table, until, delete_newer = deletesNewer }, ending)}";
+    }
 }

@@ -33,7 +33,6 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
     [SlowData(3, "cuts", "migrations")]
     [SlowData(1, "trimmed logs", "migrations")]
     [SlowData(1, "a leaf", "migrations")]
-    [SlowData(2, "cuts", "restarts", "constraints")]
     [SlowData(3, "a leaf", "messages", "counters")]
     [SlowData(3, "a leaf", "agreed tables", "locks")]
     [SlowData(2, "a leaf", "spread tables", "strict tables", "subscribers")]
@@ -54,6 +53,13 @@ public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searche
     [Sampled]
     public Task Uploads_and_downloads_should_keep_the_laws(int histories, params string[] features) =>
         Nodes_that_come_and_go_should_keep_the_laws(histories, ["files", .. features]);
+
+    [Theory]
+    [SlowData(3, "agreed tables")]
+    [SlowData(1, "cuts", "restarts")]
+    [Sampled]
+    public Task Constraints_should_hold_on_every_road(int histories, params string[] features) =>
+        Nodes_that_come_and_go_should_keep_the_laws(histories, ["constraints", .. features]);
 
     [LongRunFact]
     public Task Undos_drops_and_restores_in_any_order_should_keep_the_laws() =>

@@ -15,13 +15,16 @@ public sealed class ConstrainedRoadSpecs(Voters voters) : IClassFixture<Voters>
     {
         using var probe = await DeclaredAsync("""
             CREATE TABLE item (id serial PRIMARY KEY, place int GENERATED ALWAYS AS IDENTITY (START 50), n int NOT NULL DEFAULT 2, at date DEFAULT current_date,
-            twice int GENERATED ALWAYS AS (2 * n) STORED)
+            twice int GENERATED ALWAYS AS (2 * n) STORED);
+            CREATE SEQUENCE numbers; CREATE TABLE bill (id int PRIMARY KEY, code text DEFAULT 'no. ' || nextval('numbers'))
             """);
         Assert.Equal("[1,2]", (await WriteAsync(1, "insert", "item", """{"n": 5}, {}""")).Body.GetProperty("inserted_hashes").ToString());
         Assert.Equal("3", await probe.RowsAsync("INSERT INTO item DEFAULT VALUES RETURNING id"));
         Assert.Equal(200, (await WriteAsync(2, "upsert", "item", """{"id": 1, "n": {"__op__": "add", "value": 1}}, {"id": 9}""")).Status);
         Assert.Equal("400 Column 'twice' of 'item' is generated: leave it out", await RefusalAsync(1, "update", "item", """{"id": 2, "twice": 7}"""));
         Assert.Equal("1|50|6|12|t; 2|51|2|4|t; 3|52|2|4|t; 9|53|2|4|t", await probe.RowsAsync("SELECT id, place, n, twice, at > '2020-1-1' FROM item ORDER BY id"));
+        Assert.Equal(200, (await WriteAsync(2, "insert", "bill", """{"id": 1}, {"id": 2}""")).Status);
+        Assert.Equal("no. 1; no. 2", await probe.RowsAsync("SELECT code FROM bill ORDER BY id"));
     }
 
     [Fact]

@@ -101,7 +101,7 @@ internal static class Definitions
                 new ViewEdits(draft).RenameColumn(draft.Schema.View(name)!, rename.Column.Value, rename.To);
                 break;
             case (PgKind.Sequence, [PgAlteration.Rename rename]):
-                draft.Schema = draft.Schema.RenameSequence(name, draft.Free(rename.To));
+                new SequenceEdits(draft).Rename(name, draft.Free(rename.To));
                 break;
             case (PgKind.Sequence, [PgAlteration.SetSequence change]):
                 new SequenceEdits(draft).Change(name, change.Options);

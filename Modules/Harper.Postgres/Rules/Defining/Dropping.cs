@@ -146,9 +146,13 @@ internal sealed class Dropping(SchemaDraft draft, bool cascades)
         var users =
             from table in Schema.Tables
             from column in table.Columns
-            where column.Sequence is { } sequence && isDropped(Schema.Sequence(sequence)!) && !goesToo(table.Name, column.Name)
-            select $"default value for column {column.Name} of table {table.Name}";
-        foreach (var user in users) Needed(dropped, user);
+            where SequenceEdits.UsedBy(column).Select(Schema.Sequence).OfType<SequenceDeclaration>().Any(isDropped) && !goesToo(table.Name, column.Name)
+            select (table.Name, column);
+        foreach (var (table, column) in users.ToList())
+        {
+            Needed(dropped, $"default value for column {column.Name} of table {table}");
+            draft.Put(table, column with { Default = null });
+        }
     }
 
     /// <param name="along">The views that the statement drops anyway.</param>

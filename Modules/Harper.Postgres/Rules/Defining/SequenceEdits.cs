@@ -27,6 +27,17 @@ internal sealed class SequenceEdits(SchemaDraft draft)
         return name;
     }
 
+    /// <summary>The sequences from which the default of a column draws.</summary>
+    public static IEnumerable<string> UsedBy(ColumnDeclaration column) =>
+        column.Default is { } text ? new StoredText(text).Sequences.Select(one => one.Name) : column.Sequence is { } own ? [own] : [];
+
+    public void Rename(string name, string to)
+    {
+        draft.Schema = draft.Schema.RenameSequence(name, to);
+        foreach (var (table, column) in draft.Schema.Tables.SelectMany(table => table.Columns.Select(column => (table.Name, column))).ToList())
+            if (column.Default is { } text && UsedBy(column).Contains(name)) draft.Put(table, column with { Default = new StoredText(text).WithSequence(name, to) });
+    }
+
     public bool IsOfIdentity(string name) =>
         draft.Schema.Tables.SelectMany(table => table.Columns).Any(column => column.Sequence == name && column.Identity != IdentityKind.None);
 

@@ -30,6 +30,15 @@ internal sealed class StoredText
 
     public bool HasLiteral(string value) => _tokens.Exists(token => token.Kind == TokenKind.Text && token.Value == value);
 
+    /// <summary>The texts that name sequences, as in <c>'no. ' || nextval('invoice')</c>, each with the bare name.</summary>
+    public IEnumerable<(SqlToken Token, string Name)> Sequences =>
+        from place in Enumerable.Range(2, Math.Max(0, _tokens.Count - 2))
+        where _tokens[place].Kind == TokenKind.Text && _tokens[place - 1].Is("(") && _tokens[place - 2].Is("nextval")
+        select (_tokens[place], PgNames.Split(_tokens[place].Value, '.')[^1]);
+
+    public string WithSequence(string sequence, string name) =>
+        Replaced(Sequences.Where(one => one.Name == sequence).Select(one => (one.Token.At, one.Token.End, Literal(PgNames.Quoted(name)))));
+
     public bool CastsTo(string type) => CastsAt(type).Any();
 
     public string WithType(string type, string name) => Replaced(CastsAt(type).Select(token => (token.At, token.End, PgNames.Quoted(name))));

@@ -37,7 +37,10 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         if (value is null || Uncast(value.Term) is PgTerm.Constant { Value: null }) return column;
         if (value.Term is PgTerm.Function { Name: "nextval", Arguments: [var named] } && Uncast(named) is PgTerm.Constant { Value: string sequence })
             return column with { Sequence = SequenceFor(column, sequence) };
-        RefuseUnstorable(value, "DEFAULT expression");
+        var sequences = new StoredText(value.Text).Sequences.Select(one => one.Token).ToList();
+        var draws = PartsOf(value.Term).Count(part => part is PgTerm.Function { Name: "nextval" });
+        RefuseUnstorable(value, "DEFAULT expression", mayDraw: draws == sequences.Count && table.Placement.IsByCluster);
+        foreach (var token in sequences) draft.Require(PgKind.Sequence, PathOf(token.Value));
         if (PartsOf(value.Term).OfType<PgTerm.Named>().FirstOrDefault() is { } other)
             throw PgError.Of(PgError.NotServedState, "cannot use column reference in DEFAULT expression", other.At);
         var (given, type) = (Scope([]).In("DEFAULT expressions").Lower(value.Term), TypeOf(column));
@@ -121,9 +124,12 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         PartsOf(expression.Term).Any(part => part is PgTerm.Function call && Changing.Contains(call.Name))
             ? throw PgError.Of("42P17", $"functions in {place} must be marked IMMUTABLE") : expression;
 
-    private static void RefuseUnstorable(PgExpression expression, string place)
+    private static PgName[] PathOf(string text) => Array.ConvertAll(PgNames.Split(text, '.'), name => new PgName(name));
+
+    /// <param name="mayDraw">It may call <c>nextval</c>.</param>
+    private static void RefuseUnstorable(PgExpression expression, string place, bool mayDraw = false)
     {
-        foreach (var part in PartsOf(expression.Term))
+        foreach (var part in PartsOf(expression.Term).Where(part => !(mayDraw && part is PgTerm.Function { Name: "nextval" })))
         {
             if (part is PgTerm.Nested) throw PgError.Of(PgError.NotServedState, $"cannot use subquery in {place}", part.At);
             if (part is PgTerm.Parameter parameter) throw PgError.Of("42P02", $"there is no parameter ${parameter.Number}", part.At);
@@ -135,7 +141,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
 
     private string SequenceFor(ColumnDeclaration column, string text)
     {
-        var path = Array.ConvertAll(PgNames.Split(text, '.'), name => new PgName(name));
+        var path = PathOf(text);
         draft.Require(PgKind.Sequence, path);
         return PgCasts.PlaceOf(PgType.Int8, TypeOf(column)) <= CastPlace.Assignment ? path[^1].Value
             : throw PgError.Mismatch($"column \"{column.Name}\" is of type {column.Type} but default expression is of type bigint");
