@@ -164,6 +164,16 @@ step('attributes, indexes and residency should be changed, and a drop should wai
   await push('Add an attribute');
   await type('motto\n');
   await row('Attributes', /motto.*String.*Indexed/).waitFor();
+  await push('Add an attribute');
+  await type('toll');
+  await role('combobox', 'Type').selectOption('Decimal');
+  await fill(/^Default/, '2.50');
+  await keys('Enter');
+  await row('Attributes', /toll.*numeric.*Default "2.50"/).waitFor();
+  await push('Rename toll');
+  await type('fee\n');
+  await row('Attributes', /fee.*numeric.*Default "2.50"/).waitFor();
+  await one.call('drop_attribute', { ...towns, attribute: 'fee', replicated: true });
   await push('Add an index');
   await tick('coast');
   await tick('people');

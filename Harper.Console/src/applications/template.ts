@@ -1,10 +1,19 @@
 // The files of a new application, which serves a table that exists.
 import { type Attribute, type Description, isAssigned, typeOf } from '../data/schema';
+import { stringify } from '../node/json';
 import type { Source } from './archive';
 
 const quoted = JSON.stringify;
 const isName = (name: string) => /^(?!__)[A-Za-z_]\w*$/.test(name);
-const hasRules = ({ type = 'Any', nullable, unique }: Attribute) => type !== 'Any' || nullable === false || !!unique;
+const hasRules = ({ type = 'Any', nullable, unique, default: value }: Attribute) => type !== 'Any' || nullable === false || !!unique || value !== undefined;
+
+/** Without SQL, only a Decimal has the type of a column. */
+function declaredType(attribute: Attribute) {
+  const required = attribute.nullable === false ? '!' : '';
+  const [, precision, scale] = attribute.column_type?.match(/\((\d+),(\d+)\)/) ?? [];
+  const type = !attribute.column_type ? typeOf(attribute) : attribute.elements ? '[Decimal]' : 'Decimal';
+  return `${type}${required}${precision ? ` @decimal(precision: ${precision}, scale: ${scale})` : ''}`;
+}
 
 export const classOf = (name: string) =>
   name.split(/[^A-Za-z0-9]+/).map(word => word.charAt(0).toUpperCase() + word.slice(1)).join('').replace(/^(?![A-Za-z])/, 'Table');
@@ -12,6 +21,9 @@ export const pathOf = (table: Description) => table.name.replace(/[^\w-]+/g, '_'
 
 /** A schema file replaces the rules of its table, so it must repeat all of them. What it cannot say is refused. */
 export function schemaOf(table: Description) {
+  if (table.defined_by_sql) throw new Error(`SQL has made ${table.name}. Serve it with ALTER TABLE ${table.name} SET (export = true).`);
+  if (table.attributes.some(each => [each.default].flat().some(part => typeof part === 'object' && part !== null)))
+    throw new Error(`${table.name} has an object as a default. Write its schema file by hand, and deploy its folder.`);
   if (table.rows) throw new Error(`${table.name} has a rule by row. Write its schema file by hand, and deploy its folder.`);
   if (table.indexes?.length || table.full_text_indexes?.length)
     throw new Error(`${table.name} has an index of words or of several attributes. Write its schema file by hand, and deploy its folder.`);
@@ -23,7 +35,7 @@ export function schemaOf(table: Description) {
       : `A schema file cannot declare the attribute “${unwritable.attribute}”: its names have only letters, digits and _.`);
 
   const fields = table.attributes.filter(({ attribute }) => isName(attribute)).map(each => [
-    `  ${each.attribute}: ${typeOf(each)}${each.nullable === false ? '!' : ''}`,
+    `  ${each.attribute}: ${declaredType(each)}`, each.default !== undefined && `@default(value: ${stringify(each.default)})`,
     each.attribute === table.primary_key && '@primaryKey', each.indexed && '@indexed', each.unique && '@unique', each.expires_at && '@expiresAt',
     isAssigned(each) && (each.assigned_created_time ? '@createdTime' : '@updatedTime'),
   ].filter(Boolean).join(' '));

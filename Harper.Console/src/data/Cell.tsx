@@ -1,7 +1,7 @@
 import { moment } from '../format';
 import { asText, own, type Row, type Value } from '../node/json';
 import type { Column } from '../parts/Table';
-import { type Attribute, isAssigned, typeOf } from './schema';
+import { type Attribute, isAssigned, shownTypeOf } from './schema';
 
 const mostCharacters = 200;
 
@@ -21,7 +21,7 @@ export function holdsNumbers(name: string, rows: Row[]) {
 
 /** The type of a column. Where the table knows none, it adds what the values in sight are. */
 export function typeNote(attribute: Attribute, rows: Row[]) {
-  const [name, type] = [attribute.attribute, typeOf(attribute)], values = valuesOf(name, rows);
+  const [name, type] = [attribute.attribute, shownTypeOf(attribute)], values = valuesOf(name, rows);
   if (isAssigned(attribute)) return 'Time';
   if (type !== 'Any' || values.length === 0) return type;
   return holdsNumbers(name, rows) ? 'Any (number)' : values.every(value => typeof value === 'string') ? 'Any (text)' : type;

@@ -5,7 +5,7 @@ import { IconButton } from '../parts/basics';
 import { Command } from '../parts/Dialog';
 import { Choice, Field } from '../parts/Form';
 import { go } from '../shell/route';
-import { types } from './schema';
+import { defaultOf, types } from './schema';
 
 export const TypeOptions = () => <>{[...types, '[String]', '[Int]', '[Float]'].map(type => <option key={type}>{type}</option>)}</>;
 
@@ -14,7 +14,7 @@ export function NewTable({ database = 'data', opened, onDone }: { database?: str
     const place = { database: field('database'), table: field('table') };
     const attributes = all.getAll('row').map(row => ({
       name: field(`name${row}`), type: field(`type${row}`), indexed: !!field(`indexed${row}`), nullable: !field(`required${row}`),
-      ...(field(`unique${row}`) && { unique: true }),
+      ...(field(`unique${row}`) && { unique: true }), ...defaultOf(field(`default${row}`), field(`type${row}`)),
     }));
     const key = { name: field('key'), type: field('keyType') };
     const answer = await ask({
@@ -60,6 +60,7 @@ function Fields({ database }: { database: string }) {
             <select name={`type${row}`} aria-label="Type"><TypeOptions /></select>
             <Choice name={`indexed${row}`} label="Index" />
             <Choice name={`required${row}`} label="Required" />
+            <input name={`default${row}`} aria-label="Default" placeholder="default" />
             {agreed && <Choice name={`unique${row}`} label="Unique" />}
             <IconButton Icon={X} label="Remove" onClick={() => setRows(rows.toSpliced(index, 1))} />
           </div>

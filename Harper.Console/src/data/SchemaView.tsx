@@ -13,13 +13,13 @@ import { go } from '../shell/route';
 import { RuleFacts } from '../users/RowRules';
 import { TypeOptions } from './NewTable';
 import { Residency } from './Residency';
-import { type Attribute, attributeOf, type Description, inOrder, isAssigned, placeOf, titleOf, typeOf } from './schema';
+import { type Attribute, attributeOf, defaultOf, type Description, inOrder, isAssigned, placeOf, shownDefaultOf, shownTypeOf, titleOf } from './schema';
 import { TableCard } from './TableCard';
 
 interface SchemaProps { table: Description; access: Access; onChange(): void }
 
 const mayShape = ({ table, access }: SchemaProps, operation: string) =>
-  mayCall(access, operation) && (access.structure_user || access.structure_databases.includes(table.schema));
+  !table.defined_by_sql && mayCall(access, operation) && (access.structure_user || access.structure_databases.includes(table.schema));
 
 const othersKeep = 'Otherwise the other nodes keep theirs.';
 
@@ -51,15 +51,20 @@ function Attributes(props: SchemaProps) {
   const rules = (each: Attribute) => [
     isKey(each) && 'Primary key', hasIndex(each) && 'Indexed', each.unique && 'Unique', each.nullable === false && 'Required', each.computed && 'Computed',
     isAssigned(each) && 'Set by the node', hasWords(each) && 'Index of words', !each.type && each.unchecked_type && 'Type not checked',
+    shownDefaultOf(each) !== undefined && `Default ${shownDefaultOf(each)}`,
   ].flatMap(rule => (rule ? <Badge tone={rule === 'Primary key' ? 'busy' : 'neutral'}>{rule}</Badge> : []));
 
   const add = mayShape(props, 'create_attribute') && (
     <Command label="Add an attribute" Icon={Plus} submit="Add" onDone={onChange}
-      action={field => ask({ operation: 'create_attribute', ...place, attribute: field('name'), type: field('type') === 'Any' ? undefined : field('type') })}>
+      action={field => ask({
+        operation: 'create_attribute', ...place, attribute: field('name'), type: field('type') === 'Any' ? undefined : field('type'),
+        ...defaultOf(field('default'), field('type')),
+      })}>
       <div class="pair">
         <Field label="Name"><input name="name" required autofocus /></Field>
         <Field label="Type"><select name="type"><TypeOptions /></select></Field>
       </div>
+      <Field label="Default" hint="New records without the attribute get it. Stored records stay as they are."><input name="default" /></Field>
       <p class="muted">It gets an index. Its type holds for writes from now on.</p>
     </Command>
   );
@@ -69,6 +74,12 @@ function Attributes(props: SchemaProps) {
         action={field => ask({ operation: 'create_index', ...place, attributes: [attribute], ...reachOf(field) })}>
         <p>Searches and sorting by it become fast. Writes to the database wait while the index is built.</p>
         <OnAllNodes hint="A node without the index gives the same answers, with more work." />
+      </Command>
+    )}
+    {!each.computed && !isAssigned(each) && mayShape(props, 'rename_attribute') && (
+      <Command label="Rename" name={`Rename ${attribute}`} look="quiet" title={`Rename ${attribute}`} submit="Rename the attribute" onDone={onChange}
+        action={field => ask({ operation: 'rename_attribute', ...place, attribute, to: field('to'), replicated: true })}>
+        <Field label="New name" hint="It holds on all nodes. No attribute can have the former name again."><input name="to" required autofocus /></Field>
       </Command>
     )}
     {!each.computed && !/^__(created|updated)time__$/.test(attribute) && mayShape(props, 'drop_attribute') && (
@@ -82,12 +93,14 @@ function Attributes(props: SchemaProps) {
   </>;
   const about = table.sealed ? 'Records with other attributes are refused.'
     : table.schema_defined ? 'The node checks these types. Records may have other attributes too.' : 'The table takes every attribute, and indexes each one.';
+  const advice = table.defined_by_sql ? 'SQL has made this table: change it with ALTER TABLE, over PostgreSQL’s port.'
+    : 'To change a type, declare it in the schema file of an application.';
   return (
-    <Section title="Attributes" about={`${about} To change a type, declare it in the schema file of an application.`} actions={add}>
+    <Section title="Attributes" about={`${about} ${advice}`} actions={add}>
       <Table label="Attributes" stacks keyOf={({ attribute }) => attribute}
         rows={inOrder(table, table.attributes.map(({ attribute }) => attribute)).map(name => attributeOf(table, name))} columns={[
           { title: 'Name', cell: each => <strong class="cut value">{each.attribute}</strong> },
-          { title: 'Type', cell: each => <code>{typeOf(each)}</code> },
+          { title: 'Type', cell: each => <code>{shownTypeOf(each)}</code> },
           { title: 'Rules', kind: 'prose', cell: each => <span class="badges">{rules(each)}</span> },
           { title: 'Actions', kind: 'buttons', cell: each => buttons(each) },
         ]} />
