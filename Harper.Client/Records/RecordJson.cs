@@ -108,10 +108,13 @@ internal static class RecordJson
             JsonSerializer.Serialize(writer, value, options.GetTypeInfo(stored));
     }
 
-    /// <summary>Nodes keep fractions as float64. A decimal that would come back as another number is refused.</summary>
+    /// <summary>Only a column of decimals keeps all digits, and gives them as a text. Elsewhere a decimal could come back as another number.</summary>
     private sealed class ExactDecimal : JsonConverter<decimal>, IKeepsForm
     {
-        public override decimal Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => reader.GetDecimal();
+        public override decimal Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>
+            reader.TokenType != JsonTokenType.String ? reader.GetDecimal()
+            : decimal.TryParse(reader.GetString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var exact) ? exact
+            : throw new JsonException($"'{reader.GetString()}' is no decimal");
 
         public override void Write(Utf8JsonWriter writer, decimal value, JsonSerializerOptions options)
         {

@@ -43,6 +43,7 @@ SELECT at FROM times ORDER BY span, at
 SET TIME ZONE 'Asia/Kolkata'
 SELECT at, local, day FROM times WHERE day = timestamptz '2024-01-30 18:30Z' AND at > date '2024-01-31'
 UPDATE times SET local = at, day = at WHERE clock = '10:00:00.5' RETURNING local, day
+SELECT at FROM times ORDER BY at
 RESET TIME ZONE
 INSERT INTO times (at) VALUES ('2024-01-31 09:00:00.123456+01')
 BEGIN; INSERT INTO times (at, day) VALUES ('2000-01-01Z', '2000-01-01'); SELECT day FROM times WHERE at <= '2000-01-01Z' ORDER BY at; DELETE FROM times WHERE at = '2000-01-01Z'; COMMIT

@@ -107,9 +107,8 @@ internal static class PgCasts
     /// <summary>With blanks up to so many characters.</summary>
     public static string Padded(string text, int length) => text + new string(' ', Math.Max(0, length - text.EnumerateRunes().Count()));
 
-    private static object OfLocal(long local, PgType to, PgZone zone) => PgTime.Value(
-        to == Timestamptz ? zone.ToMoment(local) : to == Timestamp ? local : to == Date ? PgTime.Floor(local, TimeUnits.Day)
-            : local - PgTime.Floor(local, TimeUnits.Day));
+    private static object OfLocal(long local, PgType to, PgZone zone) => to == Timestamptz ? PgTime.Moment(zone.ToMoment(local))
+        : PgTime.Value(to == Timestamp ? local : to == Date ? PgTime.Floor(local, TimeUnits.Day) : local - PgTime.Floor(local, TimeUnits.Day));
 
     private static object? OfJson(string text, PgType to, PgContext context) => text[0] switch
     {

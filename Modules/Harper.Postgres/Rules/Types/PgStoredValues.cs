@@ -49,7 +49,7 @@ internal sealed class PgStoredValues(ColumnType column, PgType type)
         TypeFamily.Numeric => OfNumeric((PgNumeric)value),
         TypeFamily.Char => PgValue.Text(value).TrimEnd(' '),
         TypeFamily.Date or TypeFamily.Time or TypeFamily.Timestamp or TypeFamily.TimestampTz =>
-            PgTime.EndlessText(value) ?? TimeText.Of(PgTime.Of(value), column.Family),
+            PgTime.EndlessText(value) ?? TimeText.Of(PgTime.Checked(PgTime.Of(value)), column.Family),
         TypeFamily.Interval when value is PgInterval span => new IntervalText(span.Months, span.Days, span.Micros).ToString(),
         TypeFamily.Jsonb => StoredJson.Of(PgJson.Parse((string)value)),
         TypeFamily.Bytea => Binary((string)value),

@@ -33,6 +33,9 @@ internal static partial class PgTime
     public static object Value(long micros) =>
         Math.Abs(Checked(micros)) < Exact ? micros / 1000d : micros % 1000 == 0 ? (double)(micros / 1000) : new PgFarTime(micros);
 
+    /// <summary>The first and the last day of a zone reach beyond those years. Such a moment can be compared, but not stored.</summary>
+    public static object Moment(long micros) => micros is > Least - Day and < Most + Day && micros % 1000 == 0 ? micros / 1000d : Value(micros);
+
     /// <summary>Null: the text is no infinity, or the type has none.</summary>
     public static object? Endless(string text, PgType type) => type == PgType.Time ? null
         : text.AsSpan().Trim().Equals(TimeText.Infinity, StringComparison.OrdinalIgnoreCase) ? Infinity
@@ -74,9 +77,13 @@ internal static partial class PgTime
     {
         if (type == PgType.Time) return Clock(micros);
         var local = type == PgType.Timestamptz ? zone.ToLocal(micros) : micros;
-        var day = DateOnly.FromDateTime(Calendar(local)).ToString("O", CultureInfo.InvariantCulture);
+
+        // A zone may show the last stored moment in the year 10000, and the first one before the year 1.
+        var day = local > Most ? "10000-01-01" : local < Least ? "0001-12-31"
+            : DateOnly.FromDateTime(Calendar(local)).ToString("O", CultureInfo.InvariantCulture);
         if (type == PgType.Date) return day;
-        return $"{day}{(isJson ? 'T' : ' ')}{Clock(local - Floor(local, Day))}{(type == PgType.Timestamptz ? Offset(local - micros, isJson) : "")}";
+        var offset = type == PgType.Timestamptz ? Offset(local - micros, isJson) : "";
+        return $"{day}{(isJson ? 'T' : ' ')}{Clock(local - Floor(local, Day))}{offset}{(local < Least ? " BC" : "")}";
     }
 
     public static long Parse(string text, PgType type, PgContext context)
@@ -109,7 +116,7 @@ internal static partial class PgTime
         double Number(string name) => parts[name].Success ? double.Parse(parts[name].ValueSpan, CultureInfo.InvariantCulture) : 0;
     }
 
-    private static long Checked(long micros) => micros is >= Least and <= Most ? micros : throw TooFar();
+    public static long Checked(long micros) => micros is >= Least and <= Most ? micros : throw TooFar();
 
     private static OperationError TooFar() => PgError.NotServed("a time outside the years 1 to 9999");
 
