@@ -39,14 +39,14 @@ public sealed class SameDefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
         var pair = await DatabasePair.CreateAsync(kennel, "histories");
         using PgProbe real = await PgProbe.LogInToAsync(pair.Real, pair.Name), ours = await PgProbe.LogInToAsync(pair.Ours, pair.Name);
         List<string> differences = [];
-        for (var seed = 0; seed < LongRun.Scale(20, 1000) && differences.Count < 5; seed++)
+        for (var seed = 0; seed < LongRun.Scale(60, 1000) && differences.Count < 5; seed++)
             if (await PlayAsync(new HistoryDice(seed), real, ours) is { } difference) differences.Add($"History {seed}:\n{difference}");
         Assert.True(differences.Count == 0, string.Join("\n\n", differences));
     }
 
     private static bool HasFailed(string answer) => answer.Contains("error ", StringComparison.Ordinal);
 
-    /// <returns>The history up to its first difference; null: it has none.</returns>
+    /// <returns>The history up to its first difference, without what has failed; null: it has none.</returns>
     private static async Task<string?> PlayAsync(HistoryDice dice, PgProbe real, PgProbe ours)
     {
         const int Steps = 60, MostRefused = 4;
@@ -58,7 +58,7 @@ public sealed class SameDefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
             var actual = await ours.AskAsync(sql);
             var isRefused = HasFailed(actual) && ours.Complaint.Contains("is not supported", StringComparison.Ordinal) && ++refused <= MostRefused;
             var expected = await real.AskAsync(isRefused ? "SELECT 1 / 0" : sql);
-            if (!HasFailed(expected) || !HasFailed(actual) || expected[^1] == 'E') history.Add(HasFailed(expected) ? $"{sql} (fails)" : sql);
+            if (state == 'E' ? expected[^1] == 'I' : !HasFailed(expected) || !HasFailed(actual)) history.Add(sql);
             state = expected[^1];
 
             // A statement with several mistakes may be refused for any of them.

@@ -120,6 +120,9 @@ BEGIN; ALTER TABLE draft RENAME TO other; ALTER TABLE log RENAME TO draft; ALTER
 SELECT * FROM draft, log ORDER BY what
 BEGIN; DELETE FROM store WHERE id = 1; ALTER TABLE item DROP CONSTRAINT item_shop_fkey; COMMIT
 SELECT count(*) FROM item
+BEGIN; CREATE TABLE late (id int PRIMARY KEY, up int REFERENCES late INITIALLY DEFERRED); INSERT INTO late VALUES (1, 2); INSERT INTO late VALUES (2, 1); COMMIT
+BEGIN; ALTER TABLE late ALTER up TYPE bigint USING up + 5
+ROLLBACK
 BEGIN READ ONLY; CREATE TABLE bad (a int)
 ROLLBACK
 BEGIN; CREATE INDEX CONCURRENTLY ON log (z)
@@ -154,6 +157,15 @@ ALTER TABLE queue ALTER m DROP IDENTITY
 ALTER TABLE queue ALTER m DROP IDENTITY
 DROP TABLE queue
 SELECT relname FROM pg_class WHERE relkind = 'S' AND relname ~ 'turn|queue'
+CREATE SEQUENCE bill; CREATE TABLE invoice (code text DEFAULT 'B-' || nextval('bill')); ALTER SEQUENCE bill RENAME TO number
+INSERT INTO invoice DEFAULT VALUES RETURNING code
+DROP SEQUENCE number
+DROP SEQUENCE number CASCADE
+INSERT INTO invoice DEFAULT VALUES RETURNING code
+INSERT INTO invoice SELECT n FROM generate_series(1, 2500) n
+CREATE SEQUENCE bill; ALTER TABLE invoice ADD id serial PRIMARY KEY, ADD other int DEFAULT nextval('bill')
+INSERT INTO invoice DEFAULT VALUES RETURNING id, other
+SELECT sum(id), sum(other) FROM invoice
 -- Enums
 CREATE TYPE mood AS ENUM ('sad', 'glad')
 CREATE TYPE mood AS ENUM ('x')
@@ -203,7 +215,7 @@ INSERT INTO copy (note) VALUES ('too long')
 DROP TABLE deal CASCADE
 TABLE summary
 CREATE TABLE twin (LIKE store INCLUDING ALL, more int)
-SELECT relname FROM pg_class WHERE relname ~ '^twin' ORDER BY 1
+SELECT contype FROM pg_constraint WHERE conrelid = 'twin'::regclass ORDER BY 1
 -- Comments, owners and blocks
 COMMENT ON TABLE twin IS 'It''s a copy'
 COMMENT ON COLUMN twin.more IS 'More'
@@ -217,6 +229,7 @@ DO $$ BEGIN CREATE TABLE made (a int); CREATE TABLE twin (a int); EXCEPTION WHEN
 DO $$ BEGIN CREATE TABLE made (a int); CREATE TABLE twin (a int); EXCEPTION WHEN duplicate_table THEN CREATE TABLE made (b int); END $$
 DO $x$ BEGIN IF NOT EXISTS (SELECT 1 FROM made) THEN INSERT INTO made VALUES (1); ELSE DROP TABLE made; END IF; END $x$
 TABLE made
+CREATE EXTENSION IF NOT EXISTS "plpgsql" SCHEMA pg_catalog
 CREATE SCHEMA IF NOT EXISTS public
 DROP SCHEMA public
 DROP SCHEMA public CASCADE; CREATE SCHEMA public

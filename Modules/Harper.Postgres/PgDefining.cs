@@ -80,6 +80,9 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             return null;
         }
 
+        // The declaration of a database has no name, so this is its lock.
+        if (_statement is CreateDatabase && !isOwn)
+            await _transaction.Locks.LockTableAsync(name, new TableName(""), LockMode.AccessExclusive, _cancellation).ConfigureAwait(false);
         var (database, isNew) = _databases.Find(name) is { } found ? (found, false) : await _databases.CreateAsync(name).ConfigureAwait(false);
         if (isNew && !isOwn) await HideAsync(database).ConfigureAwait(false);
         await _transaction.Locks.CatchUpAsync(name, _cancellation).ConfigureAwait(false);
@@ -100,7 +103,6 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
     /// <summary>A new database counts as dropped until its transaction commits, so a rollback leaves none behind.</summary>
     private async Task HideAsync(IDatabaseHandle database)
     {
-        await _transaction.Locks.LockTableAsync(database.Name, new TableName(""), LockMode.AccessExclusive, _cancellation).ConfigureAwait(false);
         if (database.Engine.Catalog is not { Tables.Count: 0, Schema: { Declared.IsEmpty: true } empty }) return;
         var writes = session.Parts.Data.Writes.NewList();
         foreach (var write in PendingSchema.None.With(empty, empty.With(new DatabaseDeclaration { IsDropped = true })).Writes) writes.Add(write);

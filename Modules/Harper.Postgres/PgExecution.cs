@@ -178,8 +178,13 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
 
         var lowering = await PgLowering.OfAsync(prepared.Statement, portal.Context!, prepared.Types, values).ConfigureAwait(false);
         if (prepared.Statement is Execute execute && session.Prepared(execute.Name) is var named)
+        {
             await BeginAsync(portal, named, lowering.Arguments(execute.Arguments, named.Types), locks, isLast).ConfigureAwait(false);
-        else if (prepared.Statement is Explain explain)
+            named.Checked(portal.Columns);
+            return;
+        }
+
+        if (prepared.Statement is Explain explain)
             (portal.Tag, portal.Columns, portal.Rows) = ("EXPLAIN", OfPlan, Steps(explain, lowering).Select(LineOf).GetAsyncEnumerator());
         else if (lowering.Query(QueryOf(prepared.Statement) ?? throw PgError.NotServed("a cursor or EXECUTE for this command")) is var query
             && prepared.Statement is CopyOut copy)

@@ -9,6 +9,8 @@ namespace Harper.Actors.Postgres;
 /// <summary>Takes a connection from its first byte to a session.</summary>
 internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel channel)
 {
+    private const int MaxDatabaseChars = 250;
+
     private readonly PgParts _parts = server.Parts;
 
     /// <summary>Null: the connection has only cancelled a statement, or has been served within TLS.</summary>
@@ -57,14 +59,24 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
         var caller = await logIn().ConfigureAwait(false);
         SqlOperation.CheckListed(caller, "sql");
         given.Remove("database", out var database);
+        if (database is { Length: > 0 and <= MaxDatabaseChars } and not ("postgres" or "data") && !Exists(database, caller))
+        {
+            // Another node may just have made it.
+            var asking = new PgTransaction(_parts, new PgSettings(user, database));
+            await asking.Locks.TryCatchUpAsync(new DatabaseName(database), socket.Closed).ConfigureAwait(false);
+        }
+
         var settings = new PgSettings(caller.User ?? user, DatabaseOf(database ?? "", caller)) { ProcessId = process, FindZone = NamedZones.Find };
         channel.MaxBytes = PgLimits.MessageBytes;
         return new PgSession(_parts, logIn, caller, given.Aggregate(settings, (all, one) => all.With(one.Key, one.Value)), socket.Closed);
     }
 
+    private bool Exists(string name, Caller caller) =>
+        _parts.Data.Databases.Find(new DatabaseName(name)) is { Engine.Catalog.IsDropped: false } found && caller.Sight.Sees(found.Name);
+
     /// <summary>Tools take <c>postgres</c> for granted, and a fresh node has no database yet.</summary>
     private string DatabaseOf(string name, Caller caller) =>
-        _parts.Data.Databases.Find(new DatabaseName(name)) is { Engine.Catalog.IsDropped: false } found && caller.Sight.Sees(found.Name) ? name
+        Exists(name, caller) ? name
         : name is "" or "postgres" or "data" ? DatabaseName.Data.Value
         : throw PgError.Of("3D000", $"database \"{name}\" does not exist: name one, such as data");
 }

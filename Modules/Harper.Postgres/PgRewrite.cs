@@ -1,5 +1,6 @@
 using Harper.Actors.Agreement;
 using Harper.Core.Identity;
+using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Values;
@@ -21,7 +22,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
             await RewriteAsync(rows).ConfigureAwait(false);
             Validate(rows);
         }
-        catch (Core.Operations.OperationError broken) when (broken.Violation is not null)
+        catch (OperationError broken) when (broken.Violation is not null)
         {
             using var host = session.HostOf(statement, cancellation);
             throw Violations.OfStoredRows(broken, _transaction.ContextOf(host), draft.Schema.Table(broken.Violation.Table));
@@ -33,13 +34,24 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
     {
         using var host = WholeTable.OpenHost(session, statement, cancellation);
         var constraints = new PgConstraints(session.Parts, _database, _transaction.ContextOf(host));
-        foreach (var change in rows.Changed.Where(change => change is { Before: not null, After.Placement.IsByCluster: true }))
-            constraints.Validate(rows.Rewritten.Contains(change) ? change.After with { ForeignKeys = change.Before!.ForeignKeys } : change.Before!, change.After.Name);
+        foreach (var (table, kept) in rows.ToValidate) constraints.Validate(kept, table);
+    }
+
+    /// <summary>A deferred check knows its row by the present columns, so it cannot wait until they have changed.</summary>
+    private PendingRows WithoutChecksOf(HashSet<TableName> tables)
+    {
+        var due = _transaction.Pending.Deferred.Waiting.Where(check => tables.Contains(check.Change.Table.Name)).Select(check => check.Constraint);
+        if (due.Distinct().ToList() is not [_, ..] names) return _transaction.Pending;
+        using var host = WholeTable.OpenHost(session, statement, cancellation);
+        var constraints = new PgConstraints(session.Parts, _database, _transaction.ContextOf(host));
+        constraints.JudgeDeferred(names);
+        return _transaction.Pending with { Deferred = constraints.Rows.Pending.Deferred };
     }
 
     private async Task RewriteAsync(RowConsequences rows)
     {
-        var changes = _transaction.Pending.Schema?.Changes ?? PendingSchema.None;
+        var pending = WithoutChecksOf(rows.Folded);
+        var changes = pending.Schema?.Changes ?? PendingSchema.None;
         foreach (var change in rows.Rewritten)
         {
             var life = change.Before!.Life;
@@ -55,7 +67,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
             if (life.Began != 0) changes = changes.HavingRead(life.Table, stage.ReadAt);
         }
 
-        _transaction.Define(_transaction.Pending.Under(_database, changes.With(draft.Before, draft.Schema), rows.Folded));
+        _transaction.Define(pending.Under(_database, changes.With(draft.Before, draft.Schema), rows.Folded));
     }
 
     private async Task CopyAsync(TableChange change, TableStage stage)
@@ -63,7 +75,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         using var host = WholeTable.OpenHost(session, statement, cancellation);
         var context = _transaction.ContextOf(host);
         var table = (PgTable)context.Catalog.Find([new PgName(_database.Value), new PgName(change.Before!.Name)])!;
-        var (rewritten, batch, bytes) = (new RewrittenRows(draft, change, table), new List<RowAtHand>(), 0L);
+        var (rewritten, done, batch, bytes) = (new RewrittenRows(draft, change, table), 0L, new List<RowAtHand>(), 0L);
         await foreach (var row in WholeTable.RowsAsync(host, table, _transaction.Pending.Of(table)).ConfigureAwait(false))
         {
             batch.Add(new RowAtHand(row, []));
@@ -71,14 +83,14 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         }
 
         await FlushAsync().ConfigureAwait(false);
-        rewritten.Finish();
+        rewritten.Finish(done);
 
         async Task FlushAsync()
         {
             var calls = new SequenceCalls(_transaction.Sequences, mayWrite: true);
             context.Sequences = calls;
             foreach (var row in await calls.RunAsync(ComputeAsync, cancellation).ConfigureAwait(false)) await stage.AddAsync(row).ConfigureAwait(false);
-            (batch, bytes) = ([], 0);
+            (done, batch, bytes) = (done + batch.Count, [], 0);
 
             // A rewrite takes as long as its table is large, so only each batch has a deadline.
             host.Begin(cancellation);
@@ -88,7 +100,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         async Task<List<EncodedRecord>> ComputeAsync()
         {
             var lowering = await PgLowering.OfAsync(statement, context, [], []).ConfigureAwait(false);
-            return await rewritten.OfAsync(batch, lowering).ToListAsync(cancellation).ConfigureAwait(false);
+            return await rewritten.OfAsync(batch, done, lowering).ToListAsync(cancellation).ConfigureAwait(false);
         }
     }
 }

@@ -17,9 +17,8 @@ internal sealed class RewrittenRows(SchemaDraft draft, TableChange change, PgTab
            select (column, draft.Fills[(change.After.Name, column.Number)]),
     ];
 
-    private long _count;
-
-    public async IAsyncEnumerable<EncodedRecord> OfAsync(List<RowAtHand> rows, PgLowering lowering)
+    /// <param name="done">How many rows of the table came before these.</param>
+    public async IAsyncEnumerable<EncodedRecord> OfAsync(List<RowAtHand> rows, long done, PgLowering lowering)
     {
         var (use, place) = (new TableUse(stored, lowering), 0);
         var scope = new PgScope(lowering).Inner(use.NamesOf(new PgFrom.Table(0, []))).In("transform expressions");
@@ -29,14 +28,14 @@ internal sealed class RewrittenRows(SchemaDraft draft, TableChange change, PgTab
             _ => Typed.Of(0, null, PgType.Text),
         }));
         var all = outputs is [] ? rows.Select(_ => Array.Empty<object?>()).ToAsyncEnumerable() : lowering.Rows(Lowered.Of(outputs, [use.AtHand(rows)]).Query);
-        await foreach (var values in all.ConfigureAwait(false)) yield return Rewritten(rows[place++].Record, values);
+        await foreach (var values in all.ConfigureAwait(false)) yield return Rewritten(rows[place].Record, done + place++, values);
     }
 
     /// <summary>A new sequence goes on after the numbers that the rows have got.</summary>
-    public void Finish()
+    public void Finish(long rows)
     {
-        foreach (var fill in _fills.Select(one => one.Fill).OfType<ColumnFill.Counted>().Where(_ => _count > 0))
-            draft.Put(draft.Schema.Sequence(fill.Sequence)! with { RestartsWith = Next(fill) });
+        foreach (var fill in _fills.Select(one => one.Fill).OfType<ColumnFill.Counted>().Where(_ => rows > 0))
+            draft.Put(draft.Schema.Sequence(fill.Sequence)! with { RestartsWith = Next(fill, rows) });
     }
 
     private static object? Relabelled(object? value, ColumnFill.Relabelled labels) =>
@@ -48,23 +47,23 @@ internal sealed class RewrittenRows(SchemaDraft draft, TableChange change, PgTab
         return lowering.Map($"store {column.Name}", lowering.Convert(value, type, CastPlace.Assignment), type, new PgStoredValues(column.Type, type).Write);
     }
 
-    private long Next(ColumnFill.Counted fill)
+    private long Next(ColumnFill.Counted fill, long drawn)
     {
         var sequence = draft.Schema.Sequence(fill.Sequence)!;
-        var next = (sequence.RestartsWith ?? sequence.Start) + ((Int128)sequence.Increment * _count);
+        var next = (sequence.RestartsWith ?? sequence.Start) + ((Int128)sequence.Increment * drawn);
         return next >= sequence.Least && next <= sequence.Most ? (long)next
             : throw PgError.Of("2200H", $"nextval: reached {(sequence.Increment > 0 ? "maximum" : "minimum")} value of sequence \"{sequence.Name}\"");
     }
 
     /// <param name="computed">A value for each of the fills.</param>
-    private EncodedRecord Rewritten(EncodedRecord row, object?[] computed)
+    private EncodedRecord Rewritten(EncodedRecord row, long earlier, object?[] computed)
     {
         var record = _table.Carried(row, change.Before!, _shapes);
         foreach (var (place, (column, fill)) in _fills.Index())
         {
             record.Set(column.Name, SqlCodec.Encode(fill switch
             {
-                ColumnFill.Counted counted => PgValue.Whole(Next(counted), PgType.Int8),
+                ColumnFill.Counted counted => PgValue.Whole(Next(counted, earlier), PgType.Int8),
                 ColumnFill.Relabelled labels => Relabelled(stored.ValueOf(row, column.Name), labels),
                 _ => computed[place],
             }));
@@ -77,7 +76,6 @@ internal sealed class RewrittenRows(SchemaDraft draft, TableChange change, PgTab
                 throw PgError.Of("23502", $"column \"{column.Name}\" of relation \"{_table.Name}\" contains null values");
         }
 
-        _count++;
         return built;
     }
 }

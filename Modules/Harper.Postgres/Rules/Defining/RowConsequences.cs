@@ -1,6 +1,6 @@
+using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
-using Harper.Core.Transactions;
 
 namespace Harper.Core.Sql.Postgres;
 
@@ -15,26 +15,19 @@ internal sealed record TableChange(TableDeclaration? Before, TableDeclaration Af
 internal sealed class RowConsequences
 {
     private readonly SchemaDraft _draft;
+    private readonly List<TableChange> _all;
 
     public RowConsequences(SchemaDraft draft, PendingRows pending)
     {
         _draft = draft;
-        var all = draft.Schema.Tables
+        _all = draft.Schema.Tables
             .Select(table => new TableChange(draft.Before.Table(draft.OldNames.GetValueOrDefault(table.Name, table.Name)), table)).ToList();
-        Changed = all.FindAll(change => change.Before != change.After);
+        Changed = _all.FindAll(change => change.Before != change.After);
         var written = pending.First?.Database.Value == draft.Database ? pending.Tables.Keys.Select(table => table.Value).ToHashSet() : [];
-        var affected = draft.Before.Tables.Select(table => table.Name).Except(all.Select(change => change.Before?.Name).OfType<string>())
-            .Concat(Changed.Where(change => change.Before is not null && !JudgesAlike(change)).Select(change => change.Before!.Name)).ToList();
-
-        // The leader repeats the actions of foreign keys, so a write that it does not get takes with it what it has done to other tables.
-        if (written.Count > 0 && pending.Writes.Any(one => one.Write.Mode != WriteMode.Insert))
-        {
-            for (var place = 0; place < affected.Count; place++)
-                affected.AddRange([.. NeighboursOf(affected[place]).Where(written.Contains).Except(affected)]);
-        }
-
+        var affected = draft.Before.Tables.Select(table => table.Name).Except(_all.Select(change => change.Before?.Name).OfType<string>())
+            .Concat(Changed.Where(change => change.Before is not null && !JudgesAlike(change)).Select(change => change.Before!.Name));
         Folded = [.. affected.Where(written.Contains).Select(name => new TableName(name))];
-        Rewritten = all.FindAll(change => change.Before is { } before && !draft.Emptied.Contains(before.Name)
+        Rewritten = _all.FindAll(change => change.Before is { } before && !draft.Emptied.Contains(before.Name)
             && (change.After.NeedsRewrite || IsFilled(change.After) || Folded.Contains(new TableName(before.Name))));
         foreach (var change in Changed) TableOptions.RefuseWhatCannotHold(draft.Schema, change.Before, change.After, Rewritten.Contains(change));
     }
@@ -60,6 +53,14 @@ internal sealed class RowConsequences
     public IEnumerable<string> Parents =>
         Changed.SelectMany(change => change.After.ForeignKeys.Except(change.Before?.ForeignKeys ?? [])).Select(key => key.Table).Distinct();
 
+    /// <summary>Each table whose rows must be judged now, with the rules that they are known to keep.</summary>
+    public IEnumerable<(string Table, TableDeclaration Kept)> ToValidate =>
+        from change in _all
+        where change is { Before: not null, After.Placement.IsByCluster: true }
+        let kept = change.Before!.ForeignKeys.RemoveAll(key => IsComputed(change.After.Name, key.Columns) || IsComputed(key.Table, key.ParentColumns))
+        where change.Before != change.After || kept.Length < change.Before!.ForeignKeys.Length
+        select (change.After.Name, (Rewritten.Contains(change) ? change.After : change.Before!) with { ForeignKeys = kept });
+
     private static IEnumerable<string> NamesOfIndexes(TableDeclaration? table) => table?.Indexes.Select(index => index.Name) ?? [];
 
     private static bool JudgesAlike(TableChange change) => RulesOf(change.Before!) == RulesOf(change.After);
@@ -72,12 +73,8 @@ internal sealed class RowConsequences
         Indexes = table.Indexes.RemoveAll(index => !index.IsUnique),
     }).ToText();
 
-    private bool IsFilled(TableDeclaration table) => _draft.Fills.Keys.Any(fill => fill.Table == table.Name);
+    private bool IsComputed(string table, ImmutableArray<string> columns) =>
+        columns.Any(name => _draft.Schema.Table(table)?.Find(name) is { } column && _draft.Fills.ContainsKey((table, column.Number)));
 
-    private IEnumerable<string> NeighboursOf(string name) =>
-        from schema in (DatabaseSchema[])[_draft.Before, _draft.Schema]
-        from table in schema.Tables
-        from key in table.ForeignKeys
-        where table.Name == name || key.Table == name
-        select table.Name == name ? key.Table : table.Name;
+    private bool IsFilled(TableDeclaration table) => _draft.Fills.Keys.Any(fill => fill.Table == table.Name);
 }

@@ -54,6 +54,14 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         if (tokens.Take("or", "replace", "view")) return View(replaces: true);
         if (tokens.Take("unique", "index")) return Index(isUnique: true);
 
+        // Every PostgreSQL has this one, so the schemas of Rails ask for it and mean nothing.
+        if (tokens[4].Value == "plpgsql" && tokens.Take("extension", "if", "not", "exists"))
+        {
+            tokens.Take();
+            if (tokens.Take("with", "schema") || tokens.Take("schema")) tokens.Name();
+            return new Maintain("CREATE EXTENSION", []);
+        }
+
         // An unlogged table promises less than any table here keeps.
         tokens.Take("unlogged");
         var kind = Kind();

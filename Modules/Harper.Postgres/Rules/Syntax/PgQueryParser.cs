@@ -106,7 +106,7 @@ internal sealed class PgQueryParser
         if (_tokens.Take("table")) return PgQuery.Select.AllOf(Table());
         var distinct = _tokens.Expect("select").TakeAny("distinct", "all") != "distinct" ? null : _tokens.Take("on") ? _tokens.Enclosed(Terms.Parse) : [];
         var items = _tokens.Is("from") || _tokens.IsAtEnd ? [] : Items();
-        _tokens.Refuse("into", "use INSERT with a SELECT", "SELECT INTO");
+        _tokens.Refuse("into", "use CREATE TABLE AS", "SELECT INTO");
         return new PgQuery.Select(at, items, _tokens.Take("from") ? From() : null, Terms.After("where"))
         {
             Distinct = distinct,

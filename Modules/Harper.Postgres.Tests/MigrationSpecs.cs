@@ -1,0 +1,64 @@
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Postgres.PgProbe;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>Changes of schema that meet each other, and writes, on three nodes.</summary>
+public sealed class MigrationSpecs(Voters voters) : IClassFixture<Voters>
+{
+    [Theory]
+    [SlowData("together")]
+    public async Task The_same_migration_should_be_applied_once_if_all_nodes_begin_it_at_once(string database)
+    {
+        using (var first = await LogInAsync(voters.Nodes[0].Address)) await SucceedAsync(first, $"CREATE DATABASE {database}");
+        await Task.WhenAll(voters.Nodes.Select(async node =>
+        {
+            using var probe = await LogInToAsync(node.Address, database);
+            await SucceedAsync(probe, "CREATE TABLE IF NOT EXISTS applied (name text PRIMARY KEY)");
+            await SucceedAsync(probe, """
+                BEGIN; LOCK TABLE applied;
+                DO $$ BEGIN IF NOT EXISTS (SELECT 1 FROM applied) THEN
+                    CREATE TABLE visit (id serial PRIMARY KEY); INSERT INTO applied VALUES ('1'); END IF; END $$;
+                COMMIT
+                """);
+            await SucceedAsync(probe, "INSERT INTO visit DEFAULT VALUES");
+        }));
+        using var last = await LogInToAsync(voters.Nodes[2].Address, database);
+        Assert.Equal("1|6", await last.RowsAsync("SELECT (SELECT count(*) FROM applied), sum(id) FROM visit"));
+    }
+
+    [Theory]
+    [SlowData(3)]
+    public async Task Writers_on_other_nodes_should_neither_fail_nor_lose_a_row_while_their_table_is_rewritten(int rounds)
+    {
+        using var migrator = await LogInAsync(voters.Nodes[0].Address);
+        await SucceedAsync(migrator, "CREATE TABLE tally (id serial PRIMARY KEY, n int); INSERT INTO tally (n) VALUES (0)");
+        var migration = MigrateAsync();
+        var written = await Task.WhenAll(voters.Nodes.Skip(1).Select(WriteAsync));
+        await migration;
+        Assert.Equal($"{written.Sum() + 1}|{written.Sum()}", await migrator.RowsAsync("SELECT count(*), sum(n) FROM tally"));
+
+        async Task MigrateAsync()
+        {
+            string[] steps = ["ADD note text DEFAULT 'x'", "RENAME note TO remark", "ALTER n TYPE bigint", "DROP remark", "ALTER n TYPE int"];
+            foreach (var step in Enumerable.Repeat(steps, rounds).SelectMany(all => all)) await SucceedAsync(migrator, $"ALTER TABLE tally {step}");
+        }
+
+        async Task<int> WriteAsync(LocalNode node)
+        {
+            using var probe = await LogInAsync(node.Address);
+            var count = 0;
+            for (; !migration.IsCompleted; count++)
+            {
+                string[] writes = ["INSERT INTO tally (n) VALUES (0)", "UPDATE tally SET n = n + 1 WHERE id = 1"];
+                foreach (var sql in count % 2 == 0 ? writes : [string.Join("; ", writes)]) await SucceedAsync(probe, sql);
+            }
+
+            return count;
+        }
+    }
+
+    private static async Task SucceedAsync(PgProbe probe, string sql) =>
+        Assert.False((await probe.AskAsync(sql)).Contains("error", StringComparison.Ordinal), $"{sql}: {probe.Complaint}");
+}
