@@ -58,10 +58,12 @@ internal static class ReceivingCopy
         }
 
         // The copy may have left a stage when its first source swapped it in. A source that has not come so far would bring the rest under neither name.
-        if (step.Copying.Resumes is not null && start?.Source is not null
+        // To wait for that source would never end if it can get the swap only from here, so the copy goes back to its first row.
+        if (step.Copying.Resumes is { Table: not null } left && start?.Source is not null
             && moment.Catalog.Schema.Tables.Any(table => table.Life.SwappedAt > Agreement.AgreedOrigin.LatestIn(vector)))
         {
-            step.Close(SessionClose.Resume("the source lacks a change of the schema that this copy has brought already"));
+            step.Apply(new CommitRequest.CopyChunk([], left with { Table = null, After = default }), null);
+            step.Close(SessionClose.Resume("the source lacks a change of the schema that this node has, so the copy begins anew"));
             return;
         }
 
