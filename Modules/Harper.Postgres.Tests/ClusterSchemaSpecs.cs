@@ -11,6 +11,7 @@ public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
 
     [Theory]
     [SlowData(6000)]
+    [Sampled]
     public async Task A_node_that_was_away_and_one_that_joins_should_get_every_change_of_schema_with_its_rows(int rows)
     {
         await RunAsync(Nodes[0], "CREATE TABLE pet (id int PRIMARY KEY, age int, gone text); "

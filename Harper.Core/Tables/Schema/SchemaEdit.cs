@@ -22,6 +22,8 @@ public sealed record TableSpec(TableName Name, string PrimaryKey, ImmutableArray
 
     public TableResidency? Residency { get; init; }
 
+    internal bool AllowsRenames => Residency is null;
+
     /// <summary>In a peer's announcement: it sends the changes of the table to their holders only.</summary>
     internal bool IsRouted { get; init; }
 

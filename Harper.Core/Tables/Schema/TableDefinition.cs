@@ -111,6 +111,9 @@ public sealed record TableDefinition
     /// <summary>SQL has declared it, or it is one of the hidden tables that serve such declarations.</summary>
     internal bool IsOfSql => Declaration is not null || HiddenTables.Has(Name);
 
+    /// <summary>Whether every stored value was judged under the column that it has now.</summary>
+    internal bool KeepsItsTypes => IsAgreed && Former.IsEmpty;
+
     /// <summary>Only the transaction that has changed the table has this definition. Its <see cref="Id"/> is 0 if no rows are stored for it.</summary>
     internal bool IsPending { get; init; }
 

@@ -40,7 +40,7 @@ internal static class RenameEdits
     {
         var (known, wanted) = (table?.Renaming?.Former ?? FormerNames.None, FormerNames.In(file.NestedTypes));
         var all = FormerNames.United(known, wanted);
-        if (all.Count > known.Count && (file.Residency is not null || table?.Definition.Allows(TableFeature.Renaming) == false))
+        if (all.Count > known.Count && (!file.AllowsRenames || table?.Definition.Allows(TableFeature.Renaming) == false))
             return Invalid(Exclusions.WordsOf(TableFeature.Renaming, file.Name.Value));
 
         // A file from before a rename may still use the former name, but no file can give it to another attribute.

@@ -29,7 +29,7 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
             .Select(attribute => new PgColumn(attribute, isComputed: false, () => SortsOf(attribute))
             {
                 Schema = Schema,
-                IsTrusted = definition is { IsAgreed: true, Former.IsEmpty: true } && attribute.Column is not null,
+                IsTrusted = definition.KeepsItsTypes && attribute.Column is not null,
             })
             .Concat(from derived in definition.Derived.Items
                     where derived.Relationship is null
