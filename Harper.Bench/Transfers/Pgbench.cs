@@ -30,7 +30,8 @@ internal sealed partial class Pgbench(string programs)
     {
         var began = Stopwatch.GetTimestamp();
         var output = Run("pgbench", "--initialize", "--quiet", $"--scale={scale}", bank.Connections[0]);
-        return output.Contains("done in", StringComparison.Ordinal) ? Stopwatch.GetElapsedTime(began) : throw new BenchFailure($"pgbench -i failed: {output}");
+        return output.Contains("done in", StringComparison.Ordinal) ? Stopwatch.GetElapsedTime(began)
+            : throw new BenchFailure($"pgbench -i failed: {output}");
     }
 
     /// <summary>The clients are dealt out to the nodes.</summary>
@@ -41,7 +42,8 @@ internal sealed partial class Pgbench(string programs)
             () => Run("pgbench", "--no-vacuum", $"--client={(clients + node) / nodes}", $"--time={seconds}", connection),
             default, TaskCreationOptions.LongRunning, TaskScheduler.Default)).ToList();
         var results = runs.ConvertAll(run => Result().Match(run.Result) is { Success: true } result && !run.Result.Contains("aborted", StringComparison.Ordinal)
-            ? (Count: Number(result, "count"), Rate: Number(result, "rate")) : throw new BenchFailure($"a transaction failed, so there is no figure: {run.Result}"));
+            ? (Count: Number(result, "count"), Rate: Number(result, "rate"))
+            : throw new BenchFailure($"a transaction failed, so there is no figure: {run.Result}"));
         var figures = new TransferFigures(results.Sum(result => result.Rate), (CpuSeconds() - cpu) * 1000 / results.Sum(result => result.Count));
         return Run("psql", "-XAtc", SumsAgree, bank.Connections[^1]).Trim() == "1" ? figures : throw new BenchFailure("the sums differ: no figure");
 

@@ -9,9 +9,6 @@ namespace Harper.Tests.Postgres;
 /// <summary>Inserts of more rows than one decision holds.</summary>
 public sealed class LoadSpecs(Kennel kennel) : IClassFixture<Kennel>
 {
-    /// <summary>With so wide rows a few outgrow a transaction.</summary>
-    private const int Rows = 1200, Width = 10_000;
-
     [Theory]
     [InlineData("text", "a\\\nb\t\\\\\n", "c\r\n", "d\r", "e\n")]
     [InlineData("csv", "\"a\n\"\"\",b\\\n", "\"\\.\"\n", "\"\"\r\n")]
@@ -33,40 +30,42 @@ public sealed class LoadSpecs(Kennel kennel) : IClassFixture<Kennel>
         }
     }
 
+    /// <summary>The wide rows outgrow a transaction, and must give what the narrow ones give.</summary>
     [Theory]
     [Sampled]
-    [SlowData("wide")]
-    public async Task A_large_insert_should_join_the_rows_of_its_table_whole_or_not_at_all(string table)
+    [InlineData("narrow", 20, 1)]
+    [SlowData("wide", 1200, 10_000)]
+    public async Task A_large_insert_should_join_the_rows_of_its_table_whole_or_not_at_all(string table, int rows, int width)
     {
         using PgProbe probe = await LogInAsync(kennel.Node.Address), other = await LogInAsync(kennel.Node.Address);
         var count = $"SELECT count(*), max(n), count(DISTINCT id) FROM {table}";
         await probe.AskAsync($"""
-            CREATE TABLE owner (id int PRIMARY KEY); INSERT INTO owner VALUES (1);
-            CREATE TABLE {table} (id serial PRIMARY KEY, n int UNIQUE CHECK (n < 9000), body text, owner int DEFAULT 1 REFERENCES owner);
+            CREATE TABLE {table}_owner (id int PRIMARY KEY); INSERT INTO {table}_owner VALUES (1);
+            CREATE TABLE {table} (id serial PRIMARY KEY, n int UNIQUE CHECK (n < 9000), body text, owner int DEFAULT 1 REFERENCES {table}_owner);
             INSERT INTO {table} (n) VALUES (-1), (-2)
             """);
         await probe.AskAsync($"BEGIN; DELETE FROM {table} WHERE n = -1; INSERT INTO {table} (n) VALUES (-3)");
-        Assert.True(await CopyAsync(first: 1, "") == $"COPY {Rows}; ready T", probe.Complaint);
+        Assert.True(await CopyAsync(first: 1, "") == $"COPY {rows}; ready T", probe.Complaint);
         Assert.Equal("2|-1|2", await other.RowsAsync(count));
-        Assert.True(await probe.AskAsync($"UPDATE {table} SET n = 0 WHERE n = {Rows}; COMMIT") == "UPDATE 1; COMMIT; ready I", probe.Complaint);
-        var whole = $"{Rows + 2}|{Rows - 1}|{Rows + 2}";
+        Assert.True(await probe.AskAsync($"UPDATE {table} SET n = 0 WHERE n = {rows}; COMMIT") == "UPDATE 1; COMMIT; ready I", probe.Complaint);
+        var whole = $"{rows + 2}|{rows - 1}|{rows + 2}";
         Assert.Equal(whole, await other.RowsAsync(count));
 
-        foreach (var (last, state, words) in new[] { ("7,x\n", "23505", "(n)=(7)"), ("9000,x\n", "23514", "check"), ("x,x\n", "22P02", $"line {Rows + 2}") })
+        foreach (var (last, state, words) in new[] { ("7,x\n", "23505", "(n)=(7)"), ("9000,x\n", "23514", "check"), ("x,x\n", "22P02", $"line {rows + 2}") })
         {
             Assert.Equal($"error {state}; ready I", await CopyAsync(first: 2000, last));
             Assert.Contains(words, probe.Complaint);
         }
 
-        var insert = $"INSERT INTO {table} (n, body, owner) SELECT g, repeat('x', {Width}), {{0}} FROM generate_series(2000, {1999 + Rows}) g";
+        var insert = $"INSERT INTO {table} (n, body, owner) SELECT g, repeat('x', {width}), {{0}} FROM generate_series(2000, {1999 + rows}) g";
         Assert.Equal("error 23503; ready I", await probe.AskAsync(insert.Replace("{0}", "2")));
         Assert.Equal(whole, await other.RowsAsync(count));
-        Assert.True(await probe.AskAsync(insert.Replace("{0}", "1")) == $"INSERT 0 {Rows}; ready I", probe.Complaint);
-        Assert.Equal($"{(2 * Rows) + 2}|{1999 + Rows}|{(2 * Rows) + 2}", await other.RowsAsync(count));
+        Assert.True(await probe.AskAsync(insert.Replace("{0}", "1")) == $"INSERT 0 {rows}; ready I", probe.Complaint);
+        Assert.Equal($"{(2 * rows) + 2}|{1999 + rows}|{(2 * rows) + 2}", await other.RowsAsync(count));
 
         Task<string> CopyAsync(int first, string last)
         {
-            var data = "n,body\n" + string.Concat(Enumerable.Range(first, Rows).Select(n => $"{n},\"\n{new string('x', Width)}\"\n")) + last;
+            var data = "n,body\n" + string.Concat(Enumerable.Range(first, rows).Select(n => $"{n},\"\n{new string('x', width)}\"\n")) + last;
             var messages = Encoding.UTF8.GetBytes(data).Chunk(60_000).Select(bytes => Message('d', bytes));
             return probe.SendAsync([Message('Q', $"COPY {table} (n, body) FROM STDIN CSV HEADER"), .. messages, Message('c')]);
         }

@@ -83,7 +83,8 @@ public sealed class LockSessionSpecs
             Assert.True(stuck < 4 * _sessions.Length && refusal is null or LockRefusal.Waiting or LockRefusal.Deadlock);
             if (refusal is not null) continue;
             var granted = request.Wanted[0];
-            Assert.DoesNotContain(held.Where(other => other != held[who]).SelectMany(locks => locks), one => one.Name == granted.Name && one.Mode.Excludes(granted.Mode));
+            var others = held.Where(other => other != held[who]).SelectMany(locks => locks);
+            Assert.DoesNotContain(others, one => one.Name == granted.Name && one.Mode.Excludes(granted.Mode));
             held[who].Add(granted);
         }
 
@@ -95,7 +96,7 @@ public sealed class LockSessionSpecs
     public void A_request_should_be_read_as_it_was_written()
     {
         WantedLock advisory = new(new(DatabaseName.Data, "", LockKind.Number, ulong.MaxValue), LockMode.Share);
-        var request = Take(0, "t") with { Wanted = [Table("t"), Table("t"), Table("u")], OfSession = [advisory], Batches = [[Table("v")]], Groups = (2, 3), Depth = 1 };
+        var request = Take(0, "t") with { Wanted = [Table("t"), Table("t"), Table("u")], OfSession = [advisory], Batches = [[Table("v")]], Groups = (2, 3) };
         var read = Proposal.Read(new Proposal(DatabaseName.Data, [], new CommitRequest.Local([], null) { Locks = request }).Write().Span, new ShapeCache());
         Assert.Equal(request.Claimed.Concat(request.OfSession), read.Request.Locks!.Claimed.Concat(read.Request.Locks.OfSession));
         Assert.Equal(request, read.Request.Locks with { Wanted = request.Wanted, OfSession = request.OfSession, Batches = request.Batches });
@@ -105,7 +106,8 @@ public sealed class LockSessionSpecs
 
     private LockRequest Of(int session, LockStep step) => new(step) { Session = _sessions[session], Number = ++_number, Term = Term };
 
-    private LockRequest Take(int session, string table, LockMode mode = LockMode.AccessExclusive) => Of(session, LockStep.Take) with { Wanted = [Table(table, mode)] };
+    private LockRequest Take(int session, string table, LockMode mode = LockMode.AccessExclusive) =>
+        Of(session, LockStep.Take) with { Wanted = [Table(table, mode)] };
 
     private LockRefusal? Ask(LockRequest request) => _leader.Ask(request, _now, out _);
 }

@@ -10,8 +10,9 @@ public sealed partial class LockSpecs(Voters voters) : IClassFixture<Voters>
 {
     private const string Refill = "DELETE FROM job; INSERT INTO job VALUES (1, 10), (2, 20), (3, 30)";
 
-    private static readonly Dictionary<string, string[]> Scripts = File.ReadAllText(Path.Combine(Repository.Root, "Modules", "Harper.Postgres.Tests", "locks.txt"))
-        .Split("\n\n").Skip(1).Select(block => block.TrimEnd().Split('\n')).ToDictionary(lines => lines[0], lines => lines[1..]);
+    private static readonly Dictionary<string, string[]> Scripts =
+        File.ReadAllText(Path.Combine(Repository.Root, "Modules", "Harper.Postgres.Tests", "locks.txt"))
+            .Split("\n\n").Skip(1).Select(block => block.TrimEnd().Split('\n')).ToDictionary(lines => lines[0], lines => lines[1..]);
 
     public static TheoryData<string> Titles => [.. Scripts.Keys];
 
@@ -76,7 +77,8 @@ public sealed partial class LockSpecs(Voters voters) : IClassFixture<Voters>
             using var probe = await OpenAsync(client % 3);
             for (var turn = 0; turn < 10; turn++)
             {
-                await probe.AskAsync($"BEGIN; UPDATE job SET n = n - 1 WHERE id = {1 + (client % 2)}; SELECT n FROM job; UPDATE job SET n = n + 1 WHERE id = 3");
+                await probe.AskAsync($"BEGIN; UPDATE job SET n = n - 1 WHERE id = {1 + (client % 2)}; SELECT n FROM job");
+                await probe.AskAsync("UPDATE job SET n = n + 1 WHERE id = 3");
                 Assert.True(await probe.AskAsync("COMMIT") == "COMMIT; ready I", probe.Complaint);
                 Assert.True(await probe.AskInStepsAsync("UPDATE job SET n = n + 1 WHERE id = 3") == "UPDATE 1; ready I", probe.Complaint);
             }
@@ -86,24 +88,53 @@ public sealed partial class LockSpecs(Voters voters) : IClassFixture<Voters>
 
     [Theory]
     [Sampled]
-    [SlowData(2)]
-    public async Task Locks_should_outlast_their_leader_and_end_with_their_own_node(int survivors)
+    [InlineData(false)]
+    [SlowData(true)]
+    public async Task Locks_should_outlast_their_leader_and_end_with_their_connection_or_node(bool stopsLeader)
     {
         await using var own = new Voters();
-        await own.InitializeAsync();
-        var leader = await Voters.LeaderAsync(own.Nodes);
-        var others = own.Nodes.Where(node => node != leader).Take(survivors).ToList();
+        if (stopsLeader) await own.InitializeAsync();
+        var nodes = stopsLeader ? own.Nodes : voters.Nodes;
+        var leader = await Voters.LeaderAsync(nodes);
+        var others = nodes.FindAll(node => node != leader);
         using PgProbe holder = await LogInAsync(others[0].Address), waiter = await LogInAsync(others[1].Address), lost = await LogInAsync(leader.Address);
         await holder.AskAsync(Refill);
-        await holder.AskAsync("SELECT pg_advisory_lock(1); BEGIN; UPDATE job SET n = n + 1 WHERE id = 1; SELECT n FROM job");
+        await holder.AskAsync("SELECT pg_advisory_lock(3); BEGIN; UPDATE job SET n = n + 1 WHERE id = 1; SELECT n FROM job");
         await lost.AskAsync("BEGIN; UPDATE job SET n = 0 WHERE id = 2");
         var waiting = waiter.RowsAsync("UPDATE job SET n = n * 2 WHERE id < 3 RETURNING n");
-        await leader.StopAsync();
+        if (stopsLeader) await leader.StopAsync();
+        else lost.Dispose();
         using var third = await LogInAsync(others[1].Address);
-        await Wait.UntilAsync(async () => await third.AskAsync("SELECT 1 WHERE pg_try_advisory_lock(1)") is var answer && !answer.Contains("error")
+        await Wait.UntilAsync(async () => await third.AskAsync("SELECT 1 WHERE pg_try_advisory_lock(3)") is var answer && !answer.Contains("error")
             && (answer.Contains("SELECT 0") ? true : throw new InvalidOperationException(answer)), "another node leads");
         Assert.True(await holder.AskAsync("COMMIT") == "COMMIT; ready I", holder.Complaint);
         Assert.Equal("22; 40", await waiting);
+    }
+
+    [LongRunFact]
+    [StartsProcesses]
+    public async Task A_node_that_was_silent_should_lose_its_locks_and_commit_nothing_under_them()
+    {
+        var prefix = Loopback.TakePrefix();
+        await using HostProcess a = NodeOf(1), b = NodeOf(2), c = NodeOf(3);
+        HostProcess[] nodes = [a, b, c];
+        await Task.WhenAll(nodes.Select(node => node.StartAndWaitAsync()));
+        await Voters.JoinAsync(nodes);
+        var leader = await Voters.LeaderAsync(nodes);
+        var silent = nodes.First(node => node != leader);
+        using PgProbe writer = await LogInAsync(silent.Address), advised = await LogInAsync(silent.Address), other = await LogInAsync(leader.Address);
+        await writer.AskAsync(Refill);
+        await writer.AskAsync("BEGIN; SELECT n FROM job WHERE id = 1 FOR UPDATE; UPDATE job SET n = 0 WHERE id = 2");
+        await advised.AskAsync("SELECT pg_advisory_lock(1)");
+        silent.Signal("STOP");
+        var answer = await other.AskAsync("SELECT 1 FROM pg_advisory_xact_lock(1); UPDATE job SET n = 11 WHERE id = 1");
+        silent.Signal("CONT");
+        Assert.EndsWith("UPDATE 1; ready I", answer, StringComparison.Ordinal);
+        Assert.Equal("error 40001; ready I", await writer.AskAsync("COMMIT"));
+        await Wait.UntilAsync(async () => await advised.AskAsync("SELECT 1") == "error 08006; closed", "the holder of the advisory lock is sent away");
+        Assert.Equal("11; 20; 30", await other.RowsAsync("SELECT n FROM job ORDER BY id"));
+
+        HostProcess NodeOf(int number) => new($"{prefix}.{number}", ("POSTGRES_PORT", "5432"));
     }
 
     private static async Task PlayAsync(string title, PgProbe[] probes)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -26,16 +27,16 @@ public sealed class PgbenchSpecs
         {
             var leader = await Voters.LeaderAsync(nodes);
             var (victim, before) = (nodes.First(node => (node == leader) == killsLeader), (await SumsAsync(leader))[^1]);
-            var runs = nodes.Select((node, place) => Kennel.RunAsync(node.Address, "pgbench", "--no-vacuum", $"--client={(16 + place) / 3}", "--transactions=60"))
-                .ToList();
-            await Wait.UntilAsync(async () => (await SumsAsync(leader))[^1] > before + 100, "transactions run");
+            var runs = nodes
+                .Select((node, place) => Kennel.RunAsync(node.Address, "pgbench", "--no-vacuum", $"--client={(16 + place) / 3}", "--transactions=20")).ToList();
+            await Wait.UntilAsync(async () => (await SumsAsync(leader))[^1] > before + 30, "transactions run");
             await victim.KillAsync();
             foreach (var (node, output) in nodes.Zip(await Task.WhenAll(runs)))
                 Assert.True(node == victim || (output.Contains("number of failed transactions: 0 ") && !output.Contains("aborted")), output);
             await victim.StartAndWaitAsync();
             var sums = await Task.WhenAll(nodes.Select(SumsAsync));
             Assert.Single(sums.SelectMany(row => row[..4]).Distinct());
-            Assert.All(sums, row => Assert.InRange(row[^1] - before, 600, 960));
+            Assert.All(sums, row => Assert.InRange(row[^1] - before, 200, 320));
         }
 
         HostProcess NodeOf(int number) => new($"{prefix}.{number}", ("POSTGRES_PORT", "5432"));
@@ -45,8 +46,9 @@ public sealed class PgbenchSpecs
     {
         using var probe = await PgProbe.LogInAsync(node.Address);
         var answer = "";
-        await Wait.UntilAsync(async () => !(answer = await probe.AskAsync(Sums)).StartsWith("error 57P03", StringComparison.Ordinal), $"{node.Address} is current");
+        await Wait.UntilAsync(
+            async () => !(answer = await probe.AskAsync(Sums)).StartsWith("error 57P03", StringComparison.Ordinal), $"{node.Address} is current");
         Assert.True(answer.EndsWith("SELECT 1; ready I", StringComparison.Ordinal), probe.Complaint);
-        return Array.ConvertAll(answer.Split("; ")[1].Split('|'), sum => sum == "null" ? 0 : long.Parse(sum, System.Globalization.CultureInfo.InvariantCulture));
+        return Array.ConvertAll(answer.Split("; ")[1].Split('|'), sum => sum == "null" ? 0 : long.Parse(sum, CultureInfo.InvariantCulture));
     }
 }

@@ -177,7 +177,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         try
         {
             Locks.RefuseLost();
-            if (Pending.Count > 0 && Isolation is { } isolation) await isolation.ValidateAsync(Locks, Pending, caller).ConfigureAwait(false);
+            if (Pending.HasChanges && Isolation is { } isolation) await isolation.ValidateAsync(Locks, Pending, caller).ConfigureAwait(false);
             if (Pending.HasChanges)
                 await RepeatAsync(async isFirst =>
                     await StoreAsync(isFirst ? Pending : await AgainAsync().ConfigureAwait(false), caller).ConfigureAwait(false), default)

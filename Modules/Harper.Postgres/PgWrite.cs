@@ -70,7 +70,13 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     private async Task<(WriteLowering Plan, PgRecords Records, PgWritten Answer)> WriteAsync(
         SqlHost host, PgStatementLocks locks, PendingRows pending, bool isAlone, bool isBlind, CancellationToken cancellation)
     {
-        var context = new PgContext(host, _settings, _began) { Pending = pending, Locks = locks, Sequences = _sequences, Counters = session.Transaction.Sequences };
+        var context = new PgContext(host, _settings, _began)
+        {
+            Pending = pending,
+            Locks = locks,
+            Sequences = _sequences,
+            Counters = session.Transaction.Sequences,
+        };
         var lowering = await PgLowering.OfAsync(_statement, context, prepared.Types, values).ConfigureAwait(false);
         var plan = new WriteLowering(_statement, lowering);
         var (columns, access) = (prepared.Checked(PgField.Of(plan.Returning)), Open(plan, host.Session));

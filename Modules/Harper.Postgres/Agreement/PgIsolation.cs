@@ -48,7 +48,8 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
         var written = pending.Tables.Keys.Select(table => (pending.First!.Value.Database, Table: table)).ToHashSet();
 
         // In one order for all, so that two commits never wait for each other.
-        var tables = _searched.Union(written).OrderBy(each => each.Database.Value, StringComparer.Ordinal).ThenBy(each => each.Table.Value, StringComparer.Ordinal);
+        var tables = _searched.Union(written)
+            .OrderBy(each => each.Database.Value, StringComparer.Ordinal).ThenBy(each => each.Table.Value, StringComparer.Ordinal);
         foreach (var ofDatabase in tables.GroupBy(each => each.Database))
         {
             var wanted = ofDatabase.Select(each => WantedLock.OfCommits(each.Database, each.Table,

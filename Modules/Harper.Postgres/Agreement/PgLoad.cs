@@ -42,8 +42,13 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, object?[] v
 
     /// <summary>Whether so many rows more would not fit the commit of a transaction.</summary>
     /// <param name="bytes">Of their values as texts.</param>
-    public static bool IsNeeded(PgTable table, PendingRows pending, int rows, long bytes) => pending.Count + rows > MostPendingRows
-        || (pending.Bytes / 2) + bytes + ((long)rows * (BytesOfWrite + table.Definition.Attributes.Sum(one => one.Name.Length + BytesOfValue))) > MostPendingBytes;
+    public static bool IsNeeded(PgTable table, PendingRows pending, int rows, long bytes)
+    {
+        long ofRow = BytesOfWrite + table.Definition.Attributes.Sum(one => one.Name.Length + BytesOfValue);
+
+        // Pending rows take about twice as much in memory as on their way.
+        return pending.Count + rows > MostPendingRows || (pending.Bytes / 2) + bytes + (rows * ofRow) > MostPendingBytes;
+    }
 
     /// <summary>Locks the table, and gives its next life the rows that the transaction sees in it.</summary>
     public async Task BeginAsync(PgTable described)

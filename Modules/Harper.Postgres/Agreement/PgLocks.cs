@@ -41,7 +41,7 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     public Task LockTableAsync(DatabaseName database, TableName table, LockMode mode, CancellationToken cancellation) =>
         TakeAsync(database, [WantedLock.OfTable(database, table, mode)], cancellation);
 
-    /// <summary>Waits for the locks that a write takes by itself. A leader of an earlier version grants none, and the conditions of the commit must do.</summary>
+    /// <summary>Waits for the locks that a write takes by itself. An older leader grants none, and the conditions of the commit must do.</summary>
     /// <returns>False: all were held already, so the leader was not asked.</returns>
     public async Task<bool> TakeAsync(DatabaseName database, IEnumerable<WantedLock> wanted, CancellationToken cancellation)
     {
@@ -56,7 +56,8 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
         || IsGranted(await AskAsync(database, new LockRequest(LockStep.Take) { Wanted = missing, Wait = wait }, cancellation).ConfigureAwait(false));
 
     /// <summary>Takes the first groups of locks that are free, and says for each whether it was taken.</summary>
-    public async Task<ImmutableArray<bool>> TakeFreeAsync(DatabaseName database, ImmutableArray<WantedLock> wanted, int size, int most, CancellationToken cancellation)
+    public async Task<ImmutableArray<bool>> TakeFreeAsync(
+        DatabaseName database, ImmutableArray<WantedLock> wanted, int size, int most, CancellationToken cancellation)
     {
         if (_holder.CountOfTransaction > PgLimits.Locks) throw PgError.Of("54000", $"a transaction locks at most {PgLimits.Locks} rows with SKIP LOCKED");
         var request = new LockRequest(LockStep.Take) { Wanted = wanted, Wait = LockWait.Skip, Groups = (size, most) };
@@ -76,7 +77,8 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
         if (function.Action == AdvisoryAction.Unlock) return _holder.ReleaseOfSession(wanted);
         if (!function.IsForSession) return await TryTakeAsync(Database, [wanted], wait, cancellation).ConfigureAwait(false);
         if (_holder.CountOfSession >= PgLimits.AdvisoryLocks) throw PgError.Of("54000", $"a connection has at most {PgLimits.AdvisoryLocks} advisory locks");
-        return IsGranted(await AskAsync(Database, new LockRequest(LockStep.TakeForSession) { Wanted = [wanted], Wait = wait }, cancellation).ConfigureAwait(false));
+        var request = new LockRequest(LockStep.TakeForSession) { Wanted = [wanted], Wait = wait };
+        return IsGranted(await AskAsync(Database, request, cancellation).ConfigureAwait(false));
     }
 
     /// <summary>Returns when this node has all that was decided for a database before the call.</summary>
@@ -139,8 +141,7 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
         {
             try
             {
-                if (mustLock && !await TakeAsync(database.Name, WantedLock.ToCommit(database.Name, writes.ToRequest(null).Writes), cancellation).ConfigureAwait(false))
-                    throw PgTransaction.Overtaken();
+                if (mustLock && !await TakeAsync(database.Name, Needed(), cancellation).ConfigureAwait(false)) throw PgTransaction.Overtaken();
                 mustLock = false;
                 return await _holder.WriteAsync(isLast ? LockStep.Commit : LockStep.Write, request =>
                 {
@@ -167,6 +168,8 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
                 throw Lost();
             }
         }
+
+        IEnumerable<WantedLock> Needed() => WantedLock.ToCommit(database.Name, writes.ToRequest(null).Writes);
     }
 
     /// <summary>A program that has lost a lock must not go on as if it had it.</summary>
@@ -227,7 +230,8 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     {
         // The way to the leader is no wait for a lock, so a short timeout must not count it.
         var timeout = request.Wait == LockWait.Wait ? transaction.Settings.Timeout("lock_timeout") : null;
-        if (timeout is not null && await AskAsync(database, request with { Wait = LockWait.Refuse }, cancellation).ConfigureAwait(false) is { } free) return free;
+        if (timeout is not null && await AskAsync(database, request with { Wait = LockWait.Refuse }, cancellation).ConfigureAwait(false) is { } free)
+            return free;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(timeout ?? parts.Limits.LockWait);
         try
@@ -242,7 +246,7 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
         {
             return refusal == LockRefusal.Busy ? null
                 : refusal == LockRefusal.Deadlock ? throw PgError.Of("40P01", "deadlock detected")
-                : refusal == LockRefusal.Full ? throw PgError.Of("53200", $"the cluster holds {LockSessions.MostLocks} locks: try again when transactions have ended")
+                : refusal == LockRefusal.Full ? throw PgError.Of("53200", $"the cluster holds {LockSessions.MostLocks} locks: try again later")
                 : throw Lost();
         }
     }

@@ -101,7 +101,7 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
             var met = writes.Where(write => write.Mode != WriteMode.Insert || statement is PgStatement.Insert { Conflict: not null });
             if (HasChangedRows(WantedLock.ToWrite(table.Database, met))) throw PgIsolation.ConcurrentUpdate();
         }
-        else if (hasAsked && (HasChangedRows(wanted) || MayHaveLostValues(wanted)))
+        else if (hasAsked && (HasChangedRows(wanted) || MayHaveLostValues(wanted) || MayHaveGainedChildren(table.Database, writes)))
         {
             throw new OutdatedException();
         }
@@ -120,7 +120,8 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         if (locking.Tables.Exists(each => each.Table.Database != first.Database)) throw PgError.NotServed("locking rows of two databases in one SELECT");
         if (locking.Wait == LockWait.Skip)
         {
-            var taken = await _locks.TakeFreeAsync(first.Database, [.. rows.SelectMany(LocksOf)], locking.Tables.Count, most, cancellation).ConfigureAwait(false);
+            var taken = await _locks.TakeFreeAsync(first.Database, [.. rows.SelectMany(LocksOf)], locking.Tables.Count, most, cancellation)
+                .ConfigureAwait(false);
             rows = [.. rows.Where((_, place) => taken[place])];
         }
         else if (!await _locks.TryTakeAsync(first.Database, rows.SelectMany(LocksOf), locking.Wait, cancellation).ConfigureAwait(false))
@@ -138,7 +139,8 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
     public async Task<bool> CallAsync(AdvisoryFunction function, long[] numbers)
     {
         // Such locks are counted, and no later run could take back what an earlier one has done.
-        if (function.IsForSession && _runs > 0) throw PgError.NotServed($"{function.Name} in a statement that writes or locks rows", "give it a SELECT of its own");
+        if (function.IsForSession && _runs > 0)
+            throw PgError.NotServed($"{function.Name} in a statement that writes or locks rows", "give it a SELECT of its own");
         var outcome = await _locks.CallAsync(function, numbers, cancellation).ConfigureAwait(false);
         Host.Begin(cancellation);
         Host.Session.RenewDeadline();
@@ -225,6 +227,12 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         return locks.Where(one => one.Name.Kind == LockKind.Value).Select(one => one.Name.OfItsTable).Distinct()
             .Any(table => Host.Session.HasChanged(table.Database, new TableName(table.Table)));
     }
+
+    /// <summary>Whoever held a deleted row may have made another refer to it, which leaves the row itself as it was.</summary>
+    private bool MayHaveGainedChildren(DatabaseName database, List<LocalWrite> writes) => (
+        from table in writes.Where(write => write.Mode == WriteMode.Delete).Select(write => write.Table).Distinct()
+        from reference in Host.Scope.View(database).Catalog.Schema.ReferencesTo(table.Value)
+        select new TableName(reference.Child.Name)).Any(child => Host.Session.HasChanged(database, child));
 
     /// <summary>The statement has read a row that was changed before it got its lock.</summary>
     private sealed class OutdatedException : Exception;

@@ -31,7 +31,8 @@ internal sealed record AdvisoryFunction(string Name, AdvisoryAction Action, bool
     public static AdvisoryFunction? Find(string name) => ByName.GetValueOrDefault(name);
 
     public WantedLock LockOf(DatabaseName database, long[] numbers) => new(
-        numbers is [var high, var low] ? new(database, "", LockKind.Pair, (ulong)(high << 32) | (uint)low) : new(database, "", LockKind.Number, (ulong)numbers[0]),
+        numbers is [var high, var low] ? new(database, "", LockKind.Pair, (ulong)(high << 32) | (uint)low)
+            : new(database, "", LockKind.Number, (ulong)numbers[0]),
         Mode);
 
     /// <summary>The call becomes a sub-select, because only rows can be waited for.</summary>

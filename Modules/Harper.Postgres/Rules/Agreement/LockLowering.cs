@@ -42,7 +42,8 @@ internal sealed class LockLowering(PgScope scope, PgQuery query)
         var select = (PgQuery.Select)query;
         var calls = outputs.SelectMany(output => output.Value.Value.Parts()).OfType<Call>().ToList();
         var clash = select.Distinct is not null ? "DISTINCT clause" : select.Groups is not [] ? "GROUP BY clause" : select.Having is not null ? "HAVING clause"
-            : calls.Exists(call => call.Detail is CallClauses { Over: not null }) ? "window functions" : calls.Exists(Aggregates.Is) ? "aggregate functions" : null;
+            : calls.Exists(call => call.Detail is CallClauses { Over: not null }) ? "window functions"
+            : calls.Exists(Aggregates.Is) ? "aggregate functions" : null;
         if (clash is not null) throw NotAllowed(clash);
         if (query.Locking.Exists(clause => clause.Wait != _first.Wait)) throw PgError.NotServed("locking clauses that wait in different ways", at: _first.At);
         var written = Leaves(select.From, isOptional: false).ToList();

@@ -15,8 +15,8 @@ internal static class PgLockParser
     private static readonly (string Words, LockMode Mode)[] OfTables =
     [
         ("access share mode", LockMode.AccessShare), ("row share mode", LockMode.RowShare), ("row exclusive mode", LockMode.RowExclusive),
-        ("share update exclusive mode", LockMode.ShareUpdateExclusive), ("share mode", LockMode.Share), ("share row exclusive mode", LockMode.ShareRowExclusive),
-        ("exclusive mode", LockMode.Exclusive), ("access exclusive mode", LockMode.AccessExclusive),
+        ("share update exclusive mode", LockMode.ShareUpdateExclusive), ("share mode", LockMode.Share),
+        ("share row exclusive mode", LockMode.ShareRowExclusive), ("exclusive mode", LockMode.Exclusive), ("access exclusive mode", LockMode.AccessExclusive),
     ];
 
     /// <summary>The locking clauses of a query, if any come next.</summary>

@@ -7,7 +7,7 @@ namespace Harper.Core.Sql.Postgres;
 /// <param name="LinesBefore">The rows in earlier pieces, with the header. Only the first piece has none.</param>
 internal readonly record struct CopyPiece(ReadOnlyMemory<byte> Data, int LinesBefore = 0);
 
-/// <summary>Gathers the data of a COPY, whose messages end anywhere, and cuts it at the ends of rows. What is malformed is left to <see cref="CopiedRows"/>.</summary>
+/// <summary>Gathers the data of a COPY, whose messages end anywhere, and cuts it at the ends of rows. <see cref="CopiedRows"/> judges it.</summary>
 internal sealed class CopyPieces(CopyFormat format)
 {
     private readonly ByteBuilder _data = new();

@@ -10,7 +10,8 @@ using Harper.Core.Operations;
 namespace Harper.Actors.Agreement;
 
 /// <summary>
-/// Takes the requests of this node's sessions for locks to the leader. They travel as current reads, for which an older leader takes them. Any thread may use it.
+/// Takes the requests of this node's sessions for locks to the leader. They travel as current reads, for which an older leader takes them.
+/// Any thread may use it.
 /// </summary>
 internal sealed class ClusterLocks(IConsensus consensus, IDatabaseDirectory databases, MembershipView view)
 {

@@ -27,6 +27,7 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     private readonly LockSessions _sessions = new(lead.Term, lead.EarlierTerm, mayHaveHolders ? NowMs + ReclaimMs : 0);
     private readonly LinkedList<Admitted> _admitted = [];
     private readonly ConcurrentDictionary<DatabaseName, long> _confirmedUntil = new();
+    private long _sweptAt = NowMs;
 
     private static long NowMs => Environment.TickCount64;
 
@@ -42,9 +43,14 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
         return verdict;
     }
 
+    /// <summary>Goes by the time of the sweep before. So sessions can still renew their locks after a stall of this node, in which it has heard nobody.</summary>
     public void Sweep()
     {
-        lock (_gate) _sessions.Sweep(NowMs);
+        lock (_gate)
+        {
+            _sessions.Sweep(_sweptAt);
+            _sweptAt = NowMs;
+        }
     }
 
     /// <summary>Answers a request without writes, once the writes are decided that had passed the granted locks before.</summary>
@@ -83,6 +89,7 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
             {
                 _admitted.Remove(writes.Place);
                 writes.End();
+                session?.HeardAtMs = NowMs;
                 if (session is not null && request!.Step == LockStep.Commit && verdict?.Result is CommitResult.Written)
                     _sessions.EndTransaction(session, request);
             }

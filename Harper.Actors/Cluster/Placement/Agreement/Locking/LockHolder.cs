@@ -15,7 +15,6 @@ internal readonly record struct LockGrant(bool IsServed, ImmutableArray<bool> Gr
 /// The locks that one session of SQL holds in the cluster (ADR 36). It renews them, and claims them from a new leader. The session calls it from one thread
 /// at a time, beside the renewal.
 /// </summary>
-[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The semaphore has no handle, and the renewal may outlast the session.")]
 internal sealed class LockHolder(ClusterLocks cluster)
 {
     /// <summary>So often a silent session asks, that it finds a new leader while that takes claims.</summary>

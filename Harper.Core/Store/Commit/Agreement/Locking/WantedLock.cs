@@ -56,7 +56,8 @@ internal readonly record struct WantedLock(LockName Name, LockMode Mode)
             if (write.Table != last) yield return OfTable(database, write.Table, LockMode.RowExclusive);
             last = write.Table;
             if (write.KeyOrigin != KeyOrigin.Given || write.HasRandomKey) continue;
-            yield return OfRow(database, write.Table, write.Key, write.Mode is WriteMode.Insert or WriteMode.Delete ? LockMode.ForUpdate : LockMode.ForNoKeyUpdate);
+            var mode = write.Mode is WriteMode.Insert or WriteMode.Delete ? LockMode.ForUpdate : LockMode.ForNoKeyUpdate;
+            yield return OfRow(database, write.Table, write.Key, mode);
         }
     }
 
