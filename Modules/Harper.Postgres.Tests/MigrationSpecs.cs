@@ -7,10 +7,10 @@ namespace Harper.Tests.Postgres;
 /// <summary>Changes of schema that meet each other, and writes, on three nodes.</summary>
 public sealed class MigrationSpecs(Voters voters) : IClassFixture<Voters>
 {
-    [Theory]
-    [SlowData("together")]
-    public async Task The_same_migration_should_be_applied_once_if_all_nodes_begin_it_at_once(string database)
+    [Fact]
+    public async Task The_same_migration_should_be_applied_once_if_all_nodes_begin_it_at_once()
     {
+        const string database = "together";
         using (var first = await LogInAsync(voters.Nodes[0].Address)) await SucceedAsync(first, $"CREATE DATABASE {database}");
         await Task.WhenAll(voters.Nodes.Select(async node =>
         {
@@ -28,10 +28,11 @@ public sealed class MigrationSpecs(Voters voters) : IClassFixture<Voters>
         Assert.Equal("1|6", await last.RowsAsync("SELECT (SELECT count(*) FROM applied), sum(id) FROM visit"));
     }
 
-    [Theory]
-    [SlowData(3)]
-    public async Task Writers_on_other_nodes_should_neither_fail_nor_lose_a_row_while_their_table_is_rewritten(int rounds)
+    [Fact]
+    [Sampled]
+    public async Task Writers_on_other_nodes_should_neither_fail_nor_lose_a_row_while_their_table_is_rewritten()
     {
+        var rounds = SampledAttribute.Share(3);
         using var migrator = await LogInAsync(voters.Nodes[0].Address);
         await SucceedAsync(migrator, "CREATE TABLE tally (id serial PRIMARY KEY, n int); INSERT INTO tally (n) VALUES (0)");
         var migration = MigrateAsync();

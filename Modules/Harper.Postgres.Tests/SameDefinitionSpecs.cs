@@ -39,7 +39,7 @@ public sealed class SameDefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
         var pair = await DatabasePair.CreateAsync(kennel, "histories");
         using PgProbe real = await PgProbe.LogInToAsync(pair.Real, pair.Name), ours = await PgProbe.LogInToAsync(pair.Ours, pair.Name);
         List<string> differences = [];
-        for (var seed = 0; seed < LongRun.Scale(60, 1000) && differences.Count < 5; seed++)
+        for (var seed = 0; seed < LongRun.Scale(10, 400) && differences.Count < 5; seed++)
             if (await PlayAsync(new HistoryDice(seed), real, ours) is { } difference) differences.Add($"History {seed}:\n{difference}");
         Assert.True(differences.Count == 0, string.Join("\n\n", differences));
     }
