@@ -46,6 +46,8 @@ public sealed class ColumnSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Contains("expecting a moment", await RestAsync("GET", "shown/?at=gt=soon"), StringComparison.Ordinal);
         const string Sql = "SELECT n FROM data.shown WHERE at > '2024-01-31' AND at < NOW() AND state >= 'open' AND price > 9 ORDER BY state";
         Assert.Equal("""[{"n":2},{"n":1}]""", (await _node.CallAsync(new { operation = "sql", sql = Sql })).GetRawText());
+        var last = await _node.CallAsync(new { operation = "sql", sql = "SELECT MAX(state) AS s, MIN(price) AS p FROM data.shown" });
+        Assert.Equal("""[{"s":"paid","p":"9.50"}]""", last.GetRawText());
         var described = JsonElement.Parse((await RestAsync("GET", "openapi"))[4..]).GetProperty("components").GetProperty("schemas").GetProperty("Shown");
         Assert.Equal("uuid", described.GetProperty("properties").GetProperty("id").GetProperty("format").GetString());
     }

@@ -54,8 +54,31 @@ public sealed class DecimalSpecs(Kennel kennel) : IClassFixture<Kennel>
     {
         await FillAsync(_node, "added");
         Assert.Equal(
-            """[{"total":17.01,"most":10,"kinds":3}]""",
+            """[{"total":17.01,"most":"10.00","kinds":3}]""",
             await SqlAsync("SELECT ROUND(SUM(wide), 2) AS total, MAX(wide) AS most, COUNT(DISTINCT exact) AS kinds FROM data.added"));
+    }
+
+    [Fact]
+    public async Task The_numbers_of_a_former_float_should_be_found_as_decimals()
+    {
+        await Kennel.CreateAsync(_node, "former", "id:Int");
+        await _node.CallAsync("""{"operation": "insert", "table": "former", "records": [{"id": 1, "w": 10}, {"id": 2, "w": 9.5}, {"id": 3, "w": "10.0"}]}""");
+        await _node.CallAsync(new { operation = "create_attribute", table = "former", attribute = "w", type = "Decimal(18,2)" });
+        using var probe = await PgProbe.LogInAsync(_node.Address);
+        Assert.Equal("1|10.00; 3|10.00", await probe.RowsAsync("SELECT id, w FROM former WHERE w = 10 ORDER BY id"));
+        Assert.Equal("1,3", IdsOf(JsonElement.Parse(await SqlAsync("SELECT id FROM data.former WHERE w = 10 ORDER BY id"))));
+        var search = new { operation = "search_by_value", table = "former", attribute = "w", value = 10, sort = new { attribute = "id" } };
+        Assert.Equal("1,3", IdsOf(await _node.CallAsync(search)));
+    }
+
+    [Fact]
+    public async Task A_renamed_decimal_should_keep_its_scale_and_its_default()
+    {
+        await Kennel.CreateAsync(_node, "renamed", "id:Int");
+        await _node.CallAsync("""{"operation": "create_attribute", "table": "renamed", "attribute": "toll", "type": "Decimal(18,2)", "default": 2.5}""");
+        await _node.CallAsync(new { operation = "rename_attribute", table = "renamed", attribute = "toll", to = "fee" });
+        await _node.CallAsync("""{"operation": "insert", "table": "renamed", "records": [{"id": 1}, {"id": 2, "fee": 1}]}""");
+        Assert.Equal("""[{"fee":"1.00"},{"fee":"2.50"}]""", await SqlAsync("SELECT fee FROM data.renamed ORDER BY fee"));
     }
 
     [Theory]

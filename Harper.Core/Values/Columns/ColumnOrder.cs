@@ -53,14 +53,13 @@ internal static class ColumnOrder
 
     /// <summary>
     /// For a type that <see cref="ColumnType.IsRanked"/>: the least and the greatest stored text between which all values lie that equal this one, so that an
-    /// index finds them. Without a scale 1.5 lies from "1.5" to "1.50~". Null: they may lie anywhere.
+    /// index finds them. So 1.5 lies from "1.5" to "1.50~", also if an earlier version has written it without its scale. Null: anywhere.
     /// </summary>
     public static (string Least, string Most)? RangeOfEquals(this ColumnType type, string text)
     {
         if (type.Family == TypeFamily.Enum) return (text, text);
         if (type.Family == TypeFamily.Inet) return InetText.Parse(text)?.ToString() is { } address ? (address, address) : null;
         if (type.Family != TypeFamily.Numeric || DecimalText.Parse(text) is not { } number) return null;
-        if (type.Size is { } precision) return (number.Fitted(precision, type.Scale) ?? number).ToString() is var stored ? (stored, stored) : null;
         var shortest = number.Scale == 0 ? number.ToString() : number.ToString().TrimEnd('0').TrimEnd('.');
         return (shortest, shortest + (shortest.Contains('.', StringComparison.Ordinal) ? "0~" : ".0~"));
     }

@@ -64,11 +64,13 @@ internal static class HandedValues
         // Beside a count of days, a text such as '1 day' is rather a label.
         values = chooses || Array.Exists(values, value => value.Time == Span) ? Forms.OfOneUnit(values, text) : Forms.BesideDays(values, text);
         var kind = values.Select(TimeKinds.Kind).Aggregate((one, other) => TimeKinds.Merged(one, other));
-        // Times are compared as pairs with their milliseconds, so that the chosen one keeps its form.
-        var isPaired = chooses && kind is Mixed or MixedDay;
+        // Times are compared as pairs with their milliseconds, and ranked values with their ranks, so that the chosen one keeps its form.
+        var ranking = chooses ? DeclaredTypes.Merged(values)?.Ranking : null;
+        var isPaired = ranking is not null || (chooses && kind is Mixed or MixedDay);
         Expression[] arguments = [.. call.Arguments];
         foreach (var (place, value) in places.Zip(values))
-            arguments[place] = isPaired ? new Call(value.At, KindFunctions.Timed, [value]) : chooses ? Forms.AsNumber(value) : value;
+            arguments[place] = ranking is not null ? RankedValues.Paired(value, ranking)
+                : isPaired ? new Call(value.At, KindFunctions.Timed, [value]) : chooses ? Forms.AsNumber(value) : value;
         call = call with { Arguments = arguments };
         return (isPaired ? new Call(call.At, "->", [call, new Literal(call.At, 1d)]) : call) with
         {

@@ -27,13 +27,17 @@ internal static class RankedValues
         return new Call(subject.At, "AND", [new Call(subject.At, "BETWEEN", [subject, new Literal(subject.At, least), new Literal(subject.At, most)]), exact]);
     }
 
-    private static Expression Ranked(Expression value, ColumnType type)
-    {
-        if (value is Literal literal) return new Literal(literal.At, literal.Value is null ? null : RankOf(literal.Value));
-        var name = $"(rank {type.Family} {type.EnumName})";
-        return new Call(value.At, name, [value]) { Function = new SqlFunction(name, 1, 1, (values, _) => RankOf(values[0]!)) };
+    /// <summary>The value behind its rank, for MIN and MAX to choose from.</summary>
+    public static Call Paired(Expression value, ColumnType type) =>
+        Applied($"(ranked {type.Family} {type.EnumName})", value, given => new[] { RankOf(given, type), given });
 
-        // Any other value, such as the second of a COALESCE, comes after all ranks.
-        string RankOf(object given) => type.RankOf(SqlValue.Text(given)) ?? $"~{SqlValue.Text(given)}";
-    }
+    private static Call Applied(string name, Expression value, Func<object, object> apply) =>
+        new(value.At, name, [value]) { Function = new SqlFunction(name, 1, 1, (values, _) => apply(values[0]!)) };
+
+    private static Expression Ranked(Expression value, ColumnType type) => value is Literal literal
+        ? new Literal(literal.At, literal.Value is null ? null : RankOf(literal.Value, type))
+        : Applied($"(rank {type.Family} {type.EnumName})", value, given => RankOf(given, type));
+
+    /// <summary>Any other value, such as the second of a COALESCE, comes after all ranks.</summary>
+    private static string RankOf(object given, ColumnType type) => type.RankOf(SqlValue.Text(given)) ?? $"~{SqlValue.Text(given)}";
 }

@@ -70,9 +70,10 @@ internal static class RenameEdits
         string Present(string name) => all.GetValueOrDefault(name) ?? name;
     }
 
-    /// <summary>Rules by row, nested types, indexes and computed attributes name attributes in their texts.</summary>
+    /// <summary>Rules by row, nested types, indexes and computed attributes name attributes in their texts. A default follows its attribute.</summary>
     private static bool IsMentioned(TableDefinition table, string attribute) => Regex.IsMatch(
-        FormerNames.AddTo(table.NestedTypes, FormerNames.None) + table.Derived.ToText(), $@"(?<!\w){Regex.Escape(attribute)}(?!\w)");
+        FormerNames.AddTo(AttributeDefaults.With(table.NestedTypes, attribute, null), FormerNames.None) + table.Derived.ToText(),
+        $@"(?<!\w){Regex.Escape(attribute)}(?!\w)");
 
     private static CommitResult.Rejected Invalid(string message) => new(CommitRejection.InvalidSchema, message);
 }

@@ -19,14 +19,14 @@ internal sealed class StoredTerms(PgLowering statement)
     /// <summary>The sides of a comparison as they are stored; null: that could give another answer.</summary>
     public Typed[]? Alike(Typed[] sides, PgType common, bool isEquality)
     {
-        if (sides.Select(Of).FirstOrDefault(stored => stored is not null) is not { Type: var type, Column: var column }) return null;
+        if (sides.Select(Of).FirstOrDefault(stored => stored is not null) is not { Type: var type, Column: var column } subject) return null;
         if (column.Values!.ComparesAsStored || !type.HasOneForm || type.Family == TypeFamily.Bytea || !(isEquality || type.HasKeyOrder)) return null;
-        if (!IsHeldAlike(column.Type, common)) return null;
+        if (!IsHeldAlike(column.Type, common) || !subject.IsCanonical) return null;
         var stored = new Typed[sides.Length];
         foreach (var (place, side) in sides.Index())
         {
             if (Of(side) is { } other && other.Column.Type == column.Type && other.Type.HasOneForm && other.Type.Scale == type.Scale
-                && other.Type.PlainType == type.PlainType)
+                && other.IsCanonical && other.Type.PlainType == type.PlainType)
                 stored[place] = other.Bare;
             else if (statement.Convert(side, common, CastPlace.Explicit).Value is not Literal { Value: var constant }) return null;
             else stored[place] = Typed.Of(side.At, constant is null || common == PgType.Text ? constant : column.Values.Spelled(constant), common);
@@ -35,23 +35,26 @@ internal sealed class StoredTerms(PgLowering statement)
         return stored;
     }
 
-    /// <summary>For an equality of a numeric without a scale, the range of an index in which 1.5 and 1.50 lie; null: the comparison is another.</summary>
+    /// <summary>For an equality of a numeric that may be stored in several ways, the range of an index in which 1.5 and 1.50 lie; null: the comparison is another.</summary>
     public Typed? RangeOfEquals(Typed left, Typed right)
     {
         var (stored, other) = Of(left) is { } first ? (first, right) : (Of(right), left);
-        if (stored is not { Type: { Family: TypeFamily.Numeric, Size: null, IsArray: false } }) return null;
+        if (stored is not { Type: { Family: TypeFamily.Numeric, IsRanked: true, IsArray: false } }) return null;
+        if (stored.Type.HasOneForm && stored.IsCanonical) return null;
         if (statement.TryConvert(other, PgType.Numeric) is not { Value: Literal { Value: PgNumeric number } }) return null;
         return stored.Type.RangeOfEquals(number.ToString()) is var (least, most)
             ? Typed.Test(left.At, "BETWEEN", stored.Bare, Typed.Of(left.At, least, PgType.Text), Typed.Of(left.At, most, PgType.Text)) : null;
     }
 
     private static Stored? Of(Typed value) =>
-        value is { Value: Call { Arguments: [Column bare] }, Origin.Column: { Attribute.Column: { } type } column } && value.Type == column.Type
-            ? new Stored(new Typed(bare, value.Type), column, type) : null;
+        value is { Value: Call { Arguments: [Column bare] }, Origin: (var table, { Attribute.Column: { } type } column) } && value.Type == column.Type
+            && FormerValues.TypeOf(table.Definition, column.Name) is null
+            ? new Stored(new Typed(bare, value.Type), column, type, table.Definition.Declaration is not null || type.Family != TypeFamily.Numeric) : null;
 
     /// <summary>A padded text is stored as the text that it becomes. A real is not stored as the double that it becomes.</summary>
     private bool IsHeldAlike(PgType own, PgType common) => own == common || (own == PgType.Bpchar && common == PgType.Text)
         || (own.Form == PgForm.Time && PgCasts.Conversion(own, common, statement.Context) is null);
 
-    private sealed record Stored(Typed Bare, PgColumn Column, ColumnType Type);
+    /// <param name="IsCanonical">False for a Decimal: an earlier version takes it for a String, and may have written "10" in place of "10.00".</param>
+    private sealed record Stored(Typed Bare, PgColumn Column, ColumnType Type, bool IsCanonical);
 }
