@@ -20,11 +20,13 @@ public sealed partial class CatalogSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.DoesNotContain("ERROR", expected);
         DatabasePair.AssertSame(expected, await pair.RunAsync(pair.Ours, command));
 
-        // All that the node prints is also read by PostgreSQL as what was declared.
+        // Each reads the other's dump. Through PostgreSQL, ours gives what its own gives, but for the view whose columns were renamed.
         var copy = await DatabasePair.CreateAsync(kennel, "shown_again");
         await CopyAsync(pair, pair.Ours, copy, copy.Real);
         await CopyAsync(pair, pair.Real, copy, copy.Ours);
-        DatabasePair.AssertSame(await DumpAsync(copy, copy.Real), await ThroughPostgresAsync(pair, pair.Real, "shown_by_postgres"));
+        string[] renamed = ["psql", "-X", "-cTABLE renamed", "-cDROP VIEW renamed"];
+        DatabasePair.AssertSame(await pair.RunAsync(pair.Real, renamed), await copy.RunAsync(copy.Real, renamed));
+        DatabasePair.AssertSame(await ThroughPostgresAsync(pair, pair.Real, "shown_by_postgres"), await DumpAsync(copy, copy.Real));
     }
 
     [Fact]
@@ -70,6 +72,26 @@ public sealed partial class CatalogSpecs(Kennel kennel) : IClassFixture<Kennel>
                 reader.Real, Path.Combine(DatabasePair.Tools, "foreign.sql"), $"-vhost={host}", "-vdatabase=remote", "-vuser=admin",
                 $"-vpassword={SecuredNode.Password}");
         }
+    }
+
+    [Fact]
+    public async Task A_role_should_be_told_nothing_of_the_tables_that_it_does_not_see()
+    {
+        var pair = await DatabasePair.CreateAsync(kennel, "guarded");
+        await pair.RunAsync(pair.Ours, "psql", "-Xc", """
+            CREATE TABLE secret (id serial PRIMARY KEY); CREATE TABLE open (id serial PRIMARY KEY, ref int REFERENCES secret);
+            CREATE VIEW of_secret AS TABLE secret; CREATE VIEW of_open AS SELECT id FROM open; CREATE SEQUENCE alone;
+            SELECT nextval('alone'), nextval('open_id_seq')
+            """);
+        var open = new { read = true, insert = false, update = false, delete = false, attribute_permissions = Array.Empty<object>() };
+        await kennel.Node.CallAsync(new { operation = "add_role", role = "reader", permission = new { guarded = new { tables = new { open } } } });
+        await kennel.Node.CallAsync(new { operation = "add_user", role = "reader", username = "sue", password = SecuredNode.Password, active = true });
+        Assert.Equal(
+            "alone of_open open open_id_seq open_pkey\nopen_pkey\nalone|\nopen_id_seq|1\nERROR:  permission denied for sequence alone\n",
+            await pair.RunAsync(
+                pair.Ours, "psql", "-XAt", "-Usue",
+                "-cSELECT string_agg(relname, ' ' ORDER BY relname) FROM pg_class WHERE relnamespace = 'public'::regnamespace",
+                "-cSELECT conname FROM pg_constraint", "-cSELECT sequencename, last_value FROM pg_sequences ORDER BY 1", "-cTABLE alone"));
     }
 
     private static async Task CopyAsync(DatabasePair from, string source, DatabasePair to, string target)

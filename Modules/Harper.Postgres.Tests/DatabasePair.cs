@@ -14,7 +14,8 @@ internal sealed record DatabasePair(string Name, string Ours, string Real)
     {
         var pair = new DatabasePair(name, kennel.Node.Address, await kennel.PostgresAsync());
         using PgProbe ours = await PgProbe.LogInAsync(pair.Ours), real = await PgProbe.LogInAsync(pair.Real);
-        foreach (var probe in (PgProbe[])[ours, real]) Assert.Equal("CREATE DATABASE; ready I", await probe.AskAsync($"CREATE DATABASE {name}"));
+        foreach (var probe in (PgProbe[])[ours, real])
+            Assert.True(await probe.AskAsync($"CREATE DATABASE {name}") == "CREATE DATABASE; ready I", probe.Complaint);
         Assert.Equal("ALTER ROLE; ready I", await real.AskAsync($"ALTER ROLE admin IN DATABASE {name} SET search_path = public"));
         return pair;
     }

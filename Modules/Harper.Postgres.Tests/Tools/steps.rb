@@ -29,7 +29,7 @@ author = Author.create!(name: "ann")
 author.with_lock { author.novels.create!(title: "Tea", price: "9.99", tags: ["new"]) }
 p Author.joins(:novels).where(created_at: author.created_at).pluck(:name, :price, :tags)
 p Author.create_or_find_by!(name: "ann").id
-ActiveRecord::SchemaDumper.dump
+puts ActiveRecord::SchemaDumper.dump(ActiveRecord::Base.connection, StringIO.new).string.lines.grep_v(/extension/).grep(/\S/)
 author.destroy!
 migrations.rollback
 puts "done"

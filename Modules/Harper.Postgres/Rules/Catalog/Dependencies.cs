@@ -66,7 +66,7 @@ internal sealed class Dependencies(PgCatalog catalog)
     }
 
     private IEnumerable<object?[]> OnSequence(PgDefault value) =>
-        value.Column.Sequence is { } name && Beside(value, name) is { } sequence ? [Row(value, Normal, sequence)] : [];
+        SequenceEdits.UsedBy(value.Column).Select(name => Beside(value, name)).OfType<PgSequence>().Select(sequence => Row(value, Normal, sequence));
 
     private PgRelation? Beside(PgObject one, string name) => catalog.Find([new(one.Schema), new(name)]);
 }
