@@ -22,7 +22,9 @@ public sealed class ConstrainedRoadSpecs(Voters voters) : IClassFixture<Voters>
         Assert.Equal("3", await probe.RowsAsync("INSERT INTO item DEFAULT VALUES RETURNING id"));
         Assert.Equal(200, (await WriteAsync(2, "upsert", "item", """{"id": 1, "n": {"__op__": "add", "value": 1}}, {"id": 9}""")).Status);
         Assert.Equal("400 Column 'twice' of 'item' is generated: leave it out", await RefusalAsync(1, "update", "item", """{"id": 2, "twice": 7}"""));
-        Assert.Equal("1|50|6|12|t; 2|51|2|4|t; 3|52|2|4|t; 9|53|2|4|t", await probe.RowsAsync("SELECT id, place, n, twice, at > '2020-1-1' FROM item ORDER BY id"));
+        Assert.Equal(
+            "1|50|6|12|t; 2|51|2|4|t; 3|52|2|4|t; 9|53|2|4|t",
+            await probe.RowsAsync("SELECT id, place, n, twice, at > '2020-1-1' FROM item ORDER BY id"));
         Assert.Equal(200, (await WriteAsync(2, "insert", "bill", """{"id": 1}, {"id": 2}""")).Status);
         Assert.Equal("no. 1; no. 2", await probe.RowsAsync("SELECT code FROM bill ORDER BY id"));
     }
@@ -120,8 +122,12 @@ public sealed class ConstrainedRoadSpecs(Voters voters) : IClassFixture<Voters>
             """);
         await voters.Nodes[0].CallAsync(new { operation = "add_user", role = "filer", username = "ann", password = SecuredNode.Password, active = true });
         using var ann = await LogInAsync(voters.Nodes[0].Address, "ann");
-        Assert.Equal("BEGIN; DELETE 1; 1|null|ann; SELECT 1; SAVEPOINT", await AnswerAsync(ann, "BEGIN; DELETE FROM folder WHERE id = 1; TABLE paper; SAVEPOINT s"));
-        Assert.EndsWith("| paper | paper_pkey", await AnswerAsync(ann, "INSERT INTO paper VALUES (2, NULL, 'ann') ON CONFLICT (id) DO UPDATE SET owner = 'ann'"));
+        Assert.Equal(
+            "BEGIN; DELETE 1; 1|null|ann; SELECT 1; SAVEPOINT",
+            await AnswerAsync(ann, "BEGIN; DELETE FROM folder WHERE id = 1; TABLE paper; SAVEPOINT s"));
+        Assert.EndsWith(
+            "| paper | paper_pkey",
+            await AnswerAsync(ann, "INSERT INTO paper VALUES (2, NULL, 'ann') ON CONFLICT (id) DO UPDATE SET owner = 'ann'"));
         Assert.Equal("ROLLBACK; COMMIT; 3; SELECT 1", await AnswerAsync(ann, "ROLLBACK TO s; COMMIT; SELECT nextval('folder_id_seq')"));
         Assert.Equal(200, (await voters.Nodes[0].RunAsync(new { operation = "delete", table = "folder", ids = (int[])[2] }, "ann")).Status);
         Assert.Equal("1|null|ann; 2|null|bob; 3|null|bob", await admin.RowsAsync("SELECT * FROM paper ORDER BY id"));
@@ -130,12 +136,16 @@ public sealed class ConstrainedRoadSpecs(Voters voters) : IClassFixture<Voters>
     [Fact]
     public async Task An_ordinary_table_should_keep_its_defaults_and_checks_and_refuse_an_addition_to_a_checked_column()
     {
-        using var probe = await DeclaredAsync("CREATE TABLE meter (id int PRIMARY KEY, n int NOT NULL DEFAULT 1 CHECK (n > 0)) WITH (consistency = 'eventual')");
+        using var probe = await DeclaredAsync(
+            "CREATE TABLE meter (id int PRIMARY KEY, n int NOT NULL DEFAULT 1 CHECK (n > 0)) WITH (consistency = 'eventual')");
         Assert.Equal(200, (await WriteAsync(0, "upsert", "meter", """{"id": 1}""")).Status);
         Assert.StartsWith("400 new row for", await RefusalAsync(0, "update", "meter", """{"id": 1, "n": 0}"""));
-        Assert.Contains("cannot judge an addition", await RefusalAsync(0, "update", "meter", """{"id": 1, "n": {"__op__": "add", "value": 1}}"""), StringComparison.Ordinal);
+        var added = await RefusalAsync(0, "update", "meter", """{"id": 1, "n": {"__op__": "add", "value": 1}}""");
+        Assert.Contains("cannot judge an addition", added, StringComparison.Ordinal);
         Assert.StartsWith("error 23514", await AnswerAsync(probe, "INSERT INTO meter VALUES (2, 0)"));
-        Assert.Equal("1|2; 2|1; INSERT 0 2", await AnswerAsync(probe, "INSERT INTO meter VALUES (1), (2) ON CONFLICT (id) DO UPDATE SET n = 1 + excluded.n RETURNING *"));
+        Assert.Equal(
+            "1|2; 2|1; INSERT 0 2",
+            await AnswerAsync(probe, "INSERT INTO meter VALUES (1), (2) ON CONFLICT (id) DO UPDATE SET n = 1 + excluded.n RETURNING *"));
     }
 
     [Fact]
@@ -152,11 +162,14 @@ public sealed class ConstrainedRoadSpecs(Voters voters) : IClassFixture<Voters>
         Assert.Equal("Rex|4", await probe.RowsAsync("INSERT INTO pet (id, legs) VALUES (3, DEFAULT) RETURNING name, legs"));
         Assert.Equal("Rex|null|3|t; Rex|[\"new\"]|4|t", await probe.RowsAsync("SELECT name, tags, legs, made > 0 FROM pet WHERE id < 3 ORDER BY id"));
         await Wait.UntilAsync(
-            async () => (await voters.Nodes[1].RunAsync(new { operation = "describe_table", table = "pet" })).Body.ToString().Contains("\"default\":4", StringComparison.Ordinal),
+            async () => (await voters.Nodes[1].RunAsync(new { operation = "describe_table", table = "pet" })).Body.ToString()
+                .Contains("\"default\":4", StringComparison.Ordinal),
             "a peer has the default");
 
-        const string Creation = """{"operation": "create_table", "table": "toy", "primary_key": "id", "attributes": [{"name": "n", "type": "Int", "default": """;
-        Assert.Contains("the default of 'n' is refused", (await node.RunAsync(JsonElement.Parse(Creation + "\"x\"}]}"))).Body.GetProperty("error").GetString(), StringComparison.Ordinal);
+        const string Creation =
+            """{"operation": "create_table", "table": "toy", "primary_key": "id", "attributes": [{"name": "n", "type": "Int", "default": """;
+        var (_, refusal) = await node.RunAsync(Creation + "\"x\"}]}");
+        Assert.Contains("the default of 'n' is refused", refusal.GetProperty("error").GetString(), StringComparison.Ordinal);
         await node.CallAsync(Creation + "7}]}");
         Assert.Equal("7", await probe.RowsAsync("INSERT INTO toy (id) VALUES (1) RETURNING n"));
     }

@@ -8,7 +8,7 @@ namespace Harper.Tests.Postgres;
 /// <summary>Defaults, constraints and sequences, statement by statement as PostgreSQL has them.</summary>
 public sealed partial class ConstraintSpecs(Kennel kennel) : IClassFixture<Kennel>
 {
-    private static readonly Dictionary<string, string[]> Scripts = File
+    internal static readonly Dictionary<string, string[]> Scripts = File
         .ReadAllText(Path.Combine(Repository.Root, "Modules", "Harper.Postgres.Tests", "constraints.txt"))
         .Split("\n\n").Skip(1).Select(block => block.TrimEnd().Split('\n')).ToDictionary(lines => lines[0], lines => lines[1..]);
 
@@ -22,18 +22,6 @@ public sealed partial class ConstraintSpecs(Kennel kennel) : IClassFixture<Kenne
         await PlayAsync(title, probe);
     }
 
-    [Fact]
-    [StartsProcesses]
-    public async Task PostgreSQL_should_answer_what_the_scripts_say()
-    {
-        var pair = await DatabasePair.CreateAsync(kennel, "constrained");
-        foreach (var title in Scripts.Keys)
-        {
-            using var probe = await LogInToAsync(pair.Real, pair.Name);
-            await PlayAsync(title, probe);
-        }
-    }
-
     /// <summary>An answer without the descriptions of columns, and with the fields of its error.</summary>
     internal static async Task<string> AnswerAsync(PgProbe probe, string sql)
     {
@@ -43,7 +31,7 @@ public sealed partial class ConstraintSpecs(Kennel kennel) : IClassFixture<Kenne
         return $"{answer} {string.Join(" | ", shown.Where(probe.Fields.ContainsKey).Select(field => probe.Fields[field]))}";
     }
 
-    private static async Task PlayAsync(string title, PgProbe probe)
+    internal static async Task PlayAsync(string title, PgProbe probe)
     {
         List<string> differences = [];
         foreach (var line in Scripts[title])
@@ -57,4 +45,20 @@ public sealed partial class ConstraintSpecs(Kennel kennel) : IClassFixture<Kenne
 
     [GeneratedRegex(@"([\w?]+:\d+,?)+; |; ready .$")]
     private static partial Regex Noise();
+}
+
+/// <summary>The scripts of <see cref="ConstraintSpecs"/> say what a real PostgreSQL answers.</summary>
+[StartsProcesses]
+public sealed class RecordedConstraintSpecs(Kennel kennel) : IClassFixture<Kennel>
+{
+    [Fact]
+    public async Task PostgreSQL_should_answer_what_the_scripts_say()
+    {
+        var pair = await DatabasePair.CreateAsync(kennel, "constrained");
+        foreach (var title in ConstraintSpecs.Scripts.Keys)
+        {
+            using var probe = await LogInToAsync(pair.Real, pair.Name);
+            await ConstraintSpecs.PlayAsync(title, probe);
+        }
+    }
 }

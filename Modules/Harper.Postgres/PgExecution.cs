@@ -169,7 +169,8 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         if (prepared.Statement is (Read or Declare) and ({ LocksRows: true } or { UsesSequences: true }))
         {
             ((SqlHost)portal.Context!.Host).EndReading();
-            var (calls, cancellation) = (new SequenceCalls(_transaction.Sequences, _transaction.Settings["transaction_read_only"] != "on"), portal.Cancelling.Token);
+            var calls = new SequenceCalls(_transaction.Sequences, mayWrite: _transaction.Settings["transaction_read_only"] != "on");
+            var cancellation = portal.Cancelling.Token;
             (portal.Columns, var rows) = await locks
                 .RunAsync(host => calls.RunAsync(() => ReadLockedAsync(prepared, values, locks.ContextOf(host), calls), cancellation)).ConfigureAwait(false);
             portal.Rows = rows.ToAsyncEnumerable().GetAsyncEnumerator();

@@ -47,7 +47,8 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
         {
             var name = Text(item, "name") ?? Text(item, "attribute");
             if (Find(item, AttributeDefaults.Field) is not { } value || table.Attributes.FirstOrDefault(one => one.Name == name) is not { } attribute) continue;
-            if (Writes.DefaultValues.Problem(attribute, table.NestedTypes, value) is { } problem) check.Problem($"the default of '{name}' is refused: {problem}");
+            if (Writes.DefaultValues.Problem(attribute, table.NestedTypes, value) is { } problem)
+                check.Problem($"the default of '{name}' is refused: {problem}");
             else table = table with { NestedTypes = AttributeDefaults.With(table.NestedTypes, attribute.Name, value) };
         }
 

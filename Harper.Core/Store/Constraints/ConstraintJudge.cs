@@ -20,7 +20,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
 
     public ShapeCache Shapes { get; } = new();
 
-    /// <summary>Is told of each value that no other row of a table may get under a constraint: one that a row has taken, or that a parent has given up.</summary>
+    /// <summary>Is told of each value that no other row may get under a constraint: one that a row has taken, or that a parent has given up.</summary>
     public Action<TableDefinition, string, RecordKey>? OnValue { get; init; }
 
     /// <summary>Is told of each parent that a row has found.</summary>

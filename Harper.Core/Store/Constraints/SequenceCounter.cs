@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Text;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
@@ -44,7 +45,7 @@ internal readonly record struct SequenceCounter(long Last, bool IsGiven)
     /// <summary>What a write of <see cref="Drawing"/> asks for; null: it is another write.</summary>
     public static (SequenceDeclaration Sequence, int Count)? Asked(in EncodedRecord write) =>
         StoredValues.In(write, SequenceName) is { IsEmpty: false } text
-            ? ((SequenceDeclaration)Declaration.Parse(System.Text.Encoding.UTF8.GetString(new ValueReader(text.Span).ReadText())), (int)WholeIn(write, CountName))
+            ? ((SequenceDeclaration)Declaration.Parse(Encoding.UTF8.GetString(new ValueReader(text.Span).ReadText())), (int)WholeIn(write, CountName))
             : null;
 
     public static OperationError Exhausted(SequenceDeclaration sequence) => new(
@@ -77,7 +78,8 @@ internal readonly record struct SequenceCounter(long Last, bool IsGiven)
         return record.Build();
     }
 
-    public LocalWrite ToWrite(SequenceDeclaration sequence) => new(HiddenTables.Sequences, KeyOf(sequence), WriteMode.Put, ToRecord(sequence, new ShapeCache(1)));
+    public LocalWrite ToWrite(SequenceDeclaration sequence) =>
+        new(HiddenTables.Sequences, KeyOf(sequence), WriteMode.Put, ToRecord(sequence, new ShapeCache(1)));
 
     private static long WholeIn(in EncodedRecord record, string name)
     {

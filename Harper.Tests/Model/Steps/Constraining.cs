@@ -71,7 +71,8 @@ internal sealed class Family
         {
             var answer = await node.DoAsync(new { operation = "sql", sql = $"SELECT * FROM data.{table} ORDER BY id" });
             var seen = answer.Deserialize<Kin[]>(JsonSerializerOptions.Web)!;
-            if (!seen.SequenceEqual(expected.OrderBy(row => row.Id))) return $"{table} on {node.Name}: expected {string.Join(", ", expected)}, but saw {answer}";
+            if (!seen.SequenceEqual(expected.OrderBy(row => row.Id)))
+                return $"{table} on {node.Name}: expected {string.Join(", ", expected)}, but saw {answer}";
         }
 
         return null;
@@ -126,7 +127,7 @@ internal sealed record WriteKin(char Node, Via Road, string Table, Kin Row, bool
         if (Row.Age is not null) values["age"] = Row.Age;
         return Road switch
         {
-            Via.Rest => IsDeleted ? node.RestAsync("DELETE", $"{Table}/{Row.Id}") : node.RestAsync(exists ? "PATCH" : "PUT", $"{Table}/{Row.Id}", values),
+            Via.Rest => IsDeleted ? node.RestAsync("DELETE", $"/{Table}/{Row.Id}") : node.RestAsync(exists ? "PATCH" : "PUT", $"/{Table}/{Row.Id}", values),
             Via.Operations when IsDeleted => node.DoAsync(new { operation = "delete", table = Table, ids = new[] { Row.Id } }),
             Via.Operations => node.DoAsync(new { operation = "upsert", table = Table, records = new[] { values } }),
             Via.Sql => node.DoAsync(new { operation = "sql", sql = StatementOf(values, exists) }),

@@ -36,7 +36,7 @@ internal sealed class PgExpressionDialect : IExpressionDialect
     private sealed class RowHost(DatabaseCatalog catalog) : ISqlHost, ISqlNode
     {
         /// <summary>The writer of a database waits for each value.</summary>
-        private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
+        private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
 
         private long _began = Stopwatch.GetTimestamp();
 
@@ -64,7 +64,8 @@ internal sealed class PgExpressionDialect : IExpressionDialect
 
         public void CheckDeadline()
         {
-            if (Stopwatch.GetElapsedTime(_began) > Deadline) throw PgError.Of("57014", "an expression of the table has taken more than two seconds for one row");
+            if (Stopwatch.GetElapsedTime(_began) > Deadline)
+                throw PgError.Of("57014", "an expression of the table has taken more than ten seconds for one row");
         }
 
         public ValueTask PauseIfDueAsync() => default;

@@ -67,7 +67,8 @@ internal sealed class SequenceCalls(PgSequences session, bool mayWrite) : ISeque
         var found = Find(catalog, sequence, Grants.None);
         return ValueOf(found.Id) ?? throw PgError.Of("55000", $"currval of sequence \"{found.Declared.Name}\" is not yet defined in this session");
 
-        long? ValueOf(string? id) => id is null ? null : _tracks.GetValueOrDefault(id)?.Current ?? (session.Current.TryGetValue(id, out var value) ? value : null);
+        long? ValueOf(string? id) =>
+            id is null ? null : _tracks.GetValueOrDefault(id)?.Current ?? (session.Current.TryGetValue(id, out var value) ? value : null);
     }
 
     private static SequenceIn Find(PgCatalog catalog, PgName[] path, Grants needed)

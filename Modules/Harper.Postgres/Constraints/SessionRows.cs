@@ -57,9 +57,10 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
     public override long Next(string sequence) => sequences is null ? throw PgError.NotServed("nextval in this place")
         : sequences.Next(new SequenceIn(database, Schema.Sequence(sequence) ?? throw PgError.Of("42P01", $"relation \"{sequence}\" does not exist")));
 
-    /// <summary>Whether the caller's rule by row lets it see a record.</summary>
+    /// <summary>Whether the caller's rule by row lets it see a record. A table that its role may not read needs no rule.</summary>
     public bool Shows(TableDefinition table, RecordKey key, EncodedRecord record) =>
-        data.Caller.Rules is null || data.Shows(data.Table(database, table.Name, Grants.None), new VisibleRecord(key, record, 0, null));
+        data.Caller.Rules is null || !data.Caller.On(database, table.Name).Granted.HasFlag(Grants.Read)
+        || data.Shows(data.Table(database, table.Name, Grants.Read), new VisibleRecord(key, record, 0, null));
 
     protected override (IReadOnlyList<RowForm> Forms, RecentRows Index) Written(TableDefinition table) =>
         Pending.Of(database, table.Name) is { Recent: { } index } own ? (own.Forms, index) : ([], new RecentRows());

@@ -56,8 +56,8 @@ internal static class TableDescription
         foreach (var attribute in computed ? table.Derived.Items : [])
             if (attribute.Relationship is null && permission.Knows(attribute.Name, false)) WriteComputed(json, attribute);
         json.WriteEndArray();
-        var indexes = table.Indexes
-            .Where(index => !Core.Constraints.RowLookup.IsOfDigests(index) && index.Attributes.All(name => permission.Knows(name, name == table.PrimaryKey))).ToList();
+        var indexes = table.Indexes.Where(index => !Core.Constraints.RowLookup.IsOfDigests(index))
+            .Where(index => index.Attributes.All(name => permission.Knows(name, name == table.PrimaryKey))).ToList();
         WriteIndexes(json, [.. indexes.Where(index => !index.IsOfWords)]);
         WriteWordIndexes(json, table, indexes.FindAll(index => index.IsOfWords));
         json.WriteNumber("db_size", hidesRows ? 0 : statistics.Bytes);

@@ -21,13 +21,14 @@ internal sealed class ClusterSequences(IDatabaseDirectory databases, WritePipeli
     /// <summary>Values that are drawn twice only leave a gap, so a draw whose answer was lost is made again.</summary>
     private const int MostTries = 3;
 
-    public override bool Concerns(IDatabaseHandle database, WriteList writes) =>
-        writes.HasCountedKeys && database.Engine.Catalog is { Hidden.Count: > 0 } catalog && writes.Names(catalog, static table => SequenceOf(table) is not null);
+    public override bool Concerns(IDatabaseHandle database, WriteList writes) => writes.HasCountedKeys
+        && database.Engine.Catalog is { Hidden.Count: > 0 } catalog && writes.Names(catalog, static table => SequenceOf(table) is not null);
 
     public override async ValueTask<WritePlan?> PlanAsync(PendingWrite write)
     {
         var (writes, catalog) = (write.Writes, write.Database.Engine.Catalog);
-        foreach (var places in Enumerable.Range(0, writes.Count).Where(index => writes[index].KeyOrigin == KeyOrigin.Counted).GroupBy(index => writes[index].Table))
+        var counted = Enumerable.Range(0, writes.Count).Where(index => writes[index].KeyOrigin == KeyOrigin.Counted);
+        foreach (var places in counted.GroupBy(index => writes[index].Table))
         {
             if (catalog.Find(places.Key) is not { } table || SequenceOf(table) is not { } name || catalog.Schema.Sequence(name) is not { } sequence) continue;
             var count = places.Count();

@@ -49,7 +49,7 @@ internal static class DataPages
         create_table: Makes a table, and its database if that is missing.
           + table
           primary_key! text the attribute that names a record
-          attributes list declared attributes with name, type or unchecked_type, indexed, unique, default and nullable; without them the table takes and indexes any
+          attributes list declared attributes with name, type or unchecked_type, indexed, unique, default and nullable; without them it takes and indexes any
           dynamic boolean true: the table also takes and indexes any beside its declared attributes
           consistency text cluster: a majority of the nodes decides each write
           expiration number seconds after which a record expires

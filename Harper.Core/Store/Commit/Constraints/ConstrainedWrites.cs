@@ -72,6 +72,8 @@ internal sealed class ConstrainedWrites
     /// <summary>Gives a write its defaults and generated values, before it is added to the transaction.</summary>
     public CommitResult.Rejected? Complete(in LocalWrite write, PendingRow row, ref ChangeKind kind, ref EncodedRecord value)
     {
+        if (row.Table.Name == HiddenTables.Sequences && kind != ChangeKind.Delete && HasEnded(SchemaRow.KeyOf(row.Key)))
+            return new(CommitRejection.ConditionFailed, $"The sequence {WriteCondition.StaleRead}");
         try
         {
             if (row.Table.Definition.Declaration is not { } table) value = Draw(row, value);
@@ -141,6 +143,9 @@ internal sealed class ConstrainedWrites
         return changes;
     }
 
+    /// <summary>A node that has not yet heard of a restart would count on under the former id.</summary>
+    private bool HasEnded(string id) => !_rows.Schema.Sequences.Any(sequence => sequence.Id == id);
+
     private EncodedRecord Draw(PendingRow row, EncodedRecord value)
     {
         if (SequenceCounter.Asked(value) is not var (sequence, count)) return value;
@@ -173,7 +178,8 @@ internal sealed class ConstrainedWrites
     {
         foreach (var check in kind == ChangeKind.Put ? [] : table.Checks)
         {
-            if (!check.Condition.Columns.Any(name => StoredValues.In(value, name) is { IsEmpty: false } given && Counter.TryReadAdd(given.Span, out _))) continue;
+            if (!check.Condition.Columns.Any(name => StoredValues.In(value, name) is { IsEmpty: false } given && Counter.TryReadAdd(given.Span, out _)))
+                continue;
             throw OperationError.Bad($"The check '{check.Name}' of '{table.Name}' cannot judge an addition, because other nodes may add at the same time: "
                 + "write the new value, or use an agreed table");
         }

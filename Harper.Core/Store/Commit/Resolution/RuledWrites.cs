@@ -24,7 +24,7 @@ internal sealed class RuledWrites(CommitGroup group, CommitRequest.Local request
     /// <summary>What the transaction writes under these keys afterwards is a new row.</summary>
     private HashSet<PendingRow>? _deleted;
 
-    /// <summary>The rows of declared tables that the caller has written itself. No rule holds for those that only the action of a foreign key changes.</summary>
+    /// <summary>The rows of declared tables that the caller has written itself. No rule holds for those that only an action changes.</summary>
     private HashSet<PendingRow>? _named;
 
     /// <param name="isHidden">The row exists, but not for the caller.</param>

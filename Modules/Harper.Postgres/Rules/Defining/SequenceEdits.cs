@@ -35,7 +35,10 @@ internal sealed class SequenceEdits(SchemaDraft draft)
     {
         draft.Schema = draft.Schema.RenameSequence(name, to);
         foreach (var (table, column) in draft.Schema.Tables.SelectMany(table => table.Columns.Select(column => (table.Name, column))).ToList())
-            if (column.Default is { } text && UsedBy(column).Contains(name)) draft.Put(table, column with { Default = new StoredText(text).WithSequence(name, to) });
+        {
+            if (column.Default is { } text && UsedBy(column).Contains(name))
+                draft.Put(table, column with { Default = new StoredText(text).WithSequence(name, to) });
+        }
     }
 
     public bool IsOfIdentity(string name) =>

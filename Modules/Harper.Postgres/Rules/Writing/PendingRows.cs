@@ -61,7 +61,8 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
 
     public PendingTable Of(PgTable table) => Of(table.Database, table.Definition.Name);
 
-    public PendingTable Of(DatabaseName database, TableName table) => (First?.Database == database ? Tables.GetValueOrDefault(table) : null) ?? PendingTable.None;
+    public PendingTable Of(DatabaseName database, TableName table) =>
+        (First?.Database == database ? Tables.GetValueOrDefault(table) : null) ?? PendingTable.None;
 
     public PendingRows Needing(WantedLock wanted) => this with { Needed = Needed.Push(wanted), Bytes = Bytes + (WriteBytes / 4) };
 
@@ -110,9 +111,10 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
         var owners = own.Owners;
         foreach (var attribute in table.Definition.Attributes)
             if (attribute.IsUnique && after is { } record) owners = owners.SetItem(new[] { attribute.Name, table.ValueOf(record, attribute.Name) }, key);
+        own = own with { Rows = rows.Remove(key).Add(key, isUnseen ? null : after), Undeclared = undeclared, Owners = owners };
         return this with
         {
-            Tables = Tables.SetItem(write.Table, own with { Rows = rows.Remove(key).Add(key, isUnseen ? null : after), Undeclared = undeclared, Owners = owners }),
+            Tables = Tables.SetItem(write.Table, own),
             Writes = Writes.Push((rows.ContainsKey(key) ? write with { Condition = null } : write, sent)),
             First = First ?? (table.Database, table.Definition),
             Count = Count + 1,

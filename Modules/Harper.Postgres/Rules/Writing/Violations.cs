@@ -35,7 +35,8 @@ internal static class Violations
     public static OperationError Described(OperationError error, PgContext context, int status = 400, TableDeclaration? future = null)
     {
         var broken = error.Violation!;
-        var detail = broken.Detail ?? (TableOf(broken.Table) is { Definition.Declaration: { } declared } table ? DetailOf(broken, table, future ?? declared) : null);
+        var detail = broken.Detail
+            ?? (TableOf(broken.Table) is { Definition.Declaration: { } declared } table ? DetailOf(broken, table, future ?? declared) : null);
         return new(status, error.Message) { Sql = error.Sql, Violation = broken with { Detail = detail } };
 
         PgTable? TableOf(string name) => context.Catalog.Find([new PgName(broken.Database), new PgName(name)]) as PgTable;
