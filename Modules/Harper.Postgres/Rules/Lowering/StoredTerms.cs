@@ -35,7 +35,7 @@ internal sealed class StoredTerms(PgLowering statement)
         return stored;
     }
 
-    /// <summary>For an equality of a numeric that may be stored in several ways, the range of an index in which 1.5 and 1.50 lie; null: the comparison is another.</summary>
+    /// <summary>For an equality of a numeric with several stored forms, the range of an index in which 1.5 and 1.50 lie; null: it is another.</summary>
     public Typed? RangeOfEquals(Typed left, Typed right)
     {
         var (stored, other) = Of(left) is { } first ? (first, right) : (Of(right), left);
