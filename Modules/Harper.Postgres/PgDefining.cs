@@ -115,6 +115,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         var mode = _statement is CreateIndex or Comment && rows.Rewritten is [] ? LockMode.ShareRowExclusive : LockMode.AccessExclusive;
         var wanted = rows.Names.Select(name => WantedLock.OfTable(database, new TableName(name), mode))
             .Concat(rows.Parents.Select(name => WantedLock.OfTable(database, new TableName(name), LockMode.ShareRowExclusive)))
+            .Concat(rows.Sources.Select(name => WantedLock.OfTable(database, new TableName(name), LockMode.AccessShare)))
             .Where(_held.Add).ToList();
         return wanted is not [] && await _transaction.Locks.TryTakeAsync(database, wanted, LockWait.Wait, _cancellation).ConfigureAwait(false);
     }

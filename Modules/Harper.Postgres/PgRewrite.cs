@@ -73,8 +73,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
     private async Task CopyAsync(TableChange change, TableStage stage)
     {
         using var host = WholeTable.OpenHost(session, statement, cancellation);
-        var context = _transaction.ContextOf(host);
-        var table = (PgTable)context.Catalog.Find([new PgName(_database.Value), new PgName(change.Before!.Name)])!;
+        var table = (PgTable)_transaction.ContextOf(host).Catalog.Find([new PgName(_database.Value), new PgName(change.Before!.Name)])!;
         var (rewritten, done, batch, bytes) = (new RewrittenRows(draft, change, table), 0L, new List<RowAtHand>(), 0L);
         await foreach (var row in WholeTable.RowsAsync(host, table, _transaction.Pending.Of(table)).ConfigureAwait(false))
         {
@@ -88,8 +87,8 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         async Task FlushAsync()
         {
             var calls = new SequenceCalls(_transaction.Sequences, mayWrite: true);
-            context.Sequences = calls;
-            foreach (var row in await calls.RunAsync(ComputeAsync, cancellation).ConfigureAwait(false)) await stage.AddAsync(row).ConfigureAwait(false);
+            foreach (var row in await calls.RunAsync(() => ComputeAsync(calls), cancellation).ConfigureAwait(false))
+                await stage.AddAsync(row).ConfigureAwait(false);
             (done, batch, bytes) = (done + batch.Count, [], 0);
 
             // A rewrite takes as long as its table is large, so only each batch has a deadline.
@@ -97,8 +96,12 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
             host.Session.RenewDeadline();
         }
 
-        async Task<List<EncodedRecord>> ComputeAsync()
+        // The caller has written these expressions, so they are computed with the caller's rights.
+        async Task<List<EncodedRecord>> ComputeAsync(SequenceCalls calls)
         {
+            using var own = session.HostOf(statement, cancellation);
+            var context = _transaction.ContextOf(own);
+            context.Sequences = calls;
             var lowering = await PgLowering.OfAsync(statement, context, [], []).ConfigureAwait(false);
             return await rewritten.OfAsync(batch, done, lowering).ToListAsync(cancellation).ConfigureAwait(false);
         }

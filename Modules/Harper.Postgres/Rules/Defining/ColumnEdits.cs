@@ -44,7 +44,12 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
     public void Complete(AddColumn written)
     {
         if (written.Generated is not { } value || Table.Find(written.Name) is not { } column) return;
-        draft.Put(name, column with { Generated = Terms.Generated(column, value) });
+        var generated = Terms.Generated(column, value);
+
+        // The rows that exist get their values from what they were before the statement.
+        if (draft.Before.Table(name) is { } before && generated.Columns.Any(read => before.Find(read) != Table.Find(read) || IsFilled(read)))
+            throw PgError.NotServed("a generated column that reads what the same statement changes", "add it in a statement of its own");
+        draft.Put(name, column with { Generated = generated });
         draft.Fills[(name, column.Number)] = new ColumnFill.Computed(value.Term);
     }
 
@@ -155,6 +160,8 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
         return before.Default is { } text && old != type && type.Category != 'S' && StoredText.Parse(text) is PgTerm.Constant { Value: string }
             ? $"{text}::{old}" : before.Default;
     }
+
+    private bool IsFilled(string column) => draft.Fills.ContainsKey((name, Table.Find(column)!.Number));
 
     private ColumnDeclaration Column(PgName column) => SchemaDraft.Column(Table, column);
 

@@ -53,6 +53,10 @@ internal sealed class RowConsequences
     public IEnumerable<string> Parents =>
         Changed.SelectMany(change => change.After.ForeignKeys.Except(change.Before?.ForeignKeys ?? [])).Select(key => key.Table).Distinct();
 
+    /// <summary>What new views read, and so must keep its names.</summary>
+    public IEnumerable<string> Sources =>
+        _draft.Schema.Views.Where(view => view != _draft.Before.View(view.Name)).SelectMany(view => view.Reads).Select(source => source.Name);
+
     /// <summary>Each table whose rows must be judged now, with the rules that they are known to keep.</summary>
     public IEnumerable<(string Table, TableDeclaration Kept)> ToValidate =>
         from change in _all

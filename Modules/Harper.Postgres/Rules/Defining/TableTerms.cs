@@ -101,7 +101,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
 
     private static IEnumerable<PgTerm> PartsOf(PgTerm whole)
     {
-        var left = new Stack<PgTerm>([whole]);
+        var (left, seen) = (new Stack<PgTerm>([whole]), new HashSet<PgTerm>(ReferenceEqualityComparer.Instance));
         while (left.TryPop(out var term))
         {
             yield return term;
@@ -116,7 +116,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
             };
 
             // BETWEEN names its value twice, so nested ones would double the work at each level.
-            foreach (var part in inner.Where(part => !left.Contains(part, ReferenceEqualityComparer.Instance))) left.Push(part);
+            foreach (var part in inner.Where(seen.Add)) left.Push(part);
         }
     }
 
