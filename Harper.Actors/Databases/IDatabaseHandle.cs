@@ -53,7 +53,10 @@ public interface IDatabaseHandle
     LogStretch ReadLog(double after, int maxBytes);
 
     /// <summary>The same with the changes in the order in which subscribers count them: see <see cref="SharedOrder"/>.</summary>
-    internal LogStretch ReadEvents(double after, int maxBytes) => SharedOrder.Of(ReadLog(after, maxBytes), Engine.Catalog);
+    internal LogStretch ReadEvents(double after, int maxBytes) => AsEvents(ReadLog(after, maxBytes));
+
+    /// <summary>Entries of the log as subscribers get them.</summary>
+    internal LogStretch AsEvents(LogStretch stretch) => PresentNames.Of(SharedOrder.Of(stretch, Engine.Catalog), Engine.Catalog);
 
     /// <summary>
     /// Completes when the log holds something after the position, or when the wait is cancelled. It brings no data. The code after the wait may run on the

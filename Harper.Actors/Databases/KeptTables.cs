@@ -21,9 +21,14 @@ internal static class KeptTables
     {
         var kept = ImmutableArray.CreateBuilder<string>();
         using var view = from.OpenView(now);
-        foreach (var table in view.Catalog.Tables.Values.Where(table => !(table.Replicate ?? replicates)).OrderBy(table => table.Name.Value, StringComparer.Ordinal))
+
+        // The declarations of SQL come first, and make their tables.
+        var hidden = new[] { HiddenTables.Schema, HiddenTables.Sequences }.Select(view.Catalog.FindStored).OfType<TableDefinition>();
+        var tables = hidden.Concat(view.Catalog.Tables.Values.OrderBy(table => table.Name.Value, StringComparer.Ordinal));
+        foreach (var table in tables.Where(table => !(table.Replicate ?? replicates)))
         {
-            to.Commit([new CommitRequest.Schema([new SchemaEdit.EnsureTable(TableSpec.Of(table) with { Attributes = table.Attributes }, Declared: true)])], now);
+            var spec = TableSpec.Of(table) with { Attributes = table.Attributes };
+            if (!table.IsOfSql) to.Commit([new CommitRequest.Schema([new SchemaEdit.EnsureTable(spec, Declared: true)])], now);
             using var rows = view.ScanRows(table);
             var changes = ImmutableArray.CreateBuilder<CopiedChange>();
             while (rows.MoveNext())
@@ -37,7 +42,7 @@ internal static class KeptTables
             }
 
             if (changes.Count > 0) to.Commit([new CommitRequest.MergeRows(changes.DrainToImmutable(), self)], now);
-            kept.Add(table.Name.Value);
+            if (!HiddenTables.Has(table.Name)) kept.Add(table.Name.Value);
         }
 
         return kept.DrainToImmutable();

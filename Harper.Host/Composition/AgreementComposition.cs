@@ -16,6 +16,7 @@ internal static class AgreementComposition
         {
             Wake = all.Wake,
             Voters = () => cluster.Consensus.OtherVoters,
+            OlderMembers = () => tables.OlderMembers(),
         };
         node.Running.Services.ClusterTime = new ClusterTime(cluster.Others, clock, parts.Voters).OfMajorityAsync;
         var attached = new AttachedProposals(cluster.View, databases, cluster.Consensus, tables);

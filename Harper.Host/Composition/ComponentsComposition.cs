@@ -53,7 +53,11 @@ internal sealed class ComponentsComposition : IAsyncDisposable
         };
 
         _log = loggers.CreateLogger<Deployments>();
-        var schemas = new ComponentSchemas(new GraphQlSchemaReader(), databases, loggers.CreateLogger<ComponentSchemas>());
+        var schemas = new ComponentSchemas(new GraphQlSchemaReader(), databases, loggers.CreateLogger<ComponentSchemas>())
+        {
+            WithoutRenames = () => data.PeersWithoutRenames,
+        };
+        node.Cluster.AddAlarms(schemas.Alarms);
         var tables = new ComponentTables(databases, schemas) { WithoutRules = () => data.Spread.Peers.WithoutRules() };
         node.Cluster.AddAlarms(tables.Alarms);
         var trust = new PeerTrust(config.Get<string>(ConfigCatalogue.DeploymentFromPeers)!);

@@ -103,7 +103,6 @@ internal static class GraphQlTable
             ? attribute with { IsPrimaryKey = true, Indexed = false, Nullable = false, IsUnique = false }
             : attribute with { IsPrimaryKey = false })];
 
-    /// <summary>The attribute that a field declares; null if records do not store the field.</summary>
     private static ImmutableDictionary<string, string?> RenamesOf(GraphQLObjectTypeDefinition type, List<string> problems)
     {
         var former = FormerNames.None;
@@ -119,6 +118,7 @@ internal static class GraphQlTable
         return former;
     }
 
+    /// <summary>The attribute that a field declares; null if records do not store the field.</summary>
     private static AttributeDefinition? Attribute(GraphQLFieldDefinition field, bool isUnique = false)
     {
         var name = field.Name.StringValue;

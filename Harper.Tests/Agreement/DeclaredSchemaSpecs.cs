@@ -1,9 +1,14 @@
+using Harper.Actors.Agreement;
+using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Backups;
 using Harper.Core.Commit;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
+using Harper.Core.Operations;
 using Harper.Core.Reading;
+using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Core.Storage;
@@ -164,6 +169,113 @@ public sealed class DeclaredSchemaSpecs : IDisposable
         using var view = other.Engine.OpenView(other.Now);
         Assert.Equal(["age=3 id=a", "age=1 id=b"], Rows(view, view.Catalog.Find(Pets)!));
         Assert.Equal(["id=own"], Rows(view, view.Catalog.Tables.Values.Single(table => table.Name.Value.StartsWith("pets_before_", StringComparison.Ordinal))));
+        Assert.Contains("pets_before_", Assert.Single(DisplacedTables.Alarms(view.Catalog)));
+    }
+
+    [Fact]
+    public void A_write_to_another_table_of_the_same_name_should_be_left_out_and_noted()
+    {
+        var (write, stamp) = (Put("pets", "own", ("age", "old")), new Stamp(_node.Now += 10, new NodeName("other")));
+        var change = new Change(Pets, write.Key, ChangeKind.Put, write.Value);
+        _node.Commit<CommitResult.Applied>(new CommitRequest.Remote(new Transaction(stamp, null, [change]), 0, stamp.Origin, FromOriginal: false, null));
+        _node.Commit(new CommitRequest.MergeRows([new CopiedChange(change, stamp with { Version = stamp.Version + 1 })], stamp.Origin));
+
+        Assert.Equal(["age=3 id=a", "age=1 id=b"], Read("pets"));
+        Assert.Contains("not taken", Assert.Single(_node.Engine.Counts.Undecided).Value.Describe(Catalog.Database, Pets, stamp.Origin));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_announced_successor_should_cost_a_table_its_rows_only_if_that_very_table_was_dropped(bool isOwnDrop)
+    {
+        using var other = new TestDatabase(isOwnDrop ? ((MemoryStore)_node.Store).Copy() : new MemoryStore(), self: _node.Name, withTable: false);
+        var leader = isOwnDrop ? _leader : new Declaring(Guid.NewGuid());
+        if (!isOwnDrop) leader.Decide(other.Engine, other.Commit, _node.Now += 10, Changing(other.Engine.Catalog, schema => schema.With(Table("pets"))).Writes);
+        leader.Decide(other.Engine, other.Commit, other.Now = _node.Now += 10, Changing(other.Engine.Catalog, schema => schema.DropTable("pets")).Writes);
+        other.Now = _node.Now += 10;
+        other.CreateTable(Pets);
+        var announced = SchemaAnnouncement.Of(other.Engine.Catalog, TableFilter.All, withOptions: true);
+        _node.Commit<CommitResult.SchemaChanged>(new CommitRequest.Schema(SchemaAnnouncement.Edits(Catalog, Catalog.Database, announced)));
+        foreach (var request in leader.Decision!.CommitsFor(Catalog, 0)!) _node.Commit(request with { Previous = RemoteResolution.Unordered });
+        _node.Reopen();
+
+        Assert.Empty(Read("pets"));
+        Assert.Equal(isOwnDrop ? 0 : 2, Catalog.Tables.Keys.Sum(table => Read(table.Value).Count));
+    }
+
+    [Fact]
+    public void A_node_whose_clock_is_behind_should_take_declarations_and_rows_of_a_copy()
+    {
+        using var other = new TestDatabase(self: new NodeName("other"), withTable: false);
+        _node.Now += 600_000;
+        Declare(schema => schema.With(Indexed(schema.Table("pets")!, "age", "id")));
+        foreach (var table in new[] { HiddenTables.Schema, Pets })
+        {
+            using var source = _node.Engine.OpenView(_node.Now);
+            using var rows = source.ScanRows(source.Catalog.FindStored(table)!);
+            while (rows.MoveNext()) other.Commit(new CommitRequest.MergeRows(RowChanges.Of(table, CopyWalk.Owned(rows.Key), rows.Row), _node.Name));
+        }
+
+        Assert.NotNull(Assert.Single(other.Engine.Catalog.Tables.Values).Declaration);
+        Assert.Equal(2, other.Engine.Counts.Rows[Pets]);
+    }
+
+    [Fact]
+    public void A_node_that_rejoins_should_keep_the_declarations_of_the_tables_that_stay_on_it()
+    {
+        Decide(Stage().Swap.Writes);
+        using var anew = new TestDatabase(withTable: false);
+
+        Assert.Equal("pets", Assert.Single(KeptTables.Take(_node.Engine, anew.Engine, replicates: false, _node.Name, _node.Now)));
+        Assert.Equal(Catalog.Schema.Table("pets")!.ToText(), anew.Engine.Catalog.Find(Pets)!.Declaration!.ToText());
+        Assert.Equal(1, anew.Engine.Counts.Rows[Pets]);
+    }
+
+    [Fact]
+    public void A_declaration_should_come_in_only_with_its_table()
+    {
+        var declaration = _node.Log()[0].Changes[0].Change;
+        Assert.Equal([true, false, false], new[] { TableFilter.Only([Pets]), TableFilter.Only([new("cats")]), TableFilter.AllBut([Pets]) }.Select(filter =>
+            Intake.Passes(new ReceivingContext(_node.Name, Guid.Empty, new NodeName("hub"), Catalog.Database, filter, null, null!), Catalog, declaration)));
+    }
+
+    [Fact]
+    public void A_column_by_which_rows_are_filtered_should_keep_its_name()
+    {
+        var filter = RowFilter.Parse("""{"edge": "edge", "gets": {"pets": {"age": 1}}, "gives": {}}""");
+        _node.Commit(new CommitRequest.Positions([new PositionUpdate.FiltersRows(filter.Edge, filter)]));
+
+        Assert.Equal("InvalidSchema", Declare(schema => schema.RenameColumn("pets", "age", "years", text => text)));
+    }
+
+    [Fact]
+    public void The_leader_should_wait_for_the_successor_of_a_dropped_table_unless_the_write_was_made_for_that_table()
+    {
+        var stale = Put("pets", "e") with { Form = Catalog.Schema.Table("pets")!.Life.Form };
+        Declare(schema => schema.DropTable("pets"));
+
+        Assert.Null(Proposal.Of(Catalog, new CommitRequest.Local([stale], null)).Lack(Catalog));
+        Assert.NotNull(Proposal.Of(Catalog, new CommitRequest.Local([Put("pets", "e")], null)).Lack(Catalog));
+    }
+
+    [Fact]
+    public void A_late_change_to_a_dropped_table_should_stay_readable_in_the_log()
+    {
+        Declare(schema => schema.DropTable("pets"));
+        var (write, stamp) = (Put("pets", "late", ("colour", "red")), new Stamp(_node.Now += 10, new NodeName("other")));
+        var transaction = new Transaction(stamp, null, [new Change(Pets, write.Key, ChangeKind.Put, write.Value)]);
+        _node.Commit<CommitResult.Applied>(new CommitRequest.Remote(transaction, 0, stamp.Origin, FromOriginal: false, null));
+        _node.Reopen();
+
+        Assert.Equal("colour=red id=late", Records.Text(_node.Log()[^1].Changes[0].Change.Value));
+    }
+
+    [Fact]
+    public void A_change_of_schema_should_be_refused_beside_an_older_member()
+    {
+        var dropping = Proposal.Of(Catalog, new CommitRequest.Local([.. Changing(Catalog, schema => schema.DropTable("pets")).Writes], null));
+        Assert.Contains("upgrade", Assert.Throws<OperationError>(() => dropping.RefuseBeside(() => [new NodeName("older")])).Message);
     }
 
     [Theory]

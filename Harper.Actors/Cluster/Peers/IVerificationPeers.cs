@@ -16,6 +16,9 @@ public interface IVerificationPeers
     /// <summary>Whether the peer is connected, and no changes are on their way in either direction.</summary>
     internal bool IsIdle(NodeName peer, DatabaseName database) => false;
 
+    /// <summary>Whether all tables and rows of the database replicate in both directions, so that the peer must have the same declarations.</summary>
+    internal bool SharesAll(NodeName peer, DatabaseName database) => false;
+
     /// <summary>Runs an operation on one peer.</summary>
     /// <exception cref="Harper.Core.Operations.OperationError">The peer cannot be reached or refuses.</exception>
     Task<JsonElement> CallAsync(NodeName peer, ReadOnlyMemory<byte> operation, CancellationToken cancellation);

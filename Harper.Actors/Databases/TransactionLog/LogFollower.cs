@@ -1,7 +1,6 @@
 using Harper.Actors.Databases;
 using Harper.Core.Operations;
 using Harper.Core.Positions;
-using Harper.Core.Routing.Following;
 using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.TransactionLog;
@@ -28,7 +27,7 @@ internal sealed class LogFollower(IDatabaseHandle database, ReplicationPositions
             ? near : database.Engine.ReadLog(After, StretchBytes);
 
     /// <summary>The same with the changes in the order in which subscribers count them.</summary>
-    public LogStretch ReadEvents(double reaches = 0) => SharedOrder.Of(ReadEntries(reaches), database.Engine.Catalog);
+    public LogStretch ReadEvents(double reaches = 0) => database.AsEvents(ReadEntries(reaches));
 
     /// <summary>The next events, as soon as there are any. The position moves past them.</summary>
     /// <exception cref="OperationError">503: the database was closed.</exception>

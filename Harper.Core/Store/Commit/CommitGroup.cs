@@ -63,6 +63,9 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     /// <summary>Tables whose definition differs from the stored one.</summary>
     public HashSet<TableState> ChangedTables { get; } = [];
 
+    /// <summary>The dropped tables whose changes it has logged, which may have given them new shapes; null: none.</summary>
+    public HashSet<TableState>? LoggedDropped { get; private set; }
+
     /// <summary>Attributes that have lost their index. Its entries go at the end, because a later request may build it again. Null: none.</summary>
     public List<(TableState Table, int Attribute)>? Unindexed { get; set; }
 
@@ -255,8 +258,11 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         if (_boundedTo is { } most && Held > most) throw new TooMuchAtOnceException();
     }
 
-    private LogTable FindInLog(TableName table) =>
-        State.Tables.TryGetValue(table, out var live) ? live.InLog : State.Dropped[table].InLog;
+    private LogTable FindInLog(TableName name)
+    {
+        if (!State.Tables.TryGetValue(name, out var table)) (LoggedDropped ??= []).Add(table = State.Dropped[name]);
+        return table.InLog;
+    }
 
     /// <summary>The row without the changes of this group, which does not keep it.</summary>
     public Row? ReadStored(TableState table, RecordKey key)

@@ -200,21 +200,29 @@ internal sealed class GroupSealing
         }
 
         group.State.Origins.Added.Clear();
-        foreach (var (_, table) in group.State.ById)
-        {
-            table.FormerValues?.Seal(group);
-            group.State.Surveys.Seal(group, table);
-            if (table.StoredShapes.Added.Count == 0) continue;
-            foreach (var id in table.StoredShapes.Added)
-            {
-                MetaKeys.Write(_key.Clear(), MetaKind.Shape, table.Id, id);
-                var names = table.StoredShapes.Shape(id).Names;
-                _value.Clear().Number(names.Length);
-                foreach (var name in names) _value.Text(name);
-                PutDefinition(group.Batch);
-            }
 
-            table.StoredShapes.Added.Clear();
+        // Each TRUNCATE leaves a dropped table behind, so only those that the group has touched are looked at.
+        foreach (var table in group.State.Tables.Values) WriteNames(group, table);
+        foreach (var table in group.ChangedTables)
+            if (table.IsDropped) WriteNames(group, table);
+        if (group.LoggedDropped is not { } logged) return;
+        foreach (var table in logged) WriteNames(group, table);
+    }
+
+    private void WriteNames(CommitGroup group, TableState table)
+    {
+        table.FormerValues?.Seal(group);
+        group.State.Surveys.Seal(group, table);
+        if (table.StoredShapes.Added.Count == 0) return;
+        foreach (var id in table.StoredShapes.Added)
+        {
+            MetaKeys.Write(_key.Clear(), MetaKind.Shape, table.Id, id);
+            var names = table.StoredShapes.Shape(id).Names;
+            _value.Clear().Number(names.Length);
+            foreach (var name in names) _value.Text(name);
+            PutDefinition(group.Batch);
         }
+
+        table.StoredShapes.Added.Clear();
     }
 }

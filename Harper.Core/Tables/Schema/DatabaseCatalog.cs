@@ -25,6 +25,8 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
 
     internal bool HasRoutedTables { get; } = Tables.Values.Any(table => table.IsRouted);
 
+    internal bool HasFormerNames { get; } = Tables.Values.Any(table => FormerNames.RenamingOf(table) is not null);
+
     /// <summary>The cluster decides the writes to some table (rule 39).</summary>
     internal bool HasAgreedTables { get => field || Hidden.Count > 0; } = Tables.Values.Any(table => table.IsAgreed);
 

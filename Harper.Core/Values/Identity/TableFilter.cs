@@ -30,7 +30,7 @@ public sealed record TableFilter(bool ByDefault, ImmutableHashSet<TableName> Tab
     /// <summary>This filter lets pass every table that the other one lets pass.</summary>
     public bool Includes(TableFilter other) => And(other) == other;
 
-    /// <summary>Declarations pass wherever a table does, and a stage passes with its table.</summary>
+    /// <summary>A stage passes with its table. Declarations travel wherever a table does, and the receiver judges each by its subject.</summary>
     public bool Allows(TableName table) => !Schema.HiddenTables.Has(table) ? ByDefault != Tables.Contains(table)
         : Schema.HiddenTables.IsStage(table.Value) ? Allows(Schema.HiddenTables.TargetOf(table))
         : !IsNone;

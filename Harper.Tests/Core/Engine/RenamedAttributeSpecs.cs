@@ -1,8 +1,11 @@
+using Harper.Core.Agreement;
 using Harper.Core.Commit;
+using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Schema;
 using Harper.Core.Sessions;
+using Harper.Core.TransactionLog;
 using Harper.Core.Transactions;
 using Harper.Core.Verification;
 using Harper.Tests.Support;
@@ -82,6 +85,46 @@ public sealed class RenamedAttributeSpecs : IDisposable
 
         Assert.Equal("id=b years=2", _here.Read("b"));
         Assert.Null(_here.Table.Find("age"));
+    }
+
+    [Fact]
+    public void Subscribers_should_get_a_late_write_under_the_present_name()
+    {
+        Rename(_here, "age", "years");
+        _away.Now = _here.Now + 10;
+        _away.Write(Insert("c", ("age", 3)));
+        Send(_away, _here);
+
+        var events = PresentNames.Of(_here.Engine.ReadLog(0, 1 << 20), _here.Engine.Catalog);
+        Assert.Equal("id=c years=3", Text(events.Transactions[^1].Changes[0].Change.Value));
+    }
+
+    [Fact]
+    public void An_attribute_by_which_rows_are_filtered_should_keep_its_name_or_raise_an_alarm()
+    {
+        var filter = RowFilter.Parse($$$"""{"edge": "edge", "gets": { "{{{TestDatabase.Dogs}}}": {"age": 1} }, "gives": { } }""");
+        _here.Commit(new CommitRequest.Positions([new PositionUpdate.FiltersRows(filter.Edge, filter)]));
+        Assert.IsType<CommitResult.Rejected>(Rename(_here, "age", "years"));
+        Assert.IsType<CommitResult.Rejected>(Declare(_here, FormerNames.None.Add("age", "years"), "years"));
+        Assert.Empty(RenameProblems.Alarms(_here.Engine.Catalog, [filter], [_away.Name]));
+        Rename(_away, "age", "years");
+        Announce(_away, _here);
+
+        Assert.Contains("'age'", Assert.Single(RenameProblems.Alarms(_here.Engine.Catalog, [filter], [])));
+        Assert.Contains("keeps two", Assert.Single(RenameProblems.Alarms(_here.Engine.Catalog, [], [_away.Name])));
+    }
+
+    [Fact]
+    public void A_leader_should_know_a_unique_attribute_by_its_former_name()
+    {
+        var name = new TableName("people");
+        var file = new TableSpec(name, "id", [new(0, "email", "String", Indexed: true) { IsUnique = true }]) { SchemaDefined = true, IsAgreed = true };
+        _here.Commit<CommitResult.SchemaChanged>(new CommitRequest.Schema([new SchemaEdit.EnsureTable(file, Declared: true)]));
+        var proposal = Proposal.Of(_here.Engine.Catalog, new CommitRequest.Local([Declaring.Put("people", "a")], null));
+        _here.Commit<CommitResult.SchemaChanged>(new CommitRequest.Schema([new SchemaEdit.RenameAttribute(name, "email", "mail")]));
+
+        Assert.Equal("email", Assert.Single(proposal.Tables[0].Unique));
+        Assert.Null(proposal.Lack(_here.Engine.Catalog));
     }
 
     private static CommitResult Rename(TestDatabase node, string attribute, string to) =>

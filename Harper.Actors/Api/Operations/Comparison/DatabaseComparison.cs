@@ -3,6 +3,7 @@ using Harper.Actors.Databases;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Microsoft.Extensions.Logging;
 
 namespace Harper.Actors.Operations.Verification;
@@ -48,6 +49,7 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
             Values?.Keep(databases.All);
             foreach (var database in chosen)
             {
+                verdicts.AddRange(await CompareHiddenAsync(database, inStep, cancellation).ConfigureAwait(false));
                 Dictionary<TableName, HashSet<RecordKey>>? patched = null;
                 foreach (var table in database.Engine.Catalog.Tables.Values.Where(table => table.Replicate != false).OrderBy(table => table.Name.Value, StringComparer.Ordinal))
                 {
@@ -86,12 +88,31 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
     internal IEnumerable<string> Alarms() =>
         from each in _unequal
         let at = each.Key
-        where databases.Find(at.Database)?.Engine.Catalog.Find(at.Table) is not null && peers.Of(at.Database, at.Table, inStep: false).Contains(at.Peer)
+        where databases.Find(at.Database)?.Engine.Catalog.FindStored(at.Table) is not null
+            && peers.Of(at.Database, at.Table, inStep: false).Contains(at.Peer)
         select $"Table {at.Database}.{at.Table} is not the same on {at.Peer}: {each.Value}";
 
     /// <summary>Every database except <c>system</c>.</summary>
     public IEnumerable<IDatabaseHandle> All =>
         databases.All.Where(database => !database.Name.IsSystem).OrderBy(database => database.Name.Value, StringComparer.Ordinal);
+
+    /// <summary>Compares what SQL has declared, and the counters of its sequences.</summary>
+    private async Task<List<(DatabaseName, TableName, TableVerdict)>> CompareHiddenAsync(IDatabaseHandle database, bool inStep, CancellationToken cancellation)
+    {
+        var verdicts = new List<(DatabaseName, TableName, TableVerdict)>();
+        foreach (var table in new[] { HiddenTables.Schema, HiddenTables.Sequences }.Where(database.Engine.Catalog.Hidden.ContainsKey))
+        {
+            foreach (var peer in peers.Of(database.Name, table, inStep).Where(peer => peers.SharesAll(peer, database.Name)))
+            {
+                var head = database.Engine.Positions.Head;
+                var verdict = await new TableComparison(database, table, peer, peers).WithoutMergingAsync(cancellation).ConfigureAwait(false);
+                Count(database.Name, table, verdict, wasQuiet: database.Engine.Positions.Head == head);
+                verdicts.Add((database.Name, table, verdict));
+            }
+        }
+
+        return verdicts;
+    }
 
     /// <param name="sample">Null: an operator has asked, so the rows are counted and all records are compared.</param>
     private async Task<TableVerdict> CompareWithOriginalAsync(

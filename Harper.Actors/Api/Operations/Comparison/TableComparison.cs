@@ -72,6 +72,23 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
         }
     }
 
+    /// <summary>For the hidden tables: a declaration that was merged out of its order could swap in a stage whose rows have not all come.</summary>
+    public async Task<TableVerdict> WithoutMergingAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            var verdict = await ProvenAsync(new TableVerdict(peer, TableVerdict.Equal, 0, 0, 0, null), cancellation).ConfigureAwait(false);
+            return verdict.State == TableVerdict.Equal ? verdict : verdict with
+            {
+                Error = "declarations and sequences are not merged: if they still differ when nobody writes, run resync_database on the node that lacks some",
+            };
+        }
+        catch (OperationError failure)
+        {
+            return new TableVerdict(peer, TableVerdict.Failed, 0, 0, 0, failure.Message);
+        }
+    }
+
     /// <summary>
     /// Readers may still see a difference after merging, because rows whose time is ahead of a node's clock are held back. So the tables are compared once
     /// more.
@@ -101,7 +118,7 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
         using var view = database.OpenView();
         _isSpreadThere = theirs.TryGetProperty("spread", out _);
         _isPartial |= theirs.TryGetProperty("since", out _) || theirs.TryGetProperty("thinned", out _) || view.Catalog.Find(table) is { IsThinned: true };
-        return view.Catalog.Find(table) is { } definition
+        return view.Catalog.FindStored(table) is { } definition
             && Matches(TableDigest.Of(view, definition, form), theirs);
     }
 

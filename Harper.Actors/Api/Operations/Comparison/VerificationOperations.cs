@@ -42,7 +42,7 @@ public sealed class VerificationOperations(IDatabaseDirectory databases) : IOper
     private ValueTask<OperationAnswer> DigestAsync(TableDigestArguments arguments, OperationCall call, CancellationToken cancellation)
     {
         var database = databases.Require(arguments.Database, 404);
-        database.Require(arguments.Table, 404);
+        if (!database.Engine.Catalog.Hidden.ContainsKey(arguments.Table)) database.Require(arguments.Table, 404);
         ExchangeOperations.RefuseFiltered(database, arguments.Table, call);
         return ValueTask.FromResult(new OperationAnswer(200, writer => Write(writer, database, arguments)));
     }
@@ -50,7 +50,7 @@ public sealed class VerificationOperations(IDatabaseDirectory databases) : IOper
     private static void Write(Utf8JsonWriter writer, IDatabaseHandle database, TableDigestArguments arguments)
     {
         using var view = database.OpenView();
-        var table = view.Catalog.Find(arguments.Table)!;
+        var table = view.Catalog.FindStored(arguments.Table)!;
         var whole = TableDigest.Of(view, table, arguments.Form);
         writer.WriteStartObject();
         writer.WriteString("database", arguments.Database.Value);

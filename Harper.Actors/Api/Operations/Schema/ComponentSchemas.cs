@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Core.Commit;
+using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Microsoft.Extensions.Logging;
@@ -14,6 +15,16 @@ namespace Harper.Actors.Operations.Schema;
 /// </summary>
 public sealed partial class ComponentSchemas(IGraphQlSchemaReader reader, IDatabaseDirectory databases, ILogger<ComponentSchemas> log)
 {
+    /// <summary>The peers that know no former names of attributes.</summary>
+    internal Func<List<NodeName>> WithoutRenames { get; init; } = () => [];
+
+    /// <summary>What a schema has done on this node that its operator must look into.</summary>
+    internal IEnumerable<string> Alarms() =>
+        from database in databases.All
+        let catalog = database.Engine.Catalog
+        from alarm in DisplacedTables.Alarms(catalog).Concat(RenameProblems.Alarms(catalog, database.Engine.Positions.RowFilters.Values, WithoutRenames()))
+        select alarm;
+
     /// <summary>Reads every <c>components/*/*.graphql</c> and makes sure that its tables exist. Returns how many do.</summary>
     public async Task<int> ApplyAsync(string componentsRoot, CancellationToken cancellation) => (await ApplyAllAsync(componentsRoot, cancellation).ConfigureAwait(false)).Tables;
 
@@ -52,6 +63,8 @@ public sealed partial class ComponentSchemas(IGraphQlSchemaReader reader, IDatab
         {
             DatabaseLookup.RefuseOwnSchema(table.Database);
             var (database, _) = await databases.CreateAsync(table.Database).ConfigureAwait(false);
+            if (RenameProblems.HasNews(table.Spec, database.Engine.Catalog.Find(table.Spec.Name)) && WithoutRenames() is [var peer, ..])
+                return RenameProblems.Beside(peer);
             await database.CommitOrThrowAsync<CommitResult.SchemaChanged>(
                 new CommitRequest.Schema([new SchemaEdit.EnsureTable(table.Spec, Declared: true)])).ConfigureAwait(false);
             return null;

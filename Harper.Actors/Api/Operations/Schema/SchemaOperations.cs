@@ -192,8 +192,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         if (database.Require(of.Table, 404).Find(of.Attribute) is { IsWriteTime: true })
             throw OperationError.Bad($"cannot rename internal timestamp attribute: {of.Attribute}");
         if (AttributeNames.Problem(to) is { } problem) throw OperationError.Bad(problem);
-        if (Data?.PeersWithoutRenames is [var peer, ..])
-            throw OperationError.Bad($"Nothing was renamed, because {peer} is an original or runs an earlier version, and would keep two attributes");
+        if (Data?.PeersWithoutRenames is [var peer, ..]) throw OperationError.Bad(RenameProblems.Beside(peer));
         await EditAsync(database, new SchemaEdit.RenameAttribute(of.Table, of.Attribute, to)).ConfigureAwait(false);
         return OperationAnswer.Message($"attribute '{of.Database}.{of.Table}.{of.Attribute}' successfully renamed to '{to}'.");
     }

@@ -123,6 +123,9 @@ public sealed class OtherNodes(MembershipView view, PeerBoard board, PeerCalls c
 
     bool IVerificationPeers.IsIdle(NodeName peer, DatabaseName database) => IsIdle(peer, database);
 
+    bool IVerificationPeers.SharesAll(NodeName peer, DatabaseName database) => view.Current.Plan.Find(peer)?.Dialled
+        .Any(link => link.Database == database && link.Rows is null && link.Receives == TableFilter.All && link.Sends == TableFilter.All) == true;
+
     private Uri? UrlOf(NodeName peer) => view.Current.Plan.Find(peer)?.Url is { } text && PeerAddress.TryParseUrl(text, out var url, out _) ? url : null;
 
     private IEnumerable<NodeName> BothWays(DatabaseName database, TableName table) => view.Current.Plan.Peers.Values

@@ -3,6 +3,8 @@ using System.Diagnostics;
 using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
 using Harper.Core.Schema;
 
 namespace Harper.Actors.Agreement;
@@ -18,6 +20,15 @@ internal static class AgreedSchema
             var lack = proposal.Lack(databases.Find(proposal.Database)?.Engine.Catalog);
             if (lack is null || Stopwatch.GetElapsedTime(began) > patience) return lack;
         }
+    }
+
+    /// <summary>Each node on the way of a change of schema asks this, because it knows only the versions of its own peers.</summary>
+    /// <exception cref="OperationError">400.</exception>
+    public static void RefuseBeside(this Proposal proposal, Func<List<NodeName>> olderMembers)
+    {
+        // The first attempt of a repeat may have been decided.
+        if (proposal is { ChangesSchema: true, Request.Name: not { IsInDoubt: true } } && olderMembers() is [var older, ..])
+            throw OperationError.Bad(Exclusions.WordsOf(TableFeature.OlderMember, proposal.Database.Value, older.Value));
     }
 
     /// <summary>Carries out those of the drops that this node has not yet. Returns why the writer has refused; null: it has not.</summary>

@@ -144,12 +144,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     private async Task<CommitResult> CommitAsync(IDatabaseHandle database, DatabaseCatalog catalog, WriteSplit split, CancellationToken cancellation)
     {
         var proposal = Proposal.Of(catalog, split.ByCluster);
-        if (proposal.ChangesSchema)
-        {
-            if (OlderMembers() is [var older, ..]) throw OperationError.Bad(Exclusions.WordsOf(TableFeature.OlderMember, database.Name.Value, older.Value));
-            proposal = proposal with { Request = proposal.Request with { After = database.Engine.Positions.Head } };
-        }
-
+        proposal.RefuseBeside(OlderMembers);
+        if (proposal.ChangesSchema) proposal = proposal with { Request = proposal.Request with { After = database.Engine.Positions.Head } };
         RefuseUnshared(catalog, proposal);
         if (database.RefusesWrites is { } full) return new CommitResult.Rejected(CommitRejection.NoRoom, $"Database '{database.Name}' takes no writes: {full}");
         if (split is { WritesHere: false, Here: { } checks } && await database.CommitAsync(checks).ConfigureAwait(false) is CommitResult.Rejected unmet)

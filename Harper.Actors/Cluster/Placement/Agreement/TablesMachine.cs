@@ -22,6 +22,9 @@ internal sealed record AgreementParts(IDatabaseDirectory Databases, OtherNodes O
 
     /// <summary>The other voters; null: this node is none.</summary>
     public Func<IEnumerable<NodeName>?> Voters { get; init; } = () => null;
+
+    /// <inheritdoc cref="AgreedTables.OlderMembers"/>
+    public Func<List<NodeName>> OlderMembers { get; init; } = () => [];
 }
 
 /// <summary>
@@ -81,6 +84,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
             return Verdict.Current(Find(proposal.Database)?.Last?.Last ?? default, Find(proposal.Database)?.Drops ?? []);
         }
 
+        proposal.RefuseBeside(parts.OlderMembers);
         if (proposal.ChangesSchema && parts.Databases.Find(proposal.Database) is null)
             await parts.Databases.CreateAsync(proposal.Database).ConfigureAwait(false);
         if (await proposal.LackAsync(parts.Databases, SchemaDeadline, cancellation).ConfigureAwait(false) is { } lack)

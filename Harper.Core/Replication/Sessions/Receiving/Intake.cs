@@ -28,7 +28,7 @@ public readonly record struct Intake(Transaction Transaction, int Dropped, strin
         var (plain, hasBlobs, hasMessages) = (true, false, false);
         foreach (ref readonly var change in received.Changes.AsSpan())
         {
-            if (!Passes(context, catalog, change.Change.Table))
+            if (!Passes(context, catalog, change.Change))
             {
                 if (LocalTables.IsLocal(context.Database, change.Change.Table)) dropped++;
                 plain = false;
@@ -44,7 +44,7 @@ public readonly record struct Intake(Transaction Transaction, int Dropped, strin
 
         var changes = ImmutableArray.CreateBuilder<Change>(received.Changes.Length);
         foreach (ref readonly var change in received.Changes.AsSpan())
-            if (plain || (change.Kind is ReceivedKind.Change or ReceivedKind.Blobs or ReceivedKind.Message && Passes(context, catalog, change.Change.Table)))
+            if (plain || (change.Kind is ReceivedKind.Change or ReceivedKind.Blobs or ReceivedKind.Message && Passes(context, catalog, change.Change)))
                 changes.Add(change.Change);
         return new Intake(new Transaction(received.Stamp, received.User, changes.DrainToImmutable()), dropped, problem) { HasBlobs = hasBlobs, HasMessages = hasMessages };
     }
@@ -85,6 +85,15 @@ public readonly record struct Intake(Transaction Transaction, int Dropped, strin
     public static bool Passes(ReceivingContext context, DatabaseCatalog catalog, TableName table) =>
         !LocalTables.IsLocal(context.Database, table) && LocalTables.MayPass(catalog, table, context.Filter)
         && !(HiddenTables.Has(table) && context.IsFromEdge);
+
+    /// <summary>A table that may not come in brings no declaration, and none of a sequence. They would replace what this node has under those names.</summary>
+    internal static bool Passes(ReceivingContext context, DatabaseCatalog catalog, in Change change)
+    {
+        if (!Passes(context, catalog, change.Table)) return false;
+        if (change.Table != HiddenTables.Schema) return true;
+        var owner = (catalog.Schema.Declared.GetValueOrDefault(SchemaRow.KeyOf(change.Key)) as SequenceDeclaration)?.Owner;
+        return context.Filter.Allows(owner is null ? SchemaRow.SubjectOf(change.Table, change.Key) : new TableName(owner.Table));
+    }
 
     private static string? ProblemOf(in ReceivedChange change) => change.Kind switch
     {

@@ -93,7 +93,7 @@ internal static class ReceivingCopy
                 var at = (received.Change.Table, received.Change.Key);
                 if (at.Table != HiddenTables.Schema && last != at) (complete, last) = (last, at);
                 if (received.Kind is ReceivedKind.Stub or ReceivedKind.Ignored || (received.Change.Kind == ChangeKind.Message && !copiesNotes)) continue;
-                if (!Intake.Passes(context, step.Moment.Catalog, received.Change.Table) || ReceivingRows.Limits(context, received.Change.Table))
+                if (!Intake.Passes(context, step.Moment.Catalog, received.Change) || ReceivingRows.Limits(context, received.Change.Table))
                 {
                     if (LocalTables.IsLocal(context.Database, received.Change.Table)) dropped++;
                     continue;

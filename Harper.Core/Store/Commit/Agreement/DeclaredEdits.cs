@@ -19,8 +19,7 @@ internal static class DeclaredEdits
             if (announced.IsDeclared) return table?.Definition.Declaration?.Life.Began == announced.Born;
             if (table?.Definition.Declaration is null) return true;
             if (announced.DroppedUpTo < table.Definition.Born) return false;
-            TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { DroppedUpTo = announced.DroppedUpTo } });
-            TableChanges.Drop(group, table);
+            SchemaFollowing.GiveWay(group, table, announced.DroppedUpTo);
             return true;
         }
 

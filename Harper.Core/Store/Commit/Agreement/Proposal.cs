@@ -84,12 +84,15 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
         foreach (var (name, unique) in Tables)
         {
             // Declarations are decisions, so a round has them all before it judges.
-            if (HiddenTables.Has(name) || catalog.FindInLog(name)?.Declaration is not null || (ChangesSchema && Declares(name))) continue;
+            if (HiddenTables.Has(name) || IsDeclaredIn(catalog, name) || (ChangesSchema && Declares(name))) continue;
             if (catalog.Find(name) is not { } table) return $"the table '{Database}.{name}'";
             if (!table.IsAgreed && Request.Writes.Any(write => write.Table == name && write.Mode != WriteMode.Publish))
                 return $"the consistency of '{Database}.{name}'";
             foreach (var attribute in unique)
-                if (table.Find(attribute) is not { IsUnique: true }) return $"@unique on '{attribute}' of '{Database}.{name}'";
+            {
+                var present = FormerNames.RenamingOf(table)?.Present(attribute) ?? attribute;
+                if (table.Find(present) is not { IsUnique: true }) return $"@unique on '{attribute}' of '{Database}.{name}'";
+            }
         }
 
         return null;
@@ -151,6 +154,10 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
         if (parser.Left > 0) request = request with { Locks = LockRequest.Read(ref parser) };
         return new Proposal(database, tables.MoveToImmutable(), request) { Purpose = purpose, IsOfSql = after is not null };
     }
+
+    /// <summary>A write that was not encoded for a dropped declared table may be for its successor, whose announcement is on its way.</summary>
+    private bool IsDeclaredIn(DatabaseCatalog catalog, TableName table) => catalog.FindInLog(table)?.Declaration is not null
+        && (catalog.Find(table) is not null || !Request.Writes.Any(write => write.Table == table && write.Form == 0));
 
     private bool Declares(TableName table) => SchemaRow.Leading(Request.Writes).Any(row => row.Table == table.Value);
 

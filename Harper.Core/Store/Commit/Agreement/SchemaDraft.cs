@@ -27,9 +27,11 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
         var writes = request.Writes.Select((write, index) =>
             index < proposed.Count && write.Mode == WriteMode.Put ? Stored(proposed[index], write.Key).ToWrite() : write).ToImmutableArray();
         request = request with { Writes = writes };
+        var earlier = group.State.Schema;
         var declarations = writes.Take(proposed.Count).Where(write => write.Mode == WriteMode.Put);
         SchemaFollowing.Precede(group, declarations.Select(write => new Change(write.Table, write.Key, ChangeKind.Put, write.Value)), stamp);
-        if (group.State.Schema.Dangling() is { } missing) return Overtaken($"What the transaction relies on, {missing},");
+        if (group.State.Schema.Dangling().Except(earlier.Dangling()).FirstOrDefault() is { } missing)
+            return Overtaken($"What the transaction relies on, {missing},");
         Changed.AddRange(before.Select(table => (table.Definition, group.State.Tables[table.Name])));
         foreach (var (_, table) in Changed) DeclaredIndexing.BuildAhead(group, table);
         return null;
@@ -49,6 +51,9 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
             return new(CommitRejection.InvalidSchema, $"'{table.Name}' cannot name a table: leave out slashes and backticks");
         if (group.State.Tables.GetValueOrDefault(name) is { Definition.Declaration: null })
             return new(CommitRejection.TableExists, $"Table '{name}' already exists in database '{group.State.Name}'");
+        var gone = group.State.Tables.GetValueOrDefault(name)?.Definition.Attributes.Select(attribute => attribute.Name)
+            .Where(column => column != TableDeclaration.HiddenKey && table.Find(column) is null);
+        if (RenameEdits.RefuseFiltered(group, name, gone ?? []) is { } filtered) return filtered;
         if (table.Life is not { Began: 0, Stage: { } stage }) return null;
 
         // The rows of the stage keep their stamps, so all that was written under the table's name must be older than the stage.

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
@@ -70,12 +69,29 @@ internal static class SchemaFollowing
 
         // A peer may have announced a later table of this name, and thereby the end of this one.
         var name = new TableName(table);
-        if ((state.Tables.GetValueOrDefault(name) ?? state.Dropped.GetValueOrDefault(name))?.Definition.DroppedUpTo >= version) return;
+        if ((state.Tables.GetValueOrDefault(name) ?? state.Dropped.GetValueOrDefault(name))?.Definition.DroppedUpTo >= version)
+        {
+            var isOwnDrop = now.Declaration is null && before.Table(table)?.Life.Line == now.Line;
+            if (isOwnDrop && state.Tables.TryGetValue(DisplacedTables.NameOf(name, version), out var aside)) TableChanges.Drop(group, aside);
+            return;
+        }
+
         var present = state.Tables.GetValueOrDefault(name);
         if (now.Line > 0 && present?.Definition.Declaration is { } other && other.Life.Line != now.Line) Displace(group, present, version);
         if (now.Declaration is not TableDeclaration declared) End(group, name, version);
         else if (state.Tables.GetValueOrDefault(name)?.Definition.Declaration?.Life.Began == declared.Life.Began) Alter(group, present!, declared);
         else Begin(group, name, declared);
+    }
+
+    /// <summary>
+    /// Frees the name of a declared table for the successor that a peer announces. That may follow another cluster's table, so the rows stay until the
+    /// declaration shows that this one was dropped.
+    /// </summary>
+    public static void GiveWay(CommitGroup group, TableState table, double droppedUpTo)
+    {
+        var name = table.Name;
+        Displace(group, table, droppedUpTo);
+        End(group, name, droppedUpTo);
     }
 
     /// <summary>Ends the declared table of a name, so that no change up to the version counts. A node that never had one notes that too.</summary>
@@ -103,7 +119,9 @@ internal static class SchemaFollowing
         var table = life.Stage is { } stage && state.Tables.TryGetValue(new TableName(stage), out var staged)
             ? staged
             : TableChanges.Create(group, spec, declared: true);
-        if (table.Name != name) Rename(group, table, name);
+
+        // Other threads name the entries of the log by the definition, so the stage gets its name and its life in one step.
+        if (table.Name != name) Rename(group, table, table.Definition with { Name = name, Declaration = table.Definition.Declaration! with { Life = life } });
         if (life.Stage is not null) Put(group, state.Dropped, new TableName(life.Stage), table);
         Change(group, table, table.Definition with
         {
@@ -147,16 +165,17 @@ internal static class SchemaFollowing
             return;
         }
 
-        Rename(group, table, new TableName(string.Create(CultureInfo.InvariantCulture, $"{table.Name}_before_{version:0}")));
-        Change(group, table, table.Definition with { Declaration = null, Replicate = false, AgreedSince = 0, Exported = false });
+        var aside = DisplacedTables.NameOf(table.Name, version);
+        Rename(group, table, table.Definition with { Name = aside, Declaration = null, Replicate = false, AgreedSince = 0, Exported = false });
     }
 
-    private static void Rename(CommitGroup group, TableState table, TableName name)
+    private static void Rename(CommitGroup group, TableState table, TableDefinition next)
     {
+        var name = next.Name;
         Put(group, group.State.Tables, table.Name, null);
         Put(group, group.State.Dropped, name, null);
         Put(group, group.State.Tables, name, table);
-        Change(group, table, table.Definition with { Name = name });
+        Change(group, table, next);
         group.State.NoteUnlogged(name);
     }
 

@@ -126,7 +126,9 @@ internal static class CopyResolution
             // Every node of ours sends a row with the time that it has there, so the lack of one means never.
             var copied = changes[i];
             if (!fromOriginal && !copied.Change.IsExpiryFixed) copied = copied with { Change = ExpiryMark.On(copied.Change, ExpiryMark.ByTable) };
-            if (copied.Stamp.Version > group.Now + group.State.Settings.MaxClockAheadMs)
+
+            // As in a stream, a decided version has the time of the majority. A declaration that waited would let its rows make another table.
+            if (copied.Stamp.Version > group.Now + group.State.Settings.MaxClockAheadMs && !Agreement.AgreedOrigin.Is(copied.Stamp.Origin))
             {
                 QuarantineResolution.SetCopiedAside(
                     group, copied, source, "its version is ahead of this node's clock", copied.Stamp.Version - group.State.Settings.MaxClockAheadMs);
@@ -141,6 +143,7 @@ internal static class CopyResolution
                 {
                     if (table.Definition.DroppedUpTo is > 0 and var dropped && stamp.Version <= dropped) continue;
                     var row = group.Find(table, copied.Change.Key);
+                    if (UndecidedWrite.LeavesOut(group, row, stamp)) continue;
                     var before = row.Current;
 
                     // A row of a copy may have begun in the chunk before.
@@ -196,7 +199,9 @@ internal static class CopyResolution
     /// <summary>Merges a row of a copy that was set aside.</summary>
     public static void Merge(CommitGroup group, in CopiedChange copied)
     {
-        if (TableChanges.FindOrMake(group, copied.Change.Table) is { } table) Merge(group, group.Find(table, copied.Change.Key), copied, out _);
+        if (TableChanges.FindOrMake(group, copied.Change.Table) is not { } table) return;
+        var row = group.Find(table, copied.Change.Key);
+        if (!UndecidedWrite.LeavesOut(group, row, copied.Stamp)) Merge(group, row, copied, out _);
     }
 
     /// <summary>Merges a change of a row that another node of ours has (rule 34).</summary>

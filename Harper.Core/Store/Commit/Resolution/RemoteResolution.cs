@@ -137,6 +137,7 @@ internal static class RemoteResolution
                 guard.OnReceived(group, row!, transaction.Stamp);
             }
 
+            if (row is not null && UndecidedWrite.LeavesOut(group, row, transaction.Stamp)) continue;
             if (row is null || RepeatedChanges.WasTaken(group, row, change.Kind, transaction.Stamp, request)
                 || DoubtedChanges.SetAside(group, row, change, transaction.Stamp, request)) changes.AddUnapplied(change);
             else if (!RepeatedChanges.IsEcho(group, changes, row, change, request)) changes.Add(row, change);
@@ -177,7 +178,8 @@ internal static class RemoteResolution
 
     /// <summary>Whether the version came before through a narrower filter, which may have kept some of its changes out.</summary>
     private static bool MayBeLacking(CommitGroup group, Transaction transaction) =>
-        group.Positions.Covers.TryGetValue(transaction.Stamp.Origin, out var covered) && transaction.Changes.Any(change => !covered.Allows(change.Table));
+        group.Positions.Covers.TryGetValue(transaction.Stamp.Origin, out var covered)
+        && transaction.Changes.Any(change => !covered.Allows(SchemaRow.SubjectOf(change.Table, change.Key)));
 
     private static CommitResult.Applied Known(CommitGroup group, CommitRequest.Remote request)
     {

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Harper.Core.Identity;
 using Harper.Core.Schema;
 
 namespace Harper.Core.Commit;
@@ -25,6 +26,7 @@ internal static class RenameEdits
         }
 
         if (definition.Refuses(TableFeature.Renaming) is { } spread) return Invalid(spread);
+        if (RefuseFiltered(group, table.Name, [edit.Attribute]) is { } filtered) return filtered;
         if (IsMentioned(definition, edit.Attribute))
         {
             return Invalid($"The schema file of '{table.Name}' says more about '{edit.Attribute}' than its type: "
@@ -36,18 +38,31 @@ internal static class RenameEdits
     }
 
     /// <summary>Why the renames of a schema file cannot hold; null: they can.</summary>
-    public static CommitResult.Rejected? Refuse(TableState? table, TableSpec file)
+    public static CommitResult.Rejected? Refuse(CommitGroup group, TableState? table, TableSpec file)
     {
         var (known, wanted) = (table?.Renaming?.Former ?? FormerNames.None, FormerNames.In(file.NestedTypes));
         var all = FormerNames.United(known, wanted);
         if (all.Count > known.Count && (!file.AllowsRenames || table?.Definition.Allows(TableFeature.Renaming) == false))
             return Invalid(Exclusions.WordsOf(TableFeature.Renaming, file.Name.Value));
+        if (RefuseFiltered(group, file.Name, all.Keys.Except(known.Keys)) is { } filtered) return filtered;
 
         // A file from before a rename may still use the former name, but no file can give it to another attribute.
         var reused = file.Attributes.Select(attribute => attribute.Name).FirstOrDefault(name => all.GetValueOrDefault(name) is { } present
             && (wanted.ContainsKey(present) || file.Attributes.Any(other => other.Name == present)));
         return reused is null ? null
             : Invalid($"Attribute '{reused}' of '{file.Name}' was renamed to '{all[reused]}', and records may still hold it under that name: choose another");
+    }
+
+    /// <summary>A filter on rows goes by the name of an attribute. Without that name, no row would belong to its edge.</summary>
+    public static CommitResult.Rejected? RefuseFiltered(CommitGroup group, TableName table, IEnumerable<string> leaving)
+    {
+        foreach (var (_, filter) in group.Positions.RowFilters)
+        {
+            if (filter.AttributesOf(table).Intersect(leaving).FirstOrDefault() is { } attribute)
+                return Invalid($"The filter on rows of {filter.Edge} goes by '{attribute}' of '{table}', which must keep that name: remove the filter first");
+        }
+
+        return null;
     }
 
     /// <summary>Takes the renames of a schema file or an announcement. Returns it under the present names.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Harper.Core.Identity;
 using Harper.Core.Positions;
 using Harper.Core.Records;
+using Harper.Core.Schema;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 
@@ -79,7 +80,7 @@ internal static class RowHealing
 
     private static bool HasTaken(CommitGroup group, PendingRow row, Stamp stamp, long? quarantined = null) =>
         group.Positions.Through.GetValueOrDefault(stamp.Origin) >= stamp.Version
-        && IsWhole(group.Positions, quarantined ?? group.State.Quarantine.Transactions, row.Table.Name, stamp.Origin);
+        && IsWhole(group.Positions, quarantined ?? group.State.Quarantine.Transactions, SchemaRow.SubjectOf(row.Table.Name, row.Key), stamp.Origin);
 
     private static bool IsWhole(ReplicationPositions positions, long quarantined, TableName table, NodeName origin) =>
         quarantined == 0 && positions.Since is null && positions.CoveredOf(origin).Allows(table);

@@ -70,7 +70,7 @@ internal static class SchemaResolution
     private static CommitResult.Rejected? Declare(CommitGroup group, TableSpec spec)
     {
         if (Invalid(spec) is { } invalid) return invalid;
-        if (RenameEdits.Refuse(group.State.Tables.GetValueOrDefault(spec.Name), spec) is { } reused) return reused;
+        if (RenameEdits.Refuse(group, group.State.Tables.GetValueOrDefault(spec.Name), spec) is { } reused) return reused;
         spec = TableRules.WithRowsOfFile(group, RenameEdits.Take(group, spec));
         if (!group.State.Tables.TryGetValue(spec.Name, out var table))
         {

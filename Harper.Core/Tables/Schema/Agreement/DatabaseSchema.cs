@@ -47,10 +47,10 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
     public DatabaseSchema Without(string key) => new(Declared.Remove(key), Versions.Remove(key));
 
     /// <summary>
-    /// The first thing that a declaration names and that does not exist; null: there is none. Two transactions can bring that about, such as one that drops a
-    /// table and one that adds a foreign key to it.
+    /// What declarations name and what does not exist. Two transactions can bring that about, such as one that drops a table and one that adds a foreign
+    /// key to it. So can a direction that lets only one of the two tables in.
     /// </summary>
-    public string? Dangling() => (
+    public IEnumerable<string> Dangling() => (
         from table in Tables
         from key in table.ForeignKeys
         let unique = Table(key.Table)?.Indexes.Where(index => index.IsUnique) ?? []
@@ -63,5 +63,5 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
         from table in Tables
         from column in table.Columns
         where column.Type.Family == TypeFamily.Enum && Enum(column.Type.EnumName)?.Labels.SequenceEqual(column.Type.Labels) != true
-        select $"the type '{column.Type.EnumName}' as '{table.Name}' has it").FirstOrDefault();
+        select $"the type '{column.Type.EnumName}' as '{table.Name}' has it");
 }

@@ -28,6 +28,10 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
         return Encoding.UTF8.GetString(new ValueReader(value.Written).ReadText());
     }
 
+    /// <summary>The table whose directions hold for a row: its own, or the one that it declares.</summary>
+    public static TableName SubjectOf(TableName table, RecordKey key) =>
+        table == HiddenTables.Schema && new SchemaRow(KeyOf(key), null).Table is { } declared ? new TableName(declared) : table;
+
     /// <exception cref="InvalidDataException">The declaration cannot be read.</exception>
     public static SchemaRow Read(RecordKey key, in EncodedRecord record) => new(
         KeyOf(key),

@@ -1,0 +1,23 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Harper.Core.Identity;
+
+namespace Harper.Core.Schema;
+
+/// <summary>Tables that have lost their name to a declaration, and keep their rows on this node under another (rule 54).</summary>
+internal static partial class DisplacedTables
+{
+    public static TableName NameOf(TableName table, double version) => new(string.Create(CultureInfo.InvariantCulture, $"{table}_before_{version:0}"));
+
+    /// <summary>Each lasts until its table is dropped.</summary>
+    public static IEnumerable<string> Alarms(DatabaseCatalog catalog) =>
+        from table in catalog.Tables.Values
+        where table.Replicate == false && catalog.Hidden.Count > 0
+        let former = Aside().Match(table.Name.Value)
+        where former.Success
+        select $"Another node has declared '{catalog.Database}.{former.Groups[1]}' by SQL, so the records that this node had under that name are now in "
+            + $"'{table.Name}': copy what you need, and drop that table here. If two clusters were joined, check the declared table for records of this one";
+
+    [GeneratedRegex("^(.+)_before_[0-9]{10,}$")]
+    private static partial Regex Aside();
+}
