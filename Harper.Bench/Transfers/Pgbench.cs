@@ -23,7 +23,8 @@ internal sealed record TransferFigures(double PerSecond, double CpuMilliseconds)
 internal sealed partial class Pgbench(string programs)
 {
     private const string SumsAgree = "SELECT count(DISTINCT total) FROM (SELECT sum(abalance) AS total FROM pgbench_accounts UNION ALL "
-        + "SELECT sum(tbalance) FROM pgbench_tellers UNION ALL SELECT sum(bbalance) FROM pgbench_branches UNION ALL SELECT sum(delta) FROM pgbench_history) sums";
+        + "SELECT sum(tbalance) FROM pgbench_tellers UNION ALL SELECT sum(bbalance) FROM pgbench_branches UNION ALL "
+        + "SELECT sum(delta) FROM pgbench_history) sums";
 
     /// <returns>How long it took.</returns>
     public TimeSpan Fill(IBank bank, int scale)

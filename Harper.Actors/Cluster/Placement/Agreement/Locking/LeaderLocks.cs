@@ -43,7 +43,7 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
         return verdict;
     }
 
-    /// <summary>Goes by the time of the sweep before. So sessions can still renew their locks after a stall of this node, in which it has heard nobody.</summary>
+    /// <summary>Goes by the time of the sweep before. So sessions can still renew their locks after a stall of this node.</summary>
     public void Sweep()
     {
         lock (_gate)
