@@ -132,6 +132,7 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
         {
             // The leader does not see these writes, so it is asked just before.
             if (_holder.HoldsAny) await AskAsync(Database, new LockRequest(LockStep.Take), cancellation).ConfigureAwait(false);
+            RefuseLost();
             return await SendAsync(caller, database, writes).ConfigureAwait(false);
         }
 

@@ -75,6 +75,7 @@ internal sealed class LockHolder(ClusterLocks cluster)
         await _asking.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
+            RefuseLost();
             _database = database;
             answer = await AskAsync(request, cancellation).ConfigureAwait(false);
             if (GrantOf(answer) is { IsServed: true } grant) Add(request, grant);
@@ -102,6 +103,7 @@ internal sealed class LockHolder(ClusterLocks cluster)
         await _asking.WaitAsync().ConfigureAwait(false);
         try
         {
+            RefuseLost();
             while (true)
             {
                 var (request, sentAt) = (Next(new LockRequest(step)), NowMs);
@@ -175,6 +177,12 @@ internal sealed class LockHolder(ClusterLocks cluster)
 
     private static LockGrant GrantOf(Verdict answer) =>
         answer.Result is CommitResult.Written { Done: [_, .. var groups] } ? new LockGrant(IsServed: true, groups) : new LockGrant(IsServed: false, []);
+
+    /// <summary>The renewal may have learnt of a loss while a request waited for its turn. That request would then name no locks, and pass.</summary>
+    private void RefuseLost()
+    {
+        if (HasLostOfTransaction || HasLostOfSession) throw LockRefusal.Lost.ToError();
+    }
 
     private bool TryTakeAgain(WantedLock wanted)
     {
