@@ -169,7 +169,6 @@ public sealed class DeclaredSchemaSpecs : IDisposable
         using var view = other.Engine.OpenView(other.Now);
         Assert.Equal(["age=3 id=a", "age=1 id=b"], Rows(view, view.Catalog.Find(Pets)!));
         Assert.Equal(["id=own"], Rows(view, view.Catalog.Tables.Values.Single(table => table.Name.Value.StartsWith("pets_before_", StringComparison.Ordinal))));
-        Assert.Contains("pets_before_", Assert.Single(DisplacedTables.Alarms(view.Catalog)));
     }
 
     [Fact]
@@ -285,6 +284,7 @@ public sealed class DeclaredSchemaSpecs : IDisposable
     {
         using var other = new TestDatabase(self: new NodeName("other"), withTable: false);
         var leader = new Declaring(Guid.NewGuid());
+        other.Now = _node.Now = 1_800_000_000_000;
         leader.Decide(other.Engine, other.Commit, _node.Now += 10, Changing(other.Engine.Catalog, schema => schema.With(Table("pets"))).Writes);
         if (isDropped) leader.Decide(other.Engine, other.Commit, _node.Now += 10, Changing(other.Engine.Catalog, schema => schema.DropTable("pets")).Writes);
         foreach (var request in leader.Decision!.CommitsFor(Catalog, 0)!) _node.Commit(request with { Previous = RemoteResolution.Unordered });
@@ -293,6 +293,7 @@ public sealed class DeclaredSchemaSpecs : IDisposable
         var kept = Catalog.Tables.Values.Single(table => table.Name != Pets);
         Assert.Equal(["age=3 id=a", "age=1 id=b"], Read(kept.Name.Value));
         Assert.True(kept is { Declaration: null, Replicate: false });
+        Assert.Contains(kept.Name.Value, Assert.Single(DisplacedTables.Alarms(Catalog)));
     }
 
     [Fact]
