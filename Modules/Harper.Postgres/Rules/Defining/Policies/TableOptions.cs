@@ -53,8 +53,6 @@ internal static class TableOptions
         if (table.Columns.Any(column => column.Generated is not null)) throw Refused("a generated column in", table.Name);
         if (before is null or { Life.Began: 0 }) return;
         if (isRewritten) throw Refused("a change that rewrites the rows of", table.Name);
-        if (table is { Placement.Residency: not null, Life.Former.IsEmpty: false })
-            throw PgError.NotServed($"renaming or dropping a column of the spread table \"{table.Name}\"", "add another column");
 
         // A node that is away goes on taking rows by the rules that it knows.
         var isStricter = table.Checks.Length > before.Checks.Length
