@@ -67,6 +67,8 @@ internal sealed class LoadedComponent(ComponentManifest manifest, IReadOnlyList<
 
         public (Core.Identity.DatabaseName Database, Core.Identity.TableName Table)? ShownTable => inner.ShownTable;
 
+        public bool WritesAsTable => inner.WritesAsTable;
+
         public bool HasParameters => inner.HasParameters;
 
         private IResource Successor => directory.All.GetValueOrDefault(Path) ?? throw OperationError.NotFound($"/{Path} is no longer served");

@@ -79,6 +79,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
     /// <summary>The resources that answer on the data port; null until the node serves. Applications add their own.</summary>
     public ResourceDirectory? Resources => _components?.Resources;
 
+    internal Actors.Devices.RoundHolders? RoundHolders { get; private set; }
+
     public IReadOnlyList<INodeModule> Modules => _modules;
 
     /// <summary>The state of the started node in its cluster.</summary>
@@ -209,6 +211,7 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var composed = new OperationsComposition(Config, loader, node, security, users, tokens, sessions, _sessions, loggers, authentication);
         var components = _components = composed.Components;
         Data = composed.Data;
+        RoundHolders = composed.RoundHolders;
         var context = new ModuleContext(node, composed)
         {
             Users = users,
@@ -354,6 +357,8 @@ internal sealed partial class HarperHost : IAsyncDisposable
         {
             AdmitSubscriber = node.Cluster.Life.AdmitSubscriber,
             Repeats = _sessions!.Writes,
+            Devices = new DeviceEndpoint(
+                front, RoundHolders!, node.Cluster.Life, Data!, Resources!, RootFolder.SpoolOf(Config), Config.Get<long>(ConfigCatalogue.MaxFileSize)),
             Paths = [.. context.Paths],
             Links = new FileLinks(authentication, _sessions.Tokens, node.Running.Services.Clock),
             MostFileBytes = Config.Get<long>(ConfigCatalogue.MaxFileSize),

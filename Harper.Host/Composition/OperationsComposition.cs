@@ -114,6 +114,7 @@ internal sealed class OperationsComposition
             new BackupOperations(databases, node.Running.Jobs, node.Running.Services.Clock, self, config.Storage.BackupPath),
             security.Certificates.CreateOperations(),
             .. moving.Families,
+            RoundHolders = new Actors.Devices.RoundHolders(node.Cluster.Others, node.Cluster.View, data),
             .. Components.Families,
         ];
         var permissions = new RolePermissions(databases, users) { TrustsPeers = config.Get<string>(ConfigCatalogue.OperationsFromPeers) == "all" };
@@ -150,6 +151,8 @@ internal sealed class OperationsComposition
         MaxTransactionBytes = commit.MaxTransactionBytes,
         Memory = new MemoryBudget(memory.RequestBytes),
     };
+
+    public Actors.Devices.RoundHolders RoundHolders { get; }
 
     /// <summary>Closes the catalogue with the families of the modules. From then on peers may call operations.</summary>
     public void Complete(IEnumerable<IOperationFamily> ofModules)

@@ -34,6 +34,8 @@ internal sealed class ScriptResource(ExportedResource export, IsolatePool pool, 
     public (DatabaseName Database, TableName Table)? ShownTable =>
         export is { Database: { } database, Table: { } table, HasParameters: false } ? (new DatabaseName(database), new TableName(table)) : null;
 
+    public bool WritesAsTable => Array.TrueForAll(["POST", "PUT", "PATCH", "DELETE"], method => export.Inherited.Contains(method));
+
     public async ValueTask<ResourceAnswer> RunAsync(ResourceRequest request, CancellationToken cancellation)
     {
         if (!NamesOwnType(request, "Accept") && !NamesOwnType(request, "Content-Type") && Inherited(request.Method) is { } table)

@@ -46,7 +46,7 @@ public sealed partial class RuledRoadShapeSpecs
 
         // They work for the node or its operator.
         "RecalledColumns", "JobTable", "JobOperations", "ResumableJobs", "MqttTables", "Wills", "CrossedWills", "NodeStatus", "ComponentRecords",
-        "AnnouncedPublishes", "ComponentTables", "DotNetRuntime", "Leader", "EmbeddedNode", "Security", "CommandLine",
+        "AnnouncedPublishes", "ComponentTables", "DeviceTable", "DotNetRuntime", "Leader", "EmbeddedNode", "Security", "CommandLine",
     ];
 
     [Fact]

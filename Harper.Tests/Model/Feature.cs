@@ -128,6 +128,9 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
 
         // Its seeds are among those of the feature before, whose moments it needs.
         new("restores", 1250, Nothing, Restore, Restore) { GoesBySeed = true, Ending = [Restore, GenerateKey, Undo.Draw] },
+
+        // An edge joins among steps that it must know by their types, and the model does not know what a restore leaves of a round.
+        new("offline devices", 11, Nothing) { GoesBySeed = true, YieldsTo = ["an edge", "undos and drops", "restores"], Around = DeviceName.Among },
         new("a leaf", 25, dice => dice.Nodes += $"{RealCluster.Leaf}{RealCluster.Leaf}")
         {
             Without = [.. Members, "an edge"],

@@ -20,6 +20,9 @@ internal enum Law
 
     /// <summary>A write that was made with knowledge of an earlier one has no conflict with it.</summary>
     OverwritesAreNoConflicts,
+
+    /// <summary>A value that a device overwrites without having seen it is among the conflicts.</summary>
+    UnseenValuesAreConflicts,
     SessionsSeeTheirWrites,
     WritesCountOnce,
 

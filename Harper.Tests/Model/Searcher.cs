@@ -43,6 +43,9 @@ public class Searcher : IAsyncDisposable
             : Story(steps, first) + "\n  (A shorter history did not show this on new nodes: it needs earlier histories, or a race.)";
     }
 
+    /// <summary>The same without shrinking, for a history that is meant to break a law.</summary>
+    internal async Task<string?> RunOnceAsync(List<Step> steps) => await RunAsync(steps, Wait.Seconds / 2) is { } broken ? Story(steps, broken) : null;
+
     public async ValueTask DisposeAsync()
     {
         foreach (var (cluster, _) in _clusters.Values) await cluster.DisposeAsync();

@@ -31,6 +31,8 @@ internal sealed class World(RealCluster real, int patience)
 
     public List<Subscriber> Subscribers { get; } = [];
 
+    public Dictionary<DeviceName, OfflineDevice> OfflineDevices { get; } = [];
+
     public Published Published { get; } = new();
 
     public Dictionary<Table, string> LastGenerated { get; } = [];

@@ -15,6 +15,9 @@ public interface IResource
     /// <summary>The table whose records <c>QUERY</c> finds here; null: the resource is no table.</summary>
     internal (Core.Identity.DatabaseName Database, Core.Identity.TableName Table)? ShownTable => null;
 
+    /// <summary>Every write goes to <see cref="ShownTable"/> as it is, without code of an application.</summary>
+    internal bool WritesAsTable => false;
+
     /// <summary>The path is a <see cref="Core.Rest.PathPattern"/>. The target of a request is then the URL's whole path.</summary>
     internal bool HasParameters => false;
 

@@ -26,6 +26,8 @@ public sealed class TableResource(DatabaseName database, TableDefinition table) 
 
     (DatabaseName Database, TableName Table)? IResource.ShownTable => (Database, Table.Name);
 
+    bool IResource.WritesAsTable => true;
+
     public ValueTask<ResourceAnswer> RunAsync(ResourceRequest request, CancellationToken cancellation)
     {
         var files = TableFiles.Of(request, this);

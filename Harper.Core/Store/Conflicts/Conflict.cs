@@ -33,12 +33,18 @@ internal sealed record Conflict(DatabaseName Database, TableName Table, RecordKe
     /// <summary>The <c>expiresAt</c> that the lost write named.</summary>
     public double? OwnExpiry { get; init; }
 
+    /// <summary>The winner was made on a device that had not seen the lost values (ADR 37).</summary>
+    public bool IsWonByDevice { get; init; }
+
     /// <summary>Names the write that lost, and is the same on every node against which it lost.</summary>
     public Guid Id
     {
         get
         {
             var named = new ByteBuilder().Text(Database.Value).Text(Table.Value).Text(Lost.Stamp.Origin.Value).Double(Lost.Stamp.Version).Bytes(Key.Span);
+
+            // Several devices may each overwrite another attribute of one write.
+            if (IsWonByDevice) named.Double(Won.Stamp.Version).Text(string.Join('\n', Attributes));
             return new Guid(SHA256.HashData(named.Written).AsSpan(0, IdBytes));
         }
     }

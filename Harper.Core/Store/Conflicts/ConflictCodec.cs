@@ -21,8 +21,11 @@ internal static class ConflictCodec
         foreach (var name in conflict.Attributes) to.Text(name);
         Write(to, conflict.Lost);
         Write(to, conflict.Won);
-        return to.Double(conflict.NoticedAt).Text(conflict.User).Double(conflict.EndsAt ?? double.NaN).Double(conflict.OwnExpiry ?? double.NaN)
-            .Written.ToArray();
+        to.Double(conflict.NoticedAt).Text(conflict.User).Double(conflict.EndsAt ?? double.NaN).Double(conflict.OwnExpiry ?? double.NaN);
+
+        // Earlier versions do not read so far.
+        if (conflict.IsWonByDevice) to.Byte(1);
+        return to.Written.ToArray();
     }
 
     /// <exception cref="StoreException">The bytes are no conflict.</exception>
@@ -40,6 +43,7 @@ internal static class ConflictCodec
             User = parser.Text(),
             EndsAt = Time(parser.Double()),
             OwnExpiry = Time(parser.Double()),
+            IsWonByDevice = parser.Left > 0 && parser.Byte() == 1,
         };
     }
 

@@ -59,9 +59,9 @@ internal static class ConflictRule
     /// <summary>Whether a client chooses the attribute's value.</summary>
     public static bool IsWritten(TableDefinition table, string name) =>
         name != table.PrimaryKey && name != Placement.Attribute && table.Find(name)?.IsWriteTime != true
-        && name is not ("__createdtime__" or "__updatedtime__");
+        && name is not ("__createdtime__" or "__updatedtime__" or DeviceEdit.Attribute);
 
-    private static bool AreEqual(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
+    public static bool AreEqual(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {
         if (left.IsEmpty || right.IsEmpty) return left.IsEmpty && right.IsEmpty;
         if (PartialRow.IsElsewhere(left) || PartialRow.IsElsewhere(right)) return false;

@@ -38,7 +38,7 @@ internal sealed class ConflictWatch
         if (_lentTo.Count > 0 && stamp.Version <= _lentTo.GetValueOrDefault(table.Id)) return WasWonElsewhere(before, stamp, self);
         var unknownUpTo = stamp.Version > group.Positions.Seen.GetValueOrDefault(stamp.Origin) ? double.MaxValue : _aheadSince.GetValueOrDefault(stamp.Origin);
         var loss = ConflictRule.Of(table, before, change, stamp, own => own.Origin == self && own.Version > _givenBackTo && own.Version <= unknownUpTo);
-        if (loss is null) return WasWonElsewhere(before, stamp, self);
+        if (loss is null || (change.Kind == ChangeKind.Delete && DeviceEdit.IsVoid(row.Current ?? before))) return WasWonElsewhere(before, stamp, self);
 
         var after = row.Current ?? before;
         var lost = change.Kind == ChangeKind.Delete || !PartialRow.IsWhole(change.Value) ? null : Kept(change.Value, group.Shapes);
@@ -55,15 +55,32 @@ internal sealed class ConflictWatch
         return WasWonElsewhere(before, stamp, self);
     }
 
+    /// <summary>Looks at a change that has left its row evicted. A patch then loses against a delete that came before it, if a device has edited the row.</summary>
+    public static void OnEvicted(CommitGroup group, PendingRow row, in Change change, Stamp stamp, string? user)
+    {
+        var (after, table) = (row.Current!, row.Table.Definition);
+        if (change.Kind != ChangeKind.Patch || after.Base.Origin != group.State.Self || !DeviceEdit.IsVoid(after)) return;
+        var lost = new ConflictSide(stamp, change.Kind, PartialRow.IsWhole(change.Value) ? Kept(change.Value, group.Shapes) : null);
+        group.Conflicts.Add(table.Id, new Conflict(
+            group.State.Name, table.Name, row.Key, [.. change.Value.Shape.Names.Where(name => ConflictRule.IsWritten(table, name))], lost,
+            new ConflictSide(after.Base, ChangeKind.Delete, null))
+        {
+            NoticedAt = group.Now,
+            User = user,
+            EndsAt = change.ExpiresAt,
+        });
+    }
+
     private static bool WasWonElsewhere(Row row, Stamp late, NodeName self) =>
         row.Patched.Select(patched => patched.Stamp).Append(row.Base).Any(stamp => stamp > late && stamp.Origin != self && stamp.Origin != late.Origin);
 
-    private static EncodedRecord? Kept(EncodedRecord value, ShapeCache shapes)
+    /// <summary>What a conflict keeps of a value; null: it is too long.</summary>
+    public static EncodedRecord? Kept(EncodedRecord value, ShapeCache shapes)
     {
         if (value.Values.Length > Conflict.MaxValueBytes) return null;
         var shown = new RecordBuilder(shapes);
         for (var reader = new RecordReader(value); reader.MoveNext();)
-            if (reader.Name != Placement.Attribute && !PartialRow.IsElsewhere(reader.Value)) shown.Set(reader.Name, reader.Value);
+            if (reader.Name is not (Placement.Attribute or DeviceEdit.Attribute) && !PartialRow.IsElsewhere(reader.Value)) shown.Set(reader.Name, reader.Value);
         return shown.Build();
     }
 }

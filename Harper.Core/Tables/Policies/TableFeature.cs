@@ -55,4 +55,6 @@ internal enum TableFeature
     ForeignWrite,
     RoutingAlways,
     FarMember,
+    QueuedWrite,
+    QueuedWriteToClass,
 }

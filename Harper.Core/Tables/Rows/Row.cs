@@ -44,6 +44,7 @@ public sealed record Row(
     internal ExpirySource ExpirySource { get; init; }
 
     /// <summary>The row has expired and has left the count and the indexes of this node. It keeps its values while a renewal may come (rule 10).</summary>
+    /// <remarks>So has a deleted row that a device has edited since: see <see cref="DeviceEdit"/>.</remarks>
     internal bool IsEvicted { get; init; }
 
     /// <summary>This node has written the row for its holders, and keeps it only until they have it. Any other change makes it an ordinary row.</summary>

@@ -37,7 +37,7 @@ public static class RowMerge
             : merged.Expiring(change.Kind == ChangeKind.Delete ? null : change.ExpiresAt, change.ExpirySource);
 
         // A latest put is the whole record as its writer saw it.
-        return new MergeResult(isLatest && change.Kind == ChangeKind.Put ? merged : expiry.Follow(merged), true);
+        return new MergeResult(isLatest && change.Kind == ChangeKind.Put ? merged : DeviceEdit.KeepDeleted(expiry.Follow(merged)), true);
     }
 
     /// <summary>

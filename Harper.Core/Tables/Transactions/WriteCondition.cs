@@ -46,6 +46,9 @@ public sealed record WriteCondition
     /// <summary>What the caller is told when the condition does not hold.</summary>
     public UnmetCondition Refusal { get; init; }
 
+    /// <summary>Null: the write was not queued on a device. Such a write is never passed on to another node.</summary>
+    internal DeviceSight? Device { get; init; }
+
     /// <summary>The values of the record are needed to judge the condition.</summary>
     public bool ComparesTags => Match is { IsEmpty: false } || NoneMatch is { IsEmpty: false };
 

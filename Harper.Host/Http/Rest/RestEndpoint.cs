@@ -64,6 +64,8 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
 
     public required RepeatedWrites Repeats { get; init; }
 
+    public required DeviceEndpoint Devices { get; init; }
+
     public required IFileLinks Links { get; init; }
 
     /// <summary>The value of <c>http.maxFileSize</c>.</summary>
@@ -88,6 +90,12 @@ internal sealed partial class RestEndpoint(RequestFront front, ResourceDirectory
         if (SharedStream.IsAsked(context.Request, path.Span))
         {
             await SendSharedAsync(context).ConfigureAwait(false);
+            return;
+        }
+        if (DeviceEndpoint.IsAsked(context.Request, path.Span))
+        {
+            RequestMeter.Of(context)?.Route = DeviceEndpoint.Path;
+            await writer.WriteAsync(await Devices.AnswerAsync(context).ConfigureAwait(false), RequestConditions.None).ConfigureAwait(false);
             return;
         }
         if (SocketRequests.IsWebSocket(context.Request))

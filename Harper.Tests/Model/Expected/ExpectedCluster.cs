@@ -125,6 +125,12 @@ internal sealed class ExpectedCluster(string names)
         {
             if (before is not null || write.IsBlind) Learn(node, new Change(table, key, Verb.Delete, write.Values, null, null));
         }
+        else if (write.IsEditOfDevice && before is { HasBase: true })
+        {
+            var removed = write.Verb == Verb.Put ? before.Values.Keys.Except(write.Values.Keys) : [];
+            var values = write.Values.SetItems(removed.Select(name => KeyValuePair.Create(name, Json.Null)));
+            Learn(node, new Change(table, key, Verb.Update, values, before.OwnTime, life) { IsOfDevice = true });
+        }
         else if ((before is not null || write.IsBlind) && write.Verb != Verb.Put)
         {
             var kept = TimeInField(table, write.Values) is null ? before?.OwnTime : null;
@@ -139,6 +145,17 @@ internal sealed class ExpectedCluster(string names)
     public static int? TimeInField(Table table, RecordValues values) =>
         table == Shop.Token && values.Member(Shop.Until.Name) is var time && !time.IsNull() ? time.GetInt32() : null;
 
+    public static RecordValues Patched(RecordValues values, RecordValues patch)
+    {
+        foreach (var (name, value) in patch)
+        {
+            if (value.IsNull()) values = values.Remove(name);
+            else if (Write.AmountOf(value) is not { } amount) values = values.SetItem(name, value);
+            else values = values.SetItem(name, Json.Of(amount + (values.TryGetValue(name, out var sum) ? sum.GetInt32() : 0)));
+        }
+        return values;
+    }
+
     private RecordValues? Shown(char node, Table table, string key) =>
         Get(node, table, key) is { } record && Asker?.Reads(table, record, Surroundings.Of((other, id) => Get(node, other, id), Written, Now)) != false
             ? record : null;
@@ -149,7 +166,7 @@ internal sealed class ExpectedCluster(string names)
     {
         var exists = write.Key is not null && Get(node, write.Table, write.Key) is not null;
         if (write.Verb == Verb.Delete) return exists || !deletesMustFind;
-        if (write.IsWrong || (write.Verb == Verb.Insert && exists) || (write.Verb == Verb.Update && !exists)) return false;
+        if (write.IsWrong || (write.Verb == Verb.Insert && exists) || ((write.Verb == Verb.Update || write.IsEditOfDevice) && !exists)) return false;
         if (!Shop.NeedsName(write.Table, ReleaseAt(node))) return true;
         return write.Values.TryGetValue(Shop.Name.Name, out var name) ? !name.IsNull() : exists && write.Verb != Verb.Put;
     }
@@ -157,22 +174,18 @@ internal sealed class ExpectedCluster(string names)
     private Row? Living(char node, Table table, string key) =>
         Play(node, table, key) is { } row && !((row.OwnTime ?? TimeInField(table, row.Values) ?? row.EndOfLife) <= Now) ? row : null;
 
-    /// <summary>Rules 1, 2 and 4: changes count in their order, an update of a deleted record makes it anew, and every addition counts.</summary>
+    /// <summary>Rules 1, 2 and 4: changes count in their order, only a device's update leaves a deleted record deleted, and every addition counts.</summary>
     private Row? Play(char node, Table table, string key)
     {
-        Row? row = null;
+        var (row, isVoid) = ((Row?)null, false);
         foreach (var change in Known(node).OfType<Change>().Where(change => change.Table == table && change.Key == key))
         {
-            var values = change.Kind == Verb.Update ? row?.Values ?? Json.NoValues : Json.NoValues;
-            foreach (var (name, value) in change.Values)
-            {
-                if (value.IsNull()) values = values.Remove(name);
-                else if (Write.AmountOf(value) is not { } amount) values = values.SetItem(name, value);
-                else values = values.SetItem(name, Json.Of(amount + (values.TryGetValue(name, out var sum) ? sum.GetInt32() : 0)));
-            }
-            row = change.Kind == Verb.Delete ? null : new Row(values, change.OwnTime, change.EndOfLife);
+            var values = Patched(change.Kind == Verb.Update ? row?.Values ?? Json.NoValues : Json.NoValues, change.Values);
+            var hasBase = change.Kind == Verb.Put || row?.HasBase == true;
+            row = change.Kind == Verb.Delete ? null : new Row(values, change.OwnTime, change.EndOfLife, hasBase);
+            isVoid = change.IsOfDevice && !hasBase;
         }
-        return row;
+        return isVoid ? null : row;
     }
 
     private JsonElement ValueAt(char node, RecordValues record, string path) => path.Split('.') switch
@@ -204,7 +217,11 @@ internal sealed class ExpectedCluster(string names)
 
     private sealed record Deployment(Release Release) : Fact;
 
-    private sealed record Change(Table Table, string Key, Verb Kind, RecordValues Values, int? OwnTime, int? EndOfLife) : Fact;
+    private sealed record Change(Table Table, string Key, Verb Kind, RecordValues Values, int? OwnTime, int? EndOfLife) : Fact
+    {
+        public bool IsOfDevice { get; init; }
+    }
 
-    private sealed record Row(RecordValues Values, int? OwnTime, int? EndOfLife);
+    /// <param name="HasBase">False: updates alone have made it, after a delete.</param>
+    private sealed record Row(RecordValues Values, int? OwnTime, int? EndOfLife, bool HasBase);
 }

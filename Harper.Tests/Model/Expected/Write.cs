@@ -32,6 +32,9 @@ internal sealed record Write(Verb Verb, Table Table, string? Key, RecordValues V
     /// <summary>Its photo travels as the file of a form.</summary>
     public bool IsUpload { get; init; }
 
+    /// <summary>A device has made it to a record that exists, so it neither creates one nor brings one back.</summary>
+    public bool IsEditOfDevice { get; init; }
+
     public bool Adds => Values.Values.Any(value => AmountOf(value) is not null);
 
     public bool IsWrong => Shop.Fields.Any(one => one.Wrong.Any(wrong => JsonElement.DeepEquals(wrong, Values.Member(one.Name))));

@@ -66,6 +66,12 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
         set => _host!.Data!.Writes.Pipeline.Confirmations.ByDefault = value;
     }
 
+    public TimeSpan PatienceOfRounds
+    {
+        get => _host!.RoundHolders!.Patience;
+        set => _host!.RoundHolders!.Patience = value;
+    }
+
     public BucketFeature Bucket => _host!.Bucket;
 
     /// <summary>Null: it dials all nodes.</summary>

@@ -57,6 +57,17 @@ internal sealed class RestRoad(RealNode node, long start) : Road(node, start), I
         return Verb.Put;
     }
 
+    /// <summary>A write as a device queues it.</summary>
+    /// <param name="seen">Null: the device showed no such record.</param>
+    public object ChangeOfDevice(Write write, RecordValues? seen) => new
+    {
+        table = write.Table.Name,
+        kind = write.Verb switch { Verb.Insert => "insert", Verb.Put => "put", Verb.Delete => "delete", _ => "patch" },
+        key = write.Table.Key(write.Key!),
+        value = Sent(write, withKey: false),
+        seen = seen is null ? null : Sent(write with { Values = seen.Remove(Shop.Photo.Name) }, withKey: false),
+    };
+
     private async Task<string?> FindAsync(string path)
     {
         try

@@ -29,6 +29,7 @@ internal static class ConflictJson
         json.WriteEndObject();
         json.WriteStartObject("won");
         Write(json, conflict.Won, mayRead);
+        if (conflict.IsWonByDevice) json.WriteBoolean("device", true);
         json.WriteEndObject();
         json.WriteBoolean("restorable", conflict.WhyNotRestorable is null);
         if (conflict.WhyNotRestorable is { } reason) json.WriteString("reason", reason);

@@ -106,7 +106,8 @@ internal abstract class RowRules
         var isOfEdge = group.Positions.RowFilters.Values.Any(filter => filter.Edge == group.State.Self && filter.Down.ContainsKey(table.Name));
 
         // The hub may yet send the base of a row, and a sum without that base would pass for a later patch.
-        Predicate<Keys.RecordKey>? waits = isOfEdge ? key => group.Find(table, key).Current is { Exists: true, Alive: false } : null;
+        Predicate<Keys.RecordKey>? waits = isOfEdge ? key => group.Find(table, key).Current is { Alive: false } row
+            && (row.Exists || (row.Base == default && DeviceEdit.IsVoid(row))) : null;
         foreach (var key in MaintenanceResolution.Due(group, table, StoreKeys.SettleAttribute, quietTo, most, waits))
         {
             var row = group.Find(table, key);

@@ -76,7 +76,7 @@ internal static class DynamicAttributes
         foreach (var name in shape.Names)
         {
             if (fresh.Count >= room) break;
-            if (isLeftOut?.Invoke(name) == true || table.Renaming?.Former.ContainsKey(name) == true) continue;
+            if (isLeftOut?.Invoke(name) == true || name == DeviceEdit.Attribute || table.Renaming?.Former.ContainsKey(name) == true) continue;
             if (table.Definition.Find(name) is null && name is not (Placement.Attribute or Referral.Attribute) && names.Add(name)) fresh.Add(new AttributeDefinition(0, name, Indexed: true));
         }
 

@@ -64,6 +64,7 @@ internal static class LocalResolution
 
             // A hidden row is not there for its caller, but its key is taken.
             if (isHidden) exists = write.Mode == WriteMode.Insert;
+            if (!exists && write.Condition is { Device.NeedsRecord: true }) return DeviceChanges.Missing(write);
             var kind = Kind(write.Mode, exists || (routed?.IsBlind(write) == true && changes.Exists(row) is null));
             if (kind is null && write.Condition is { Refusal: UnmetCondition.Exists }) return Taken(group, table, write);
             if (kind is null && skipped is null && request.Steps is { } steps && !steps.MaySkip(done.Count))
@@ -97,6 +98,7 @@ internal static class LocalResolution
                 return unfit;
             if (holders is { } wish && chosen != ChangeKind.Delete) value = table.Rules.WithWish(group, value, request.Holders!, wish);
             var change = table.Present(new Change(write.Table, row.Key, chosen, value, write.ExpiresAt, Operation(write.Mode)));
+            if (write.Condition is { Device: not null } queued) change = DeviceChanges.Of(group, queued, row, change, changes, stamp);
             foreach (var guard in table.Guards)
                 if (guard.Admit(group, row, change, changes) is { } outside) return outside;
             changes.Add(row, change);

@@ -74,7 +74,7 @@ internal static class RowHealing
         if (there.CompareTo(here) <= 0 || current.Latest != copied.Stamp) return false;
         var healed = row.Table.Expiry.Follow(current.Expiring(change.ExpiresAt, change.ExpirySource));
         if (healed.ExpiresAt == current.ExpiresAt && healed.ExpirySource == current.ExpirySource) return false;
-        group.Replace(row, healed with { IsEvicted = false });
+        group.Replace(row, DeviceEdit.KeepDeleted(healed with { IsEvicted = false }));
         return healed.ExpiresAt != current.ExpiresAt;
     }
 

@@ -114,6 +114,8 @@ internal sealed class TransactionChanges
                 : _group.Apply(row, change, stamp));
             var isWanted = before is not null && before.Latest > stamp
                 && _group.State.ConflictWatch.OnLate(_group, row!, before, change, stamp, Received!.User);
+            if (changed && before is not null && row!.Current is { IsEvicted: true })
+                Conflicts.ConflictWatch.OnEvicted(_group, row, change, stamp, Received!.User);
             anyChanged |= changed;
             logged.Add(changed || row is null || Shows(row.Current, stamp) ? new LoggedChange(change, false, HeldOf(_group, change))
                 : isWanted && HeldOf(_group, change) == HeldKind.None ? new LoggedChange(change, true) { IsPassedOn = true } : Stub(change));

@@ -8,10 +8,10 @@ namespace Harper.Core.Residency;
 /// <summary>Knows the writes that cannot be judged by the stamps of their row alone.</summary>
 internal static class WriteNeeds
 {
-    /// <summary>True for a condition on the record's tag, a blob that is written back, and an addition to a counter whose type has a range.</summary>
+    /// <summary>True for a condition on the record's tag, a device's write, a blob that is written back, and an addition whose type has a range.</summary>
     public static bool HasNeedOfValues(in LocalWrite write, TableDefinition table)
     {
-        if (write.Condition is { ComparesTags: true } || write.MayDescribeBlobs) return true;
+        if (write.Condition is { ComparesTags: true } or { Device: not null } || write.MayDescribeBlobs) return true;
         if (write.Mode != WriteMode.Insert && HasTextForBlob(write, table)) return true;
         if (!write.HasAdds) return false;
         for (var reader = new RecordReader(write.Value); reader.MoveNext();)

@@ -24,7 +24,7 @@ internal static class RowUnion
 
         // The tombstone of an eviction is no delete, so it counts as no row (rule 10).
         if (other.IsGoneHere) return own is null || (own.IsGoneHere && other.Base > own.Base) ? other : own;
-        if (own is null || own.IsGoneHere) return other.IsEvicted ? other with { IsEvicted = false } : other;
+        if (own is null || own.IsGoneHere) return other.IsEvicted ? DeviceEdit.KeepDeleted(other with { IsEvicted = false }) : other;
 
         // A referral gives way to the values of its version (rule 32).
         if (own.Base.Version == other.Base.Version && own.Alive && other.Alive && Referral.Is(own.Value) != Referral.Is(other.Value))
@@ -32,7 +32,7 @@ internal static class RowUnion
         var print = Fingerprint(own);
         if (print == Fingerprint(other)) return own;
         var united = Timed(Merged(WithoutSumsListedBy(other, own), WithoutSumsListedBy(own, other)), own, other, expiry);
-        return Fingerprint(united) == print ? own : united;
+        return Fingerprint(united) == print ? own : DeviceEdit.KeepDeleted(united);
     }
 
     /// <summary>Equal for rows of which neither adds anything to the other; 0: there is no row.</summary>

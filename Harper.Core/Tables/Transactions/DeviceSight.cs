@@ -1,0 +1,8 @@
+using System.Text.Json;
+
+namespace Harper.Core.Transactions;
+
+/// <summary>What the user of a device knew of a record when it was written there (ADR 37).</summary>
+/// <param name="Values">An object with the attributes as the device showed them. Undefined: it did not have the record.</param>
+/// <param name="NeedsRecord">The write is refused if there is no record, also after the earlier writes of its transaction.</param>
+internal sealed record DeviceSight(JsonElement Values, bool NeedsRecord);

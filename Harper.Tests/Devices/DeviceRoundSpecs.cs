@@ -1,0 +1,121 @@
+using System.Text;
+using System.Text.Json;
+using Harper.Tests.Components;
+using Harper.Tests.Model.Expected;
+using Harper.Tests.Model.Real;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Devices;
+
+/// <summary>What one node answers to a device (ADR 37). OfflineModelSpecs has what happens between nodes.</summary>
+public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFixture<DeviceRoundSpecs.Shared>
+{
+    private static readonly string[] Paths = ["Note", "Seat", "Guarded", "None"];
+
+    private readonly string _device = $"{Guid.NewGuid():N}";
+    private int _round;
+
+    private RealNode Node => shared.Node;
+
+    [Fact]
+    public async Task A_greeting_should_name_the_tables_that_take_no_offline_writes()
+    {
+        var tables = (await AskAsync(new { tables = Paths })).Member("tables");
+
+        Assert.Equal(["", "400", "405", "404"], Paths.Select(path => $"{tables.Member(path).Member("status")}"));
+        Assert.Equal("""{"made":"Created Float"}""", tables.Member("Note").Member("times").GetRawText());
+    }
+
+    [Theory]
+    [InlineData("""{"table":"Seat","kind":"put","key":"s","value":{}}""", "The cluster agrees on 'Seat', so it takes no offline writes")]
+    [InlineData("""{"table":"Guarded","kind":"put","key":"g","value":{}}""", "The class at /Guarded has code of its own")]
+    [InlineData("""{"table":"Note","kind":"patch","key":"none","value":{"text":"x"}}""", "an edit does not bring it back")]
+    [InlineData("""{"table":"Note","kind":"put","key":"none","value":{},"seen":{}}""", "an edit does not bring it back")]
+    [InlineData("""{"table":"Note","kind":"insert","key":"made","value":{"id":"own"}}""", "did not know that 'id' is the key")]
+    [InlineData("""{"table":"Note","kind":"put","key":"n","value":{"count":"many"}}""", "count")]
+    [InlineData("""{"table":"Note","kind":"put","key":"n","value":{},"files":{"photo":7}}""", "A file must have")]
+    public async Task A_refused_write_should_end_its_round_with_the_reason_after_the_writes_before_it(string change, string reason)
+    {
+        var before = $$$"""{"table":"Note","kind":"put","key":"{{{_device}}}","value":{}}""";
+
+        Assert.Equal(1, (await SendAsync(before, change, before)).Member("taken").GetInt32());
+        var answer = await SendAsync(change, before);
+        Assert.Equal(0, answer.Member("taken").GetInt32());
+        Assert.Contains(reason, answer.Member("refusal").GetString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Values_that_a_device_overwrites_unseen_should_be_conflicts_that_can_be_restored()
+    {
+        await Node.RestAsync("PUT", "/Note/c", new { text = "new", count = 2, day = "2024-03-11T00:00:00.000Z" });
+        await SendAsync("""{"table":"Note","kind":"patch","key":"c","value":{"text":"mine","day":null},"seen":{"text":"old","day":"2024-03-11T00:00:00.000Z"}}""");
+        await SendAsync("""{"table":"Note","kind":"patch","key":"c","value":{"count":7},"seen":{"count":1}}""");
+
+        var conflicts = (await Node.DoAsync(new { operation = "get_conflicts", table = "Note" })).Member("conflicts").EnumerateArray()
+            .Where(conflict => conflict.Member("key").ValueEquals("c")).ToList();
+        Assert.Equal(["""{"count":2}""", """{"text":"new"}"""], conflicts.Select(conflict => conflict.Member("lost").Member("value").GetRawText()).Order());
+        foreach (var conflict in conflicts) await Node.DoAsync(new { operation = "restore_conflict", id = conflict.Member("id") });
+        Assert.Matches("""^\{"id":"c","text":"new","count":2,"day":null,"made":[\d.]+\}$""", await Node.RestAsync("GET", "/Note/c"));
+    }
+
+    [Fact]
+    public async Task A_file_should_arrive_with_its_name_and_type()
+    {
+        var content = new string('x', 20_000);
+        var file = Json.Text(new { name = "a.txt", type = "", base64 = Encoding.UTF8.GetBytes(content) });
+        await SendAsync($$$"""{"table":"Note","kind":"insert","key":"f","value":{},"files":{"photo":{{{file}}}}}""");
+
+        Assert.Equal(content, await Node.RestAsync("GET", "/Note/f.photo?download"));
+        Assert.Equal("a.txt", JsonElement.Parse(await Node.RestAsync("GET", "/Note/f")).Member("photo").Member("name").GetString());
+    }
+
+    [Fact]
+    public async Task A_store_that_was_copied_or_is_another_users_should_write_nothing()
+    {
+        await SendAsync();
+        await SendAsync();
+        foreach (var round in (int[])[0, 1])
+        {
+            _round = round;
+            Assert.Equal(409, (await Assert.ThrowsAsync<Refusal>(() => SendAsync())).Status);
+        }
+
+        Assert.Equal(401, (await Assert.ThrowsAsync<Refusal>(() => AskAsync(new { user = "@ann", tables = Paths }))).Status);
+        Assert.Equal(400, (await Assert.ThrowsAsync<Refusal>(() => AskAsync(new { round = "first" }))).Status);
+    }
+
+    private async Task<JsonElement> SendAsync(params string[] changes) => await AskAsync(new
+    {
+        device = _device,
+        database = "data",
+        node = (await AskAsync(new { tables = Paths })).Member("tables").Member("Note").Member("node"),
+        round = ++_round,
+        tag = $"{Guid.NewGuid():N}",
+        after = new { },
+        writes = changes.Select(change => new[] { JsonElement.Parse(change) }),
+    });
+
+    private async Task<JsonElement> AskAsync(object body) => JsonElement.Parse(
+        await Node.RestAsync("POST", "/.well-known/harper-device", new StringContent(Json.Text(body), Encoding.UTF8, "application/vnd.harper.device")));
+
+    public sealed class Shared : IAsyncLifetime
+    {
+        internal RealNode Node { get; } = new('a', $"{Loopback.TakePrefix()}.2", new MovedClock());
+
+        public async ValueTask InitializeAsync()
+        {
+            await Node.StartAsync();
+            await Node.DoAsync(new Application
+            {
+                ["schema.graphql"] = """
+                    type Note @table @export { id: ID @primaryKey  text: String  count: Int  day: Date  photo: Blob  made: Float @createdTime }
+                    type Seat @table(consistency: "cluster") @export { id: ID @primaryKey }
+                    """,
+                ["resources.js"] = "export class Guarded extends tables.Note { allowUpdate() { return false; } }",
+            }.Deployment("notes"));
+        }
+
+        public ValueTask DisposeAsync() => Node.DisposeAsync();
+    }
+}
