@@ -25,7 +25,7 @@ files.set('notices.txt', Buffer.from(['The console holds these works of others.\
 const templates = '../Harper.Host/Development/Templates';
 const page = [
   ...['common/web', 'table/web'].flatMap(folder => readdirSync(`${templates}/${folder}`).sort().map(name => [`web/${name}`, `${folder}/${name}`])),
-  ...['index.js', 'provider.js', 'LICENSE'].map(name => [`web/harper/${name}`, `bundle/${name}`]),
+  ...['index.js', 'provider.js', 'offline.js', 'LICENSE'].map(name => [`web/harper/${name}`, `bundle/${name}`]),
 ];
 files.set('page.json', Buffer.from(JSON.stringify(page.map(([path, source]) => [path, readFileSync(`${templates}/${source}`, 'utf8')]), null, 1)));
 

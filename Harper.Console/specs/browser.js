@@ -7,10 +7,17 @@ import { admin, deadlineMs } from './nodes.js';
 
 export const desktop = { width: 1440, height: 900 }, laptop = { width: 1280, height: 720 }, phone = { width: 360, height: 740 };
 
+/** The browser resolves no names, so that it reaches nothing but the nodes. */
+const launching = (...args) => ({
+  executablePath: execSync('command -v "${CHROMIUM:-chromium}"').toString().trim(),
+  args: ['--disable-gpu', '--disable-quic', '--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*', ...args],
+});
+
+/** A browser that keeps its files in this folder. The flag saves the five seconds for which it would hold `localStorage` back. */
+export const openProfile = folder => chromium.launchPersistentContext(folder, launching('--enable-aggressive-domstorage-flushing'));
+
 export async function openBrowser(options) {
-  const executablePath = execSync('command -v "${CHROMIUM:-chromium}"').toString().trim();
-  // The browser resolves no names, so that it reaches nothing but the nodes.
-  const browser = await chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-quic', '--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*'] });
+  const browser = await chromium.launch(launching());
   const context = await browser.newContext({ viewport: desktop, reducedMotion: 'reduce', ...options });
   context.setDefaultTimeout(deadlineMs);
   // Runs by hand take the bundle from the disk, so that a change of the console needs no new build of the node.

@@ -8,7 +8,7 @@ using Xunit;
 
 namespace Harper.Tests.Devices;
 
-/// <summary>What one node answers to a device (ADR 37). OfflineModelSpecs has what happens between nodes.</summary>
+/// <summary>What one node answers to a device (ADR 37). ProductModelSpecs has what happens between nodes.</summary>
 public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFixture<DeviceRoundSpecs.Shared>
 {
     private static readonly string[] Paths = ["Note", "Seat", "Guarded", "None"];

@@ -5,7 +5,7 @@ using Xunit;
 namespace Harper.Tests.Model;
 
 /// <summary>Generated histories run against a model of the whole product and against real nodes (docs/internals/model.md).</summary>
-public sealed class ProductModelSpecs(Searcher searcher) : IClassFixture<Searcher>
+public sealed partial class ProductModelSpecs(Searcher searcher) : IClassFixture<Searcher>
 {
     [Fact]
     public async Task A_put_should_begin_a_counter_of_a_spread_table_at_any_node_and_replace_none() =>

@@ -9,7 +9,7 @@ using Xunit;
 
 namespace Harper.Tests.TypeScript;
 
-/// <summary>Runs the specs in Harper.Console/client/specs with npm, and with them the examples of docs/guides/typescript.md.</summary>
+/// <summary>Runs the specs in Harper.Console/client/specs with npm, and with them the examples of docs/guides/typescript.md and docs/guides/offline.md.</summary>
 public sealed class TypeScriptSpecs
 {
     [Fact]
@@ -39,6 +39,11 @@ public sealed class TypeScriptSpecs
     [StartsProcesses]
     public async Task A_team_should_share_tasks_in_a_new_application_on_three_nodes_and_a_third_person_should_get_nothing() =>
         Assert.Matches(@"pass [1-9]", await ConsoleBrowserSpecs.RunAsync("teams-test", ("PREFIX", Loopback.TakePrefix())));
+
+    [Fact]
+    [StartsProcesses]
+    public async Task Three_browsers_should_write_offline_and_each_write_should_count_once_through_kills_cuts_and_lost_answers() =>
+        Assert.Matches(@"pass [1-9]", await ConsoleBrowserSpecs.RunAsync("offline-test", ("PREFIX", Loopback.TakePrefix())));
 
     /// <summary>The balancer is haproxy. With a folder in SCREENSHOTS, the pages are saved there.</summary>
     [LongRunFact]

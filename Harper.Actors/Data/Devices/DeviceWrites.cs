@@ -116,6 +116,10 @@ internal sealed class DeviceWrites(DataSession session, ResourceDirectory resour
 
         json.WriteEndObject();
 
+        json.WriteStartArray("derived");
+        foreach (var derived in definition.Derived.Items.Where(derived => table.MayRead(derived.Name))) json.WriteStringValue(derived.Name);
+        json.WriteEndArray();
+
         json.WriteStartObject("words");
         foreach (var field in FullTextFields.Of(definition).Where(field => field.Sources.All(table.MayRead)))
         {

@@ -9,6 +9,11 @@ export class HarperError extends Error {
   constructor(readonly status: number, message: string, readonly mayHaveWritten: boolean = false) {
     super(message);
   }
+
+  /** Each file of the package has its own copy of this class. */
+  static [Symbol.hasInstance](value: unknown): boolean {
+    return this.prototype.isPrototypeOf(value as object) || (this === HarperError && value instanceof Error && value.name === 'HarperError');
+  }
 }
 
 /** Whether another node, or the same one later, may answer differently. */

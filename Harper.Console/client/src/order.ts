@@ -1,6 +1,10 @@
 // Events carry no order, so a live query sorts its records as a node does.
+import { stringify } from './json.js';
 
-export interface Entry { id: unknown; value: Record<string, unknown> }
+export interface Entry { id: unknown; value: Record<string, unknown>; version?: number }
+
+/** Is equal for equal keys, and tells a number from its text. */
+export const textOfKey = (key: unknown): string => (typeof key === 'string' ? `"${key}` : stringify([key]));
 
 const kinds: Record<string, number> = { boolean: 0, number: 1, bigint: 1, string: 2, object: 3 };
 
@@ -22,7 +26,7 @@ export function orderBy(terms: string[]): (one: Entry, other: Entry) => number {
   };
 }
 
-function compare(a: unknown, b: unknown): number {
+export function compare(a: unknown, b: unknown): number {
   if (typeof a !== 'string' || typeof b !== 'string') return kinds[typeof a]! - kinds[typeof b]! || Number(a! > b!) - Number(a! < b!);
   if ((farDate.test(a) || farDate.test(b)) && date.test(a) && date.test(b)) return Date.parse(a) - Date.parse(b);
   // Nodes compare code points, and `<` would compare their halves.

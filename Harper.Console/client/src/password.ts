@@ -2,6 +2,7 @@ import { errorOf, HarperError, isPassing, refusalOf } from './error.js';
 import { pause, pauseMsAfter } from './events.js';
 import { stringify } from './json.js';
 import { Nodes, type Options } from './nodes.js';
+import { removeStores, type SignOutOptions, storage, storesOf } from './stores.js';
 
 interface Session { user: string; token: string; expires: number }
 
@@ -33,7 +34,11 @@ export class PasswordLogin {
   /** Goes on with the session that this browser has, and asks a node whether people can sign up. `url` is as for `connect`. */
   static async of(url?: Options['url'], options: Pick<Options, 'fetch' | 'timeoutMs'> = {}): Promise<PasswordLogin> {
     const login = new PasswordLogin({ ...options, url });
-    login.#isOffered = (await login.#ask<{ signUp?: boolean }>('/.well-known/harper-sign-in')).signUp === true;
+    const asking = login.#ask<{ signUp?: boolean }>('/.well-known/harper-sign-in').then(({ signUp }) => login.#isOffered = signUp === true);
+    // A person with an offline store goes on at once, since there may be no network.
+    login.#isOffered = storesOf(login.user).length > 0;
+    if (login.#isOffered) asking.catch(() => undefined);
+    else await asking;
     return login;
   }
 
@@ -79,10 +84,14 @@ export class PasswordLogin {
     return (await this.#ask<{ user: string | null }>(`${calls}find`, { name: plain(name) }, this.#session)).user ?? undefined;
   }
 
-  /** Forgets the session at once. Fails if no node could be told, since a copy of its token then still holds. */
-  async signOut(): Promise<void> {
+  /**
+   * Forgets the session at once, and removes the person's offline store. Fails with 409, and does nothing, while writes are waiting there.
+   * Fails also if no node could be told, since a copy of its token then still holds.
+   */
+  async signOut(options: SignOutOptions = {}): Promise<void> {
     const session = this.#session;
     if (!session) return;
+    removeStores(session.user, options);
     this.#keep(undefined);
     await this.#ask(`${calls}sign-out`, {}, session).catch((failure: HarperError) => failure.message.startsWith(ended) || Promise.reject(failure));
   }
@@ -122,7 +131,8 @@ export class PasswordLogin {
 
   #stored(): Session | undefined {
     const session: Session | null = JSON.parse(storage()?.getItem(this.#key) ?? 'null');
-    return session && session.expires > Date.now() ? session : undefined;
+    // The clock of a device must not lock a person out of its store, so a node says when that session has ended.
+    return session && (session.expires > Date.now() || storesOf(session.user).length > 0) ? session : undefined;
   }
 
   #deviceKey(name: string): string {
@@ -151,12 +161,3 @@ export class PasswordLogin {
 
 /** Keyboards for Chinese and Japanese give wide forms of the letters that names have. */
 const plain = (name: string): string => name.normalize('NFKC');
-
-/** Undefined: this is no page, or its browser lets it store nothing. The session then lasts as long as the login. */
-function storage(): Storage | undefined {
-  try {
-    return 'document' in globalThis ? localStorage : undefined;
-  } catch {
-    return undefined;
-  }
-}

@@ -2,6 +2,7 @@
 import * as oauth from 'oauth4webapi';
 import { type Change, Copies } from './copies.js';
 import { parse } from './json.js';
+import { removeStores, type SignOutOptions, storage, storesOf } from './stores.js';
 
 /** What a node answers at `/.well-known/harper-sign-in`. */
 export interface ProviderSettings {
@@ -24,7 +25,7 @@ interface Tokens {
   revokeUrl?: string;
 }
 
-const deadlineMs = 10_000, pauseAfterFailureMs = 5000;
+const deadlineMs = 10_000, keptDeadlineMs = 2000, pauseAfterFailureMs = 5000;
 
 /** By the key of the tokens, because a page may make several logins for one sign-in. */
 const signOuts = new Map<string, AbortController>();
@@ -36,6 +37,10 @@ export class ProviderLogin {
   readonly #copies: Copies<Tokens>;
   #server?: oauth.AuthorizationServer;
   #renewal?: Promise<void>;
+  /** Where `of` has asked for the settings. */
+  #source?: string;
+  /** The person whose offline store this page uses, although no node is in reach. */
+  #keptUser?: string;
 
   constructor(settings: ProviderSettings) {
     this.#settings = settings;
@@ -47,10 +52,24 @@ export class ProviderLogin {
   /** Asks a node for its provider. Undefined: it has none at which people sign in. */
   static async of(node: string = location.origin, own: Partial<ProviderSettings> = {}): Promise<ProviderLogin | undefined> {
     const address = `${node.replace(/\/$/, '')}/.well-known/harper-sign-in`;
-    const answer = await fetchPatiently(address);
+    const kept = keptAt(address);
+    const answer = kept ? await fetch(address, { credentials: 'omit', signal: AbortSignal.timeout(keptDeadlineMs) }).catch(() => undefined)
+      : await fetchPatiently(address);
+    if (!answer || (kept && answer.status >= 500)) return ProviderLogin.#from(address, { ...kept!.settings, ...own }, kept!.user);
     if (!answer.ok && answer.status !== 404) throw new Error(`${address} answered ${answer.status}`);
     const settings: ProviderSettings = { ...(answer.ok && await answer.json()), ...own };
-    return settings.issuer && settings.clientId ? new ProviderLogin(settings) : undefined;
+    return settings.issuer && settings.clientId ? ProviderLogin.#from(address, settings) : undefined;
+  }
+
+  static #from(source: string, settings: ProviderSettings, keptUser?: string): ProviderLogin {
+    const login = new ProviderLogin(settings);
+    [login.#source, login.#keptUser] = [source, keptUser];
+    return login;
+  }
+
+  /** Lets `of` and `resume` go on with this person when no node is in reach, also after a restart of the browser. */
+  keep(): void {
+    if (this.#source) storage()?.setItem(`harper.kept ${this.#source}`, JSON.stringify({ settings: this.#settings, user: this.user }));
   }
 
   /** What the provider says of the person. It is for showing: only the nodes check it. */
@@ -61,7 +80,7 @@ export class ProviderLogin {
   /** The name that rules know as `$user`. */
   get user(): string | undefined {
     // The name may be a number with more digits than `JSON.parse` keeps.
-    return this.#claims(parse)?.[this.#settings.userClaim ?? 'sub']?.toString();
+    return this.#claims(parse)?.[this.#settings.userClaim ?? 'sub']?.toString() ?? this.#keptUser;
   }
 
   /** Is aborted at the next sign-out. */
@@ -98,7 +117,7 @@ export class ProviderLogin {
       history.replaceState(history.state, '', begun.page);
       await this.#redeem(begun, address).catch(explained);
     }
-    return await this.token() !== undefined;
+    return this.#keptUser !== undefined || await this.token() !== undefined;
   }
 
   /** The access token, renewed in the last quarter of its life or if it is the `refused` one. Undefined: the person must sign in. */
@@ -117,8 +136,13 @@ export class ProviderLogin {
     return this.#read<Tokens>('tokens')?.access;
   }
 
-  /** Ends the live queries and calls of this sign-in, forgets its tokens, and revokes the refresh token. The next sign-in asks who is there. */
-  signOut(): void {
+  /**
+   * Ends the live queries and calls of this sign-in, forgets its tokens, and revokes the refresh token. The next sign-in asks who is there.
+   * It also removes the person's offline store. While writes are waiting there, it throws an error with the status 409, and does nothing.
+   */
+  signOut(options: SignOutOptions = {}): void {
+    removeStores(this.user, options);
+    if (this.#source) storage()?.removeItem(`harper.kept ${this.#source}`);
     const tokens = this.#read<Tokens>('tokens');
     localStorage.setItem(this.#keyOf('left'), 'true');
     this.#end();
@@ -130,6 +154,7 @@ export class ProviderLogin {
   #end(): void {
     const key = this.#keyOf('tokens'), ending = signOuts.get(key);
     this.#write('tokens', undefined);
+    this.#keptUser = undefined;
     signOuts.delete(key);
     ending?.abort();
   }
@@ -231,6 +256,12 @@ export class ProviderLogin {
     if (value) sessionStorage.setItem(this.#keyOf(name), JSON.stringify(value));
     else sessionStorage.removeItem(this.#keyOf(name));
   }
+}
+
+/** Undefined: nobody who has signed in by this node has an offline store. */
+function keptAt(address: string): { settings: ProviderSettings; user: string } | undefined {
+  const kept = JSON.parse(storage()?.getItem(`harper.kept ${address}`) ?? 'null');
+  return storesOf(kept?.user).length > 0 ? kept : undefined;
 }
 
 /** A balancer may hand a request to a node that it does not yet know to be lost. */

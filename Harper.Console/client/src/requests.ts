@@ -24,6 +24,11 @@ export class Requests {
     return this.nodes.signedOut;
   }
 
+  /** Makes later requests see what a node has written for a device. */
+  saw(session: string | null): void {
+    if (session) this.#session.take(undefined, session);
+  }
+
   async send(method: string, path: string, value?: unknown, headers: Record<string, string> = {}): Promise<Answer> {
     const attempts = method === 'GET' || method === 'HEAD' || method === 'QUERY' ? undefined : new Attempts(this.#clock);
     const call = { method, path, headers, attempts, body: value === undefined || value instanceof Form ? value : stringify(value) };

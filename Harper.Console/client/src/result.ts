@@ -1,14 +1,17 @@
 import { type HarperError, isPassing, signedOutError } from './error.js';
 import { apart } from './events.js';
-import { stringify } from './json.js';
-import { type Entry, orderBy } from './order.js';
+import { type Entry, orderBy, textOfKey } from './order.js';
 
 export interface LiveOptions {
   /** The query has ended, because it was refused or its person must sign in again. Without this a refusal is thrown as an uncaught error. */
   onError?(error: HarperError): void;
   /** The records have not been followed for two seconds (true), or are followed again (false). */
   onStale?(isStale: boolean): void;
+  /** False: a client with the option `offline` does not store this result, as for a search that changes with each key. */
+  keep?: boolean;
 }
+
+export type Listener = (records: any[], mayBePartial: boolean) => void;
 
 /**
  * What the stream says of one query. `event` is its place, and `own` what the code of an application has sent. `whole` is false before the first records of
@@ -24,7 +27,7 @@ const staleAfterMs = 2000, mostRefusals = 3;
 export class LiveResult {
   /** Where the query goes on, at any node. Undefined: it begins anew. */
   place?: string;
-  readonly #entries = new Map<string, Entry>();
+  protected entries = new Map<string, Entry>();
   #isWhole = false;
   #hasMarks = false;
   #hasChanged = false;
@@ -35,7 +38,7 @@ export class LiveResult {
 
   constructor(
     readonly path: string, private readonly terms: string[], private readonly limit: number | undefined,
-    private readonly listener: (records: any[], mayBePartial: boolean) => void, private readonly options: LiveOptions,
+    private readonly listener: Listener, private readonly options: LiveOptions,
   ) {}
 
   /** All first records have come on the present connection. */
@@ -46,7 +49,7 @@ export class LiveResult {
   apply(happened: LiveEvent): void {
     if (happened.own !== undefined) {
       // Code gives no places, so it begins anew even where a table has served the query before.
-      if (this.place) this.#beginAnew();
+      if (this.place) this.beginAnew();
       if (happened.own) this.#change(happened.own);
       this.#hasMarks ||= happened.whole !== undefined;
       // Without marks there is no end of the first records to wait for.
@@ -66,14 +69,12 @@ export class LiveResult {
     if (this.#isStale) apart(() => this.options.onStale?.(this.#isStale = false));
     if (!this.#hasChanged) return;
     this.#hasChanged = false;
-    // A record enters a limited result before the one that it pushes out leaves.
-    const records = [...this.#entries.values()].sort(orderBy(this.terms)).slice(0, this.limit).map(entry => entry.value);
-    apart(() => this.listener(records, !this.place && !this.#hasMarks));
+    this.show(!this.place && !this.#hasMarks);
   }
 
   /** Notes that no events come for now. */
   interrupt(): void {
-    if (!this.place) this.#beginAnew();
+    if (!this.place) this.beginAnew();
     this.#isWhole = this.#hasMarks = false;
     this.#staleTimer ??= setTimeout(() => this.options.onStale?.(this.#isStale = true), staleAfterMs);
   }
@@ -99,17 +100,35 @@ export class LiveResult {
     apart(() => this.options.onError?.(signedOutError()));
   }
 
-  #change({ type, id, value }: LiveEvent): void {
-    if (type === 'reset') this.#beginAnew();
-    if (type === 'delete' && this.#entries.delete(stringify([id]))) this.#hasChanged = true;
-    if (type !== 'put') return;
-    this.#entries.set(stringify([id]), { id, value });
+  protected show(mayBePartial: boolean): void {
+    // A record enters a limited result before the one that it pushes out leaves.
+    const records = [...this.entries.values()].sort(orderBy(this.terms)).slice(0, this.limit).map(entry => entry.value);
+    apart(() => this.listener(records, mayBePartial));
+  }
+
+  /** Goes on from records that a node has sent earlier. */
+  protected resume(entries: Map<string, Entry>, place: string | undefined): void {
+    [this.entries, this.place, this.#wasServed] = [entries, place, true];
+  }
+
+  protected put(key: string, entry: Entry): void {
+    this.entries.set(key, entry);
     this.#hasChanged = true;
   }
 
-  #beginAnew(): void {
-    this.#entries.clear();
-    [this.place, this.#isWhole, this.#hasChanged] = [undefined, false, true];
+  protected remove(key: string): void {
+    this.entries.delete(key);
+    this.#hasChanged = true;
+  }
+
+  protected beginAnew(): void {
+    [this.entries, this.place, this.#isWhole, this.#hasChanged] = [new Map(), undefined, false, true];
+  }
+
+  #change({ type, id, value, version }: LiveEvent): void {
+    if (type === 'reset') this.beginAnew();
+    if (type === 'delete' && this.entries.has(textOfKey(id))) this.remove(textOfKey(id));
+    if (type === 'put') this.put(textOfKey(id), { id, value, version });
   }
 
   #stopTimer(): void {

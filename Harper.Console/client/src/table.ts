@@ -1,7 +1,9 @@
+import { draftOf, type Kind } from './draft.js';
 import { HarperError, signedOutError } from './error.js';
-import { pause, pauseMsAfter } from './events.js';
+import { apart, pause, pauseMsAfter } from './events.js';
 import { fileOf, formOf } from './files.js';
 import { parse } from './json.js';
+import type { OpenDevice } from './offline/index.js';
 import { conditionOf, keyText, type PlainQuery, queryText, termsOf } from './query.js';
 import type { Answer, Requests } from './requests.js';
 import { type LiveOptions, LiveResult } from './result.js';
@@ -16,31 +18,46 @@ export interface WriteOptions {
 /** In a patch, adds to the stored number. Additions that cross on different nodes all count. */
 export const add = (value: number | bigint): Addition => ({ __op__: 'add', value });
 
+/** A copy that the store can keep, also of the proxies that frameworks make. */
+const copyOf = (part: any): any => (Array.isArray(part) ? part.map(copyOf)
+  : part?.constructor === Object ? Object.fromEntries(Object.entries(part).map(([name, inner]) => [name, copyOf(inner)])) : part);
+
 /** The records of an exported table. */
 export class Table<T extends TableType> {
-  constructor(private readonly path: string, private readonly requests: Requests, private readonly stream: LiveStream) {}
+  private readonly path: string;
+
+  /**
+   * @param device Undefined: the client lacks the option `offline`.
+   * @internal
+   */
+  constructor(
+    private readonly name: string, private readonly requests: Requests, private readonly stream: LiveStream, private readonly device?: Promise<OpenDevice>,
+  ) {
+    this.path = name ? `/${name}/` : '/';
+  }
 
   async get<S extends Selectable<T> = '*'>(key: Key<T>, { select }: { select?: readonly S[] } = {}): Promise<Selected<T, S> | undefined> {
-    const { isMissing, text } = await this.requests.send('GET', this.#pathOf({ select }, keyText(key)));
-    return isMissing ? undefined : parse(text);
+    const path = this.#pathOf({ select }, keyText(key));
+    const remote = () => this.requests.send('GET', path).then(({ isMissing, text }) => (isMissing ? undefined : parse<any>(text)));
+    return this.device ? (await this.device).read({ path, table: this.name, query: { select } }, key, remote) : remote();
   }
 
   /** The record with its version, for `ifVersion`. */
   async getVersioned(key: Key<T>): Promise<{ record: T['record']; version: string } | undefined> {
-    const { isMissing, text, headers } = await this.requests.send('GET', this.path + keyText(key));
+    const { isMissing, text, headers } = await this.#send('GET', this.path + keyText(key));
     // A proxy that compresses marks the tag as weak.
     return isMissing ? undefined : { record: parse(text), version: this.#header(headers, 'ETag').replace(/^W\//, '') };
   }
 
   /** The file in a Blob attribute. Undefined: there is no such record, or it has no file. */
   async file(key: Key<T>, attribute: FileAttribute<T>): Promise<File | undefined> {
-    const { isMissing, bytes, headers } = await this.requests.send('GET', `${this.#fileOf(key, attribute)}?download`);
+    const { isMissing, bytes, headers } = await this.#send('GET', `${this.#fileOf(key, attribute)}?download`);
     return isMissing ? undefined : fileOf(bytes, this.#header(headers, 'Content-Disposition'), headers.get('content-type') ?? '');
   }
 
   /** A URL of the file that needs no sign-in, as for an `<img>`. It ends after `expiresIn` seconds, or when the caller loses the record. */
   async link(key: Key<T>, attribute: FileAttribute<T>, { expiresIn = 3600 }: { expiresIn?: number } = {}): Promise<string | undefined> {
-    const { isMissing, text, node } = await this.requests.send('GET', `${this.#fileOf(key, attribute)}?link=${expiresIn}`);
+    const { isMissing, text, node } = await this.#send('GET', `${this.#fileOf(key, attribute)}?link=${expiresIn}`);
     if (isMissing) return undefined;
     const url = parse<{ url?: string } | null>(text)?.url;
     if (!url?.includes('?signature=')) throw new HarperError(501, `${this.path} gives no link to '${attribute}': it must be a Blob, without a class's own get`);
@@ -48,12 +65,15 @@ export class Table<T extends TableType> {
   }
 
   async find<S extends Selectable<T> = '*'>(query: Query<T, S> = {}): Promise<Selected<T, S>[]> {
-    return parse((await this.requests.send('GET', this.#pathOf(query))).text);
+    const path = this.#pathOf(query), remote = async () => parse<any>((await this.requests.send('GET', path)).text);
+    if (!this.device) return remote();
+    const asked = this.#liveOf(query);
+    return (await this.device).read(asked, undefined, remote);
   }
 
   async count(where?: Where<T>): Promise<number> {
     if (where && conditionOf(where) === false) return 0;
-    const { headers } = await this.requests.send('GET', this.#pathOf({ where, limit: 0 }), undefined, { prefer: 'count=exact' });
+    const { headers } = await this.#send('GET', this.#pathOf({ where, limit: 0 }), undefined, { prefer: 'count=exact' });
     return Number(this.#header(headers, 'Content-Range').split('/')[1]);
   }
 
@@ -66,28 +86,37 @@ export class Table<T extends TableType> {
   ): () => void {
     const terms = termsOf(query);
     if (terms.some(term => term.includes('.'))) throw new TypeError('A live query sorts by attributes of its own table, not by paths');
-    // The records are sorted here, so they must bring what they are sorted by.
-    const select = terms.length > 0 ? [...new Set([...query.select ?? ['*'], ...terms.map(term => term.replace(/^-/, ''))])] : query.select;
-    return this.stream.add(new LiveResult(this.#pathOf({ ...query, select }), terms, query.limit, listener, options));
+    const asked = this.#liveOf(query);
+    if (!this.device) return this.stream.add(new LiveResult(asked.path, terms, query.limit, listener, options));
+    let stop: (() => void) | undefined, isStopped = false;
+    this.device.then(device => isStopped || (stop = device.live(asked, listener, options)), failure => isStopped || apart(() => {
+      if (!options.onError) throw failure;
+      options.onError(failure);
+    }));
+    return () => {
+      isStopped = true;
+      stop?.();
+    };
   }
 
   /** Creates a record, and returns its key. Fails with 409 if the key is taken. */
   async insert(record: Insert<T>): Promise<Key<T>> {
-    return parse((await this.requests.send('POST', this.path, formOf(record) ?? record)).text || 'null');
+    const direct = async () => parse<any>((await this.requests.send('POST', this.path, formOf(record) ?? record)).text || 'null');
+    return this.device ? this.#queue('insert', undefined, record, direct) : direct();
   }
 
   /** Creates or replaces a record. */
   async put(key: Key<T>, record: Insert<T>, options: WriteOptions = {}): Promise<void> {
-    await this.#write('PUT', key, record, options);
+    await this.#write('put', key, record, options);
   }
 
   /** Changes some attributes. Fails with 412 if there is no such record, so that a late edit does not bring a deleted one back. */
   async patch(key: Key<T>, changes: Patch<T>, { ifVersion = '*' }: WriteOptions = {}): Promise<void> {
-    await this.#write('PATCH', key, changes, { ifVersion });
+    await this.#write('patch', key, changes, { ifVersion });
   }
 
   async delete(key: Key<T>, options: WriteOptions = {}): Promise<void> {
-    await this.#write('DELETE', key, undefined, options);
+    await this.#write('delete', key, undefined, options);
   }
 
   /** Reads a record and patches it, and begins again if somebody has changed it in between. Fails with 404 if there is none. */
@@ -107,9 +136,28 @@ export class Table<T extends TableType> {
     }
   }
 
-  #write(method: string, key: unknown, value: unknown, { ifVersion }: WriteOptions): Promise<Answer> {
+  #write(kind: Kind, key: unknown, value: unknown, { ifVersion }: WriteOptions): Promise<unknown> {
     const condition: Record<string, string> = ifVersion === null ? { 'if-none-match': '*' } : ifVersion === undefined ? {} : { 'if-match': ifVersion || '""' };
-    return this.requests.send(method, this.path + keyText(key), formOf(value) ?? value, condition);
+    const direct = () => this.#send(kind.toUpperCase(), this.path + keyText(key), formOf(value) ?? value, condition);
+    // Only a node can compare versions.
+    return this.device && ifVersion === (kind === 'patch' ? '*' : undefined) ? this.#queue(kind, key, value, direct) : direct();
+  }
+
+  #queue(kind: Kind, key: unknown, value: unknown, direct: () => Promise<unknown>): Promise<any> {
+    const draft = draftOf(this.name, kind, key, value);
+    return this.device!.then(device => device.write(draft, direct));
+  }
+
+  /** A request does not overtake the queue while that can be sent. */
+  #send(...request: Parameters<Requests['send']>): Promise<Answer> {
+    return this.device?.then(device => device.isInStep()).then(() => this.requests.send(...request)) ?? this.requests.send(...request);
+  }
+
+  #liveOf(query: PlainQuery): { path: string; table: string; query: PlainQuery } {
+    const names = termsOf(query).map(term => term.replace(/^-/, ''));
+    // The records are sorted here, so they must bring what they are sorted by.
+    const asked = { ...query, select: names.length > 0 ? [...new Set([...query.select ?? ['*'], ...names])] : query.select };
+    return { path: this.#pathOf(asked), table: this.name, query: this.device ? copyOf(asked) : asked };
   }
 
   #fileOf(key: unknown, attribute: string): string {

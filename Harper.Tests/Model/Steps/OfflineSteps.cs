@@ -13,7 +13,7 @@ internal sealed record DeviceName(int Number, Tenant? Tenant = null)
         if (!dice.Tables.Exists(table => table.IsDeclared)) return history;
         DeviceName[] devices = dice.OneIn(3) ? [new(1, dice.Tenant), new(2)] : [new(1, dice.Tenant)];
         List<Step> steps = [history[0], DeviceWrites.Draw(dice, devices[0])];
-        foreach (var step in history.Skip(1)) steps.AddRange([step, .. dice.Many(0, 2, () => Draw(dice, dice.Pick(devices)))]);
+        foreach (var step in history.Skip(1)) steps.AddRange([step, .. dice.Many(1, 2, () => Draw(dice, dice.Pick(devices)))]);
         return [.. steps, new Heal(), .. devices.Select(device => new DeviceSendsAll(dice.Node(), device))];
     }
 

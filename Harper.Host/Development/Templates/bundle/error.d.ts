@@ -8,6 +8,8 @@ export declare class HarperError extends Error {
      * @param mayHaveWritten No node can tell whether the write has taken effect: read the record before you send it anew.
      */
     constructor(status: number, message: string, mayHaveWritten?: boolean);
+    /** Each file of the package has its own copy of this class. */
+    static [Symbol.hasInstance](value: unknown): boolean;
 }
 /** Whether another node, or the same one later, may answer differently. */
 export declare const isPassing: (status: number) => boolean;

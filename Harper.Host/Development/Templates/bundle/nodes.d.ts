@@ -1,4 +1,5 @@
 import { type Auth } from './auth.js';
+import type { OfflineOptions } from './offline/types.js';
 export interface Options {
     /** The data port of a node or of a balancer, or several to take in turn when one fails. By default the origin of the page. */
     url?: string | readonly string[];
@@ -7,6 +8,8 @@ export interface Options {
     timeoutMs?: number;
     /** No node that answers has had this client's writes for five seconds, so it goes on without them. By default a warning in the console. */
     onSessionLost?(): void;
+    /** Keeps the results of live queries in this browser, and queues writes there. The page must have https, or be on this machine. */
+    offline?: boolean | OfflineOptions;
     fetch?: typeof fetch;
 }
 /** The addresses of a cluster, and which of them is in use. */

@@ -1,4 +1,5 @@
 import { type Options } from './nodes.js';
+import { type SignOutOptions } from './stores.js';
 /** The sign-in of a person who has a password at the nodes. All tabs share it, through `localStorage`. Pass it to `connect` as `auth`. */
 export declare class PasswordLogin {
     #private;
@@ -18,7 +19,10 @@ export declare class PasswordLogin {
     changePassword(password: string, newPassword: string): Promise<void>;
     /** The user of the person with this name, for an invitation. Undefined: there is no such person. */
     find(name: string): Promise<string | undefined>;
-    /** Forgets the session at once. Fails if no node could be told, since a copy of its token then still holds. */
-    signOut(): Promise<void>;
+    /**
+     * Forgets the session at once, and removes the person's offline store. Fails with 409, and does nothing, while writes are waiting there.
+     * Fails also if no node could be told, since a copy of its token then still holds.
+     */
+    signOut(options?: SignOutOptions): Promise<void>;
     token(refused?: string): Promise<string | undefined>;
 }

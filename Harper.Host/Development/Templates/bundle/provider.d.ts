@@ -1,3 +1,4 @@
+import { type SignOutOptions } from './stores.js';
 /** What a node answers at `/.well-known/harper-sign-in`. */
 export interface ProviderSettings {
     issuer: string;
@@ -15,6 +16,8 @@ export declare class ProviderLogin {
     constructor(settings: ProviderSettings);
     /** Asks a node for its provider. Undefined: it has none at which people sign in. */
     static of(node?: string, own?: Partial<ProviderSettings>): Promise<ProviderLogin | undefined>;
+    /** Lets `of` and `resume` go on with this person when no node is in reach, also after a restart of the browser. */
+    keep(): void;
     /** What the provider says of the person. It is for showing: only the nodes check it. */
     get claims(): Record<string, unknown> | undefined;
     /** The name that rules know as `$user`. */
@@ -27,6 +30,9 @@ export declare class ProviderLogin {
     resume(): Promise<boolean>;
     /** The access token, renewed in the last quarter of its life or if it is the `refused` one. Undefined: the person must sign in. */
     token(refused?: string): Promise<string | undefined>;
-    /** Ends the live queries and calls of this sign-in, forgets its tokens, and revokes the refresh token. The next sign-in asks who is there. */
-    signOut(): void;
+    /**
+     * Ends the live queries and calls of this sign-in, forgets its tokens, and revokes the refresh token. The next sign-in asks who is there.
+     * It also removes the person's offline store. While writes are waiting there, it throws an error with the status 409, and does nothing.
+     */
+    signOut(options?: SignOutOptions): void;
 }

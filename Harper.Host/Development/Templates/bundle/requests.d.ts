@@ -14,5 +14,7 @@ export declare class Requests {
     private readonly onSessionLost;
     constructor(nodes: Nodes, timeoutMs: number, onSessionLost?: () => void);
     get signedOut(): AbortSignal | undefined;
+    /** Makes later requests see what a node has written for a device. */
+    saw(session: string | null): void;
     send(method: string, path: string, value?: unknown, headers?: Record<string, string>): Promise<Answer>;
 }

@@ -5,7 +5,10 @@ export interface LiveOptions {
     onError?(error: HarperError): void;
     /** The records have not been followed for two seconds (true), or are followed again (false). */
     onStale?(isStale: boolean): void;
+    /** False: a client with the option `offline` does not store this result, as for a search that changes with each key. */
+    keep?: boolean;
 }
+export type Listener = (records: any[], mayBePartial: boolean) => void;
 /**
  * What the stream says of one query. `event` is its place, and `own` what the code of an application has sent. `whole` is false before the first records of
  * code that passes a table's subscription on, and true after them.
@@ -29,7 +32,8 @@ export declare class LiveResult {
     private readonly options;
     /** Where the query goes on, at any node. Undefined: it begins anew. */
     place?: string;
-    constructor(path: string, terms: string[], limit: number | undefined, listener: (records: any[], mayBePartial: boolean) => void, options: LiveOptions);
+    protected entries: Map<string, Entry>;
+    constructor(path: string, terms: string[], limit: number | undefined, listener: Listener, options: LiveOptions);
     /** All first records have come on the present connection. */
     get isWhole(): boolean;
     apply(happened: LiveEvent): void;
@@ -42,4 +46,10 @@ export declare class LiveResult {
     end(error?: HarperError): void;
     /** The page has asked for this end, so without `onError` it is no uncaught error. */
     tellSignedOut(): void;
+    protected show(mayBePartial: boolean): void;
+    /** Goes on from records that a node has sent earlier. */
+    protected resume(entries: Map<string, Entry>, place: string | undefined): void;
+    protected put(key: string, entry: Entry): void;
+    protected remove(key: string): void;
+    protected beginAnew(): void;
 }

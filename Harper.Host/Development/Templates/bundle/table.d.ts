@@ -1,6 +1,4 @@
-import type { Requests } from './requests.js';
 import { type LiveOptions } from './result.js';
-import type { LiveStream } from './stream.js';
 import type { Addition, FileAttribute, Insert, Key, Patch, Query, Selectable, Selected, TableType, Where } from './types.js';
 export interface WriteOptions {
     /** The write fails with 412 unless the record has this version. Null: unless there is no record. */
@@ -11,10 +9,11 @@ export declare const add: (value: number | bigint) => Addition;
 /** The records of an exported table. */
 export declare class Table<T extends TableType> {
     #private;
-    private readonly path;
+    private readonly name;
     private readonly requests;
     private readonly stream;
-    constructor(path: string, requests: Requests, stream: LiveStream);
+    private readonly device?;
+    private readonly path;
     get<S extends Selectable<T> = '*'>(key: Key<T>, { select }?: {
         select?: readonly S[];
     }): Promise<Selected<T, S> | undefined>;

@@ -1,4 +1,5 @@
 // The page writes to the tables, and draws only what its live queries bring back. So your own changes and those of others take the same way.
+// With the option `offline` the client keeps both on this device, so none of the code below asks whether there is a network.
 import { action, draw, find } from './dom.js';
 import { connect, PasswordLogin } from './harper/index.js';
 
@@ -14,12 +15,28 @@ let harper, team, teams = [], members = [], limit = PAGE;
 const nameOf = (user) => user?.replace(/^@/, '') ?? '';
 
 /** Follows a query, in place of the last one on that table. Without a query it only ends that one. */
-function follow(table, query, show) {
+function follow(table, query, show, keep = true) {
   stops.get(table)?.();
   stops.set(table, query && harper.table(table).live(query, show, {
-    onStale: (isStale) => { find('#state').textContent = isStale ? 'Connecting again…' : ''; },
+    keep,
+    onStale: (isStale) => { if (!isSecureContext) showStatus({ isOnline: !isStale }); },
     onError: (error) => { if (login.user) find('#problem').textContent = error.message; },
   }));
+}
+
+// ---- Working offline, which browsers allow only with https or on this machine
+
+navigator.serviceWorker?.register('worker.js').catch(() => undefined);
+
+function showStatus({ isOnline, waiting, isPersistent, problem }) {
+  const words = [isOnline === false && 'Offline', waiting > 0 && `${waiting} ${waiting === 1 ? 'change' : 'changes'} waiting`];
+  find('#state').textContent = words.filter(Boolean).join(' · ');
+  find('#state').title = [problem?.message, waiting > 0 && !isPersistent && 'The browser may drop them when it needs room.'].filter(Boolean).join('\n');
+}
+
+function showRefusal({ changes: [{ kind, table, value }], error }) {
+  const what = `${kind === 'insert' ? 'The new' : 'The change of a'} ${table.toLowerCase()}${value.title ? ` “${value.title}”` : ''}`;
+  find('#problem').append(`${what} was taken back: ${error.message}. `);
 }
 
 // ---- Signing in
@@ -31,8 +48,9 @@ function start() {
   find('#person span').textContent = nameOf(login.user);
   showTeams([]);
   find('#no-team').hidden = true;
+  showStatus({});
   if (!login.user) return;
-  harper = connect({ auth: login });
+  harper = connect({ auth: login, offline: isSecureContext && { onStatus: showStatus, onRefused: showRefusal } });
   follow('Team', { sort: 'name' }, showTeams);
   login.signedOut.addEventListener('abort', start, { once: true });
 }
@@ -44,7 +62,10 @@ find('#welcome form').onsubmit = action(async ({ target: form, submitter }) => {
   start();
 });
 
-find('#person button').onclick = action(() => login.signOut());
+find('#person button').onclick = action(() => login.signOut().catch((error) => {
+  if (error.status !== 409) throw error;
+  return confirm('Some changes have not left this device. Sign out and lose them?') && login.signOut({ discard: true });
+}));
 
 // ---- Teams and their people
 
@@ -115,7 +136,7 @@ function followTasks(most) {
     find('#no-task').textContent = words ? 'No task has these words.' : 'Nothing to do yet. Add the first task above.';
     find('#no-task').hidden = tasks.length > 0;
     find('#more').hidden = tasks.length < limit;
-  });
+  }, !words);
 }
 
 function showTask(row, { id, title, done, author, picture }) {
@@ -131,13 +152,22 @@ function showTask(row, { id, title, done, author, picture }) {
 
   // An <img> sends no sign-in, so it gets a link that expires. The tag changes when the file does.
   image.alt = `Picture of ${title}`;
-  if (picture && image.tag !== picture.tag) tasks.link(id, 'picture').then((link) => { image.src = link ?? ''; }, () => { image.tag = undefined; });
-  image.tag = picture?.tag;
+  const linkOf = async () => (picture instanceof Blob ? dataUrlOf(picture) : tasks.link(id, 'picture'));
+  const tag = picture && (picture.tag ?? 'waiting');
+  if (picture && image.tag !== tag) linkOf().then((link) => { if (image.tag === tag) image.src = link ?? ''; }, () => { image.tag = undefined; });
+  image.tag = tag;
   find('.picture', row).hidden = !picture;
   find('.picture', row).onclick = action(async () => {
-    Object.assign(find('dialog img'), { src: await tasks.link(id, 'picture'), alt: image.alt });
+    Object.assign(find('dialog img'), { src: await linkOf(), alt: image.alt });
     find('dialog').showModal();
   });
+}
+
+/** A picture that has not left this device is still the file that was chosen. */
+function dataUrlOf(file) {
+  const reader = new FileReader();
+  reader.readAsDataURL(file);
+  return new Promise((resolve, reject) => Object.assign(reader, { onload: () => resolve(reader.result), onerror: () => reject(reader.error) }));
 }
 
 find('#search').oninput = () => followTasks(PAGE);

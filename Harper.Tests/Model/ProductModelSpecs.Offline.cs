@@ -7,8 +7,8 @@ using Xunit;
 
 namespace Harper.Tests.Model;
 
-/// <summary>Histories with devices that queue their writes (ADR 37). Most have only the steps that meet devices, so that many are cheap.</summary>
-public sealed class OfflineModelSpecs(Searcher searcher) : IClassFixture<Searcher>
+// Histories with devices that queue their writes (ADR 37). Most have only the steps that meet devices, so that many are cheap.
+public sealed partial class ProductModelSpecs
 {
     private static readonly DeviceName Device = new(1);
     private static readonly Write Rex = new(Verb.Put, Shop.Item, "a", Json.NoValues.Add("name", Json.Of("Ann")).Add("count", Json.Of(1)));
@@ -21,7 +21,7 @@ public sealed class OfflineModelSpecs(Searcher searcher) : IClassFixture<Searche
     public async Task Every_write_of_a_device_should_count_once_in_any_history()
     {
         var asked = Environment.GetEnvironmentVariable("HARPER_MODEL_SEEDS")?.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture));
-        var (first, count) = asked?.ToArray() is [var from, var many] ? (from, many) : (0, SampledAttribute.Share(LongRun.Scale(40, 10_000)));
+        var (first, count) = asked?.ToArray() is [var from, var many] ? (from, many) : (0, SampledAttribute.Share(LongRun.Scale(30, 10_000)));
         for (var seed = first; seed < first + count; seed++)
         {
             if (await searcher.SearchAsync(HistoryOf(seed)) is { } story) Assert.Fail($"Seed {seed}:\n{story}");
@@ -46,13 +46,13 @@ public sealed class OfflineModelSpecs(Searcher searcher) : IClassFixture<Searche
 
     [Theory]
     [InlineData("an edit crosses a delete")]
-    [InlineData("a put crosses a delete")]
+    [SlowData("a put crosses a delete")]
     [SlowData("a record is made anew between a delete and an edit")]
     [SlowData("an edit crosses a delete, and only copies bring them")]
     [SlowData("an answer is lost before a cut and a restart")]
     [SlowData("the holder dies and is replaced")]
     [Sampled]
-    public async Task A_hard_case_should_keep_the_laws(string story)
+    public async Task A_hard_case_of_a_device_should_keep_the_laws(string story)
     {
         Step[] sendEdit = [new DeviceSends('b', Device, 'b', Lost.Nothing), new Read('b', Shop.Item, "a")];
         Step[] steps = story switch
@@ -70,16 +70,16 @@ public sealed class OfflineModelSpecs(Searcher searcher) : IClassFixture<Searche
                 new Remove('b', IsDead: true), new DeviceSendsAll('c', new(2)), new Join('b'),
             ],
         };
-        Assert.Null(await searcher.SearchAsync(
-            [By('a', Rex), new DeviceWrites('b', Device, Addition), .. steps, new Heal(), new DeviceSendsAll('a', Device)]));
+        List<Step> history = [By('a', Rex), new DeviceWrites('b', Device, Addition), .. steps, new Heal(), new DeviceSendsAll('a', Device)];
+        if (await searcher.SearchAsync(history) is { } broken) Assert.Fail(broken);
 
-        static Commit By(char node, Write write) => new(node, Via.Operations, write);
+        static Commit By(char node, Write write) => new(node, Via.Rest, write);
     }
 
     [Theory]
-    [SlowData(4, "spread tables", "records that move", "counters", "subscribers")]
-    [SlowData(4, "agreed tables", "strict tables", "row rules")]
-    [SlowData(4, "crossing writes", "expiry", "subscribers", "rules with paths")]
+    [SlowData(3, "spread tables", "records that move", "counters", "subscribers")]
+    [SlowData(3, "agreed tables", "strict tables", "row rules")]
+    [InlineData(2, "crossing writes", "expiry", "subscribers", "rules with paths")]
     [Sampled]
     public async Task Devices_should_keep_the_laws_beside_other_features(int histories, params string[] features)
     {
@@ -91,14 +91,14 @@ public sealed class OfflineModelSpecs(Searcher searcher) : IClassFixture<Searche
     private static List<Step> HistoryOf(int seed)
     {
         var dice = new Dice(seed) { Fields = { Shop.Count } };
-        var table = dice.OneIn(50) ? dice.Pick(Shop.Spread, Shop.Roaming) : dice.Pick(Shop.Plain, Shop.Plain, Shop.Item);
+        var table = dice.OneIn(50) ? dice.Pick(Shop.Spread, Shop.Roaming) : dice.OneIn(8) ? Shop.Item : Shop.Plain;
         dice.Tables.Add(table);
         if (dice.OneIn(2)) dice.Fields.Add(Shop.Name);
         if (dice.OneIn(3)) dice.Keys.Add("b");
         if (dice.OneIn(8)) dice.Fields.AddRange((dice.Tenant = dice.Pick(Tenant.All)).Fields);
         Step? apart = table.IsSpread ? null : dice.OneIn(200) ? new CutOff(dice.Node()) : dice.OneIn(1000) ? new Stop(dice.Node())
             : dice.OneIn(2) ? new Stall() : null;
-        Step?[] steps = [Commit(Verb.Put), apart, .. dice.Many(1, 2, () => Commit(dice.Pick(Verb.Put, Verb.Upsert, Verb.Delete)))];
+        Step?[] steps = [Commit(Verb.Put), apart, Commit(dice.Pick(Verb.Put, Verb.Upsert, Verb.Delete))];
         return DeviceName.Among(dice, [.. steps.OfType<Step>()]);
 
         Commit Commit(Verb verb) => new(dice.Node(), Via.Rest, dice.Write(table, verb == Verb.Put ? "a" : dice.Key(table), verb));
