@@ -34,6 +34,7 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
     [InlineData("""{"table":"Note","kind":"put","key":"none","value":{},"seen":{}}""", "an edit does not bring it back")]
     [InlineData("""{"table":"Note","kind":"insert","key":"made","value":{"id":"own"}}""", "did not know that 'id' is the key")]
     [InlineData("""{"table":"Note","kind":"put","key":"n","value":{"count":"many"}}""", "count")]
+    [InlineData("""{"table":"Note","kind":"put","key":"n","value":{"count":{"__op__":"add","value":1}}}""", "cannot add")]
     [InlineData("""{"table":"Note","kind":"put","key":"n","value":{},"files":{"photo":7}}""", "A file must have")]
     public async Task A_refused_write_should_end_its_round_with_the_reason_after_the_writes_before_it(string change, string reason)
     {
@@ -49,14 +50,23 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
     public async Task Values_that_a_device_overwrites_unseen_should_be_conflicts_that_can_be_restored()
     {
         await Node.RestAsync("PUT", "/Note/c", new { text = "new", count = 2, day = "2024-03-11T00:00:00.000Z" });
-        await SendAsync("""{"table":"Note","kind":"patch","key":"c","value":{"text":"mine","day":null},"seen":{"text":"old","day":"2024-03-11T00:00:00.000Z"}}""");
-        await SendAsync("""{"table":"Note","kind":"patch","key":"c","value":{"count":7},"seen":{"count":1}}""");
+        await SendAsync(
+            """{"table":"Note","kind":"patch","key":"c","value":{"text":"mine","day":null},"seen":{"text":"old","day":"2024-03-11T00:00:00.000Z"}}""");
+        await SendAsync("""{"table":"Note","kind":"patch","key":"c","value":{"count":7},"seen":{"count":1e9999999999}}""");
 
         var conflicts = (await Node.DoAsync(new { operation = "get_conflicts", table = "Note" })).Member("conflicts").EnumerateArray()
             .Where(conflict => conflict.Member("key").ValueEquals("c")).ToList();
         Assert.Equal(["""{"count":2}""", """{"text":"new"}"""], conflicts.Select(conflict => conflict.Member("lost").Member("value").GetRawText()).Order());
         foreach (var conflict in conflicts) await Node.DoAsync(new { operation = "restore_conflict", id = conflict.Member("id") });
         Assert.Matches("""^\{"id":"c","text":"new","count":2,"day":null,"made":[\d.]+\}$""", await Node.RestAsync("GET", "/Note/c"));
+    }
+
+    [Fact]
+    public async Task Records_of_one_round_should_sort_as_they_were_made()
+    {
+        await SendAsync([.. "zyx".Select(key => $$$"""{"table":"Note","kind":"insert","key":"{{{key}}}","value":{"text":"sorted"}}""")]);
+
+        Assert.Equal("""["z","y","x"]""", await Node.RestAsync("GET", "/Note/?text=sorted&sort(made)&select(id)"));
     }
 
     [Fact]

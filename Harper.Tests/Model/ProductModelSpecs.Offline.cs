@@ -49,6 +49,7 @@ public sealed partial class ProductModelSpecs
     [SlowData("a put crosses a delete")]
     [SlowData("a record is made anew between a delete and an edit")]
     [SlowData("an edit crosses a delete, and only copies bring them")]
+    [SlowData("a node lacks the record that the device has seen")]
     [SlowData("an answer is lost before a cut and a restart")]
     [SlowData("the holder dies and is replaced")]
     [Sampled]
@@ -62,6 +63,11 @@ public sealed partial class ProductModelSpecs
             "a record is made anew between a delete and an edit" => [new Stall(), By('a', Delete), By('c', Rex), .. sendEdit],
             "an edit crosses a delete, and only copies bring them" =>
                 [new CutOff('c'), new CutOff('b'), By('a', Delete), .. sendEdit, .. "abc".Select(node => new TrimLog(node))],
+            "a node lacks the record that the device has seen" =>
+            [
+                new DeviceSendsAll('b', Device), new Stall(), By('a', Rex with { Key = "b" }), new DeviceWrites('a', Device, Addition with { Key = "b" }),
+                new DeviceWaits('c', Device), new DeviceWrites('a', new(2), Delete with { Key = "b" }), new DeviceWaits('b', new(2)),
+            ],
             "an answer is lost before a cut and a restart" =>
                 [new CutOff('b'), new DeviceSends('b', Device, 'b', Lost.Answer), new DeviceSends('a', Device, 'a', Lost.Nothing), new Stop('b')],
             _ =>

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Resources;
+using Harper.Core.Callers;
 using Harper.Core.Devices;
 using Harper.Core.Identity;
 using Harper.Core.Json;
@@ -58,9 +59,9 @@ internal sealed class DeviceWrites(DataSession session, ResourceDirectory resour
             _ => false,
         };
         var key = KeyOf(change.Key, table);
-        var condition = change.Mode == WriteMode.Insert ? WriteCondition.Freed : new WriteCondition
+        var condition = (change.Mode == WriteMode.Insert ? WriteCondition.Freed : new WriteCondition()) with
         {
-            Device = new DeviceSight(change.Seen, needsRecord),
+            Device = new DeviceSight(MembersOf(change.Seen), needsRecord),
             Seen = table.Readable,
             MayCreate = change.Mode != WriteMode.Put || table.Permission.Granted.HasFlag(Grants.Insert),
         };
@@ -75,6 +76,14 @@ internal sealed class DeviceWrites(DataSession session, ResourceDirectory resour
     }
 
     private static OperationError OwnCode(string path) => new(405, Exclusions.WordsOf(TableFeature.QueuedWriteToClass, path));
+
+    private static Dictionary<string, JsonElement> MembersOf(JsonElement seen)
+    {
+        Dictionary<string, JsonElement> members = [];
+        if (seen.ValueKind != JsonValueKind.Object) return members;
+        foreach (var member in seen.EnumerateObject()) members[member.Name] = member.Value;
+        return members;
+    }
 
     private static KeyName KeyOf(JsonElement key, TableAccess table)
     {
@@ -151,6 +160,10 @@ internal sealed class DeviceWrites(DataSession session, ResourceDirectory resour
     {
         var (value, definition) = (change.Value, table.Definition);
         if (value.ValueKind != JsonValueKind.Object) throw OperationError.Bad("A record must be an object");
+
+        // A put adds to the stored number, which lacks the earlier writes of the round.
+        if (change.Mode == WriteMode.Put && value.EnumerateObject().Any(member => RepeatRules.IsAddition(member.Value)))
+            throw OperationError.Bad("A put of a device cannot add: send a patch, or put the number itself");
 
         // A device that has never heard of the table has made a key, although the record has its own.
         if (change.Mode == WriteMode.Insert && value.TryGetProperty(definition.PrimaryKey, out var own) && own.ValueKind != JsonValueKind.Null

@@ -8,7 +8,7 @@ namespace Harper.Core.Devices;
 
 /// <summary>One change of one record, as a device has queued it. Members that it lacks are undefined.</summary>
 /// <param name="Table">The path under which the table is exported.</param>
-/// <param name="Seen">See <see cref="DeviceSight.Values"/>.</param>
+/// <param name="Seen">An object with the attributes as the device showed them, if it had the record.</param>
 /// <param name="Files">An object that gives attributes a <c>name</c>, a <c>type</c> and their content as <c>base64</c>.</param>
 internal sealed record DeviceChange(string Table, WriteMode Mode, JsonElement Key, JsonElement Value, JsonElement Seen, JsonElement Files);
 

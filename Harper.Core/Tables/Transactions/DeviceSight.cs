@@ -3,6 +3,6 @@ using System.Text.Json;
 namespace Harper.Core.Transactions;
 
 /// <summary>What the user of a device knew of a record when it was written there (ADR 37).</summary>
-/// <param name="Values">An object with the attributes as the device showed them. Undefined: it did not have the record.</param>
+/// <param name="Values">The attributes as the device showed them; none if it did not have the record.</param>
 /// <param name="NeedsRecord">The write is refused if there is no record, also after the earlier writes of its transaction.</param>
-internal sealed record DeviceSight(JsonElement Values, bool NeedsRecord);
+internal sealed record DeviceSight(IReadOnlyDictionary<string, JsonElement> Values, bool NeedsRecord);

@@ -74,6 +74,20 @@ internal sealed record DeviceSends(char Node, DeviceName Device, char Greeted, L
         $"{Device} greets {Greeted} and sends to {Node}{Lost switch { Lost.Request => ", in vain", Lost.Answer => ", and loses the answer", _ => "" }}";
 }
 
+/// <summary>The node must neither take nor refuse the first write.</summary>
+internal sealed record DeviceWaits(char Node, DeviceName Device) : StepAt(Node)
+{
+    public override bool Applies(World world) => world.IsStalled && Device.In(world).HasWrites;
+
+    public override async Task RunAsync(World world)
+    {
+        if (await Device.In(world).BindAsync(Node) && await Device.In(world).SendAsync(Node, losesAnswer: false))
+            throw new Difference(Law.SessionsSeeTheirWrites, $"{Node} has judged a write to a record that it lacks");
+    }
+
+    public override string ToString() => $"{Device} sends to {Node}, and must wait";
+}
+
 internal sealed record DeviceRepeats(char Node, DeviceName Device, int RoundsAgo) : StepAt(Node)
 {
     public override bool Applies(World world) =>

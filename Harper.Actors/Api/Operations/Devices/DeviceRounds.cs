@@ -104,6 +104,11 @@ internal sealed class DeviceRounds(RoundHolders holders, DataAccess data, Func<D
                 if (count == 1 && lacked is { } origin && DependsOnRecords(error)) throw Behind(origin);
                 refusal = error;
             }
+            catch (OperationError passing) when (passing.Status < 500)
+            {
+                // A device would take this status for a verdict on its request.
+                throw RoundHolders.Later(passing.Message);
+            }
             finally
             {
                 session.Discard();

@@ -203,7 +203,7 @@ export class OpenDevice implements Device<any> {
   #use(table: string): void {
     if (this.#tables.has(table)) return;
     this.#tables.set(table, false);
-    this.#contact({ anew: true });
+    if (this.client.auth) this.#contact({ anew: true });
   }
 
   /** Calls keep their order, also if the application does not wait for each. */
@@ -306,7 +306,9 @@ export class OpenDevice implements Device<any> {
 
   /** Has the queue sent. With `anew` it also greets a node, and does so at once although the last attempt has failed. */
   #contact({ anew, isOffline }: { anew?: boolean; isOffline?: boolean }): void {
-    if (isOffline) this.#show({ isOnline: false });
+    if (isOffline || !this.client.auth) this.#show({ isOnline: !isOffline });
+    // Without a sign-in there are only public rows to follow.
+    if (!this.client.auth) return void this.#results.followStored().catch(() => undefined);
     if (anew) this.#isGreeted = false;
     this.#isWanted = true;
     if (!this.#woken) void this.#run();
@@ -340,8 +342,7 @@ export class OpenDevice implements Device<any> {
     this.#isGreeted = true;
     try {
       const tables = [...new Set([...this.#tables.keys(), ...this.#results.tables, ...Object.keys(this.#queue.state.tables)])].slice(0, 1000);
-      // Without a sign-in there are only public rows to follow.
-      if (this.client.auth) await this.#sender.greet(tables);
+      await this.#sender.greet(tables);
       for (const table of tables) this.#tables.set(table, true);
       this.#show({ isOnline: true });
     } catch (failure) {

@@ -17,6 +17,10 @@ internal static class DeviceChanges
         CommitRejection.ConditionFailed,
         $"The record {WriteRefusals.TextOf(write.Key)} of table '{write.Table}' was deleted or is hidden, and an edit does not bring it back");
 
+    /// <summary>Writes that are committed together get times a fraction of a millisecond apart, so that their records sort as they were made.</summary>
+    /// <param name="following">How many writes of the transaction come after this one.</param>
+    public static double TimeOf(Stamp stamp, int following) => stamp.Version - (following * (stamp.Version - Math.BitDecrement(stamp.Version)));
+
     /// <summary>Notes the values that a change overwrites unseen as a conflict, and marks the change if it is an edit.</summary>
     public static Change Of(CommitGroup group, WriteCondition condition, PendingRow row, in Change change, TransactionChanges changes, Stamp stamp)
     {
@@ -26,13 +30,14 @@ internal static class DeviceChanges
         if (earlier is { } patch) before = ChangeFolding.Fold(before, patch, group.Shapes);
         var after = ChangeFolding.Fold(before, change, group.Shapes).Value;
 
+        var (given, own, left) = (new RowOverlay(change.Value), new RowOverlay(earlier?.Value ?? EncodedRecord.Empty), new RowOverlay(after));
         ImmutableArray<string>.Builder? lost = null;
         for (var stored = new RecordReader(before.Value); stored.MoveNext();)
         {
-            if (change.Kind == ChangeKind.Patch && !Sets(change, stored.Name)) continue;
+            if (change.Kind == ChangeKind.Patch && !Sets(given.Get(stored.Name).Span)) continue;
             if (!HasValue(stored.Value) || !ConflictRule.IsWritten(row.Table.Definition, stored.Name)) continue;
-            if (condition.Seen?.Contains(stored.Name) == false || (earlier is { } own && Sets(own, stored.Name))) continue;
-            if (ConflictRule.AreEqual(stored.Value, RowOverlay.Find(after, stored.Name).Span) || WasSeen(condition.Device!, stored.Name, stored.Value)) continue;
+            if (condition.Seen?.Contains(stored.Name) == false || Sets(own.Get(stored.Name).Span)) continue;
+            if (ConflictRule.AreEqual(stored.Value, left.Get(stored.Name).Span) || WasSeen(condition.Device!, stored.Name, stored.Value)) continue;
             (lost ??= ImmutableArray.CreateBuilder<string>()).Add(stored.Name);
         }
 
@@ -76,16 +81,24 @@ internal static class DeviceChanges
     }
 
     /// <summary>An addition overwrites nothing.</summary>
-    private static bool Sets(in Change patch, string name) => RecordReader.TryFind(patch.Value, name, out var value) && !Counter.TryReadAdd(value, out _);
+    private static bool Sets(ReadOnlySpan<byte> value) => !value.IsEmpty && !Counter.TryReadAdd(value, out _);
 
     private static bool HasValue(ReadOnlySpan<byte> value) => new ValueReader(value).Kind is not (ValueKind.Null or ValueKind.Undefined);
 
     /// <summary>A device knows dates, bytes and files only as JSON shows them, so they are compared in that form.</summary>
     private static bool WasSeen(DeviceSight sight, string name, ReadOnlySpan<byte> value)
     {
-        if (sight.Values.ValueKind != JsonValueKind.Object || !sight.Values.TryGetProperty(name, out var seen)) return false;
+        if (!sight.Values.TryGetValue(name, out var seen)) return false;
         var shown = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(shown)) JsonRecordWriter.WriteValue(value, json);
-        return JsonElement.DeepEquals(seen, JsonElement.Parse(shown.WrittenSpan, new JsonDocumentOptions { MaxDepth = ValueReader.MaxDepth + 2 }));
+        try
+        {
+            using (var json = new Utf8JsonWriter(shown)) JsonRecordWriter.WriteValue(value, json);
+            return JsonElement.DeepEquals(seen, JsonElement.Parse(shown.WrittenSpan, new JsonDocumentOptions { MaxDepth = ValueReader.MaxDepth + 2 }));
+        }
+        catch (Exception odd) when (odd is ArgumentException or InvalidOperationException or JsonException)
+        {
+            // No read has shown such a value as 1e9999999999.
+            return false;
+        }
     }
 }

@@ -81,8 +81,9 @@ internal static class LocalResolution
             // A patch would bring the expired values back on the nodes that still have them (rule 10).
             if (chosen == ChangeKind.Patch && !exists && row.HasExpired(group.Now)) chosen = ChangeKind.Put;
             var before = row.IsVisible(group.Now) ? row.Current : null;
+            var time = write.Condition is { Device: not null } ? DeviceChanges.TimeOf(stamp, request.Writes.Length - done.Count) : stamp.Version;
             var value = chosen == ChangeKind.Delete ? EncodedRecord.Empty
-                : FillSlots(write, chosen, stamp.Version, changes.Of(row) is { Kind: not ChangeKind.Patch } earlier ? earlier.Value : before?.Value);
+                : FillSlots(write, chosen, time, changes.Of(row) is { Kind: not ChangeKind.Patch } earlier ? earlier.Value : before?.Value);
             if ((exists || write.MayDescribeBlobs) && chosen != ChangeKind.Delete
                 && KeptValues.Restore(group, table.Definition, exists ? before : null, write.MayDescribeBlobs, ref value) is { } described)
                 return WriteRefusals.Described(described);

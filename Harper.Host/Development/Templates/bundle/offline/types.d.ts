@@ -5,7 +5,7 @@ export interface OfflineOptions {
     user?: string;
     /** Tells the stores apart if one origin uses several clusters. */
     cluster?: string;
-    /** How many results stay when no page shows them any more. By default 50, and at most 90. */
+    /** How many results stay when no page shows them any more. By default 50. */
     mostQueries?: number;
     /**
      * A write was refused, and is taken back. One tab gets it, and gets it again after a restart unless this has returned or resolved.
