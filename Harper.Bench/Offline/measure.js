@@ -16,7 +16,9 @@ async function timed(name, url, step, argument) {
   const context = await openProfile(`${folder}/${name}-profile`), [page] = context.pages();
   try {
     await page.goto(url);
-    return await page.evaluate(step, { rows, writes, admin, ...argument });
+    const ms = await page.evaluate(step, { rows, writes, admin, ...argument });
+    console.error(`${name}, ${argument.what}: ${Math.round(ms)} ms`);
+    return ms;
   } finally {
     await context.close();
   }
@@ -85,7 +87,7 @@ async function measurePouch() {
   return [...times, sizeOf(`${process.env.PEER}/node_modules/pouchdb/dist/pouchdb.min.js`)];
 }
 
-const systems = [await measureOurs(), process.env.OURS_ONLY ? [] : await measurePouch()].reverse(), number = value => value.toLocaleString('en');
+const systems = [await measureOurs(), await measurePouch()].reverse(), number = value => value.toLocaleString('en');
 console.log('| | PouchDB | This system |\n|---|---|---|');
 [`first load of ${number(rows)} rows`, 'opening them from the store', `sending ${number(writes)} queued writes`, 'the client, with gzip'].forEach((row, at) =>
   console.log(`| ${row} | ${systems.map(figures => `${(figures[at] / 1000).toPrecision(3)} ${at < 3 ? 's' : 'kB'}`).join(' | ')} |`));

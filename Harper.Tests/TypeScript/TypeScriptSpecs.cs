@@ -9,7 +9,7 @@ using Xunit;
 
 namespace Harper.Tests.TypeScript;
 
-/// <summary>Runs the specs in Harper.Console/client/specs with npm, and with them the examples of docs/guides/typescript.md and docs/guides/offline.md.</summary>
+/// <summary>Runs the specs in Harper.Console/client/specs with npm, and with them the examples of typescript.md and offline.md in docs/guides.</summary>
 public sealed class TypeScriptSpecs
 {
     [Fact]

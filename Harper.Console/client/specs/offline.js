@@ -11,7 +11,7 @@ import { faults, Profile } from './profile.js';
 const { PREFIX: prefix } = process.env, yearMs = 365 * 86_400_000;
 const hosts = [2, 3, 4].map(last => `${prefix}.${last}`), [a, b, c] = hosts, links = await startLinks(hosts);
 const [, ...nodes] = await Promise.all([
-  type(`harper new todo\n${process.env.AFTER_NEW ?? ''}`),
+  type('harper new todo'),
   ...hosts.map(host => startNode(host, host, { AUTHENTICATION_SIGNUP_ROLE: 'person', REPLICATION_URL: links.urlOf(host) })),
 ]);
 const people = await Promise.all([['Ann', 0], ['Bob', 10 * yearMs], ['Eve', -10 * yearMs]]
@@ -32,7 +32,7 @@ const step = (name, body) => test(name, async context => {
   } catch (failure) {
     hasFailed = true;
     for (const { page, name: person } of people)
-      context.diagnostic(`${faults} ${person} saw: ${await page?.evaluate(() => document.body.innerText + document.querySelector('#state').title).catch(String)}`);
+      context.diagnostic(`${faults} ${person}: ${await page?.evaluate(() => document.body.innerText + document.querySelector('#state').title).catch(String)}`);
     throw failure;
   }
 });
@@ -40,6 +40,7 @@ const step = (name, body) => test(name, async context => {
 const sql = (text, node = nodes[0]) => node.call('sql', { sql: text });
 const tasksAt = async node => Object.fromEntries((await sql('SELECT title, votes FROM data.Task', node)).map(({ title, votes }) => [title, votes ?? 0]));
 const allHave = tasks => Promise.all(nodes.map(node => eventually(async () => assert.deepEqual(await tasksAt(node), tasks))));
+const keeps = (person, text) => eventually(async () => assert.match(await person.stored(['pages']), RegExp(text)));
 const restart = () => everybody(person => person.kill().then(() => person.start()));
 
 step('three people should share and keep their tasks', async () => {
@@ -56,14 +57,14 @@ step('three people should share and keep their tasks', async () => {
     await person.see('You are in no team yet');
   });
   await ann.submit('Name of a new team', 'Home');
-  for (const title of ['Fence', 'Milk', 'Roof']) await ann.submit('New task', title);
+  for (const title of ['Fence', 'Milk', 'Roof']) await ann.submit('New task', title).then(() => ann.says(''));
   await ann.submit('Name of a person', 'Bob');
   await eve.submit('Name of a new team', 'Alone');
   await eve.submit('New task', 'Secret');
   await allHave({ Fence: 0, Milk: 0, Roof: 0, Secret: 0 });
   for (const { id, title, teamId } of await sql('SELECT id, title, teamId FROM data.Task')) Object.assign(ids, { [title]: id, [`teamOf${title}`]: teamId });
   await everybody(async person => {
-    for (const title of person === eve ? ['Secret'] : ['Fence', 'Milk', 'Roof']) await eventually(async () => assert.match(await person.stored(['pages']), RegExp(title)));
+    for (const title of person === eve ? ['Secret'] : ['Fence', 'Milk', 'Roof']) await keeps(person, title);
     await person.says('');
     await person.keepsPage();
   });
@@ -124,7 +125,7 @@ step('each addition should count once and no deleted row return, although the cl
 step('the queue should outlast an expired session and a trimmed log, and rows that a person has lost should leave', async () => {
   await bob.submit('Name of a new team', 'Garage');
   await bob.says('');
-  for (const [person, title] of [[ann, 'Salt'], [bob, 'Garage'], [eve, 'Diary']]) await eventually(async () => assert.match(await person.stored(['pages']), RegExp(title)));
+  for (const [person, title] of [[ann, 'Salt'], [bob, 'Garage'], [eve, 'Diary']]) await keeps(person, title);
   await everybody(person => person.gateway.leadTo());
   await Promise.all([ann.vote(ids.Milk, 2), bob.vote(ids.Milk, 1), eve.vote(ids.Secret, 3)]);
   await ann.role('checkbox', /^Milk/).check();
@@ -138,7 +139,7 @@ step('the queue should outlast an expired session and a trimmed log, and rows th
   for (const node of nodes) {
     await eventually(async () => assert.equal((await sql("SELECT id FROM data.Task WHERE done = false", node)).length, 1));
     await eventually(async () => assert.equal((await sql('SELECT id FROM hdb_access.session WHERE ends = 1', node)).length, 1));
-    const { job_id: id } = await node.call('delete_transaction_logs_before', { database: 'data', timestamp: Date.now() });
+    const { job_id: id } = await node.call('delete_transaction_logs_before', { database: 'data', table: 'Task', timestamp: Date.now() });
     await eventually(async () => assert.equal((await node.call('get_job', { id }))[0].status, 'COMPLETE'));
   }
 
@@ -172,7 +173,7 @@ step('a sign-out should warn of waiting writes, and then leave nothing', async (
 });
 
 step('a page should fetch only what has changed, at any node', async () => {
-  await eventually(async () => assert.match(await ann.stored(['pages']), /"votes":7/));
+  await keeps(ann, '"votes":7');
   await ann.page.goto('about:blank');
   await sql("UPDATE data.Task SET title = 'Pepper' WHERE title = 'Salt'");
   await allHave({ Milk: 7, Pepper: 0, Secret: 7 });
@@ -210,14 +211,12 @@ step('the examples of the guide should run, a transaction should be whole, and a
 
 step('a full store should fail the write', async () => {
   eve.gateway.leadTo();
-  const session = await eve.context.newCDPSession(eve.page);
-  await session.send('Storage.overrideQuotaForOrigin', { origin: eve.gateway.url, quotaSize: 1 });
+  // A browser that has written remembers its room for half a minute.
+  await eve.kill();
+  await eve.start({ quotaSize: 1 });
   const [status, waiting] = await eve.run(async ({ harper, device, HarperError }, key) => {
-    const picture = new Blob(Array.from({ length: 64 }, () => crypto.getRandomValues(new Uint8Array(65_536))));
-    for (let written = 0; ; written++) {
-      const error = await harper.table('Task').patch(key, { picture }).catch(failure => failure);
-      if (error) return [error instanceof HarperError && error.status, device.status.waiting - written];
-    }
+    const error = await harper.table('Task').patch(key, { title: 'Long'.repeat(1000) }).catch(failure => failure);
+    return [error instanceof HarperError && error.status, device.status.waiting];
   }, ids.Secret);
   assert.deepEqual([status, waiting], [507, 0]);
 });

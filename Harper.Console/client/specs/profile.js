@@ -12,7 +12,7 @@ export class Profile {
     Object.assign(this, { name, gateway, clockMs });
   }
 
-  async start() {
+  async start(quota) {
     this.context = await openProfile(`${folder}/${this.name}`);
     this.context.setDefaultTimeout(deadlineMs);
     await this.context.addInitScript(ms => {
@@ -20,6 +20,7 @@ export class Profile {
       Date.now = () => now() + ms;
     }, this.clockMs);
     Object.assign(this, tabOf(undefined, this.context.pages()[0], faults));
+    if (quota) await (await this.context.newCDPSession(this.page)).send('Storage.overrideQuotaForOrigin', { origin: this.gateway.url, ...quota });
     await this.page.goto(this.gateway.url);
   }
 
@@ -90,7 +91,8 @@ export class Profile {
         const database = await new Promise(resolve => indexedDB.open(name).onsuccess = ({ target }) => resolve(target.result));
         database.onversionchange = () => database.close();
         for (const part of [...database.objectStoreNames].filter(one => wanted?.includes(one) ?? true))
-          found.push(name, await new Promise(resolve => database.transaction(part).objectStore(part).getAll().onsuccess = ({ target }) => resolve(target.result)));
+          found.push(name, await new Promise(resolve =>
+            database.transaction(part).objectStore(part).getAll().onsuccess = ({ target }) => resolve(target.result)));
         database.close();
       }
       return JSON.stringify(found);

@@ -55,7 +55,7 @@ internal sealed class ConflictWatch
         return WasWonElsewhere(before, stamp, self);
     }
 
-    /// <summary>Looks at a change that has left its row evicted. A patch then loses against a delete that came before it, if a device has edited the row.</summary>
+    /// <summary>Looks at a change that has left its row evicted. If a device has edited the row, a patch then loses against an earlier delete.</summary>
     public static void OnEvicted(CommitGroup group, PendingRow row, in Change change, Stamp stamp, string? user)
     {
         var (after, table) = (row.Current!, row.Table.Definition);

@@ -134,6 +134,8 @@ export class Store {
 
 function failureOf(failure: any): HarperError {
   const isFull = failure?.name === 'QuotaExceededError';
-  const words = isFull ? 'The store of this device is full: make room, or connect so that waiting writes can leave' : `The store has failed: ${failure?.message}`;
+  const words = isFull
+    ? 'The store of this device is full: make room, or connect so that waiting writes can leave'
+    : `The store has failed: ${failure?.message}`;
   return Object.assign(new HarperError(isFull ? 507 : 500, words), { cause: failure });
 }
