@@ -95,6 +95,17 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
         Assert.Equal(400, (await Assert.ThrowsAsync<Refusal>(() => AskAsync(new { round = "first" }))).Status);
     }
 
+    [Fact]
+    public async Task A_node_with_a_closed_database_should_not_say_that_a_table_is_missing()
+    {
+        await using var node = new RealNode('a', $"{Loopback.TakePrefix()}.2", new MovedClock());
+        await node.StartAsync();
+        node.Databases.Close(new("shut"), "its files are damaged");
+        using var greeting = new StringContent("""{"tables":["Note"]}""", Encoding.UTF8, "application/vnd.harper.device");
+
+        Assert.Equal(503, (await Assert.ThrowsAsync<Refusal>(() => node.RestAsync("POST", "/.well-known/harper-device", greeting))).Status);
+    }
+
     private async Task<JsonElement> SendAsync(params string[] changes) => await AskAsync(new
     {
         device = _device,

@@ -39,7 +39,13 @@ internal sealed class DeviceEndpoint(
             request = DeviceRequest.Parse(body.Bytes);
         if (request.User is { } owner && owner != caller.User)
             throw new OperationError(401, "The store of this device belongs to another user: sign in as that one");
-        if (request is DeviceRequest.Greeting greeting) return ResourceAnswer.Json(json => Greet(caller, greeting, json));
+        if (request is DeviceRequest.Greeting greeting)
+        {
+            // The tables of a closed database have no paths. A device that heard so would take back all its writes to them.
+            if (data.Databases.Closed.Any() && !Array.TrueForAll(greeting.Tables, resources.All.ContainsKey))
+                throw RoundHolders.Later($"{holders.Self} cannot use one of its databases now");
+            return ResourceAnswer.Json(json => Greet(caller, greeting, json));
+        }
 
         var round = (DeviceRequest.Round)request;
         await front.EnterSessionAsync(context, new SessionScope(caller.Sight.Sees(round.Database) ? round.Database : null)).ConfigureAwait(false);

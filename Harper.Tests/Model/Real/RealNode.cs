@@ -54,6 +54,8 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
 
     public HarperClient Client { get; private set; } = null!;
 
+    public DatabaseDirectory Databases => (DatabaseDirectory)_host!.Databases!;
+
     public IDatabaseHandle? Data => _host!.Databases!.Find(new DatabaseName("data"));
 
     /// <summary>Null: the table is not routed here.</summary>
