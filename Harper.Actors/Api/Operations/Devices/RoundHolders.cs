@@ -59,7 +59,7 @@ internal sealed class RoundHolders(OtherNodes others, MembershipView view, DataA
     /// <returns>A member whose changes are still missing; null: there is none.</returns>
     public async Task<NodeName?> AwaitAsync(IDatabaseHandle database, string device, DeviceRequest.Round round, CancellationToken cancellation)
     {
-        var wanted = round.After.Where(seen => Lacks(seen) && Sends(seen.Origin)).ToList();
+        var wanted = round.After.Where(seen => Lacks(seen) && Sends(seen.Origin)).DistinctBy(seen => seen.Origin).ToList();
         var coming = wanted.FindAll(seen => others.ConnectionWith(seen.Origin) is not null);
         await database.WaitUntilAsync(() => !coming.Exists(Lacks), Patience, cancellation).ConfigureAwait(false);
         foreach (var seen in wanted.Where(Lacks))
