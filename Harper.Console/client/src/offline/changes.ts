@@ -63,6 +63,8 @@ export function keyOf({ table, kind, key, json }: Draft, { key: name = 'id', key
     return crypto.randomUUID();
   }
   keyText(given);
+  // A key without a type is stored as the new record has it.
+  if (kind === 'insert' && (!keyType || keyType === 'Any')) return given;
   // These are the forms that the key has in a URL.
   return isText ? String(given) : keyType !== undefined && keyType !== 'Date' && String(Number(given)) === given ? Number(given) : given;
 }
