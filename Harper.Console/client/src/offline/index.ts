@@ -251,6 +251,8 @@ export class OpenDevice implements Device<any> {
   /** The record as its user last saw it. */
   #knownOf(table: string, key: unknown): Known | undefined {
     const [shown, last] = [this.#results.knownOf(table, key, true), this.#queue.lastChangeOf(table, key)];
+    // A large result shows a delete only after its rest.
+    if (last?.change.kind === 'delete' && !last.write.stamp) return undefined;
     if (shown?.isWhole || (shown && !last)) return shown;
     if (last) return leftBy(last.change) ?? shown;
     const row = this.#fetched.get(nameOf(table, key));
