@@ -81,6 +81,7 @@ export class OpenDevice implements Device<any> {
   }
 
   async sent(): Promise<void> {
+    await earlierWrites();
     await this.#order;
     await this.#adding;
     await this.#until(() => this.#status.waiting === 0);
@@ -99,6 +100,7 @@ export class OpenDevice implements Device<any> {
     const facts = drafts.map(({ table }) => this.#factsOf(table)), refusing = facts.find(one => one.refusal);
     if (refusing) throw new HarperError(refusing.status!, refusing.refusal!);
     if (new Set(facts.flatMap(one => one.database ?? [])).size > 1) throw new HarperError(400, 'A transaction writes the tables of one database');
+    await earlierWrites();
     if (drafts.length > 0) await (await this.#inOrder(async () => ({ added: this.#add(drafts) }))).added;
   }
 
@@ -389,5 +391,8 @@ export class OpenDevice implements Device<any> {
     });
   }
 }
+
+/** The write of a table reaches the device one microtask after its call, and must not be overtaken by a later call. */
+const earlierWrites = (): Promise<void> => Promise.resolve();
 
 const leftBy = ({ kind, after }: Change): Known | undefined => (kind === 'delete' ? undefined : after);
