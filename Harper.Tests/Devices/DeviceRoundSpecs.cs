@@ -1,5 +1,7 @@
 using System.Text;
 using System.Text.Json;
+using Harper.Core.Devices;
+using Harper.Core.Positions;
 using Harper.Tests.Components;
 using Harper.Tests.Model.Expected;
 using Harper.Tests.Model.Real;
@@ -104,6 +106,16 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
         using var greeting = new StringContent("""{"tables":["Note"]}""", Encoding.UTF8, "application/vnd.harper.device");
 
         Assert.Equal(503, (await Assert.ThrowsAsync<Refusal>(() => node.RestAsync("POST", "/.well-known/harper-device", greeting))).Status);
+    }
+
+    [Fact]
+    public void A_database_that_was_restored_should_be_another_holder()
+    {
+        var positions = new ReplicationPositions { Incarnation = Guid.NewGuid(), Head = 7 };
+        var restored = RoundState.HolderOf(new("a"), SetBack.Restored(positions));
+
+        Assert.NotEqual(RoundState.HolderOf(new("a"), positions), restored);
+        Assert.Equal("a", new RoundState(1, "tag", 0, restored).Node().Value);
     }
 
     private async Task<JsonElement> SendAsync(params string[] changes) => await AskAsync(new

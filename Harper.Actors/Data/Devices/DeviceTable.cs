@@ -42,7 +42,7 @@ internal sealed class DeviceTable(IDatabaseHandle database, NodeName self, strin
     public IDatabaseHandle Database => database;
 
     /// <summary>This node as the holder of a round.</summary>
-    public string Holder => RoundState.HolderOf(self, database.Engine.Positions.Incarnation);
+    public string Holder => RoundState.HolderOf(self, database.Engine.Positions);
 
     private string OwnId => $"{device}/{self}";
 

@@ -1,4 +1,5 @@
 using Harper.Core.Identity;
+using Harper.Core.Positions;
 
 namespace Harper.Core.Devices;
 
@@ -18,7 +19,8 @@ internal sealed record RoundState(long Round, string Tag, int Turn, string Holde
     public double Version { get; init; }
 
     /// <summary>A database that was made anew or set back may have forgotten its rounds, so it is another holder.</summary>
-    public static string HolderOf(NodeName node, Guid incarnation) => $"{incarnation:N}/{node}";
+    public static string HolderOf(NodeName node, ReplicationPositions positions) =>
+        $"{positions.Incarnation:N}{(positions.SetBackAt is { } head ? $"-{BitConverter.DoubleToInt64Bits(head):x}" : "")}/{node}";
 
     public NodeName Node() => new(Holder[(Holder.IndexOf('/', StringComparison.Ordinal) + 1)..]);
 
