@@ -114,7 +114,7 @@ internal sealed class OperationsComposition
             new BackupOperations(databases, node.Running.Jobs, node.Running.Services.Clock, self, config.Storage.BackupPath),
             security.Certificates.CreateOperations(),
             .. moving.Families,
-            RoundHolders = new Actors.Devices.RoundHolders(node.Cluster.Others, node.Cluster.View, data),
+            RoundHolders = new Actors.Devices.RoundHolders(node.Cluster.Others, node.Cluster.View, data, Components.Resources, node.Running.Services.Clock),
             .. Components.Families,
         ];
         var permissions = new RolePermissions(databases, users) { TrustsPeers = config.Get<string>(ConfigCatalogue.OperationsFromPeers) == "all" };

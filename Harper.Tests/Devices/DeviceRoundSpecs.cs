@@ -1,6 +1,8 @@
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Harper.Core.Devices;
+using Harper.Core.Membership;
 using Harper.Core.Positions;
 using Harper.Tests.Components;
 using Harper.Tests.Model.Expected;
@@ -16,6 +18,7 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
     private static readonly string[] Paths = ["Note", "Seat", "Guarded", "None"];
 
     private readonly string _device = $"{Guid.NewGuid():N}";
+    private readonly Dictionary<string, double> _after = [];
     private int _round;
 
     private RealNode Node => shared.Node;
@@ -90,7 +93,9 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
         foreach (var round in (int[])[0, 1])
         {
             _round = round;
-            Assert.Equal(409, (await Assert.ThrowsAsync<Refusal>(() => SendAsync())).Status);
+            var refusal = await Assert.ThrowsAsync<Refusal>(() => SendAsync());
+            Assert.Equal(409, refusal.Status);
+            Assert.Contains("DeviceSetBack", refusal.Answer, StringComparison.Ordinal);
         }
 
         Assert.Equal(401, (await Assert.ThrowsAsync<Refusal>(() => AskAsync(new { user = "@ann", tables = Paths }))).Status);
@@ -118,6 +123,99 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
         Assert.Equal("a", new RoundState(1, "tag", 0, restored).Node().Value);
     }
 
+    [Fact]
+    public async Task A_node_should_let_a_device_wait_for_a_table_that_another_member_has()
+    {
+        var prefix = Loopback.TakePrefix();
+        await using var links = new CuttableLinks();
+        await using RealNode a = new('a', $"{prefix}.2", new MovedClock()), b = new('b', $"{prefix}.3", new MovedClock());
+        links.Open(a.Address);
+        links.Open(b.Address);
+        await Task.WhenAll(a.StartAsync(), b.StartAsync());
+        var authorization = new { username = "admin", password = SecuredNode.Password };
+        await b.DoAsync(new { operation = "add_node", url = CuttableLinks.UrlOf(a.Address), authorization });
+        await a.DoAsync(new Application { ["resources.js"] = "export class Own extends Resource {}" }.Deployment("own"));
+
+        await Wait.UntilAsync(async () => await StatusesAsync() == "503 404", "b tells the path of a from one that nobody has");
+
+        async Task<string> StatusesAsync()
+        {
+            using var greeting = new StringContent("""{"tables":["Own","None"]}""", Encoding.UTF8, "application/vnd.harper.device");
+            try
+            {
+                var tables = JsonElement.Parse(await b.RestAsync("POST", "/.well-known/harper-device", greeting)).Member("tables");
+                return string.Join(' ', tables.EnumerateObject().Select(table => table.Value.Member("status")));
+            }
+            catch (Refusal joining) when (joining.Status == 503)
+            {
+                return "";
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_round_should_wait_until_it_would_win_over_what_its_device_has_seen()
+    {
+        const string Change = """{"table":"Note","kind":"put","key":"later","value":{}}""";
+        _after["ahead"] = DateTimeOffset.UtcNow.AddSeconds(50).ToUnixTimeMilliseconds();
+        Assert.Equal(503, (await Assert.ThrowsAsync<Refusal>(() => SendAsync(Change))).Status);
+
+        _after["ahead"] -= 50_000;
+        Assert.True((await SendAsync(Change)).Member("version").GetDouble() > _after["ahead"]);
+    }
+
+    [Fact]
+    public void Directions_should_not_part_records_from_their_rounds()
+    {
+        var rule = FlowRule.Parse(JsonElement.Parse("""{"sendsTo":[{"database":"data","excludeTables":["Note","hdb_device"]}]}"""))!;
+
+        Assert.Equal("all but Note", rule.SendsFor(new("b"), new("data")).ToString());
+    }
+
+    [Fact]
+    public async Task A_round_that_may_have_no_row_should_refuse_its_first_write()
+    {
+        var round = new { device = _device, database = "system", node = "0/a", round = 1, tag = "t", after = _after, writes = Array.Empty<object>() };
+        var answer = await AskAsync(round);
+
+        Assert.Equal((0, 400), (answer.Member("taken").GetInt32(), answer.Member("status").GetInt32()));
+    }
+
+    [Fact]
+    public async Task A_write_under_a_former_name_should_count_and_be_checked_as_the_present_one()
+    {
+        await SendAsync("""{"table":"Item","kind":"insert","key":"r","value":{"pieces":1}}""");
+        await SendAsync(
+            """{"table":"Item","kind":"patch","key":"r","value":{"pieces":5},"seen":{"pieces":1}}""",
+            """{"table":"Item","kind":"patch","key":"r","value":{"pieces":{"__op__":"add","value":2}},"seen":{"pieces":5}}""");
+        var wrong = await SendAsync("""{"table":"Item","kind":"patch","key":"r","value":{"pieces":"many"}}""");
+
+        Assert.Contains("stock must be", wrong.Member("refusal").GetString(), StringComparison.Ordinal);
+        Assert.Equal(7, JsonElement.Parse(await Node.RestAsync("GET", "/Item/r")).Member("stock").GetInt32());
+        Assert.Empty(await ConflictsOfItemAsync("r"));
+    }
+
+    [Fact]
+    public async Task What_a_device_wrote_itself_should_be_no_conflict_in_whatever_form_it_is_stored()
+    {
+        var file = Json.Text(new { name = "a.png", type = "image/png", base64 = "own"u8.ToArray() });
+        var digest = Convert.ToHexStringLower(SHA256.HashData("own"u8));
+        const string Own = """{"stock":1,"day":"2024-03-11","price":"1.005"}""";
+        await SendAsync($$$"""{"table":"Item","kind":"insert","key":"o","value":{{{Own}}},"files":{"photo":{{{file}}}}}""");
+        var answer = await SendAsync(
+            $$$"""{"table":"Item","kind":"put","key":"o","seenFiles":{"photo":"{{{digest}}}"},"seen":{{{Own}}},"value":{"stock":2}}""");
+
+        Assert.Equal(1, answer.Member("taken").GetInt32());
+        Assert.Empty(await ConflictsOfItemAsync("o"));
+        Assert.Equal("new", JsonElement.Parse(await Node.RestAsync("GET", "/Item/o")).Member("state").GetString());
+        var facts = (await AskAsync(JsonElement.Parse("""{"tables":["Item"]}"""))).Member("tables").Member("Item");
+        Assert.Equal("""{"state":"new"}""", facts.Member("filled").GetRawText());
+    }
+
+    private async Task<IEnumerable<JsonElement>> ConflictsOfItemAsync(string key) =>
+        (await Node.DoAsync(new { operation = "get_conflicts", table = "Item" })).Member("conflicts").EnumerateArray()
+            .Where(conflict => conflict.Member("key").ValueEquals(key));
+
     private async Task<JsonElement> SendAsync(params string[] changes) => await AskAsync(new
     {
         device = _device,
@@ -125,7 +223,7 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
         node = (await AskAsync(new { tables = Paths })).Member("tables").Member("Note").Member("node"),
         round = ++_round,
         tag = $"{Guid.NewGuid():N}",
-        after = new { },
+        after = _after,
         writes = changes.Select(change => new[] { JsonElement.Parse(change) }),
     });
 
@@ -143,6 +241,10 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
             {
                 ["schema.graphql"] = """
                     type Note @table @export { id: ID @primaryKey  text: String  count: Int  day: Date  photo: Blob  made: Float @createdTime }
+                    type Item @table @export @sealed {
+                      id: ID @primaryKey  stock: Int! @renamed(from: "pieces")  state: String @default(value: "new")
+                      price: Decimal @decimal(precision: 10, scale: 2)  day: Date  photo: Blob
+                    }
                     type Seat @table(consistency: "cluster") @export { id: ID @primaryKey }
                     """,
                 ["resources.js"] = "export class Guarded extends tables.Note { allowUpdate() { return false; } }",

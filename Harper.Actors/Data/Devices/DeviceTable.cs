@@ -24,7 +24,7 @@ internal sealed record DeviceRows(RoundState State, string? OwnTag);
 /// <param name="device">See <see cref="IdOf"/>.</param>
 internal sealed class DeviceTable(IDatabaseHandle database, NodeName self, string device)
 {
-    public static readonly TableName Name = new("hdb_device");
+    public static readonly TableName Name = RoundTable.Name;
 
     private const int HashLetters = 24;
 

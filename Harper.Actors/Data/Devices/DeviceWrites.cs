@@ -9,6 +9,7 @@ using Harper.Core.Identity;
 using Harper.Core.Json;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
@@ -27,16 +28,18 @@ internal sealed class DeviceWrites(DataSession session, ResourceDirectory resour
     public required Func<string?, string, UploadedType> TypeOf { get; init; }
 
     /// <summary>Says what a device must know of a table to queue its writes and to show them, or why the caller has no such table.</summary>
-    public void Describe(string path, NodeName self, Utf8JsonWriter json)
+    /// <param name="doubt">Why this node cannot say that there is no such table; null: it can.</param>
+    public void Describe(string path, NodeName self, OperationError? doubt, Utf8JsonWriter json)
     {
         json.WriteStartObject(path);
         try
         {
+            if (doubt is not null) throw doubt;
             var (database, name) = TableAt(path);
             var needed = session.Caller.On(database, name).Granted;
             Describe(path, session.Table(database, name, needed == Grants.None ? Grants.Read : needed), self, json);
         }
-        catch (OperationError error) when (error.Status < 500)
+        catch (OperationError error) when (error.Status < 500 || error == doubt)
         {
             json.WriteNumber("status", error.Status);
             json.WriteString("refusal", error.Message);
@@ -51,6 +54,7 @@ internal sealed class DeviceWrites(DataSession session, ResourceDirectory resour
     {
         var table = Open(change.Table, change.Mode switch { WriteMode.Insert => Grants.Insert, WriteMode.Delete => Grants.Delete, _ => Grants.Update });
         if (table.DatabaseName != database) throw OperationError.Bad($"/{change.Table} lies in another database than the rest of its transaction");
+        change = QueuedValues.Renamed(change, table.Definition);
         var needsRecord = change.Mode switch
         {
             WriteMode.Update => true,
@@ -61,7 +65,7 @@ internal sealed class DeviceWrites(DataSession session, ResourceDirectory resour
         var key = KeyOf(change.Key, table);
         var condition = (change.Mode == WriteMode.Insert ? WriteCondition.Freed : new WriteCondition()) with
         {
-            Device = new DeviceSight(MembersOf(change.Seen), needsRecord),
+            Device = QueuedValues.SightOf(change, table.Definition, needsRecord),
             Seen = table.Readable,
             MayCreate = change.Mode != WriteMode.Put || table.Permission.Granted.HasFlag(Grants.Insert),
         };
@@ -76,14 +80,6 @@ internal sealed class DeviceWrites(DataSession session, ResourceDirectory resour
     }
 
     private static OperationError OwnCode(string path) => new(405, Exclusions.WordsOf(TableFeature.QueuedWriteToClass, path));
-
-    private static Dictionary<string, JsonElement> MembersOf(JsonElement seen)
-    {
-        Dictionary<string, JsonElement> members = [];
-        if (seen.ValueKind != JsonValueKind.Object) return members;
-        foreach (var member in seen.EnumerateObject()) members[member.Name] = member.Value;
-        return members;
-    }
 
     private static KeyName KeyOf(JsonElement key, TableAccess table)
     {
@@ -116,13 +112,9 @@ internal sealed class DeviceWrites(DataSession session, ResourceDirectory resour
         json.WriteEndObject();
 
         json.WriteStartObject("filled");
-        foreach (var (name, value) in session.Caller.Rules?.On(table.Database.Engine.Catalog, definition)?.Fills ?? [])
-        {
-            if (value.Length == 0 || !table.MayRead(name)) continue;
-            json.WritePropertyName(name);
-            JsonRecordWriter.WriteValue(value, json);
-        }
-
+        var (defaults, filled) = (TableEncoder.Of(definition).Defaults, new HashSet<string>());
+        foreach (var attribute in definition.Attributes) Fill(attribute.Name, defaults is null ? default : defaults.Find(attribute.Name));
+        foreach (var (name, value) in session.Caller.Rules?.On(table.Database.Engine.Catalog, definition)?.Fills ?? []) Fill(name, value);
         json.WriteEndObject();
 
         json.WriteStartArray("derived");
@@ -138,6 +130,13 @@ internal sealed class DeviceWrites(DataSession session, ResourceDirectory resour
         }
 
         json.WriteEndObject();
+
+        void Fill(string name, ReadOnlySpan<byte> value)
+        {
+            if (value.IsEmpty || !table.MayRead(name) || !filled.Add(name)) return;
+            json.WritePropertyName(name);
+            JsonRecordWriter.WriteValue(value, json);
+        }
     }
 
     /// <summary>The checks of a class would not run, so a device may not write past them.</summary>

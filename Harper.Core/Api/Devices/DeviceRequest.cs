@@ -10,7 +10,11 @@ namespace Harper.Core.Devices;
 /// <param name="Table">The path under which the table is exported.</param>
 /// <param name="Seen">An object with the attributes as the device showed them, if it had the record.</param>
 /// <param name="Files">An object that gives attributes a <c>name</c>, a <c>type</c> and their content as <c>base64</c>.</param>
-internal sealed record DeviceChange(string Table, WriteMode Mode, JsonElement Key, JsonElement Value, JsonElement Seen, JsonElement Files);
+internal sealed record DeviceChange(string Table, WriteMode Mode, JsonElement Key, JsonElement Value, JsonElement Seen, JsonElement Files)
+{
+    /// <summary>An object with the SHA-256 of each file that the device itself had put where this change overwrites it.</summary>
+    public JsonElement SeenFiles { get; init; }
+}
 
 /// <summary>What a device sends (ADR 37).</summary>
 /// <param name="User">The one to whom its store belongs; null: no node has named one yet.</param>
@@ -53,7 +57,10 @@ internal abstract record DeviceRequest(string? User)
             _ => throw Malformed(),
         };
         return new(
-            NameOf(change.GetProperty("table")), mode, change.GetProperty("key"), Member(change, "value"), Member(change, "seen"), Member(change, "files"));
+            NameOf(change.GetProperty("table")), mode, change.GetProperty("key"), Member(change, "value"), Member(change, "seen"), Member(change, "files"))
+        {
+            SeenFiles = Member(change, "seenFiles"),
+        };
     }
 
     private static JsonElement Member(JsonElement of, string name) => of.TryGetProperty(name, out var member) ? member : default;
@@ -77,5 +84,9 @@ internal abstract record DeviceRequest(string? User)
 
         /// <summary>Each takes effect whole or not at all.</summary>
         public required DeviceChange[][] Writes { get; init; }
+
+        /// <summary>Whether the device has seen a change that would win over a write of this version. No node takes one from further ahead.</summary>
+        public bool FollowsLaterThan(double version, double mostAheadMs) =>
+            Array.Exists(After, seen => seen.Version > version && seen.Version <= version + mostAheadMs);
     }
 }

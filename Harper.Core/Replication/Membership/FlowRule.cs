@@ -135,7 +135,9 @@ public sealed record FlowRule(
         {
             if (entry.Peer is { } named && named != peer) continue;
             if (entry.Database is { } only && only != database) continue;
-            filter = filter.Or(TableFilter.AllBut(entry.ExcludeTables));
+
+            // The writes of a device would run again if they travelled without the row of their round.
+            filter = filter.Or(TableFilter.AllBut(entry.ExcludeTables.Where(table => table != Schema.RoundTable.Name)));
         }
         return filter;
     }

@@ -44,7 +44,8 @@ internal sealed class DeviceEndpoint(
             // The tables of a closed database have no paths. A device that heard so would take back all its writes to them.
             if (data.Databases.Closed.Any() && !Array.TrueForAll(greeting.Tables, resources.All.ContainsKey))
                 throw RoundHolders.Later($"{holders.Self} cannot use one of its databases now");
-            return ResourceAnswer.Json(json => Greet(caller, greeting, json));
+            var doubts = await holders.DoubtsAsync(greeting.Tables, aborted).ConfigureAwait(false);
+            return ResourceAnswer.Json(json => Greet(caller, greeting, doubts, json));
         }
 
         var round = (DeviceRequest.Round)request;
@@ -54,14 +55,14 @@ internal sealed class DeviceEndpoint(
 
     private DeviceWrites WritesOf(DataSession session) => new(session, resources, mostFileBytes) { TypeOf = MultipartRecord.TypeOf };
 
-    private void Greet(Caller caller, DeviceRequest.Greeting greeting, Utf8JsonWriter json)
+    private void Greet(Caller caller, DeviceRequest.Greeting greeting, Dictionary<string, OperationError> doubts, Utf8JsonWriter json)
     {
         using var session = data.Open(caller);
         var writes = WritesOf(session);
         json.WriteStartObject();
         json.WriteString("user", caller.User);
         json.WriteStartObject("tables");
-        foreach (var path in greeting.Tables.Distinct()) writes.Describe(path, holders.Self, json);
+        foreach (var path in greeting.Tables.Distinct()) writes.Describe(path, holders.Self, doubts.GetValueOrDefault(path), json);
         json.WriteEndObject();
         json.WriteEndObject();
     }

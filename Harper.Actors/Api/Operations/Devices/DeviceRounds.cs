@@ -5,6 +5,7 @@ using Harper.Core.Devices;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
+using Harper.Core.Transactions;
 
 namespace Harper.Actors.Devices;
 
@@ -49,17 +50,32 @@ internal sealed class DeviceRounds(RoundHolders holders, DataAccess data, Func<D
             var table = holders.TableOf(round.Database, device);
             var rows = table is not null && known.IsOf(round.Beginning) ? table.Read(known) : new DeviceRows(known, null);
             if (!(known = rows.State).IsOf(round.Beginning))
-                throw new OperationError(409, "The store of this device was copied or set back, so nobody knows which of its writes have taken effect");
+            {
+                throw new OperationError(409, "The store of this device was copied or set back, so nobody knows which of its writes have taken effect")
+                {
+                    // By this a device tells it from the 409 of a proxy.
+                    Kind = "DeviceSetBack",
+                };
+            }
+
             if (known.Taken is not null)
             {
                 if (table is not null) await holders.ConfirmAsync(caller, table, known, cancellation).ConfigureAwait(false);
+                await holders.ConfirmAtHolderAsync(round.Database, device, known, cancellation).ConfigureAwait(false);
                 return new RoundAnswer(known, table?.Holder);
             }
 
-            if (table is not null && rows.OwnTag is null) AdmitRow(caller, table);
-            if (table is null || known.Holder != table.Holder)
-                known = await holders.ClaimAsync(round.Database, device, known, table?.Holder, cancellation).ConfigureAwait(false);
-            else if (await EndAsync(caller, round, device, table, rows, cancellation).ConfigureAwait(false) is { } answer) return answer;
+            // Without a row the round cannot run here. Its holder can still say so, and the queue goes on.
+            var (holder, refusal) = (table?.Holder, table is not null && rows.OwnTag is null ? RefusalOfRow(caller, table) : null);
+            if (refusal is not null && (known.Holder == holder || round.Database.IsForSuperUsers)) return new RoundAnswer(known, holder, refusal);
+            if (table is null || known.Holder != holder)
+            {
+                known = await holders.ClaimAsync(round.Database, device, known, refusal is null ? holder : null, cancellation).ConfigureAwait(false);
+                continue;
+            }
+
+            var ending = holders.HoldAsync(table, device, known.Holder, () => EndAsync(caller, round, device, table, rows, cancellation));
+            if (await ending.ConfigureAwait(false) is { } answer) return answer;
         }
 
         throw RoundHolders.Later("Several nodes have the same request");
@@ -69,13 +85,14 @@ internal sealed class DeviceRounds(RoundHolders holders, DataAccess data, Func<D
     private static bool IsRefusal(OperationError error) =>
         error is { Status: >= 400 and < 500 and not (401 or 408 or 429), IsTransient: false, LacksPeers: false };
 
-    private static void AdmitRow(Caller caller, DeviceTable table)
+    /// <summary>Null: the caller may have a row on this node.</summary>
+    private static OperationError? RefusalOfRow(Caller caller, DeviceTable table)
     {
         var (name, tables) = (table.Database.Name, table.Database.Engine.Catalog.Tables.Values);
-        if (name.IsForSuperUsers) throw OperationError.Bad($"Devices do not write to '{name}'");
-        if (tables.Any(one => (caller.On(name, one.Name).Granted & ~Grants.Read) != Grants.None)) return;
-        if (!tables.Any(one => one.Exported) || table.HasUserAtLeast(MostRowsOfReader))
-            throw OperationError.Forbidden("The role of this user may write no table of the database");
+        if (name.IsForSuperUsers) return OperationError.Bad($"Devices do not write to '{name}'");
+        if (tables.Any(one => (caller.On(name, one.Name).Granted & ~Grants.Read) != Grants.None)) return null;
+        return !tables.Any(one => one.Exported) || table.HasUserAtLeast(MostRowsOfReader)
+            ? new OperationError(403, "The role of this user may write no table of the database") : null;
     }
 
     /// <summary>Commits the writes, or else their first half, and so on. Only a write that fails by itself is refused.</summary>
@@ -84,6 +101,7 @@ internal sealed class DeviceRounds(RoundHolders holders, DataAccess data, Func<D
         Caller caller, DeviceRequest.Round round, string device, DeviceTable table, DeviceRows rows, CancellationToken cancellation)
     {
         var lacked = await holders.AwaitAsync(table.Database, device, round, cancellation).ConfigureAwait(false);
+        holders.RequireTime(table.Database, round);
         OperationError? refusal = null;
         for (var count = round.Writes.Length; ; count /= 2)
         {
@@ -100,8 +118,10 @@ internal sealed class DeviceRounds(RoundHolders holders, DataAccess data, Func<D
             catch (OperationError error) when (IsRefusal(error))
             {
                 if (table.Read(rows.State) != rows) return null;
-                if (count == 0) throw RoundHolders.Later(error.Message);
+                if (count == 0 || WriteCondition.IsStaleRead(error.Message)) throw RoundHolders.Later(error.Message);
                 if (count == 1 && lacked is { } origin && DependsOnRecords(error)) throw Behind(origin);
+                var paths = count == 1 && error.Status == 404 ? round.Writes[0].Select(change => change.Table) : [];
+                if ((await holders.DoubtsAsync(paths, cancellation).ConfigureAwait(false)).Values.FirstOrDefault() is { } doubt) throw doubt;
                 refusal = error;
             }
             catch (OperationError passing) when (passing.Status < 500)

@@ -4,17 +4,23 @@ using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Membership;
 using Harper.Actors.Operations;
+using Harper.Actors.Resources;
+using Harper.Core.Commit;
 using Harper.Core.Devices;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Records;
+using Harper.Core.Time;
 
 namespace Harper.Actors.Devices;
 
 /// <summary>What nodes ask each other about the round of a device (ADR 37).</summary>
-internal sealed class RoundHolders(OtherNodes others, MembershipView view, DataAccess data) : IOperationFamily
+internal sealed class RoundHolders(OtherNodes others, MembershipView view, DataAccess data, ResourceDirectory resources, IClock clock) : IOperationFamily
 {
     private const string Operation = "device_round";
+
+    /// <summary>The rounds that this node is trying to commit, each with the holder that it was when it began.</summary>
+    private readonly List<(string Device, DatabaseName Database, string Holder)> _running = [];
 
     public IEnumerable<OperationEntry> Entries => [new(Operation, OperationAccess.Node, TellAsync)];
 
@@ -31,18 +37,65 @@ internal sealed class RoundHolders(OtherNodes others, MembershipView view, DataA
         : data.Databases.Find(name) is { } database ? new DeviceTable(database, Self, device)
         : data.Databases.WhyClosed(name) is null ? null : throw Later($"{Self} cannot use its database now");
 
+    /// <summary>Runs a round unless this node has ceased to be its holder. Until that ends, nobody hears that the holder is gone.</summary>
+    public async Task<RoundAnswer?> HoldAsync(DeviceTable table, string device, string holder, Func<Task<RoundAnswer?>> run)
+    {
+        var running = (device, table.Database.Name, holder);
+        lock (_running) _running.Add(running);
+        try
+        {
+            return table.Holder == holder ? await run().ConfigureAwait(false) : null;
+        }
+        finally
+        {
+            lock (_running) _running.Remove(running);
+        }
+    }
+
+    /// <summary>For the paths that this node lacks and another member has or may have: why their writes must wait, and not be refused.</summary>
+    public async Task<Dictionary<string, OperationError>> DoubtsAsync(IEnumerable<string> paths, CancellationToken cancellation)
+    {
+        string[] lacking = [.. paths.Where(path => !resources.All.ContainsKey(path)).Distinct()];
+        Dictionary<string, OperationError> doubts = [];
+        if (lacking.Length == 0) return doubts;
+        foreach (var (exported, reason) in await Task.WhenAll(others.Deciding.Select(ExportedAsync)).ConfigureAwait(false))
+            foreach (var path in exported) doubts.TryAdd(path, Later($"{Self} lacks /{path}, {reason}"));
+        return doubts;
+
+        async Task<(string[], string)> ExportedAsync(NodeName peer)
+        {
+            try
+            {
+                var told = await others.CallAsync(peer, new { operation = Operation, paths = lacking }, Patience, cancellation).ConfigureAwait(false);
+                return (told.Deserialize<Exported>(OtherNodes.Json)!.Paths, $"which {peer} has");
+            }
+            catch (PeerCallException)
+            {
+                return (lacking, $"and {peer} cannot be asked for it");
+            }
+        }
+    }
+
+    /// <summary>Lets a round wait until its writes would win over all that its device has seen. The device's word moves no clock.</summary>
+    public void RequireTime(IDatabaseHandle database, DeviceRequest.Round round)
+    {
+        if (round.FollowsLaterThan(Math.Max(clock.NowMs, database.Engine.Positions.Head), EngineSettings.Default.MaxClockAheadMs))
+            throw Later($"The clock of {Self} is behind a change that the device has seen");
+    }
+
     /// <summary>Asks the holder of an open round to pass it on, and gives the state that follows.</summary>
-    /// <param name="heir">This node as a holder; null: it lacks the database, and only asks.</param>
+    /// <param name="heir">This node as a holder; null: it cannot hold the round, and only asks.</param>
     /// <exception cref="OperationError">503: a node that may have run the round does not answer.</exception>
     public async Task<RoundState> ClaimAsync(DatabaseName database, string device, RoundState known, string? heir, CancellationToken cancellation)
     {
         var (question, holder) = (new Question(Operation, database.Value, device, known, heir), known.Node());
+        if (holder == Self) RequireHolder(TableOf(database, device), device);
         var isMember = holder == Self || others.All.Contains(holder);
         if (isMember && holder != Self)
         {
             var told = await AskAsync(holder, question, cancellation).ConfigureAwait(false);
             if (told.State != known) return told.State;
-            if (told.Holder == known.Holder) throw Later($"{Self} lacks their database");
+            if (told.Holder == known.Holder) throw Later($"{Self} cannot take over from {holder}");
         }
 
         // The holder is gone for good, so only what it has given the others can ever count.
@@ -98,10 +151,36 @@ internal sealed class RoundHolders(OtherNodes others, MembershipView view, DataA
     /// <summary>A round may have ended here without the confirmations that are due by default. Its repeat must then wait for them too.</summary>
     public async Task ConfirmAsync(Caller caller, DeviceTable table, RoundState state, CancellationToken cancellation)
     {
-        if (data.Writes.Pipeline.DefaultConfirmations == 0 || state.Taken is not > 0 || state.Holder != table.Holder) return;
+        if (data.Writes.Pipeline.Confirmations.ByDefault == 0 || state.Taken is not > 0 || state.Holder != table.Holder) return;
         using var session = data.Open(caller);
         await table.RepeatAsync(session, state).ConfigureAwait(false);
         await session.CommitAsync(default, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>A row that came from the holder proves one copy of the round. Only the holder can wait for more.</summary>
+    public async Task ConfirmAtHolderAsync(DatabaseName database, string device, RoundState state, CancellationToken cancellation)
+    {
+        if (data.Writes.Pipeline.Confirmations.ByDefault > 1 && state.Taken > 0 && state.Node() != Self && others.All.Contains(state.Node()))
+            await AskAsync(state.Node(), new Question(Operation, database.Value, device, state, null), cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>This node as a holder; null: it lacks the database.</summary>
+    /// <exception cref="OperationError">503: the round of the device still runs under a former holder, so rows that are read now may lack its end.</exception>
+    private string? RequireHolder(DeviceTable? table, string device)
+    {
+        if (table?.Holder is not { } holder) return null;
+        lock (_running)
+        {
+            return _running.Exists(one => one.Device == device && one.Database == table.Database.Name && one.Holder != holder)
+                ? throw Later($"{Self} is still working on an earlier request") : holder;
+        }
+    }
+
+    private OperationAnswer TellExported(JsonElement paths)
+    {
+        if (!others.Ready.IsCompleted || data.Databases.Closed.Any()) throw Later($"{Self} cannot use all of its databases now");
+        var exported = new Exported([.. paths.EnumerateArray().Select(path => path.ToString()).Where(resources.All.ContainsKey)]);
+        return OperationAnswer.Json(JsonSerializer.SerializeToElement(exported, OtherNodes.Json));
     }
 
     private async Task<Told> AskAsync(NodeName peer, Question question, CancellationToken cancellation)
@@ -118,8 +197,10 @@ internal sealed class RoundHolders(OtherNodes others, MembershipView view, DataA
 
     private async ValueTask<OperationAnswer> TellAsync(OperationCall call, CancellationToken cancellation)
     {
+        if (call.Body.TryGetProperty("paths", out var paths) && paths.ValueKind == JsonValueKind.Array) return TellExported(paths);
         var (name, device, known, heir) = QuestionOf(call);
         var table = TableOf(name, device);
+        var holder = RequireHolder(table, device);
         var rows = table?.Read(known) ?? new DeviceRows(known, null);
         var state = rows.State;
         if (table is not null && state.IsOf(known))
@@ -132,7 +213,7 @@ internal sealed class RoundHolders(OtherNodes others, MembershipView view, DataA
             }
         }
 
-        var told = new Told(state, table?.Holder, known.Node() == Self || others.All.Contains(known.Node()), table?.Database.VersionOf(Self) ?? 0);
+        var told = new Told(state, holder, known.Node() == Self || others.All.Contains(known.Node()), table?.Database.VersionOf(Self) ?? 0);
         return OperationAnswer.Json(JsonSerializer.SerializeToElement(told, OtherNodes.Json));
     }
 
@@ -152,6 +233,8 @@ internal sealed class RoundHolders(OtherNodes others, MembershipView view, DataA
             ? (new DatabaseName(name), asked.Device, asked.State, asked.Heir)
             : throw OperationError.Bad("'database', 'device' and 'state' must name the round of a device");
     }
+
+    private sealed record Exported(string[] Paths);
 
     private sealed record Question(string Operation, string Database, string Device, RoundState State, string? Heir);
 

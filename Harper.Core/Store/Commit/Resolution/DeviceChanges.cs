@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.Security.Cryptography;
 using System.Text.Json;
 using Harper.Core.Conflicts;
 using Harper.Core.Json;
@@ -88,6 +89,9 @@ internal static class DeviceChanges
     /// <summary>A device knows dates, bytes and files only as JSON shows them, so they are compared in that form.</summary>
     private static bool WasSeen(DeviceSight sight, string name, ReadOnlySpan<byte> value)
     {
+        if (sight.Converted?.GetValueOrDefault(name) is { } converted && ConflictRule.AreEqual(converted, value)) return true;
+        if (sight.Files?.GetValueOrDefault(name) is { ValueKind: JsonValueKind.String } digest && BlobValue.TryRead(value, out var blob))
+            return digest.ValueEquals(blob.Content is { } content ? Convert.ToHexStringLower(SHA256.HashData(content.Span)) : blob.File);
         if (!sight.Values.TryGetValue(name, out var seen)) return false;
         var shown = new ArrayBufferWriter<byte>();
         try
