@@ -34,6 +34,10 @@ export class Nodes {
     return this.#urls[0]!;
   }
 
+  get count(): number {
+    return this.#urls.length;
+  }
+
   /** Ends what begins now. Undefined: this kind of `auth` has no sign-out. */
   get signedOut(): AbortSignal | undefined {
     return typeof this.#auth === 'object' && 'signedOut' in this.#auth ? this.#auth.signedOut : undefined;

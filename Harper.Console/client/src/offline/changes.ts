@@ -19,7 +19,7 @@ export interface Facts {
   status?: number;
   /** The attributes into which the node writes its time, such as `Created Float` or `Updated Date`. */
   times?: Record<string, string>;
-  /** What a rule by row fills into a new record. */
+  /** What a default or a rule by row fills into a new record. */
   filled?: Row;
   /** The `FullText` fields with their attributes. */
   words?: Record<string, string[]>;
@@ -37,6 +37,8 @@ export interface Change extends Draft {
   key: unknown;
   /** JSON of the values that the user saw where this overwrites them. Undefined: the device did not have the record. */
   seen?: string;
+  /** The files of earlier writes of the device that this overwrites. */
+  seenFiles?: Record<string, Blob>;
   /** The record afterwards, with the sums of additions. It shows the same whether or not a result has the change yet, so none shows twice. */
   after: Known;
   /** The attributes that a patch changes. */
@@ -87,8 +89,10 @@ export function changeOf(draft: Draft, key: unknown, facts: Facts, before: Known
     change.names.push(name);
   }
   if (old && draft.kind !== 'insert') {
-    const overwritten = Object.entries(old).filter(([name, value]) => (!isPatch || Object.hasOwn(values, name)) && !(value instanceof Blob));
-    change.seen = stringify(Object.fromEntries(overwritten));
+    const overwritten = Object.entries(old).filter(([name]) => !isPatch || Object.hasOwn(values, name));
+    const files = overwritten.filter(([, value]) => value instanceof Blob);
+    change.seen = stringify(Object.fromEntries(overwritten.filter(([, value]) => !(value instanceof Blob))));
+    if (files.length > 0) change.seenFiles = Object.fromEntries(files);
   }
   return change;
 }
@@ -108,12 +112,22 @@ export const sizeOf = ({ changes }: Write): number => changes.reduce((sum, { jso
 
 export async function jsonOf({ changes }: Write): Promise<string> {
   const texts = [];
-  for (const { table, kind, key, json, seen, files } of changes) {
-    const contents = files && Object.fromEntries(await Promise.all(Object.entries(files).map(async ([name, file]) => [name, await sentOf(file)])));
-    const head = JSON.stringify({ table, kind, files: contents }).slice(0, -1);
+  for (const { table, kind, key, json, seen, files, seenFiles } of changes) {
+    const contents = { files: files && await mapFiles(files, sentOf), seenFiles: seenFiles && await mapFiles(seenFiles, digestOf) };
+    const head = JSON.stringify({ table, kind, ...contents }).slice(0, -1);
     texts.push(`${head},"key":${typeof key === 'bigint' ? key : JSON.stringify(key)},"value":${json},"seen":${seen ?? null}}`);
   }
   return `[${texts}]`;
+}
+
+async function mapFiles(files: Record<string, Blob>, read: (file: Blob) => Promise<unknown>): Promise<object> {
+  return Object.fromEntries(await Promise.all(Object.entries(files).map(async ([name, file]) => [name, await read(file)])));
+}
+
+/** Undefined: the browser has lost the file. The node then notes it as a conflict. */
+async function digestOf(file: Blob): Promise<string | undefined> {
+  const digest = await file.arrayBuffer().then(bytes => crypto.subtle.digest('SHA-256', bytes), () => undefined);
+  return digest && Array.from(new Uint8Array(digest), byte => byte.toString(16).padStart(2, '0')).join('');
 }
 
 function sentOf(file: Blob): Promise<object> {

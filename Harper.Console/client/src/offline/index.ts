@@ -8,7 +8,7 @@ import type { Requests } from '../requests.js';
 import type { Listener, LiveOptions } from '../result.js';
 import { removeStores, type SignOutOptions, storage, storeOf } from '../stores.js';
 import type { LiveStream } from '../stream.js';
-import { type Change, changeOf, type Facts, keyOf, type Known, type Row, shownOf } from './changes.js';
+import { type Change, changeOf, type Facts, keyOf, type Known, shownOf } from './changes.js';
 import type { Asked } from './kept-result.js';
 import { clearOtherStores } from './other-stores.js';
 import { nameOf, Queue } from './queue.js';
@@ -34,8 +34,10 @@ export class OpenDevice implements Device<any> {
   readonly #queue: Queue;
   readonly #sender: Sender;
   readonly #results: Results;
-  /** Records that `get` and `find` have brought. Their user has seen them too. */
-  readonly #fetched = new Map<string, Row>();
+  /** Records that `get` and `find` have brought, or that the device has written. Their user has seen them too. */
+  readonly #fetched = new Map<string, Known>();
+  /** The number of the last committed write that `#fetched` has. */
+  #lastFetched = 0;
   readonly #onStatus = new Set<() => void>();
   /** The tables that this tab has used, and whether a node has described them since the last failure. */
   readonly #tables = new Map<string, boolean>();
@@ -63,12 +65,21 @@ export class OpenDevice implements Device<any> {
     const name = storeOf(client.user, options.cluster ?? '');
     if (client.signedOut?.aborted) throw signedOutError();
     let device: OpenDevice | undefined, isRemoved = false;
+    // The tab of another person removes a store that it finds empty and unlocked.
+    const unlock = await new Promise<() => void>((locked, failed) => {
+      navigator.locks.request(name, { mode: 'shared' }, () => new Promise<void>(end => locked(() => end()))).catch(failed);
+    });
     const store = await Store.open(name, () => {
       isRemoved = true;
       storage()?.removeItem(name);
       device?.close(signedOutError());
+    }).catch(failure => {
+      unlock();
+      throw failure;
     });
-    await (device = new OpenDevice(client, options, store)).#begin(() => isRemoved);
+    device = new OpenDevice(client, options, store);
+    device.#closed.signal.addEventListener('abort', unlock);
+    await device.#begin(() => isRemoved);
     return device;
   }
 
@@ -106,7 +117,8 @@ export class OpenDevice implements Device<any> {
 
   clear(options: SignOutOptions = {}): void {
     // A worker has no list of the stores.
-    if (this.#status.waiting > 0 && !options.discard) throw new HarperError(409, 'Writes have not left this device: connect first, or discard them');
+    if (this.#status.waiting + this.#queue.refusedCount > 0 && !options.discard)
+      throw new HarperError(409, 'Writes have not left this device: connect first, or discard them');
     removeStores(this.client.user, options);
     indexedDB.deleteDatabase(this.store.name);
     this.close(signedOutError());
@@ -150,7 +162,9 @@ export class OpenDevice implements Device<any> {
       const found = errorOf(failure).status === 0 && await local();
       return found ? found.answer : Promise.reject(failure);
     });
-    for (const row of select ? [] : [answer ?? []].flat().slice(0, mostFetched)) this.#noteFetched(nameOf(table, row[this.#factsOf(table).key ?? 'id']), row);
+    if (key !== undefined && answer === undefined) this.#fetched.delete(nameOf(table, keyOf({ table, kind: 'put', key, json: '' }, this.#factsOf(table))));
+    for (const row of select ? [] : [answer ?? []].flat().slice(0, mostFetched))
+      this.#noteFetched(nameOf(table, row[this.#factsOf(table).key ?? 'id']), { row: structuredClone(row), isWhole: true });
     return answer;
   }
 
@@ -175,7 +189,6 @@ export class OpenDevice implements Device<any> {
 
   async #begin(isRemoved: () => boolean): Promise<void> {
     const { signal } = this.#closed, { signedOut, auth } = this.client;
-    void navigator.locks.request(this.store.name, { mode: 'shared' }, () => signal.aborted || new Promise(end => signal.addEventListener('abort', end)));
     const onSignedOut = () => {
       // A sign-out removes the store. A session that has only ended leaves the queue for the next one.
       this.store.forget().catch(() => undefined);
@@ -257,22 +270,33 @@ export class OpenDevice implements Device<any> {
     if (last?.change.kind === 'delete' && !last.write.stamp) return undefined;
     if (shown?.isWhole || (shown && !last)) return shown;
     if (last) return leftBy(last.change) ?? shown;
-    const row = this.#fetched.get(nameOf(table, key));
-    return row ? { row, isWhole: true } : this.#results.knownOf(table, key, false);
+    return this.#fetched.get(nameOf(table, key)) ?? this.#results.knownOf(table, key, false);
   }
 
-  #noteFetched(name: string, row: Row): void {
+  #noteFetched(name: string, known: Known | undefined): void {
     this.#fetched.delete(name);
-    if (this.#fetched.set(name, structuredClone(row)).size > mostFetched) this.#fetched.delete(this.#fetched.keys().next().value!);
+    if (known && this.#fetched.set(name, known).size > mostFetched) this.#fetched.delete(this.#fetched.keys().next().value!);
+  }
+
+  /** A committed write soon leaves the queue. The next one must still know its record, or it would bring that back after a delete. */
+  #noteCommitted(): void {
+    for (const { number, changes, stamp } of this.#queue.writes) {
+      if (!stamp) return;
+      if (number <= this.#lastFetched) continue;
+      this.#lastFetched = number;
+      for (const change of changes) {
+        const { table, key } = change, isShown = this.#results.knownOf(table, key, true) !== undefined;
+        this.#noteFetched(nameOf(table, key), isShown ? undefined : leftBy(change));
+      }
+    }
   }
 
   #onQueue(): void {
     if (this.#closed.signal.aborted) return;
     const { waitingCount: waiting, state: { answered } } = this.#queue;
-    for (const { changes, stamp } of this.#fetched.size > 0 ? this.#queue.writes : [])
-      for (const { table, key } of stamp ? [] : changes) this.#fetched.delete(nameOf(table, key));
+    this.#noteCommitted();
     try {
-      storage()?.setItem(this.store.name, `${waiting}`);
+      storage()?.setItem(this.store.name, `${waiting + this.#queue.refusedCount}`);
     } catch {
       // A full `localStorage` must not fail a write that is stored.
     }
@@ -363,6 +387,8 @@ export class OpenDevice implements Device<any> {
     return navigator.locks.request(`${this.store.name} refused`, { signal: this.#closed.signal }, async () => {
       for (const { write, status, message, mayHaveWritten } of await this.store.read(['refused'], ({ refused }) => resultOf<Refused[]>(refused.getAll()))) {
         const error = new HarperError(status, message, mayHaveWritten);
+        // The application learns that the record is gone, and may make it anew.
+        for (const { table, key } of status === 412 ? write.changes : []) this.#fetched.delete(nameOf(table, key));
         try {
           if (this.options.onRefused) await this.options.onRefused({ ...shownOf(write), error });
           else reportError(error);
@@ -370,7 +396,7 @@ export class OpenDevice implements Device<any> {
           reportError(failure);
           continue;
         }
-        await this.store.writeQueue(({ refused }) => void refused.delete(write.number));
+        await this.#queue.change((_, { refused }) => void refused.delete(write.number));
       }
     });
   }

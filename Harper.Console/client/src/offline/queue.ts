@@ -11,6 +11,8 @@ export class Queue {
   state!: State;
   /** The committed writes that a result may still lack, and then the waiting ones. */
   writes: Write[] = [];
+  /** The refused writes that the application has not taken yet. */
+  refusedCount = 0;
   #committed = 0;
   #lastRead = 0;
   #reading: Promise<unknown> = Promise.resolve();
@@ -56,8 +58,12 @@ export class Queue {
   /** One reading follows the other, so that each begins where the last has ended. */
   read(): Promise<void> {
     const reading = this.#reading.then(async () => {
-      const [state, added] = await this.store.read(['state', 'writes'], stores =>
-        Promise.all([resultOf<State>(stores.state.get(0)), resultOf<Write[]>(stores.writes.getAll(IDBKeyRange.lowerBound(this.#lastRead, true)))]));
+      const [state, added, refusedCount] = await this.store.read(['state', 'writes', 'refused'], stores => Promise.all([
+        resultOf<State>(stores.state.get(0)),
+        resultOf<Write[]>(stores.writes.getAll(IDBKeyRange.lowerBound(this.#lastRead, true))),
+        resultOf(stores.refused.count()),
+      ]));
+      this.refusedCount = refusedCount;
       this.#take(state, added);
       this.onChange();
     });

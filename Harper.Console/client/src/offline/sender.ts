@@ -22,6 +22,8 @@ const greetingMs = 10_000, roundMs = 30_000;
 export class Sender {
   /** A round ends at a refusal, so the writes after one go in small rounds at first. */
   #most = mostWrites;
+  /** How many addresses are still to be asked for a table that one of them has refused. Undefined: none has. */
+  #unasked?: number;
 
   constructor(private readonly queue: Queue, private readonly nodes: Nodes, private readonly requests: Requests, private readonly closed: AbortSignal) {}
 
@@ -29,8 +31,10 @@ export class Sender {
   async greet(tables: string[]): Promise<Record<string, Facts>> {
     const { user, tables: told } = await this.#post<{ user: string; tables: Record<string, Facts> }>({ tables }, greetingMs);
     const { state } = this.queue, lasting = (facts?: Facts) => JSON.stringify({ ...facts, node: undefined });
-    if (state.user !== user || tables.some(table => !state.tables[table] || lasting(state.tables[table]) !== lasting(told[table])))
-      await this.queue.change(stored => Object.assign(stored, { user: stored.user ?? user, tables: { ...stored.tables, ...told } }));
+    // A node that only lacks a table knows nothing of it.
+    const known = Object.entries(told).filter(([, facts]) => facts.status !== 503);
+    if (state.user !== user || known.some(([table, facts]) => !state.tables[table] || lasting(state.tables[table]) !== lasting(facts)))
+      await this.queue.change(stored => Object.assign(stored, { user: stored.user ?? user, tables: { ...stored.tables, ...Object.fromEntries(known) } }));
     return told;
   }
 
@@ -44,13 +48,21 @@ export class Sender {
     }
   }
 
-  /** Undefined: the first write is refused without a round, because the person has no such table. */
+  /** Undefined: the node has no such table for the person. When no address has it, the first write is refused without a round. */
   async #bind(answering: Partial<Round>): Promise<Round | undefined> {
     const waiting = this.queue.waiting(this.#most), { table } = waiting[0]!.changes[0]!;
     const databaseOf = ({ changes }: Write) => this.queue.state.tables[changes[0]!.table]?.database;
+    const url = this.nodes.current;
+    if (this.#unasked) this.#unasked--;
     const facts: Facts = answering.node && answering.database === databaseOf(waiting[0]!) ? answering
       : (await this.greet([...new Set(waiting.map(write => write.changes[0]!.table))]))[table]!;
     const { database, node } = facts;
+    if (facts.status === 503 || (!database && (this.#unasked ??= this.nodes.count - 1) > 0)) {
+      this.nodes.leave(url);
+      if (facts.status === 503) throw new HarperError(503, facts.refusal!);
+      return undefined;
+    }
+    this.#unasked = undefined;
     if (!database || !node) {
       await this.queue.change((state, stores) => refuse(state, stores, waiting[0]!, new HarperError(facts.status!, facts.refusal!)));
       return undefined;
@@ -116,6 +128,8 @@ export class Sender {
     try {
       const answer = await this.nodes.send(url + path, { method: 'POST', body, signal: AbortSignal.any([late.signal, this.closed]) }, () => headers);
       const text = await answer.text();
+      // A 409 takes back the whole queue, so that of a proxy or of a resource must not count.
+      if (answer.status === 409 && !text.includes('"DeviceSetBack"')) throw new Error(`${url} is no node`);
       if (!answer.ok) throw refusalOf(answer, text);
       const told = parse<T & { taken?: number; tables?: object }>(text);
       // A portal of a public network may answer anything.
