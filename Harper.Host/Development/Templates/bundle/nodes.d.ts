@@ -17,6 +17,7 @@ export declare class Nodes {
     #private;
     constructor({ url, auth, fetch: own }: Options);
     get current(): string;
+    get count(): number;
     /** Ends what begins now. Undefined: this kind of `auth` has no sign-out. */
     get signedOut(): AbortSignal | undefined;
     /** Requests that fail together move on only once. */
