@@ -56,6 +56,8 @@ public sealed class DecimalSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Equal(
             """[{"total":17.01,"most":"10.00","kinds":3}]""",
             await SqlAsync("SELECT ROUND(SUM(wide), 2) AS total, MAX(wide) AS most, COUNT(DISTINCT exact) AS kinds FROM data.added"));
+        var (status, refusal) = await _node.RunAsync(new { operation = "sql", sql = "UPDATE data.added SET exact = exact + 1" });
+        Assert.True(status == 400 && $"{refusal}".Contains("exact is an exact decimal", StringComparison.Ordinal), $"{status} {refusal}");
     }
 
     [Fact]
