@@ -9,9 +9,11 @@ internal static class GraphQlDecimals
 {
     public const string Directive = "decimal";
 
-    /// <summary>Only a table's own fields can be one. A file that defines a type of this name means its own.</summary>
-    public static bool Is(GraphQLFieldDefinition field, GraphQLDocument document) =>
-        GraphQlTable.TypeOf(field.Type) is var (type, elements, _) && (elements ?? type) == Decimals.Name && !GraphQlDerived.Is(field)
+    /// <summary>
+    /// Only a table's own fields can be one. Without the directive the name means what it meant in earlier releases: the file's own type, or any value.
+    /// </summary>
+    public static bool Is(GraphQLFieldDefinition field, GraphQLDocument document) => GraphQlDirectives.Has(field, Directive)
+        && GraphQlTable.TypeOf(field.Type) is var (type, elements, _) && (elements ?? type) == Decimals.Name && !GraphQlDerived.Is(field)
         && !document.Definitions.OfType<GraphQLTypeDefinition>().Any(defined => defined.Name.StringValue == Decimals.Name);
 
     /// <summary>The attribute of a field as a column, if the field is a Decimal.</summary>
@@ -26,7 +28,7 @@ internal static class GraphQlDecimals
             return attribute;
         }
 
-        var type = sizes is null ? Decimals.Name : Decimals.Spelling(SizeOf("precision"), SizeOf("scale"));
+        var type = sizes?.Arguments is not { Count: > 0 } ? Decimals.Name : Decimals.Spelling(SizeOf("precision"), SizeOf("scale"));
         var sized = attribute.Type == AttributeTypes.Array ? attribute with { Elements = type } : attribute with { Type = type };
         var resolved = Decimals.Resolved(sized, out var problem);
         if (problem.Length > 0) problems.Add($"{place} checks nothing: {problem}");

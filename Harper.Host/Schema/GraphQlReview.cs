@@ -92,7 +92,9 @@ internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLoca
         while (declared is GraphQLNonNullType or GraphQLListType) declared = declared is GraphQLNonNullType required ? required.Type : ((GraphQLListType)declared).Type;
         if (declared is not GraphQLNamedType named || AttributeTypes.IsKnown(named.Name.StringValue) || _declared.Contains(named.Name.StringValue)) return;
         var name = named.Name.StringValue;
-        problem(named.Location, $"type {type}: field {field} has the unknown type {name}, which checks nothing{Meant(name, [.. AttributeTypes.Names, .. _declared], "")}");
+        var remedy = name == Decimals.Name ? "; an exact number needs @decimal, on a field of a table"
+            : Meant(name, [.. AttributeTypes.Names, .. _declared], "");
+        problem(named.Location, $"type {type}: field {field} has the unknown type {name}, which checks nothing{remedy}");
     }
 
     private static string Meant(string name, string[] known, string mark) =>

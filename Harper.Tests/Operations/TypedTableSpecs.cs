@@ -123,13 +123,14 @@ public sealed class TypedTableSpecs : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("n: Decimal }", "numeric", null)]
+    [InlineData("n: Decimal @decimal }", "numeric", null)]
+    [InlineData("n: Decimal }", null, "an exact number needs @decimal")]
     [InlineData("n: [Decimal!] @decimal(precision: 10, scale: 2) }", "numeric(10,2)[]", null)]
     [InlineData("n: Decimal }\nscalar Decimal", null, null)]
     [InlineData("n: Decimal @decimal(precision: 2, scale: 3) }", null, "a scale from 0 to its precision")]
-    [InlineData("n: Decimal @primaryKey }", null, "a Decimal that is the key needs a precision")]
+    [InlineData("n: Decimal @decimal @primaryKey }", null, "a Decimal that is the key needs a precision")]
     [InlineData("n: Float @decimal(precision: 2) }", null, "is no Decimal")]
-    public void A_decimal_should_be_a_column_unless_the_file_defines_the_type(string rest, string? column, string? problem)
+    public void A_decimal_should_be_a_column_only_with_its_directive(string rest, string? column, string? problem)
     {
         var schema = new GraphQlSchemaReader().Read("type A @table { id: ID " + rest);
         Assert.Equal(column, Assert.Single(schema.Tables).Spec.Attributes[1].Column?.Spelling);

@@ -12,7 +12,8 @@ function declaredType(attribute: Attribute) {
   const required = attribute.nullable === false ? '!' : '';
   const [, precision, scale] = attribute.column_type?.match(/\((\d+),(\d+)\)/) ?? [];
   const type = !attribute.column_type ? typeOf(attribute) : attribute.elements ? '[Decimal]' : 'Decimal';
-  return `${type}${required}${precision ? ` @decimal(precision: ${precision}, scale: ${scale})` : ''}`;
+  const sizes = precision ? `(precision: ${precision}, scale: ${scale})` : '';
+  return `${type}${required}${attribute.column_type ? ` @decimal${sizes}` : ''}`;
 }
 
 export const classOf = (name: string) =>
