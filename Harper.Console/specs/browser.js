@@ -77,3 +77,9 @@ export function tabOf(browser, page, faults) {
   };
   return tab;
 }
+
+/** On a busy machine the hash of a password takes longer than a login waits. */
+export const waitLonger = context => context.addInitScript(leastMs => {
+  const timeout = AbortSignal.timeout.bind(AbortSignal);
+  AbortSignal.timeout = ms => timeout(Math.max(ms, leastMs));
+}, deadlineMs);

@@ -19,14 +19,17 @@ public sealed class EmbeddedEdgeSpecs
         await hub.StartAndWaitAsync();
         await hub.CallAsync(new { operation = "create_table", table = "Order", primary_key = "id" });
         await hub.CallAsync(new { operation = "insert", table = "Order", records = Shops.Select(shop => new { id = shop, shop, count = 1 }) });
-        var token = (await hub.CallAsync(new { operation = "create_join_token" })).GetProperty("token").GetString();
+        var asking = new { operation = "create_join_token" };
+        await Wait.UntilAsync(async () => (await hub.RunAsync(asking)).Status == 200, "the hub has its key");
+        var fingerprint = (await hub.CallAsync(asking)).GetProperty("authority_fingerprint").GetString();
+        var admin = new { username = "admin", password = "Abc1234!" };
         var sample = ExampleSpecs.All.Single(example => example.Marks.GetValueOrDefault("spec") == nameof(EmbeddedEdgeSpecs)).Text;
         var program = Compiler.Load(new Compiler().Build([$$"""
             using Harper.Client;
             using Harper.Embedded;
             public static class Sample
             {
-                public static async Task RunAsync(string folder, string name, string hub, string token, Func<HarperClient, Task> then)
+                public static async Task RunAsync(string folder, string name, string hub, string fingerprint, object admin, Func<HarperClient, Task> then)
                 {
                     {{sample}}
                     await then(node.Client);
@@ -35,7 +38,7 @@ public sealed class EmbeddedEdgeSpecs
             """]));
 
         await (Task)program.GetType("Sample")!.GetMethod("RunAsync")!.Invoke(
-            null, [folder.Path, "lisbon-1", hub.Address, token, (Func<HarperClient, Task>)WorkAsync])!;
+            null, [folder.Path, "lisbon-1", hub.Address, fingerprint, admin, (Func<HarperClient, Task>)WorkAsync])!;
 
         async Task WorkAsync(HarperClient edge)
         {

@@ -1,7 +1,7 @@
 // A person's own Chromium, whose files outlast a kill.
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
-import { openProfile, tabOf } from '../../specs/browser.js';
+import { openProfile, tabOf, waitLonger } from '../../specs/browser.js';
 import { deadlineMs, eventually, folder } from '../../specs/nodes.js';
 
 export const faults = [], password = 'a long password';
@@ -15,12 +15,11 @@ export class Profile {
   async start(quota) {
     this.context = await openProfile(`${folder}/${this.name}`);
     this.context.setDefaultTimeout(deadlineMs);
-    await this.context.addInitScript(([wrongMs, leastMs]) => {
-      const now = Date.now, timeout = AbortSignal.timeout.bind(AbortSignal);
-      Date.now = () => now() + wrongMs;
-      // On a busy machine the hash of a password takes longer than a login waits.
-      AbortSignal.timeout = ms => timeout(Math.max(ms, leastMs));
-    }, [this.clockMs, deadlineMs]);
+    await this.context.addInitScript(ms => {
+      const now = Date.now;
+      Date.now = () => now() + ms;
+    }, this.clockMs);
+    await waitLonger(this.context);
     Object.assign(this, tabOf(undefined, this.context.pages()[0], faults));
     if (quota) await (await this.context.newCDPSession(this.page)).send('Storage.overrideQuotaForOrigin', { origin: this.gateway.url, ...quota });
     await this.page.goto(this.gateway.url);

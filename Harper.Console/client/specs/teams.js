@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, test } from 'node:test';
-import { openBrowser, tabOf } from '../../specs/browser.js';
+import { openBrowser, tabOf, waitLonger } from '../../specs/browser.js';
 import { admin, deadlineMs, eventually, killNodes, startNode } from '../../specs/nodes.js';
 import { startBalancer } from './balancer.js';
 import { save, type } from './guide.js';
@@ -29,6 +29,7 @@ after(async () => {
 async function personNamed(name) {
   const context = await browser.newContext({ viewport: { width: 1280, height: 720 }, deviceScaleFactor: screenshots ? 2 : 1 });
   context.setDefaultTimeout(deadlineMs);
+  await waitLonger(context);
   const tab = tabOf(browser, await context.newPage(), faults), { page, fill, press } = tab;
   return {
     ...tab, name,
