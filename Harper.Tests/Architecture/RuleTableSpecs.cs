@@ -11,7 +11,7 @@ public sealed partial class RuleTableSpecs
     public void Every_rule_should_name_specs_that_exist()
     {
         var rows = File.ReadLines(Path.Combine(Repository.Root, "docs", "internals", "rules.md")).Select(line => Row().Match(line)).Where(match => match.Success).ToList();
-        Assert.Equal(Enumerable.Range(1, 53), rows.Select(row => int.Parse(row.Groups[1].Value)));
+        Assert.Equal(Enumerable.Range(1, 54), rows.Select(row => int.Parse(row.Groups[1].Value)));
         foreach (var row in rows)
         {
             var files = Spec().Matches(row.Groups[2].Value).Select(match => match.Groups[1].Value).ToList();
