@@ -45,6 +45,12 @@ public sealed class DeclaredBucketSpecs : BucketNodes
         await UndoAsync("mate", deletesNewer: false, "COMPLETE");
         Assert.Equal("1|null; 2|new", await probe.RowsAsync("SELECT id, name FROM team JOIN mate ON mate.team = id ORDER BY id"));
 
+        await probe.AskAsync("DROP TABLE mate");
+        Assert.Contains("run its CREATE TABLE first", await UndoAsync("mate", deletesNewer: false, "ERROR"), StringComparison.Ordinal);
+        await probe.AskAsync("CREATE TABLE mate (team int REFERENCES team)");
+        await UndoAsync("mate", deletesNewer: false, "COMPLETE");
+        Assert.Equal("1", await probe.RowsAsync("SELECT team FROM mate"));
+
         async Task<string> UndoAsync(string table, bool deletesNewer, string ending) =>
             $"{await JobAsync(node, new { operation = "undo_table", table, until, delete_newer = deletesNewer }, ending)}";
     }

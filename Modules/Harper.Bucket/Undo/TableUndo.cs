@@ -53,6 +53,8 @@ internal sealed class TableUndo(
         var (existed, condition) = (_target is not null, ConditionOf());
         if (_target is not null && (undo.Into is not null || _target.PrimaryKey != _table.PrimaryKey))
             throw new OperationError(409, $"Another table '{undo.Target}' exists: name a new one with 'into'");
+        if (!existed && undo.Into is null && _table.Declaration is not null)
+            throw new OperationError(409, $"SQL had made '{undo.Table}', and an undo would make it without its constraints: run its CREATE TABLE first");
 
         // An undo of some records puts no rules on all the others.
         var lacking = existed && condition is null ? LackingAttributes(_target!) : [];
