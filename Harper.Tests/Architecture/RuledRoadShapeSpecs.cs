@@ -31,6 +31,9 @@ public sealed partial class RuledRoadShapeSpecs
         // Constraints hold among all rows. These give out no hidden row, and no counter to a caller without a right to its table.
         "SessionRows", "PgSequences",
 
+        // The first only keeps views for sessions. The second hands rows to the next life of their table, and to no caller.
+        "SharedSnapshot", "WholeTable",
+
         // It reads no stored record, and commits nothing.
         "UnstoredRecord",
 
