@@ -64,6 +64,19 @@ public sealed class ConflictNoticingSpecs : IDisposable
         Assert.Equal((2, 2), (Counted, Kept().Count));
     }
 
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(3, 1)]
+    public void An_edit_of_a_device_should_lose_against_a_delete_only_if_no_put_lies_between_them(int putAfterMs, int conflicts)
+    {
+        _database.Write(Insert("k", ("name", "Rex")));
+        var deleted = _database.Write(Delete("k")).Stamp.Version;
+        _database.Receive(B, deleted + 2, 0, Patch("k", ("name", "Max"), (DeviceEdit.Attribute, 0)));
+        Assert.Single(Kept());
+        _database.Receive(A, deleted + putAfterMs, 0, Put("k", ("name", "Bo")));
+        Assert.Equal(conflicts, Kept().Count);
+    }
+
     [Fact]
     public void Writes_that_merge_or_agree_should_be_no_conflict()
     {

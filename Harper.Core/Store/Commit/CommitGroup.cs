@@ -154,6 +154,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         if (next is not null && row.Stored is not null) Hold(next.Value.Values.Length);
         if (next is null) row.Table.Rules.OnRemoved(this, row);
         if (next?.ExpiresAt is not null) row.Table.GotTimes = true;
+        if (row.Current is { Alive: false, Patched.IsEmpty: false } deleted && next is { Alive: true }) ConflictWatch.OnLatePut(this, row, deleted, next.Base);
         row.Current = next is { IsPassing: true } ? next with { IsPassing = false } : next;
         row.Changed = true;
         if (row.Table.IsSchema) SchemaFollowing.Follow(this, row);

@@ -60,6 +60,9 @@ internal sealed class ConflictWatch
     {
         var (after, table) = (row.Current!, row.Table.Definition);
         if (change.Kind != ChangeKind.Patch || after.Base.Origin != group.State.Self || !DeviceEdit.IsVoid(after)) return;
+
+        // Where records move, a put since the delete may have gone to other nodes only. So the delete proves nothing about the edit.
+        if (table is { IsRouted: true, Routing.Layout.IsScattered: true }) return;
         var lost = new ConflictSide(stamp, change.Kind, PartialRow.IsWhole(change.Value) ? Kept(change.Value, group.Shapes) : null);
         group.Conflicts.Add(table.Id, new Conflict(
             group.State.Name, table.Name, row.Key, [.. change.Value.Shape.Names.Where(name => ConflictRule.IsWritten(table, name))], lost,
@@ -69,6 +72,13 @@ internal sealed class ConflictWatch
             User = user,
             EndsAt = change.ExpiresAt,
         });
+    }
+
+    /// <summary>Looks at a put that reaches a deleted row with patches. An edit that overtook it on its way here has not lost after all.</summary>
+    public static void OnLatePut(CommitGroup group, PendingRow row, Row deleted, Stamp put)
+    {
+        if (deleted.Base.Origin == group.State.Self && deleted.Patched.Any(patched => patched.Name == DeviceEdit.Attribute && patched.Stamp > put))
+            group.Conflicts.Withdraw(row.Table.Id, row.Key, deleted.Base, put);
     }
 
     private static bool WasWonElsewhere(Row row, Stamp late, NodeName self) =>

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Commit;
+using Harper.Core.Keys;
+using Harper.Core.Records;
 
 namespace Harper.Core.Conflicts;
 
@@ -8,6 +10,7 @@ internal sealed class GroupConflicts(CommitGroup group)
 {
     private readonly List<(int Table, Guid Id, byte[] Stored)> _noted = [];
     private readonly List<Guid> _forgotten = [];
+    private readonly List<(int Table, RecordKey Key, Stamp Delete, Stamp Put)> _withdrawn = [];
     private long _bytes, _onlyCounted;
 
     public void Add(int table, Conflict conflict)
@@ -35,6 +38,13 @@ internal sealed class GroupConflicts(CommitGroup group)
         return new CommitResult.Maintained(ids.Length);
     }
 
+    /// <summary>Takes back the conflicts that changes after a put have lost against a delete before it.</summary>
+    public void Withdraw(int table, RecordKey key, Stamp delete, Stamp put)
+    {
+        _withdrawn.Add((table, key, delete, put));
+        group.OnUndo(() => _withdrawn.RemoveAt(_withdrawn.Count - 1));
+    }
+
     public void Seal()
     {
         var state = group.State;
@@ -43,5 +53,13 @@ internal sealed class GroupConflicts(CommitGroup group)
         foreach (var (table, id, stored) in _noted)
             if (!state.ById[table].IsDropped && kept.Add(group.Batch, table, id, stored)) state.Conflicts++;
         foreach (var id in _forgotten) kept.Remove(group.Batch, id);
+        foreach (var ofTable in _withdrawn.GroupBy(each => each.Table))
+        {
+            var byKey = ofTable.ToLookup(each => each.Key);
+            var all = KeptConflicts.Read(state.Store, new HashSet<int> { ofTable.Key }, null, KeptConflicts.MaxCount)
+                .Concat(_noted.Where(noted => noted.Table == ofTable.Key).Select(noted => noted.Stored));
+            foreach (var conflict in all.Select(stored => ConflictCodec.Read(stored)))
+                if (byKey[conflict.Key].Any(each => conflict.Won.Stamp == each.Delete && conflict.Lost.Stamp > each.Put)) kept.Remove(group.Batch, conflict.Id);
+        }
     }
 }
