@@ -55,7 +55,8 @@ internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable tab
         return PgText.Parse(text, column.Type, context);
     }
 
-    private ReadOnlySpan<byte> Take(int length) => length <= Rest.Length ? piece.Data.Span[_at..(_at += length)] : throw Malformed("unexpected end of COPY data");
+    private ReadOnlySpan<byte> Take(int length) =>
+        length <= Rest.Length ? piece.Data.Span[_at..(_at += length)] : throw Malformed("unexpected end of COPY data");
 
     private object? Binary(PgType type) =>
         BinaryPrimitives.ReadInt32BigEndian(Take(4)) is >= 0 and var length ? PgBinary.Read(Take(length), type, context) : null;
