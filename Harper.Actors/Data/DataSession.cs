@@ -290,7 +290,7 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     /// <summary>Whether a table may have been written since the session's moment. One that only its pending schema has cannot.</summary>
     internal bool HasChanged(DatabaseName database, TableName table) =>
-        _databases.Find(database) is { } handle && ViewOf(handle) is var view && view.Catalog.Find(table) is { IsPending: false } definition
+        _databases.Find(database) is { } handle && StoredViewOf(handle, table) is var view && view.Catalog.Find(table) is { IsPending: false } definition
         && (view.StoreOf(definition) is not { } store || store.State.ChangedIn > store.Commits || store.State.IsDropped);
 
     /// <summary>The same for some of its rows, whether the caller sees them or not.</summary>
@@ -298,7 +298,8 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         if (!HasChanged(database, table)) return false;
         var handle = _databases.Require(database, 404);
-        var (then, definition) = (ViewOf(handle), ViewOf(handle).Catalog.Find(table)!);
+        var then = StoredViewOf(handle, table);
+        var definition = then.Catalog.Find(table)!;
         using var now = handle.OpenView();
         return now.Catalog.Find(table)?.Id != definition.Id || keys.Any(key => then.ReadRow(definition, key)?.Latest != now.ReadRow(definition, key)?.Latest);
     }
@@ -451,6 +452,11 @@ public sealed class DataSession : IDisposable, IQueryScope
         _views[database.Name] = view = Watch?.Over(view) ?? view;
         return _views[database.Name] = SessionView.Of(view, database, this, _access);
     }
+
+    /// <summary>A table that was altered in place keeps its stored rows, which others may have written since the snapshot.</summary>
+    private IReadView StoredViewOf(IDatabaseHandle database, TableName table) =>
+        Snapshot is { } moment && ViewOf(database).Catalog.Find(table) is { IsPending: true, Declaration.Life.Began: not 0 }
+            ? moment.ViewOf(database) : ViewOf(database);
 
     private PendingSchema? ChangesOf(IDatabaseHandle database) => PendingSchema is var (name, changes) && name == database.Name ? changes : null;
 

@@ -47,7 +47,7 @@ internal sealed class TableStage
 
     /// <summary>Adds a whole row, in its stored values. It gets a hidden key if it needs one.</summary>
     /// <exception cref="OperationError">It or an earlier row breaks a constraint. Foreign keys are judged at the commit of the transaction.</exception>
-    public ValueTask AddAsync(EncodedRecord row)
+    public ValueTask AddAsync(EncodedRecord row, double? expiresAt = null)
     {
         if (!RecordReader.TryFind(row, _table.Key, out var value) || new ValueReader(value).Kind == ValueKind.Null)
         {
@@ -56,11 +56,12 @@ internal sealed class TableStage
             KeyCodec.ToValue(HiddenKeys.Instance.Next().Span, key);
             record.Set(_table.Key, key.Written);
             record.AddAll(row);
-            return AddAsync(record.Build());
+            return AddAsync(record.Build(), expiresAt);
         }
 
         var name = KeyName.Of(value, _table.Find(_table.Key)?.Type.PlainType);
-        _batch.Add(new LocalWrite(_name, name.Key, WriteMode.Insert, row with { Values = row.Values.ToArray() }) { Condition = WriteCondition.New });
+        var own = row with { Values = row.Values.ToArray() };
+        _batch.Add(new LocalWrite(_name, name.Key, WriteMode.Insert, own, ExpiresAt: expiresAt) { Condition = WriteCondition.New });
         _bytes += row.Values.Length + row.Shape.NameBytes;
         return _batch.Count < BatchRows && _bytes < BatchBytes ? default : new ValueTask(FlushAsync());
     }

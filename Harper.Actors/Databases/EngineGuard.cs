@@ -89,6 +89,8 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     Core.Journal.JournalEntry? IDatabaseEngine.ReadJournal(long number) => Reading(() => engine.ReadJournal(number));
 
+    Core.Constraints.IExpressionDialect? IDatabaseEngine.Dialect => engine.Dialect;
+
     int? IDatabaseEngine.Shard => engine.Shard;
 
     bool IDatabaseEngine.IsOutside(TableDefinition table) => engine.IsOutside(table);

@@ -7,6 +7,7 @@ using Harper.Core.Edges;
 using Harper.Core.Identity;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Schema;
@@ -237,6 +238,27 @@ public sealed class DeclaredSchemaSpecs : IDisposable
         var declaration = _node.Log()[0].Changes[0].Change;
         Assert.Equal([true, false, false], new[] { TableFilter.Only([Pets]), TableFilter.Only([new("cats")]), TableFilter.AllBut([Pets]) }.Select(filter =>
             Intake.Passes(new ReceivingContext(_node.Name, Guid.Empty, new NodeName("hub"), Catalog.Database, filter, null, null!), Catalog, declaration)));
+    }
+
+    [Fact]
+    public void A_write_that_was_completed_under_former_defaults_should_be_refused()
+    {
+        var (before, write) = (Catalog.Schema.Table("pets")!, Put("pets", "e", ("age", 1)));
+        Assert.Equal("Written", Declare(schema => schema.With(before.WithChanged(before.Find("age")! with { Default = "7" }))));
+
+        Assert.Equal("ConditionFailed", Decide([write with { Form = before.FormWithDefaults() }]));
+        Assert.Equal("Written", Decide([write with { Form = Catalog.Schema.Table("pets")!.FormWithDefaults() }]));
+    }
+
+    [Fact]
+    public void A_key_from_a_sequence_should_not_be_told_before_the_commit()
+    {
+        var pets = Catalog.Schema.Table("pets")!;
+        var encoder = TableEncoder.Of(DeclaredTables.Pending(pets.WithChanged(pets.Find("id")! with { Sequence = "numbers" }), null));
+        var (keys, writes) = (Harper.Actors.Operations.Data.HiddenKeys.Instance, new WriteList(10, 1000) { TellsKey = true });
+
+        var refusal = Assert.Throws<OperationError>(() => encoder.Read("{}"u8.ToArray(), key: null, WriteMode.Insert, keys, writes));
+        Assert.Contains("the sequence 'numbers'", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,3 +1,7 @@
+using Harper.Core.Commit;
+using Harper.Core.Edges;
+using Harper.Core.Identity;
+using Harper.Core.Sql.Postgres;
 using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Postgres.PgProbe;
@@ -102,6 +106,68 @@ public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Equal("INSERT 0 1; ready I", await other.AskAsync("INSERT INTO essay VALUES (2, 'late')"));
         Assert.Equal("ALTER TABLE; COMMIT; ready I", await probe.AskAsync("ALTER TABLE essay ADD votes int DEFAULT 3; COMMIT"));
         Assert.Equal("1|200000|3; 2|4|3", await other.RowsAsync("SELECT id, length(body), votes FROM essay ORDER BY id"));
+    }
+
+    [Fact]
+    public async Task Repeatable_read_should_lose_no_update_of_an_altered_table_and_only_commit_after_a_rewrite()
+    {
+        using PgProbe probe = await LogInAsync(_node.Address), other = await LogInAsync(_node.Address);
+        await probe.AskAsync("CREATE TABLE purse (id int PRIMARY KEY, n int); INSERT INTO purse VALUES (1, 0)");
+        await probe.AskAsync("BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE purse");
+        await other.AskAsync("UPDATE purse SET n = n + 10 WHERE id = 1");
+        Assert.Equal("ALTER TABLE; error 40001; ready E", await probe.AskAsync("ALTER TABLE purse ADD a int; UPDATE purse SET n = n + 1 WHERE id = 1"));
+        await probe.AskAsync("ROLLBACK; BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+        Assert.Equal("ALTER TABLE; error 0A000; ready E", await probe.AskAsync("ALTER TABLE purse ADD b int DEFAULT 1; TABLE purse"));
+    }
+
+    [Fact]
+    public async Task An_edge_should_leave_a_parent_that_it_lacks_to_the_leader()
+    {
+        using var probe = await LogInAsync(_node.Address);
+        await probe.AskAsync("CREATE SCHEMA rim");
+        await probe.AskAsync("CREATE TABLE rim.site (id int PRIMARY KEY, zone int); CREATE TABLE rim.pump (id int PRIMARY KEY, site int REFERENCES rim.site)");
+        var filter = RowFilter.Parse("""{"edge": "edge", "gets": {"site": {"zone": 1}}, "gives": {}}""");
+        await _node.Databases.Find(new DatabaseName("rim"))!.CommitAsync(new CommitRequest.Positions([new PositionUpdate.FiltersRows(new("hub"), filter)]));
+        Assert.Equal("BEGIN; INSERT 0 1; ready T", await probe.AskAsync("BEGIN; INSERT INTO rim.pump VALUES (1, 7)"));
+        Assert.Equal("error 23503; ready I", await probe.AskAsync("COMMIT"));
+    }
+
+    [Fact]
+    public void A_statement_should_tell_the_names_of_WITH_from_those_of_tables()
+    {
+        var statement = PgParser.Parse("WITH near AS (SELECT 1) SELECT * FROM near, absent")[0];
+        Assert.Equal("near", Assert.Single(statement.CommonNames));
+    }
+
+    [Theory]
+    [Sampled]
+    [SlowData(1200)]
+    public async Task A_large_insert_should_keep_to_the_table_that_its_caller_sees(int rows)
+    {
+        using var admin = await LogInAsync(_node.Address);
+        foreach (var schema in (string[])["ours", "theirs"])
+        {
+            await admin.AskAsync($"CREATE SCHEMA {schema}");
+            await admin.AskAsync($"CREATE TABLE {schema}.sale (id int PRIMARY KEY, body text); INSERT INTO {schema}.sale VALUES (0, '{schema}')");
+        }
+
+        using var seller = await UserAsync("seller", """
+            {"data": {"tables": {"dog": {"read": true, "insert": false, "update": false, "delete": false, "attribute_permissions": []}}},
+            "ours": {"tables": {"sale": {"read": true, "insert": true, "update": true, "delete": true, "attribute_permissions": []}}}}
+            """);
+        var wide = $"SELECT g, repeat('x', 10000) AS body FROM generate_series(1, {rows}) g";
+        Assert.Equal($"SET; INSERT 0 {rows}; ready I", await seller.AskAsync($"SET search_path = theirs, ours; INSERT INTO sale {wide}"));
+        Assert.Equal("ours", await admin.RowsAsync("SELECT body FROM ours.sale WHERE id = 0"));
+    }
+
+    [LongRunFact]
+    public async Task A_transaction_should_not_fill_the_cluster_with_advisory_locks()
+    {
+        using var probe = await LogInAsync(_node.Address);
+        await probe.AskAsync("BEGIN");
+        for (var first = 0; first < 100_000; first += 1000)
+            Assert.Equal("1000", await probe.RowsAsync($"SELECT count(pg_try_advisory_xact_lock(g)) FROM generate_series({first}, {first + 999}) g"));
+        Assert.EndsWith("error 54000; ready E", await probe.AskAsync("SELECT pg_advisory_xact_lock(-1)"), StringComparison.Ordinal);
     }
 
     private async Task<PgProbe> UserAsync(string name, string permission)

@@ -129,7 +129,10 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             Bytes = create.Bytes,
             Tables = [path, .. create.Tables],
             Names = create.Names,
+            CommonNames = create.CommonNames,
             Parameters = create.Parameters,
+            LocksRows = create.LocksRows,
+            UsesSequences = create.UsesSequences,
         };
         var write = new PgWrite(session, new PgPrepared(insert, portal.Prepared.Types, null), values, default);
         var written = await _transaction.WriteAsync(write, isLast: false, _cancellation).ConfigureAwait(false);

@@ -88,6 +88,7 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
     /// <returns>The number of its rows, which are passed over.</returns>
     private async ValueTask<long> RunUnseenAsync(PgStatement statement)
     {
+        _transaction.Isolation?.Admit(_transaction.Pending);
         var portal = new PgPortal(new PgPrepared(statement, [], null), _ => [], []);
         if (statement is not PgDefinition) return await session.WatchAsync(portal, () => SendAsync(portal, null, long.MaxValue, false)).ConfigureAwait(false);
         await RunAsync(portal, long.MaxValue, isLast: false).ConfigureAwait(false);
@@ -99,6 +100,7 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         if (statement is Empty or Command { Tag: "COMMIT" or "ROLLBACK" }) return session.CheckRightsAsync();
         if (_transaction.HasFailed) throw PgError.Of("25P02", "current transaction is aborted, commands ignored until end of transaction block");
         _transaction.Locks.RefuseLost();
+        if (statement is not (Set or Command)) _transaction.Isolation?.Admit(_transaction.Pending);
         return session.CheckRightsAsync();
     }
 
@@ -165,11 +167,11 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
             return;
         }
 
-        if (prepared.Statement.Tables.Count > 0) _transaction.NoteRead();
+        if (prepared.Statement.Tables.Count > 0 || prepared.Statement.UsesSequences) _transaction.NoteRead();
         if (prepared.Statement is (Read or Declare) and ({ LocksRows: true } or { UsesSequences: true }))
         {
             ((SqlHost)portal.Context!.Host).EndReading();
-            var calls = new SequenceCalls(_transaction.Sequences, mayWrite: _transaction.Settings["transaction_read_only"] != "on");
+            var calls = new SequenceCalls(session, mayWrite: _transaction.Settings["transaction_read_only"] != "on");
             var cancellation = portal.Cancelling.Token;
             (portal.Columns, var rows) = await locks
                 .RunAsync(host => calls.RunAsync(() => ReadLockedAsync(prepared, values, locks.ContextOf(host), calls), cancellation)).ConfigureAwait(false);

@@ -75,9 +75,11 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         using var host = WholeTable.OpenHost(session, statement, cancellation);
         var table = (PgTable)_transaction.ContextOf(host).Catalog.Find([new PgName(_database.Value), new PgName(change.Before!.Name)])!;
         var (rewritten, done, batch, bytes) = (new RewrittenRows(draft, change, table), 0L, new List<RowAtHand>(), 0L);
-        await foreach (var row in WholeTable.RowsAsync(host, table, _transaction.Pending.Of(table)).ConfigureAwait(false))
+        List<double?> expiries = [];
+        await foreach (var (row, expiresAt) in WholeTable.RowsAsync(host, table, _transaction.Pending.Of(table)).ConfigureAwait(false))
         {
             batch.Add(new RowAtHand(row, []));
+            expiries.Add(expiresAt);
             if ((bytes += row.Values.Length) >= BatchBytes || batch.Count == BatchRows) await FlushAsync().ConfigureAwait(false);
         }
 
@@ -86,10 +88,10 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
 
         async Task FlushAsync()
         {
-            var calls = new SequenceCalls(_transaction.Sequences, mayWrite: true);
-            foreach (var row in await calls.RunAsync(() => ComputeAsync(calls), cancellation).ConfigureAwait(false))
-                await stage.AddAsync(row).ConfigureAwait(false);
-            (done, batch, bytes) = (done + batch.Count, [], 0);
+            var calls = new SequenceCalls(session, mayWrite: true);
+            var computed = await calls.RunAsync(() => ComputeAsync(calls), cancellation).ConfigureAwait(false);
+            foreach (var (row, expiresAt) in computed.Zip(expiries)) await stage.AddAsync(row, expiresAt).ConfigureAwait(false);
+            (done, batch, expiries, bytes) = (done + batch.Count, [], [], 0);
 
             // A rewrite takes as long as its table is large, so only each batch has a deadline.
             host.Begin(cancellation);

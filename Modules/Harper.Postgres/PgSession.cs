@@ -85,6 +85,10 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         return host;
     }
 
+    /// <summary>Whether a rule by row limits what the caller reads or writes in a table.</summary>
+    public bool IsUnderRule(PgTable table) =>
+        parts.Data.Databases.Find(table.Database) is not { } database || Caller.Rules?.On(database.Engine.Catalog, table.Definition) is not null;
+
     public PgPrepared Prepared(string name) => _prepared.GetValueOrDefault(name) ?? throw PgError.Of("26000", $"prepared statement \"{name}\" does not exist");
 
     public PgPortal Portal(string name) => _portals.GetValueOrDefault(name) ?? throw PgError.Of("34000", $"cursor \"{name}\" does not exist");

@@ -23,7 +23,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     private readonly DateTimeOffset _began = session.Transaction.Began;
 
     /// <summary>Each run gets the values that an earlier one has drawn.</summary>
-    private readonly SequenceCalls _sequences = new(session.Transaction.Sequences, mayWrite: true);
+    private readonly SequenceCalls _sequences = new(session, mayWrite: true);
 
     /// <summary>Once the client has its answer, a further run must give pending writes again.</summary>
     private bool _mayBecomeLoad = prepared.Statement is PgStatement.Insert { Conflict: null, Returning: [], Rows: not PgQuery.Values }

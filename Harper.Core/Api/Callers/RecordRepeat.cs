@@ -26,7 +26,8 @@ internal sealed record RecordRepeat(DoubtfulRepeat Way, string? Key = null)
 
         // A second attempt would take the record of the first for that of another writer.
         if (body!.RootElement.TryGetProperty(table.PrimaryKey, out var key)) return new((key.ToString().Length > 0 ? decided : null) ?? DoubtfulRepeat.Refused);
-        return table.KeyType is "ID" or "String" ? new(way, KeyOf(id)) : new(DoubtfulRepeat.Refused);
+        var isGuid = table.KeyType is "ID" or "String" && table.Declaration?.Find(table.PrimaryKey) is not { NeedsComputedKey: true };
+        return isGuid ? new(way, KeyOf(id)) : new(DoubtfulRepeat.Refused);
     }
 
     /// <summary>Only a repeat must ask other nodes for a record under the key, which may have changed since its first attempt.</summary>

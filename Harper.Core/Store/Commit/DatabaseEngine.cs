@@ -134,6 +134,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
         lock (_changing) return ReferenceEquals(catalog, _catalog) && !state.Blobs.Any;
     }
 
+    Constraints.IExpressionDialect? IDatabaseEngine.Dialect => _state.Settings.Dialect;
+
     double IDatabaseEngine.GeneratedTo(TableDefinition table, double first) =>
         _state.ById.Values.Where(life => life.Name == table.Name && life.Stored.DroppedAt is null).Select(life => life.KeyMarks.Of(first)).Append(0).Max();
 

@@ -101,6 +101,9 @@ public interface IDatabaseEngine : IDisposable
     /// <inheritdoc cref="Routing.DoubtedRecords.Read"/>
     internal List<Keys.RecordKey> Doubted(TableDefinition table, Routing.Doubt doubt, int most) => [];
 
+    /// <inheritdoc cref="EngineSettings.Dialect"/>
+    internal Constraints.IExpressionDialect? Dialect => null;
+
     /// <inheritdoc cref="EngineSettings.Shard"/>
     internal int? Shard => null;
 

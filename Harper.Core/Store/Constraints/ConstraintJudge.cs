@@ -133,11 +133,17 @@ internal sealed class ConstraintJudge(RowSpace rows)
         if (nulls > 0 || reference.InParent.Taking(reference.InChild, values) is not { } sought) throw Breaches.NoParent(reference, values);
         foreach (var parent in rows.Find(reference.Parent, reference.InParent, sought))
         {
+            if (rows.Expires(reference.Parent, parent.Key))
+            {
+                throw OperationError.Bad($"The foreign key '{reference.Key.Name}' cannot refer to a row of '{reference.Parent.Name}' that expires: "
+                    + "write that row again without an expiry");
+            }
+
             OnParent?.Invoke(reference.Parent, parent.Key);
             return;
         }
 
-        throw Breaches.NoParent(reference, values);
+        if (rows.HasAll(reference.Parent)) throw Breaches.NoParent(reference, values);
     }
 
     /// <summary>The values by which children may refer to a row, and which the change has taken away; null: it has taken none.</summary>

@@ -13,26 +13,30 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
     /// <param name="changes">Gets the changes that the actions make.</param>
     public void Take(List<RowChange> changes)
     {
+        var followed = new FollowedParents(changes);
         for (var next = 0; next < changes.Count; next++)
         {
             var change = changes[next];
             foreach (var reference in change.Before is null ? [] : judge.Of(change.Table).Children)
             {
                 var action = change.After is null ? reference.Key.OnDelete : reference.Key.OnUpdate;
-                if (action != ReferentialAction.NoAction && judge.LeftBy(change, reference) is { } left) Take(action, reference, left, change.After, changes);
+                if (action != ReferentialAction.NoAction && judge.LeftBy(change, reference) is { } left) Take(action, reference, left, next, changes, followed);
             }
         }
     }
 
-    private void Take(ReferentialAction action, Reference reference, ReadOnlyMemory<byte>[] left, EncodedRecord? parent, List<RowChange> changes)
+    /// <param name="cause">The place of the parent's change.</param>
+    private void Take(ReferentialAction action, Reference reference, ReadOnlyMemory<byte>[] left, int cause, List<RowChange> changes, FollowedParents followed)
     {
+        var parent = changes[cause].After;
+        var own = judge.ChildrenOf(reference, left).Where(child => !followed.IsOfAnother(reference, child.Key, cause));
         if (action == ReferentialAction.Restrict)
         {
-            if (judge.ChildrenOf(reference, left).Any()) throw judge.Breaches.HasChildren(reference, left);
+            if (own.Any()) throw judge.Breaches.HasChildren(reference, left);
             return;
         }
 
-        var children = judge.ChildrenOf(reference, left).Take(_rows.MostWrites + 1).ToList();
+        var children = own.Take(_rows.MostWrites + 1).ToList();
         if (changes.Count + children.Count > _rows.MostWrites)
         {
             throw new OperationError(413, $"The action of the foreign key \"{reference.Key.Name}\" would write more rows than a transaction may: "
@@ -45,6 +49,7 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
             var (change, patch) = isDeleted ? (new RowChange(reference.Child, child.Key, child.Record, null), EncodedRecord.Empty)
                 : Changed(reference.Child, child, NewValues(action, reference, parent));
             _rows.Write(change, patch);
+            followed.Note(reference, change, cause);
             changes.Add(change);
         }
 

@@ -46,6 +46,12 @@ internal abstract class RowSpace
     /// <summary>Null: there is no such row now.</summary>
     public abstract EncodedRecord? Read(TableDefinition table, RecordKey key);
 
+    /// <summary>False: this node has only some of its rows, so only the leader can say that one is missing.</summary>
+    public virtual bool HasAll(TableDefinition table) => true;
+
+    /// <summary>Whether a row that has just been read will expire. A session leaves that to the leader.</summary>
+    public virtual bool Expires(TableDefinition table, RecordKey key) => false;
+
     /// <summary>Adds to the transaction what the action of a foreign key does to a row.</summary>
     /// <param name="patch">The columns that change.</param>
     public abstract void Write(RowChange change, EncodedRecord patch);

@@ -177,6 +177,12 @@ public sealed class TableEncoder
         else if (mode == WriteMode.Update) throw OperationError.Bad(NoKey);
         else
         {
+            if (writes.TellsKey && _table.Declaration?.Find(_table.PrimaryKey)?.Sequence is { } sequence)
+            {
+                throw OperationError.Bad($"The keys of '{_table.Name}' come from the sequence '{sequence}', so none is known before the commit: "
+                    + "give the record a key, or insert it by REST, an operation or SQL");
+            }
+
             if (keys is ICountedKeys counted)
             {
                 origin = writes.TellsKey ? KeyOrigin.Told : KeyOrigin.Counted;

@@ -182,6 +182,10 @@ public sealed record ReplicationPositions
     /// <summary>Peer → the filter on rows under which <see cref="Taken"/> and <see cref="Given"/> hold (rule 48).</summary>
     internal ImmutableDictionary<NodeName, Edges.RowFilter> RowFilters { get; init; } = [];
 
+    /// <summary>Whether this node is an edge that gets the table through a filter on rows.</summary>
+    internal bool HasOnlySomeRows(TableName table) =>
+        !RowFilters.IsEmpty && RowFilters.Any(peer => peer.Value.Edge != peer.Key && peer.Value.Down.ContainsKey(table));
+
     /// <summary>
     /// Hub → table → the version up to which this node gave all its changes, before a filter on rows limited that (rule 50). Under its own name: the version
     /// from which on it has got the table only from hubs.

@@ -106,7 +106,10 @@ public readonly record struct LocalWrite(
 
     internal WriteSource Source { get; init; }
 
-    /// <summary>The <see cref="Schema.TableLife.Form"/> for which its values were encoded; 0: it has none, or SQL has not declared the table.</summary>
+    /// <summary>
+    /// The <see cref="Schema.TableLife.Form"/> or <see cref="Schema.TableDeclaration.FormWithDefaults"/> for which its values were made; 0: it has none, or SQL
+    /// has not declared the table.
+    /// </summary>
     internal int Form { get; init; }
 
     /// <summary>The key is a GUID that was made for this write, so no node has a row under it.</summary>

@@ -32,6 +32,16 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
             throw PgError.Of("40001", $"could not serialize access due to a concurrent change of the table \"{table.Name}\"");
     }
 
+    /// <summary>Refuses to go on after a rewrite or a load whose rows are newer than the moment. Only the commit can follow then.</summary>
+    public void Admit(PendingRows pending)
+    {
+        if (pending.Schema is not var (name, changes) || parts.Data.Databases.Find(name) is not { } database) return;
+        var known = snapshot.ViewOf(database).Catalog.Hidden;
+        if (changes.Staged.FirstOrDefault(table => !known.ContainsKey(new TableName(table.Life.Stage!))) is not { } rewritten) return;
+        throw PgError.NotServed(
+            $"a statement after the rewrite or large load of \"{rewritten.Name}\" in REPEATABLE READ or SERIALIZABLE", "commit first, or use READ COMMITTED");
+    }
+
     /// <summary>The transaction depends on all rows of a table, also on those that are not there.</summary>
     public void NoteSearch(PgTable table)
     {

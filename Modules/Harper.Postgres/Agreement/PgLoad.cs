@@ -2,7 +2,6 @@ using Harper.Actors.Agreement;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
-using Harper.Core.Permissions;
 using Harper.Core.Schema;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Postgres;
@@ -37,8 +36,7 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, object?[] v
     /// </summary>
     public static bool IsPossible(PgTable table, PgSession session) =>
         table.Definition is { IsAgreed: true, Declaration: { } declared } && declared.ForeignKeys.All(key => key.IsValid)
-        && (table.Permission.Granted & (Grants.Update | Grants.Delete)) != 0 && session.Parts.Data.Databases.Find(table.Database) is { } database
-        && session.Caller.Rules?.On(database.Engine.Catalog, table.Definition) is null;
+        && PgTableLocking.MayStopWriters(table, session);
 
     /// <summary>Whether so many rows more would not fit the commit of a transaction.</summary>
     /// <param name="bytes">Of their values as texts.</param>
@@ -60,13 +58,16 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, object?[] v
         _transaction.NoteQuery();
         using var host = WholeTable.OpenHost(session, _statement, cancellation);
         var catalog = _transaction.ContextOf(host).Catalog;
-        if (catalog.Find(_statement.Table.Path) is not PgTable table || !IsPossible(table, session)) throw PgTransaction.Overtaken();
+
+        // This catalog shows all tables, so the name in the statement might mean one that is hidden from the caller.
+        if (catalog.Find([new PgName(database.Value), new PgName(name.Value)]) is not PgTable table || !IsPossible(table, session))
+            throw PgTransaction.Overtaken();
         _transaction.Isolation?.Admit(table);
         var (declared, shapes) = (table.Definition.Declaration!, new ShapeCache());
         _target = new Target(database, catalog.SchemaOf(database.Value), declared, _transaction.BeginStage(database, declared, session.Caller));
-        await foreach (var row in WholeTable.RowsAsync(host, table, _transaction.Pending.Of(table)).ConfigureAwait(false))
+        await foreach (var (row, expiresAt) in WholeTable.RowsAsync(host, table, _transaction.Pending.Of(table)).ConfigureAwait(false))
         {
-            await _target.Stage.AddAsync(declared.Carried(row, declared, shapes).Build()).ConfigureAwait(false);
+            await _target.Stage.AddAsync(declared.Carried(row, declared, shapes).Build(), expiresAt).ConfigureAwait(false);
             host.Session.RenewDeadline();
         }
     }
@@ -110,7 +111,7 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, object?[] v
     private async Task AddAsync(Func<WriteLowering, PgLowering, IEnumerable<object?[]>> rowsOf) => Count += await DescribedAsync(async () =>
     {
         using var host = session.HostOf(_statement, cancellation);
-        var (context, sequences) = (_transaction.ContextOf(host), new SequenceCalls(_transaction.Sequences, mayWrite: true));
+        var (context, sequences) = (_transaction.ContextOf(host), new SequenceCalls(session, mayWrite: true));
         var lowering = await PgLowering.OfAsync(_statement, context, prepared.Types, values).ConfigureAwait(false);
         var plan = new WriteLowering(_statement, lowering);
         _ = PgWrite.Open(plan, host.Session);

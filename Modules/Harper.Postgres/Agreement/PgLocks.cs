@@ -75,6 +75,8 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
 
         var (wanted, wait) = (function.LockOf(Database, numbers), function.Action == AdvisoryAction.Try ? LockWait.Refuse : LockWait.Wait);
         if (function.Action == AdvisoryAction.Unlock) return _holder.ReleaseOfSession(wanted);
+        if (!function.IsForSession && _holder.CountOfTransaction >= PgLimits.Locks && !_holder.Has(wanted))
+            throw PgError.Of("54000", $"a transaction with {PgLimits.Locks} locks can take no further advisory lock");
         if (!function.IsForSession) return await TryTakeAsync(Database, [wanted], wait, cancellation).ConfigureAwait(false);
         if (_holder.CountOfSession >= PgLimits.AdvisoryLocks) throw PgError.Of("54000", $"a connection has at most {PgLimits.AdvisoryLocks} advisory locks");
         var request = new LockRequest(LockStep.TakeForSession) { Wanted = [wanted], Wait = wait };

@@ -1,3 +1,4 @@
+using Harper.Actors.Operations.Sql;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Permissions;
@@ -25,6 +26,14 @@ internal static class PgTableLocking
         return "LOCK TABLE";
     }
 
+    /// <summary>Only a caller who could change any row of a table may keep all others from writing it.</summary>
+    public static bool MayStopWriters(PgTable table, PgSession session)
+    {
+        return (May(Grants.Update, "update") || May(Grants.Delete, "delete")) && !session.IsUnderRule(table);
+
+        bool May(Grants needed, string operation) => table.Permission.Granted.HasFlag(needed) && SqlOperation.IsListed(session.Caller, operation);
+    }
+
     /// <summary>A dump asks for the weakest mode on all tables. That holds up no write, so an ordinary table can do without it.</summary>
     private static List<PgTable> TablesOf(PgSession session, PgStatement.LockTables statement)
     {
@@ -39,12 +48,14 @@ internal static class PgTableLocking
         foreach (var written in statement.Targets)
         {
             var relation = catalog.Find(written.Path) ?? throw catalog.Missing(written.Path);
-            if (relation is PgTable known && (known.Permission.Granted & enough) == 0) throw PgError.Of("42501", $"permission denied for table {known.Name}");
+            if (relation is PgTable known && !IsAllowed(known)) throw PgError.Of("42501", $"permission denied for table {known.Name}");
             if (relation is PgTable { Definition.IsAgreed: true } table) tables.Add(table);
             else if (statement.Mode != LockMode.AccessShare)
                 throw relation is PgTable other ? LockLowering.NotAgreed(other, "LOCK TABLE") : PgError.NotServed("LOCK TABLE of what is no table");
         }
 
         return tables;
+
+        bool IsAllowed(PgTable table) => statement.Mode > LockMode.RowExclusive ? MayStopWriters(table, session) : (table.Permission.Granted & enough) != 0;
     }
 }

@@ -19,18 +19,18 @@ internal static class WholeTable
     }
 
     /// <summary>The stored rows that the transaction has not written, and then its own.</summary>
-    public static async IAsyncEnumerable<EncodedRecord> RowsAsync(SqlHost host, PgTable table, PendingTable pending)
+    public static async IAsyncEnumerable<(EncodedRecord Row, double? ExpiresAt)> RowsAsync(SqlHost host, PgTable table, PendingTable pending)
     {
         var (own, key, shapes) = (pending.Rows, table.Definition.PrimaryKey, new ShapeCache());
         var hasLongTexts = host.Scope.View(table.Database).HasBlobs;
         await foreach (var found in host.SearchAsync(table.Database, table.Definition.Name, new SearchQuery(null)).ConfigureAwait(false))
         {
             if (own.IsEmpty || !own.ContainsKey(table.ValueOf(found.Record, key)!))
-                yield return hasLongTexts ? Whole(found.Record) : found.Record with { Values = found.Record.Values.ToArray() };
+                yield return (hasLongTexts ? Whole(found.Record) : found.Record with { Values = found.Record.Values.ToArray() }, found.ExpiresAt);
         }
 
         foreach (var row in own.Values.OfType<EncodedRecord>().Concat(pending.Unseen.Values))
-            yield return hasLongTexts ? Whole(row) : row;
+            yield return (hasLongTexts ? Whole(row) : row, null);
 
         // A long text lies beside its row, and goes with the life that ends.
         EncodedRecord Whole(EncodedRecord row)

@@ -21,10 +21,12 @@ internal sealed class DeclaredRecords
     private readonly Caller _caller;
     private readonly TableDefinition _table;
     private readonly TableDeclaration _declared;
+    private readonly int _form;
 
     public DeclaredRecords(WriteLowering plan, PgConstraints constraints, Caller caller)
     {
         (_plan, _constraints, _caller, _table, _declared) = (plan, constraints, caller, plan.Table.Definition, plan.Table.Definition.Declaration!);
+        _form = _declared.FormWithDefaults();
         plan.Defaults = column => SqlCodec.Decode(constraints.Judge.DefaultOf(_declared, column).Span);
     }
 
@@ -87,7 +89,7 @@ internal sealed class DeclaredRecords
     private RecordKey KeyOf(in EncodedRecord row) => RowSpace.KeyOf(_table, StoredValues.In(row, _table.PrimaryKey));
 
     private LocalWrite Write(RecordKey key, WriteMode mode, EncodedRecord value, WriteCondition condition) =>
-        new(_table.Name, key, mode, value) { Condition = condition, Source = WriteSource.Complete, Form = _declared.Life.Form };
+        new(_table.Name, key, mode, value) { Condition = condition, Source = WriteSource.Complete, Form = _form };
 
     /// <summary>A row with another key is stored as a delete and an insert, and a rule by row judges it as these.</summary>
     private void RefuseMove()

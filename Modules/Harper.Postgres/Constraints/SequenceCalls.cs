@@ -1,3 +1,4 @@
+using Harper.Actors.Operations.Sql;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
@@ -10,12 +11,17 @@ namespace Harper.Actors.Postgres;
 /// The calls of sequences in one statement. An expression cannot wait for the leader, so a run goes on with the values that it expects. Afterwards the cluster
 /// draws as many in one round. If another node has drawn in between, the statement runs again, with the values that are its own by then.
 /// </summary>
-internal sealed class SequenceCalls(PgSequences session, bool mayWrite) : ISequenceCalls
+internal sealed class SequenceCalls(PgSession connection, bool mayWrite) : ISequenceCalls
 {
     /// <summary>A run that needs more values than the one before is rare, so so many in a row mean that the number depends on the values.</summary>
     private const int MostRuns = 100;
 
+    private readonly PgSequences _session = connection.Transaction.Sequences;
     private readonly Dictionary<string, Track> _tracks = [];
+
+    /// <summary>What the session had drawn before the statement. One that runs again at the commit must not see what later ones have drawn.</summary>
+    private readonly Dictionary<string, long> _earlier = [];
+    private readonly string? _earlierLast = connection.Transaction.Sequences.Last;
     private Track? _last;
 
     /// <summary>Runs until the values that the run has used are those that the cluster gives. A run must have no lasting effect.</summary>
@@ -63,24 +69,37 @@ internal sealed class SequenceCalls(PgSequences session, bool mayWrite) : ISeque
     public long Current(PgCatalog catalog, PgName[]? sequence)
     {
         if (sequence is null)
-            return ValueOf(_last?.Sequence.Id ?? session.Last) ?? throw PgError.Of("55000", "lastval is not yet defined in this session");
+            return ValueOf(_last?.Sequence.Id ?? _earlierLast) ?? throw PgError.Of("55000", "lastval is not yet defined in this session");
         var found = Find(catalog, sequence, Grants.None);
         return ValueOf(found.Id) ?? throw PgError.Of("55000", $"currval of sequence \"{found.Declared.Name}\" is not yet defined in this session");
 
-        long? ValueOf(string? id) =>
-            id is null ? null : _tracks.GetValueOrDefault(id)?.Current ?? (session.Current.TryGetValue(id, out var value) ? value : null);
+        long? ValueOf(string? id) => id is null ? null : _tracks.GetValueOrDefault(id)?.Current ?? Earlier(id);
+
+        long? Earlier(string id) => _earlier.TryGetValue(id, out var value) || _session.Current.TryGetValue(id, out value) ? _earlier[id] = value : null;
     }
 
-    private static SequenceIn Find(PgCatalog catalog, PgName[] path, Grants needed)
+    private SequenceIn Find(PgCatalog catalog, PgName[] path, Grants needed)
     {
         var relation = catalog.Find(path) ?? throw catalog.Missing(path);
         if (relation is not PgSequence found) throw PgError.Of("42809", $"\"{relation.Name}\" is not a sequence");
-        return found.Allows(needed, catalog) ? new SequenceIn(new DatabaseName(found.Schema), found.Declared) : throw found.Denied();
+        if (needed != Grants.None) SqlOperation.CheckListed(connection.Caller, needed == Grants.Update ? "update" : "insert");
+        var database = new DatabaseName(found.Schema);
+        var isAllowed = connection.Caller.Role.MayStructure(database) || (found.Allows(needed, catalog) && (needed != Grants.Update || MaySet(found, catalog)));
+        return isAllowed ? new SequenceIn(database, found.Declared) : throw found.Denied();
     }
+
+    /// <summary>A counter that is set wrongly stops all inserts, so only a caller who could change its column in any row may set it.</summary>
+    private bool MaySet(PgSequence sequence, PgCatalog catalog) => catalog.Sight.SuperUser || (
+        from declared in catalog.SchemaOf(sequence.Schema).Tables
+        from column in declared.Columns
+        where column.Sequence == sequence.Name || (sequence.Declared.Owner is { } owner && owner.Table == declared.Name && owner.Column == column.Name)
+        select catalog.Find([new PgName(sequence.Schema), new PgName(declared.Name)]) is PgTable table
+            && table.Permission.Granted.HasFlag(Grants.Update) && table.Permission.Missing(column.Name, isKey: false, Grants.Update) == Grants.None
+            && !connection.IsUnderRule(table)).Contains(true);
 
     private Track TrackOf(SequenceIn sequence, string function) =>
         !mayWrite ? throw PgError.Of("25006", $"cannot execute {function}() in a read-only transaction")
-        : _tracks.GetValueOrDefault(sequence.Id) ?? (_tracks[sequence.Id] = new Track(sequence, session));
+        : _tracks.GetValueOrDefault(sequence.Id) ?? (_tracks[sequence.Id] = new Track(sequence, _session));
 
     /// <returns>False: the run has used a value that is not its own.</returns>
     private async Task<bool> ConfirmAsync(CancellationToken cancellation)
@@ -89,8 +108,8 @@ internal sealed class SequenceCalls(PgSequences session, bool mayWrite) : ISeque
         foreach (var track in _tracks.Values) areRight &= await track.ConfirmAsync(cancellation).ConfigureAwait(false);
         if (!areRight) return false;
         foreach (var (id, track) in _tracks)
-            if (track.Current is { } value) session.Current[id] = value;
-        session.Last = _last?.Sequence.Id ?? session.Last;
+            if (track.Current is { } value) _session.Current[id] = value;
+        _session.Last = _last?.Sequence.Id ?? _session.Last;
         return true;
     }
 

@@ -45,6 +45,8 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
         return View.TryRead(table, key, out var stored) ? stored.Record : null;
     }
 
+    public override bool HasAll(TableDefinition table) => data.Access.Databases.Find(database)?.Engine.Positions.HasOnlySomeRows(table.Name) != true;
+
     public override void Write(RowChange change, EncodedRecord patch)
     {
         var asRead = new WriteCondition { Match = [RecordTag.Of(change.Before!.Value, null)] };
@@ -89,7 +91,8 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
     private void Add(TableDefinition table, RecordKey key, WriteMode mode, EncodedRecord value, EncodedRecord? after, WriteCondition condition)
     {
         if (!_tables.TryGetValue(table, out var known)) _tables[table] = known = new PgTable(database, table, context.Host);
-        var write = new LocalWrite(table.Name, key, mode, value) { Condition = condition, Source = WriteSource.Action, Form = table.Declaration!.Life.Form };
+        var form = table.Declaration!.FormWithDefaults();
+        var write = new LocalWrite(table.Name, key, mode, value) { Condition = condition, Source = WriteSource.Action, Form = form };
         Pending = Pending.With(known, SqlKeyOf(table, key), after, write, default, isUnseen: after is { } record && !Shows(table, key, record));
     }
 }

@@ -29,9 +29,11 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
 
     internal static void CheckListed(Caller caller, string operation)
     {
-        if (caller is { SuperUser: false, Role.Operations: { } listed } && !listed.Contains(operation))
-            throw OperationError.Forbidden($"Operation '{operation}' is not in the 'operations' list of this role");
+        if (!IsListed(caller, operation)) throw OperationError.Forbidden($"Operation '{operation}' is not in the 'operations' list of this role");
     }
+
+    internal static bool IsListed(Caller caller, string operation) =>
+        caller is not { SuperUser: false, Role.Operations: { } listed } || listed.Contains(operation);
 
     private Prepared.PreparedQuery? Prepare(OperationCall first) => SqlStatement.Parse(first.Fields, settings.Operations.Memory).Target is not null ? null
         : new(first, first.Fields.Has("parameters") ? "parameters" : "sql", call =>

@@ -31,6 +31,7 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
     public IKeySource For(IDatabaseHandle database, TableDefinition table)
     {
         if (table is { Declaration: not null, PrimaryKey: TableDeclaration.HiddenKey }) return HiddenKeys.Instance;
+        if (table.Declaration?.Find(table.PrimaryKey) is { NeedsComputedKey: true } column) return new ComputedKeys(database, table, column);
         var type = table.Find(table.PrimaryKey)?.Type;
         if (type is "String" or "ID") return GuidKeys.Instance;
         var counter = _counters.GetOrAdd((table.Incarnation, type == "Int"), static (name, with) => new Counter(with.Owner, with.Name, name.IsNarrow), (Owner: this, table.Name));

@@ -20,6 +20,9 @@ internal sealed class WriterRows(CommitGroup group) : RowSpace
     /// <summary>It remembers whether the last shape had the key, so each table needs its own.</summary>
     private readonly Dictionary<int, VisibleRecords> _visible = [];
 
+    /// <summary>Few rows expire, so a parent is read a second time only after one of them was met.</summary>
+    private bool _hasMetExpiry;
+
     /// <summary>The transaction whose changes are not applied yet; null: there is none.</summary>
     public TransactionChanges? Changes { get; set; }
 
@@ -40,6 +43,13 @@ internal sealed class WriterRows(CommitGroup group) : RowSpace
     {
         var state = group.State.Tables[table.Name];
         return group.HasUsed(state, key) ? Now(group.Find(state, key)) : Seen(table, key, group.ReadStored(state, key));
+    }
+
+    public override bool Expires(TableDefinition table, RecordKey key)
+    {
+        if (!_hasMetExpiry) return false;
+        var row = group.Find(group.State.Tables[table.Name], key);
+        return (Changes?.Of(row) is { } change ? change.ExpiresAt : row.Current?.ExpiresAt) is not null;
     }
 
     /// <summary>The row before the transaction.</summary>
@@ -132,6 +142,7 @@ internal sealed class WriterRows(CommitGroup group) : RowSpace
     private EncodedRecord? Seen(TableDefinition table, RecordKey key, Row? row)
     {
         if (row is null) return null;
+        _hasMetExpiry |= row.ExpiresAt is not null;
         if (!_visible.TryGetValue(table.Id, out var visible)) _visible[table.Id] = visible = new VisibleRecords(group.Now);
         return visible.TrySee(table, key, row, out var seen) ? seen.Record : null;
     }

@@ -149,12 +149,18 @@ internal static class LocalResolution
     {
         var settings = group.State.Settings;
         var bytes = 0L;
+        (TableState? Table, int Form) admitted = default;
         foreach (ref readonly var write in request.Writes.AsSpan())
         {
             if (!group.State.Tables.TryGetValue(write.Table, out var table))
                 return new(CommitRejection.NoSuchTable, $"Table '{write.Table}' does not exist in database '{group.State.Name}'");
-            if (write.Form != 0 && write.Form != table.Definition.Declaration?.Life.Form)
-                return new(CommitRejection.ConditionFailed, $"The schema of table '{write.Table}' {WriteCondition.StaleRead}");
+            if (write.Form != 0 && admitted != (table, write.Form))
+            {
+                if (table.Definition.Declaration is not { } declared || (write.Form != declared.Life.Form && write.Form != declared.FormWithDefaults()))
+                    return new(CommitRejection.ConditionFailed, $"The schema of table '{write.Table}' {WriteCondition.StaleRead}");
+                admitted = (table, write.Form);
+            }
+
             foreach (var guard in table.Guards)
                 if (guard.Admit(group, request, table.Definition, write, isDraft) is { } refused) return refused;
             if (write.Value.Shape is { NamesHolders: true } or { IsReferral: true })

@@ -103,8 +103,7 @@ internal abstract class RuleScope(double now, ReplicationPositions positions)
         _ => null,
     };
 
-    private bool HasOnlySomeRows(TableName table) =>
-        !positions.RowFilters.IsEmpty && positions.RowFilters.Any(peer => peer.Value.Edge != peer.Key && peer.Value.Down.ContainsKey(table));
+    private bool HasOnlySomeRows(TableName table) => positions.HasOnlySomeRows(table);
 
     private bool AnyPasses(RowTest.Related test, TableDefinition other, List<byte[]> links)
     {

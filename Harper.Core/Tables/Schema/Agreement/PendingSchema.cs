@@ -24,11 +24,12 @@ internal sealed class PendingSchema
 
     /// <summary>They come first in the transaction. The leader refuses all of it if another one has changed the same declarations.</summary>
     public IEnumerable<LocalWrite> Writes => _rows.Values.Select(row => row.ToWrite())
-        .Concat(
-            from table in _rows.Values.Select(row => row.Declaration).OfType<TableDeclaration>()
-            where table.Life is { Began: 0, Stage: not null }
-            select SchemaRow.EndOf(table.Life.Stage!))
+        .Concat(Staged.Select(table => SchemaRow.EndOf(table.Life.Stage!)))
         .Concat(_read.Select(table => SchemaRow.Unchanged(table.Key, table.Value)));
+
+    /// <summary>The tables whose rows wait in a stage for the commit.</summary>
+    public IEnumerable<TableDeclaration> Staged =>
+        _rows.Values.Select(row => row.Declaration).OfType<TableDeclaration>().Where(table => table.Life is { Began: 0, Stage: not null });
 
     /// <summary>The catalog as the transaction sees it.</summary>
     public DatabaseCatalog Over(DatabaseCatalog stored)

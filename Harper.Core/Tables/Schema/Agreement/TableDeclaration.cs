@@ -66,6 +66,18 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     public TableDeclaration WithChanged(ColumnDeclaration column) =>
         this with { Columns = [.. Columns.Select(one => one.Number == column.Number ? column : one)] };
 
+    /// <summary>
+    /// Stands for <see cref="TableLife.Form"/> in a write whose session has computed defaults and generated values, so that the leader refuses one that has
+    /// used former ones. It is even, and so never equals that odd number.
+    /// </summary>
+    internal int FormWithDefaults()
+    {
+        var hash = (ulong)(uint)Life.Form;
+        foreach (var column in Columns)
+            if ((column.Default ?? column.Sequence ?? column.Generated?.Text) is { } text) hash = (hash * 31) + StableHash.Of(text) + (uint)column.Number;
+        return ((int)hash << 2) | 2;
+    }
+
     /// <summary>The same table without its rows.</summary>
     public TableDeclaration Emptied()
     {

@@ -36,6 +36,9 @@ internal sealed record ColumnDeclaration(string Name, ColumnType Type)
     public string? Comment { get; init; }
 
     internal bool HasDefault => (Default ?? Sequence) is not null;
+
+    /// <summary>As a key it has a default that is neither a random GUID nor a counted number, which are all that a node generates by itself.</summary>
+    internal bool NeedsComputedKey => Type.PlainType == "String" ? HasDefault && Default != "gen_random_uuid()" : Default is not null;
 }
 
 /// <summary>A column or an expression of an index. Exactly one of the two is set.</summary>

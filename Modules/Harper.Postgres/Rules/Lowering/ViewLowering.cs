@@ -43,7 +43,13 @@ internal sealed class ViewLowering(PgLowering statement, string schema, ViewDecl
 
         return found;
 
-        List<(PgRelation? Relation, PgStatement Reader)> Named(PgStatement reader) => reader.Tables.ConvertAll(path => (catalog.Find(path), reader));
+        List<(PgRelation? Relation, PgStatement Reader)> Named(PgStatement reader) =>
+        [
+            .. from path in reader.Tables
+               let relation = catalog.Find(path)
+               where relation is not null || path is not [var name] || !reader.CommonNames.Contains(name.Value)
+               select (relation, reader),
+        ];
     }
 
     /// <param name="uses">Gets what the query names itself; null: nobody asks.</param>

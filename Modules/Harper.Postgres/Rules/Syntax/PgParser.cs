@@ -28,14 +28,14 @@ internal sealed class PgParser(PgTokens tokens, string text)
 
     public PgStatement Next()
     {
-        (tokens.Tables, tokens.Mentioned, tokens.Parameters, tokens.LocksRows, tokens.UsesSequences) = ([], [], 0, false, false);
+        (tokens.Tables, tokens.CommonNames, tokens.Mentioned, tokens.Parameters, tokens.LocksRows, tokens.UsesSequences) = ([], [], [], 0, false, false);
         return Statement();
     }
 
     /// <summary>A query that is written without SELECT, such as a condition, as a statement of its own.</summary>
     public PgStatement Query(Func<PgQueryParser, PgQuery> parse)
     {
-        (tokens.Tables, tokens.Mentioned, tokens.Parameters, tokens.LocksRows, tokens.UsesSequences) = ([], [], 0, false, false);
+        (tokens.Tables, tokens.CommonNames, tokens.Mentioned, tokens.Parameters, tokens.LocksRows, tokens.UsesSequences) = ([], [], [], 0, false, false);
         return Whole(() => new Read(parse(_queries)));
     }
 
@@ -62,6 +62,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
             Text = text,
             Bytes = bytes,
             Tables = tokens.Tables,
+            CommonNames = tokens.CommonNames,
             Names = tokens.Mentioned,
             Parameters = parameters,
             LocksRows = tokens.LocksRows,

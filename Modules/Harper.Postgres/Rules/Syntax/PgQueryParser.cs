@@ -54,6 +54,7 @@ internal sealed class PgQueryParser
         return _tokens.List(() =>
         {
             var (at, name, columns) = (_tokens.At, _tokens.Name().Value, _tokens.Before("as", _tokens.Names()));
+            _tokens.CommonNames.Add(name);
             if (!_tokens.Take("materialized")) _tokens.Take("not", "materialized");
             if (_tokens[1].Value is "insert" or "update" or "delete") throw PgError.NotServed("a write within WITH", at: at);
             var common = new PgCommon(at, name, columns, Enclosed(), mayRecur);

@@ -14,6 +14,9 @@ internal abstract record PgStatement
 
     public List<PgName[]> Tables { get; init; } = [];
 
+    /// <inheritdoc cref="PgTokens.CommonNames"/>
+    public List<string> CommonNames { get; init; } = [];
+
     /// <inheritdoc cref="PgTokens.Mentioned"/>
     public List<(int At, PgName Name)> Names { get; init; } = [];
 

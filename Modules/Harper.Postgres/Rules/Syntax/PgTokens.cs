@@ -29,6 +29,9 @@ internal sealed class PgTokens
     /// <summary>The tables that the current statement has named.</summary>
     public List<PgName[]> Tables { get; set; } = [];
 
+    /// <summary>The names that the current statement has given by WITH.</summary>
+    public List<string> CommonNames { get; set; } = [];
+
     /// <summary>The names that may mean columns, each with the place of its term.</summary>
     public List<(int At, PgName Name)> Mentioned { get; set; } = [];
 
