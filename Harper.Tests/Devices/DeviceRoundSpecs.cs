@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Harper.Actors.Devices;
 using Harper.Core.Devices;
 using Harper.Core.Membership;
 using Harper.Core.Positions;
@@ -117,10 +118,62 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
     public void A_database_that_was_restored_should_be_another_holder()
     {
         var positions = new ReplicationPositions { Incarnation = Guid.NewGuid(), Head = 7 };
-        var restored = RoundState.HolderOf(new("a"), SetBack.Restored(positions));
+        var restored = RoundState.HolderOf(new("a"), SetBack.Restored(positions), "start");
 
-        Assert.NotEqual(RoundState.HolderOf(new("a"), positions), restored);
+        Assert.NotEqual(RoundState.HolderOf(new("a"), positions, "start"), restored);
         Assert.Equal("a", new RoundState(1, "tag", 0, restored).Node().Value);
+    }
+
+    [Fact]
+    public async Task A_node_should_run_no_round_of_its_earlier_start()
+    {
+        await using var node = new RealNode('a', $"{Loopback.TakePrefix()}.2", new MovedClock());
+        await node.StartAsync();
+        await node.DoAsync(new Application { ["schema.graphql"] = "type Note @table @export { id: ID @primaryKey }" }.Deployment("notes"));
+        var (ended, open) = (await RoundAsync(node, 1), await RoundAsync(node, 2));
+        await AskAsync(ended, node);
+        await node.StopAsync();
+        await node.StartAsync();
+        await Wait.UntilAsync(async () => (await node.TryRestAsync("GET", "/Note/bound", null)).Status == 200, "the node serves its table again");
+
+        Assert.Equal(1, (await AskAsync(ended, node)).Member("taken").GetInt32());
+        Assert.Equal(0, (await AskAsync(open, node)).Member("taken").GetInt32());
+        Assert.Equal(1, (await AskAsync(await RoundAsync(node, 3), node)).Member("taken").GetInt32());
+    }
+
+    [Fact]
+    public async Task A_round_that_was_refused_without_a_row_should_not_run_for_a_user_with_more_rights()
+    {
+        var round = await RoundAsync(Node, 1);
+        var state = new RoundState(1, "t", 0, HolderStart.HolderOf(new(Node.Address), Node.Data!));
+        HolderStart.Of(Node.Data!).NoteRefused(DeviceTable.IdOf(Node.User, _device), state);
+
+        Assert.Equal(0, (await AskAsync(round)).Member("taken").GetInt32());
+        Assert.Equal(1, (await AskAsync(await RoundAsync(Node, 2))).Member("taken").GetInt32());
+    }
+
+    [Theory]
+    [InlineData("""{"operation":"sql","sql":"DELETE FROM data.hdb_device"}""")]
+    [InlineData("""{"operation":"upsert","database":"data","table":"hdb_device","records":[{"id":"x","round":0}]}""")]
+    [InlineData("""{"operation":"drop_table","database":"data","table":"hdb_device"}""")]
+    [InlineData("""{"operation":"drop_attribute","database":"data","table":"hdb_device","attribute":"taken"}""")]
+    [InlineData("""{"operation":"rename_attribute","database":"data","table":"hdb_device","attribute":"taken","to":"took"}""")]
+    public async Task The_ends_of_rounds_should_stay(string operation)
+    {
+        await SendAsync();
+
+        var refusal = await Assert.ThrowsAsync<Refusal>(() => Node.DoAsync(JsonElement.Parse(operation)));
+        Assert.Contains("could count twice", refusal.Answer, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Rest_should_check_a_former_name_as_the_present_one()
+    {
+        await Node.RestAsync("PUT", "/Box/b", new { pieces = 3 });
+        var refusal = await Assert.ThrowsAsync<Refusal>(() => Node.RestAsync("PATCH", "/Box/b", new { pieces = "many" }));
+
+        Assert.Contains("stock must be", refusal.Answer, StringComparison.Ordinal);
+        Assert.Equal(3, JsonElement.Parse(await Node.RestAsync("GET", "/Box/b")).Member("stock").GetInt32());
     }
 
     [Fact]
@@ -227,8 +280,19 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
         writes = changes.Select(change => new[] { JsonElement.Parse(change) }),
     });
 
-    private async Task<JsonElement> AskAsync(object body) => JsonElement.Parse(
-        await Node.RestAsync("POST", "/.well-known/harper-device", new StringContent(Json.Text(body), Encoding.UTF8, "application/vnd.harper.device")));
+    private async Task<object> RoundAsync(RealNode node, int round) => new
+    {
+        device = _device,
+        database = "data",
+        node = (await AskAsync(new { tables = Paths }, node)).Member("tables").Member("Note").Member("node"),
+        round,
+        tag = "t",
+        after = _after,
+        writes = JsonElement.Parse("""[[{"table":"Note","kind":"put","key":"bound","value":{}}]]"""),
+    };
+
+    private async Task<JsonElement> AskAsync(object body, RealNode? node = null) => JsonElement.Parse(await (node ?? Node).RestAsync(
+        "POST", "/.well-known/harper-device", new StringContent(Json.Text(body), Encoding.UTF8, "application/vnd.harper.device")));
 
     public sealed class Shared : IAsyncLifetime
     {
@@ -245,6 +309,7 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
                       id: ID @primaryKey  stock: Int! @renamed(from: "pieces")  state: String @default(value: "new")
                       price: Decimal @decimal(precision: 10, scale: 2)  day: Date  photo: Blob
                     }
+                    type Box @table @export { id: ID @primaryKey  stock: Int @renamed(from: "pieces") }
                     type Seat @table(consistency: "cluster") @export { id: ID @primaryKey }
                     """,
                 ["resources.js"] = "export class Guarded extends tables.Note { allowUpdate() { return false; } }",

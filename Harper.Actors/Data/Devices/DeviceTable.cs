@@ -42,7 +42,7 @@ internal sealed class DeviceTable(IDatabaseHandle database, NodeName self, strin
     public IDatabaseHandle Database => database;
 
     /// <summary>This node as the holder of a round.</summary>
-    public string Holder => RoundState.HolderOf(self, database.Engine.Positions);
+    public string Holder => HolderStart.HolderOf(self, database);
 
     private string OwnId => $"{device}/{self}";
 
@@ -59,8 +59,11 @@ internal sealed class DeviceTable(IDatabaseHandle database, NodeName self, strin
             if (rows.State.IsOf(known)) rows = rows with { State = rows.State.Or(StateOf(row)) };
         }
 
-        return rows;
+        return rows.State.Taken is null && HasRefused(rows.State) ? rows with { State = rows.State with { Taken = 0 } } : rows;
     }
+
+    /// <summary>Whether this node has ended the round without a row.</summary>
+    public bool HasRefused(RoundState round) => HolderStart.Of(database).HasRefused(device, round);
 
     public bool HasUserAtLeast(int rows) => Scan(device[..HashLetters]).Skip(rows - 1).Any();
 

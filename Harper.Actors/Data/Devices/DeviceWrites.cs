@@ -97,7 +97,7 @@ internal sealed class DeviceWrites(DataSession session, ResourceDirectory resour
     {
         var definition = table.Definition;
         json.WriteString("database", table.DatabaseName.Value);
-        json.WriteString("node", RoundState.HolderOf(self, table.Database.Engine.Positions));
+        json.WriteString("node", HolderStart.HolderOf(self, table.Database));
         json.WriteString("key", definition.PrimaryKey);
         json.WriteString("keyType", definition.KeyType);
         if (RefusalOf(path, definition) is { } refusal)

@@ -18,9 +18,10 @@ internal sealed record RoundState(long Round, string Tag, int Turn, string Holde
     /// <summary>The version of the holder's transaction that has ended the round.</summary>
     public double Version { get; init; }
 
-    /// <summary>A database that was made anew or set back may have forgotten its rounds, so it is another holder.</summary>
-    public static string HolderOf(NodeName node, ReplicationPositions positions) =>
-        $"{positions.Incarnation:N}{(positions.SetBackAt is { } head ? $"-{BitConverter.DoubleToInt64Bits(head):x}" : "")}/{node}";
+    /// <summary>A database that was opened again, made anew or set back may have forgotten its rounds, so it is another holder.</summary>
+    /// <param name="start">Differs each time the database is opened.</param>
+    public static string HolderOf(NodeName node, ReplicationPositions positions, string start) =>
+        $"{start}-{positions.Incarnation:N}{(positions.SetBackAt is { } head ? $"-{BitConverter.DoubleToInt64Bits(head):x}" : "")}/{node}";
 
     public NodeName Node() => new(Holder[(Holder.IndexOf('/', StringComparison.Ordinal) + 1)..]);
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using Harper.Core.Json;
+using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Values;
 
@@ -25,6 +26,9 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
     private readonly Dictionary<string, FieldType>? _nested = FieldType.Of(table);
 
     private readonly ColumnType? _keyColumn = table.Find(table.PrimaryKey)?.Column is { Narrows: true } column ? column : null;
+
+    /// <summary>Null also for a sealed table, which refuses a former name.</summary>
+    private readonly Renaming? _renaming = table.Sealed ? null : FormerNames.RenamingOf(table);
 
     public bool HasRequired => _required.Length > 0;
 
@@ -97,7 +101,7 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
     {
         if (Declared(attribute) is { } definition)
         {
-            var nested = _nested?.GetValueOrDefault(attribute);
+            var nested = _nested?.GetValueOrDefault(definition.Name);
             if (definition.IsPrimaryKey) WriteKey(definition, nested, ref json, values);
             else if (!_isText || definition.Column is { Narrows: true } || !TextValue.TryWrite(definition.Type, ref json, values))
                 AttributeCheck.Write(definition, nested, ref json, values, Problems);
@@ -110,7 +114,9 @@ internal sealed class TablePolicy(TableDefinition table) : IAttributePolicy
     /// <summary>An earlier version stored such a field as an attribute. A record that has it from then may be written back.</summary>
     private bool IsFullText(string attribute) => !table.IsUnchecked && FullTextFields.Find(table, attribute) is not null && table.Find(attribute) is null;
 
-    private AttributeDefinition? Declared(string attribute) => table.Find(attribute) is { HasLeft: false } definition ? definition : null;
+    /// <summary>The writer stores a value under a former name for the present attribute, so it must pass the checks of that one.</summary>
+    private AttributeDefinition? Declared(string attribute) =>
+        table.Find(_renaming?.Present(attribute) ?? attribute) is { HasLeft: false } definition ? definition : null;
 
     private static void WriteKey(AttributeDefinition key, FieldType? nested, ref Utf8JsonReader json, RecordBuffer values)
     {

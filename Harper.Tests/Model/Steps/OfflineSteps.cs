@@ -1,3 +1,8 @@
+using Harper.Core.Commit;
+using Harper.Core.Keys;
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
 using Harper.Tests.Model.Expected;
 using Harper.Tests.Support;
 
@@ -120,7 +125,15 @@ internal sealed record NodesForgetRounds : Step
 {
     public override bool Applies(World world) => world.Real['a'].Data!.Engine.Catalog.Find(new("hdb_device")) is not null;
 
-    public override Task RunAsync(World world) => world.Real['a'].DoAsync(new { operation = "sql", sql = "DELETE FROM data.hdb_device" });
+    /// <summary>Goes straight to the writer, since every road refuses this.</summary>
+    public override async Task RunAsync(World world)
+    {
+        var data = world.Real['a'].Data!;
+        var rows = await world.Real['a'].DoAsync(new { operation = "sql", sql = "SELECT id FROM data.hdb_device" });
+        var deletes = rows.EnumerateArray()
+            .Select(row => new LocalWrite(RoundTable.Name, KeyCodec.FromText(row.Member("id").ToString()), WriteMode.Delete, EncodedRecord.Empty));
+        await data.CommitAsync(new CommitRequest.Local([.. deletes], null));
+    }
 
     public override string ToString() => "the nodes forget all rounds";
 }

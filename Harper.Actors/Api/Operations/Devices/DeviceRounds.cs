@@ -67,14 +67,19 @@ internal sealed class DeviceRounds(RoundHolders holders, DataAccess data, Func<D
 
             // Without a row the round cannot run here. Its holder can still say so, and the queue goes on.
             var (holder, refusal) = (table?.Holder, table is not null && rows.OwnTag is null ? RefusalOfRow(caller, table) : null);
-            if (refusal is not null && (known.Holder == holder || round.Database.IsForSuperUsers)) return new RoundAnswer(known, holder, refusal);
+            if (table is not null && refusal is not null && (known.Holder == holder || round.Database.IsForSuperUsers))
+            {
+                if (round.Database.IsForSuperUsers || holders.TryRefuse(table, device, known)) return new RoundAnswer(known, table.Holder, refusal);
+                continue;
+            }
+
             if (table is null || known.Holder != holder)
             {
                 known = await holders.ClaimAsync(round.Database, device, known, refusal is null ? holder : null, cancellation).ConfigureAwait(false);
                 continue;
             }
 
-            var ending = holders.HoldAsync(table, device, known.Holder, () => EndAsync(caller, round, device, table, rows, cancellation));
+            var ending = holders.HoldAsync(table, device, known, () => EndAsync(caller, round, device, table, rows, cancellation));
             if (await ending.ConfigureAwait(false) is { } answer) return answer;
         }
 

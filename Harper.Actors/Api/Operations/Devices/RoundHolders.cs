@@ -37,18 +37,34 @@ internal sealed class RoundHolders(OtherNodes others, MembershipView view, DataA
         : data.Databases.Find(name) is { } database ? new DeviceTable(database, Self, device)
         : data.Databases.WhyClosed(name) is null ? null : throw Later($"{Self} cannot use its database now");
 
-    /// <summary>Runs a round unless this node has ceased to be its holder. Until that ends, nobody hears that the holder is gone.</summary>
-    public async Task<RoundAnswer?> HoldAsync(DeviceTable table, string device, string holder, Func<Task<RoundAnswer?>> run)
+    /// <summary>Runs a round or passes it on. Until that ends, nobody hears that the holder is gone.</summary>
+    /// <returns>Null: this node has refused the round, or has ceased to be its holder.</returns>
+    public async Task<T?> HoldAsync<T>(DeviceTable table, string device, RoundState round, Func<Task<T?>> run)
+        where T : class
     {
-        var running = (device, table.Database.Name, holder);
+        var running = (device, table.Database.Name, round.Holder);
         lock (_running) _running.Add(running);
         try
         {
-            return table.Holder == holder ? await run().ConfigureAwait(false) : null;
+            return !table.HasRefused(round) && table.Holder == round.Holder ? await run().ConfigureAwait(false) : null;
         }
         finally
         {
             lock (_running) _running.Remove(running);
+        }
+    }
+
+    /// <summary>Ends a round of this holder without a row, so that no copy of its request runs after the user has got more rights.</summary>
+    /// <returns>False: such a copy has come first, and has left a row.</returns>
+    public bool TryRefuse(DeviceTable table, string device, RoundState round)
+    {
+        lock (_running)
+        {
+            if (_running.Exists(one => one.Device == device && one.Database == table.Database.Name))
+                throw Later($"{Self} is still working on an earlier request");
+            if (table.Read(round).OwnTag is not null) return false;
+            HolderStart.Of(table.Database).NoteRefused(device, round);
+            return true;
         }
     }
 
@@ -151,7 +167,10 @@ internal sealed class RoundHolders(OtherNodes others, MembershipView view, DataA
     /// <summary>A round may have ended here without the confirmations that are due by default. Its repeat must then wait for them too.</summary>
     public async Task ConfirmAsync(Caller caller, DeviceTable table, RoundState state, CancellationToken cancellation)
     {
-        if (data.Writes.Pipeline.Confirmations.ByDefault == 0 || state.Taken is not > 0 || state.Holder != table.Holder) return;
+        if (data.Writes.Pipeline.Confirmations.ByDefault == 0 || state.Taken is not > 0 || state.Node() != Self) return;
+
+        // A node that has lost its row would make it anew by the repeat, without the records of the round.
+        if (table.Read(state).OwnTag is null) return;
         using var session = data.Open(caller);
         await table.RepeatAsync(session, state).ConfigureAwait(false);
         await session.CommitAsync(default, cancellation).ConfigureAwait(false);
@@ -209,7 +228,10 @@ internal sealed class RoundHolders(OtherNodes others, MembershipView view, DataA
             if (heir is not null && state.Taken is null && state.Holder == table.Holder)
             {
                 using var session = data.Open(call.Caller);
-                state = await CommitAsync(session, table, rows, state.PassedTo(heir), cancellation).ConfigureAwait(false);
+                var passed = state.PassedTo(heir);
+                var passing = HoldAsync<RoundState>(
+                    table, device, state, async () => await CommitAsync(session, table, rows, passed, cancellation).ConfigureAwait(false));
+                state = await passing.ConfigureAwait(false) ?? state;
             }
         }
 

@@ -105,7 +105,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     private async ValueTask<OperationAnswer> DropTableAsync(TableArguments arguments, OperationCall call, CancellationToken cancellation)
     {
         DatabaseLookup.RefuseOwnSchema(arguments.Database);
-        var database = databases.Require(arguments.Database, 404);
+        var database = RequireChangeable(arguments.Database, arguments.Table);
 
         // The decision of the cluster may have dropped the table here before the operation was passed on to this node.
         bool HasEnded() => Core.Agreement.TableDrop.HasEnded(database.Engine.Catalog, arguments.Table);
@@ -125,6 +125,9 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
             return await database.CommitAsync(new CommitRequest.Schema([.. mark, new SchemaEdit.DropTable(arguments.Table)])).ConfigureAwait(false);
         }
     }
+
+    private IDatabaseHandle RequireChangeable(DatabaseName database, TableName table) =>
+        table == RoundTable.Name ? throw new OperationError(403, RoundTable.RowsStay) : databases.Require(database, 404);
 
     /// <summary>The decision of the cluster belongs into <paramref name="drop"/>, because it removes the rows that show the keys.</summary>
     private Task<T> KeepingKeysAsync<T>(IDatabaseHandle? database, Core.Identity.TableName? table, Func<Task<T>> drop) =>
@@ -166,7 +169,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     private async ValueTask<OperationAnswer> DropAttributeAsync(AttributeArguments arguments)
     {
         DatabaseLookup.RefuseOwnSchema(arguments.Database);
-        var database = databases.Require(arguments.Database, 404);
+        var database = RequireChangeable(arguments.Database, arguments.Table);
         var table = database.Require(arguments.Table, 404);
         var attribute = table.Find(arguments.Attribute)
             ?? throw OperationError.NotFound($"Attribute '{arguments.Attribute}' does not exist on '{arguments.Database}.{arguments.Table}'");
@@ -188,7 +191,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     {
         var (of, to) = arguments;
         DatabaseLookup.RefuseOwnSchema(of.Database);
-        var database = databases.Require(of.Database, 404);
+        var database = RequireChangeable(of.Database, of.Table);
         if (database.Require(of.Table, 404).Find(of.Attribute) is { IsWriteTime: true })
             throw OperationError.Bad($"cannot rename internal timestamp attribute: {of.Attribute}");
         if (AttributeNames.Problem(to) is { } problem) throw OperationError.Bad(problem);
