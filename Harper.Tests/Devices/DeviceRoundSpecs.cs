@@ -155,6 +155,7 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
     [Theory]
     [InlineData("""{"operation":"sql","sql":"DELETE FROM data.hdb_device"}""")]
     [InlineData("""{"operation":"upsert","database":"data","table":"hdb_device","records":[{"id":"x","round":0}]}""")]
+    [InlineData("""{"operation":"delete_records_before","database":"data","table":"hdb_device","date":"2999-01-01"}""")]
     [InlineData("""{"operation":"drop_table","database":"data","table":"hdb_device"}""")]
     [InlineData("""{"operation":"drop_attribute","database":"data","table":"hdb_device","attribute":"taken"}""")]
     [InlineData("""{"operation":"rename_attribute","database":"data","table":"hdb_device","attribute":"taken","to":"took"}""")]

@@ -45,6 +45,7 @@ public sealed class DeleteBeforeOperation(IDatabaseDirectory databases, IJobs jo
         (DatabaseName Database, TableName Table, double Before) arguments, OperationCall call, CancellationToken cancellation)
     {
         DatabaseLookup.RefuseOwnSchema(arguments.Database);
+        if (arguments.Table == RoundTable.Name) throw new OperationError(403, RoundTable.RowsStay);
         var database = databases.Require(arguments.Database, 404);
         database.Require(arguments.Table, 404);
         return await OperationAnswer.AsJobAsync(
