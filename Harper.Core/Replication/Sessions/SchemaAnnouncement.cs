@@ -80,7 +80,7 @@ public static class SchemaAnnouncement
                 ResidencyLifts = table.Residency?.Lifts ?? 0,
                 IsRouted = table.IsRouted,
                 IsDeclared = table.Declaration is not null,
-                NestedTypes = KeptColumns.WithNestedTypes(table),
+                NestedTypes = NestedColumnTypes.WithNestedTypes(table),
                 Ruled = table.Ruled,
                 HasNoTopics = table.HasNoTopics,
                 AgreedSince = table.AgreedSince,
@@ -129,7 +129,7 @@ public static class SchemaAnnouncement
             attribute.Indexed ?? (!table.SchemaDefined && !attribute.IsPrimaryKey), attribute.IsPrimaryKey, attribute.Nullable ?? true,
             AssignedTo(attribute, table.Options is not null), attribute.Elements)
         { Born = attribute.Born, HasLeft = attribute.HasLeft, IsUnique = attribute.IsUnique, Unchecked = UncheckedTypes.Of(attribute.Unchecked) });
-        var (columns, nestedTypes) = KeptColumns.Apart([.. attributes], table.Options?.NestedTypes);
+        var (columns, nestedTypes) = NestedColumnTypes.Apart([.. attributes], table.Options?.NestedTypes);
         var spec = new TableSpec(table.Table, key, columns) { SchemaDefined = table.SchemaDefined };
         return table.Options is not { } options
             ? spec

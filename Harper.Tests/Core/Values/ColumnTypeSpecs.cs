@@ -116,7 +116,7 @@ public sealed class ColumnTypeSpecs
         Assert.Equal("String", Harper.Core.Sessions.SchemaAnnouncement.ForOriginals(table)[1].Type);
 
         var retyped = price with { Type = AttributeTypes.Array, Column = null };
-        Assert.Equal(retyped, KeptColumns.Apart([retyped], KeptColumns.WithNestedTypes(table)).Attributes[0]);
+        Assert.Equal(retyped, NestedColumnTypes.Apart([retyped], NestedColumnTypes.WithNestedTypes(table)).Attributes[0]);
     }
 
     private static ColumnType TypeOf(string spelling) => ColumnType.Parse(spelling.Replace('\'', '"'))!;

@@ -66,7 +66,7 @@ internal static class TableCodec
         to.Text(definition.ExportPath).Text(definition.Derived.ToText());
         if (definition.Residency is { } residency) WriteResidency(to, residency);
         else to.Text(null);
-        to.Text(KeptColumns.WithNestedTypes(definition)).Double(definition.Ruled);
+        to.Text(NestedColumnTypes.WithNestedTypes(definition)).Double(definition.Ruled);
         var hasMore = definition.IsAgreed || definition.Routing is not null || definition.Declaration is not null;
         if (definition.Indexes.IsEmpty && !hasMore) return;
         to.Number(definition.Indexes.Length);
@@ -109,7 +109,7 @@ internal static class TableCodec
         var derived = parser.Left > 0 ? parser.Text() : null;
         var residency = parser.Left > 0 && parser.Text() is { } rule ? ReadResidency(ref parser, rule) : null;
         var (keptTypes, ruled) = parser.Left > 0 ? (parser.Text(), parser.Double()) : default;
-        var (columns, nestedTypes) = KeptColumns.Apart(attributes.ToImmutable(), keptTypes);
+        var (columns, nestedTypes) = NestedColumnTypes.Apart(attributes.ToImmutable(), keptTypes);
         var definition = new TableDefinition
         {
             Id = id,

@@ -8,7 +8,7 @@ namespace Harper.Core.Schema;
 /// The column types of a table that a schema file or an operation has made, as they are stored and announced: among its
 /// <see cref="TableDefinition.NestedTypes"/>, which earlier versions keep and pass on.
 /// </summary>
-internal static class KeptColumns
+internal static class NestedColumnTypes
 {
     private const string Member = "columns", NoTypes = """{"attributes":{},"types":{}}""";
 
