@@ -55,7 +55,7 @@ public sealed partial class ProductModelSpecs(Searcher searcher) : IClassFixture
         Nodes_that_come_and_go_should_keep_the_laws(histories, ["files", .. features]);
 
     [Theory]
-    [SlowData(3, "agreed tables")]
+    [InlineData(3, "agreed tables")]
     [SlowData(1, "cuts", "restarts")]
     [Sampled]
     public Task Constraints_should_hold_on_every_road(int histories, params string[] features) =>
