@@ -1,5 +1,7 @@
 using Harper.Actors.Routing;
 using Harper.Core.Identity;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -77,8 +79,12 @@ public sealed class YoungTableSpecs
         Assert.False(await WaitsAsync("it does not share the table"));
         Assert.False(await WaitsAsync("it is starting", waitedMs: 21_000));
 
-        Task<bool> WaitsAsync(string failure, double waitedMs = 0) =>
-            TransientStates.PauseAsync(routed, [routed.Header()], new() { [away] = failure }, routed.Table.Now - waitedMs, null, CancellationToken.None);
+        // The node had no share when it was asked, so it has not dropped the table.
+        var alone = new Layout(ResidencyRule.Unset, 0, [new LayoutNode(routed.Self, null, routed.Table.Life)]);
+        Assert.True(await WaitsAsync("it does not share the table", askedUnder: alone));
+
+        Task<bool> WaitsAsync(string failure, double waitedMs = 0, Layout? askedUnder = null) => TransientStates.PauseAsync(
+            routed, askedUnder ?? routed.Layout, [routed.Header()], new() { [away] = failure }, routed.Table.Now - waitedMs, null, CancellationToken.None);
     }
 
     private static object Insert(int id) => new { operation = "insert", table = "dog", records = new[] { new { id } } };

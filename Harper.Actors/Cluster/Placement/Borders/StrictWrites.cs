@@ -61,7 +61,8 @@ internal sealed class StrictWrites(SpreadTables tables, RoutedWrites routed) : W
             catch (OperationError away) when (away.Case != WriteCase.Refused
                 && strict.Select(table => tables.Of(database, table).Routed).FirstOrDefault(table => !table.IsProven) is { } unproven)
             {
-                if (!await TransientStates.PauseAsync(unproven, [], [], since, null, write.Cancellation).ConfigureAwait(false)) throw Settling(away);
+                if (!await TransientStates.PauseAsync(unproven, unproven.Layout, [], [], since, null, write.Cancellation).ConfigureAwait(false))
+                    throw Settling(away);
             }
         }
     }

@@ -53,7 +53,7 @@ internal static class RetainedKeys
                 var heard = asked.Select(each => each.Answer).OfType<RoutedAnswer>().ToList();
                 var headers = heard.ConvertAll(answer => answer.Header);
                 if (isExact || Completeness.OfTable(headers, heard.Count == routed.Members.Length)) return heard;
-                if (!await TransientStates.PauseAsync(routed, headers, [], started, null, cancellation).ConfigureAwait(false))
+                if (!await TransientStates.PauseAsync(routed, routed.Layout, headers, [], started, null, cancellation).ConfigureAwait(false))
                     throw new OperationError(502, $"Some records of table '{routed.Table}' lie only on nodes that do not answer");
             }
         }

@@ -115,8 +115,9 @@ internal sealed class RoutedLookup
             var lookup = new RoutedLookup(table.Routed, table.Definition ?? throw RoutedReads.Dropped(table), keys, options, cancellation);
             await lookup.RunAsync().ConfigureAwait(false);
             var (found, mayWait) = (lookup._found, lookup._isIncomplete && (options.Patience is null || options.OthersOnly));
-            if (!mayWait || !await TransientStates.PauseAsync(table.Routed, found.Headers.Values, lookup._failures, since, options.Patience, cancellation)
-                .ConfigureAwait(false)) return found;
+            if (!mayWait || !await TransientStates.PauseAsync(
+                table.Routed, lookup._layout, found.Headers.Values, lookup._failures, since, options.Patience, cancellation).ConfigureAwait(false))
+                return found;
         }
     }
 

@@ -29,6 +29,9 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
     private List<NodeName> _asked = [];
     private Queue<ScannedRow> _passing = [];
 
+    /// <summary>The layout from before the first of the failures, which outlast a restart of the scan.</summary>
+    private Layout _failedUnder = reader.Routed.Layout;
+
     /// <summary>Up to here the scan has given its records.</summary>
     private IndexPlace? _after;
 
@@ -86,6 +89,7 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
     {
         var senders = _after is null || _among.IsEmpty ? [] : _asked;
         (_layout, _among, _passing) = (_routed.Layout, [], []);
+        if (_failures.Count == 0) _failedUnder = _layout;
         _place = _mayBeNarrow && _routed.IsProven ? SoughtPlace.Of(_layout, reader.Table, condition, _routed.Steering.ListHolders) : null;
         var asked = _asked = reader.NodesToAsk(_place, node => !_failures.ContainsKey(node) && (_isPatient || _routed.IsPresent(node)));
         if (!question.IsByKey && !senders.TrueForAll(asked.Contains)) moved?.Earlier.RefuseIfChanging();
@@ -127,7 +131,8 @@ internal sealed class RoutedScan(RoutedReader reader, StretchQuestion question, 
         }
         else if (!isComplete)
         {
-            if (!await TransientStates.PauseAsync(_routed, headers, _failures, _incompleteSince ??= oldest, null, cancellation).ConfigureAwait(false))
+            var since = _incompleteSince ??= oldest;
+            if (!await TransientStates.PauseAsync(_routed, _failedUnder, headers, _failures, since, null, cancellation).ConfigureAwait(false))
                 throw RoutedReads.Incomplete(_routed, _failures);
             _failures.Clear();
         }

@@ -28,22 +28,23 @@ internal static class TransientStates
     private static readonly string[] NoTable = ["does not share the table", "does not exist"];
 
     /// <summary>Pauses before the next attempt. False: there is none, because waiting would not help or has taken too long.</summary>
+    /// <param name="askedUnder">The layout from before the nodes were asked. A node may have got the table, and a share, since it answered.</param>
     /// <param name="answers">The headers of the nodes that have answered the last attempt.</param>
     /// <param name="failures">Why the others have not.</param>
     /// <param name="since">When the request began.</param>
     /// <param name="patience">How long it waits at most; null: as long as any.</param>
     public static async Task<bool> PauseAsync(
-        RoutedTable routed, IReadOnlyCollection<RoutedHeader> answers, Dictionary<NodeName, string> failures, double since, TimeSpan? patience,
-        CancellationToken cancellation)
+        RoutedTable routed, Layout askedUnder, IReadOnlyCollection<RoutedHeader> answers, Dictionary<NodeName, string> failures, double since,
+        TimeSpan? patience, CancellationToken cancellation)
     {
         var waited = routed.Table.Now - since;
-        if (waited > (patience?.TotalMilliseconds ?? LongestWaitMs) || !EndsSoon(routed, answers, failures)) return false;
+        if (waited > (patience?.TotalMilliseconds ?? LongestWaitMs) || !EndsSoon(routed, askedUnder, answers, failures)) return false;
         routed.Changed();
         await routed.Table.Holders.PauseAsync((int)Math.Clamp(waited / 4, ShortestPauseMs, LongestPauseMs), cancellation).ConfigureAwait(false);
         return true;
     }
 
-    private static bool EndsSoon(RoutedTable routed, IReadOnlyCollection<RoutedHeader> answers, Dictionary<NodeName, string> failures)
+    private static bool EndsSoon(RoutedTable routed, Layout askedUnder, IReadOnlyCollection<RoutedHeader> answers, Dictionary<NodeName, string> failures)
     {
         if (routed.Routing is null || routed.Steering.UnchangedMs > StandstillMs) return false;
         if (routed.Table.IsAttached && routed.Table.Attachment.Trouble is { } trouble) return Says(trouble, NotYet);
@@ -55,7 +56,8 @@ internal static class TransientStates
         {
             if (answers.Any(answer => answer.Node == peer.Name)) return false;
             if ((failures.GetValueOrDefault(peer.Name) ?? peer.Trouble) is not { } why) return peer.State != HolderState.Present;
-            return !Says(why, NotYet) && (routed.Layout.Names(peer.Name) || !Says(why, NoTable));
+            var hadTable = askedUnder.Names(peer.Name) && routed.Layout.Names(peer.Name);
+            return !Says(why, NotYet) && (hadTable || !Says(why, NoTable));
         }
     }
 
