@@ -104,7 +104,10 @@ internal sealed class NodeDrain(LifeParts parts, Func<Task> markDrained)
         // The mark comes before any deletion of the record, because a node that is killed without it would not rejoin through its seeds.
         await markDrained().ConfigureAwait(false);
         if (!await SignOffAsync(parts, cancellation).ConfigureAwait(false)) return ["no member that stays can be reached to remove it"];
-        await parts.Membership.DeleteAsync(parts.Self, cancellation).ConfigureAwait(false);
+
+        // A member's deletion can arrive before its answer. The node may then be rejoining already, and a second deletion would undo that.
+        if (parts.View.Current.Records.Find(parts.Self) is { IsLeaving: true } or { IsUsable: false })
+            await parts.Membership.DeleteAsync(parts.Self, cancellation).ConfigureAwait(false);
         parts.Log.LogInformation("This node has handed everything over, and has left its cluster");
         return [];
     }
