@@ -90,6 +90,14 @@ public readonly record struct LocalWrite(
 {
     private readonly OptionalTime _expiresAt = new(ExpiresAt);
 
+    /// <summary>The five truths share a byte, and so do the two origins, because there is one of these for every record that is written.</summary>
+    private readonly Traits _traits;
+
+    private readonly byte _origins;
+
+    [Flags]
+    private enum Traits : byte { HasAdds = 1, HasRandomKey = 2, IsPartial = 4, HasOddKey = 8, MayDescribeBlobs = 16 }
+
     public double? ExpiresAt
     {
         get => _expiresAt.Value;
@@ -97,14 +105,14 @@ public readonly record struct LocalWrite(
     }
 
     /// <summary>Some of its attributes are increments.</summary>
-    public bool HasAdds { get; init; }
+    public bool HasAdds { get => Has(Traits.HasAdds); init => _traits = With(Traits.HasAdds, value); }
 
     /// <summary>Null: the write has no condition.</summary>
     public WriteCondition? Condition { get; init; }
 
-    internal KeyOrigin KeyOrigin { get; init; }
+    internal KeyOrigin KeyOrigin { get => (KeyOrigin)(_origins & 0x0F); init => _origins = (byte)((_origins & 0xF0) | (int)value); }
 
-    internal WriteSource Source { get; init; }
+    internal WriteSource Source { get => (WriteSource)(_origins >> 4); init => _origins = (byte)((_origins & 0x0F) | ((int)value << 4)); }
 
     /// <summary>
     /// The <see cref="Schema.TableLife.Form"/> or <see cref="Schema.TableDeclaration.FormWithDefaults"/> for which its values were made; 0: it has none, or SQL
@@ -113,14 +121,18 @@ public readonly record struct LocalWrite(
     internal int Form { get; init; }
 
     /// <summary>The key is a GUID that was made for this write, so no node has a row under it.</summary>
-    internal bool HasRandomKey { get; init; }
+    internal bool HasRandomKey { get => Has(Traits.HasRandomKey); init => _traits = With(Traits.HasRandomKey, value); }
 
     /// <summary>The upsert lacks required attributes, so it may change a record but not create one.</summary>
-    internal bool IsPartial { get; init; }
+    internal bool IsPartial { get => Has(Traits.IsPartial); init => _traits = With(Traits.IsPartial, value); }
 
     /// <summary>No new record may have the key of this upsert, and only the holders know whether there is an old one.</summary>
-    internal bool HasOddKey { get; init; }
+    internal bool HasOddKey { get => Has(Traits.HasOddKey); init => _traits = With(Traits.HasOddKey, value); }
 
     /// <summary>Its values may hold what JSON shows in the place of a blob.</summary>
-    internal bool MayDescribeBlobs { get; init; }
+    internal bool MayDescribeBlobs { get => Has(Traits.MayDescribeBlobs); init => _traits = With(Traits.MayDescribeBlobs, value); }
+
+    private bool Has(Traits trait) => (_traits & trait) != 0;
+
+    private Traits With(Traits trait, bool isSet) => isSet ? _traits | trait : _traits & ~trait;
 }
