@@ -62,7 +62,7 @@ internal sealed class ConflictWatch
         if (change.Kind != ChangeKind.Patch || after.Base.Origin != group.State.Self || !DeviceEdit.IsVoid(after)) return;
 
         // Where records move, a put since the delete may have gone to other nodes only. So the delete proves nothing about the edit.
-        if (table is { IsRouted: true, Routing.Layout.IsScattered: true }) return;
+        if (row.Table.Rules.MovesRecords(table)) return;
         var lost = new ConflictSide(stamp, change.Kind, PartialRow.IsWhole(change.Value) ? Kept(change.Value, group.Shapes) : null);
         group.Conflicts.Add(table.Id, new Conflict(
             group.State.Name, table.Name, row.Key, [.. change.Value.Shape.Names.Where(name => ConflictRule.IsWritten(table, name))], lost,

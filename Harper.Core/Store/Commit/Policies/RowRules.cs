@@ -28,6 +28,9 @@ internal abstract class RowRules
     /// </summary>
     public virtual bool GetsEchoes => false;
 
+    /// <summary>Whether a write can send its record to other nodes, so that this one misses later changes of the key.</summary>
+    public virtual bool MovesRecords(TableDefinition table) => false;
+
     /// <summary>The lowest stored format whose programs read the table rightly.</summary>
     public abstract byte FormatOf(TableDefinition table);
 

@@ -20,6 +20,8 @@ internal sealed class RoutedRowRules : RowRules
     /// <summary>Newer changes may have moved the record of a change that is so old. A shorter time would slow the reads of every busy table.</summary>
     private const double LateMs = 5000;
 
+    public override bool MovesRecords(TableDefinition table) => table.Routing is { Layout.IsScattered: true };
+
     public override byte FormatOf(TableDefinition table) => MetaKeys.RoutedFormat;
 
     public override CommitResult.Rejected? Admit(CommitGroup group, CommitRequest.Local request, TableState table, in LocalWrite write) =>
