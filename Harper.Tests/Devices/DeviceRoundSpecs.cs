@@ -108,6 +108,7 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
     {
         await using var node = new RealNode('a', $"{Loopback.TakePrefix()}.2", new MovedClock());
         await node.StartAsync();
+        await node.UntilServingAsync();
         node.Databases.Close(new("shut"), "its files are damaged");
         using var greeting = new StringContent("""{"tables":["Note"]}""", Encoding.UTF8, "application/vnd.harper.device");
 
@@ -129,11 +130,13 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
     {
         await using var node = new RealNode('a', $"{Loopback.TakePrefix()}.2", new MovedClock());
         await node.StartAsync();
+        await node.UntilServingAsync();
         await node.DoAsync(new Application { ["schema.graphql"] = "type Note @table @export { id: ID @primaryKey }" }.Deployment("notes"));
         var (ended, open) = (await RoundAsync(node, 1), await RoundAsync(node, 2));
         await AskAsync(ended, node);
         await node.StopAsync();
         await node.StartAsync();
+        await node.UntilServingAsync();
         await Wait.UntilAsync(async () => (await node.TryRestAsync("GET", "/Note/bound", null)).Status == 200, "the node serves its table again");
 
         Assert.Equal(1, (await AskAsync(ended, node)).Member("taken").GetInt32());
@@ -302,6 +305,7 @@ public sealed class DeviceRoundSpecs(DeviceRoundSpecs.Shared shared) : IClassFix
         public async ValueTask InitializeAsync()
         {
             await Node.StartAsync();
+            await Node.UntilServingAsync();
             await Node.DoAsync(new Application
             {
                 ["schema.graphql"] = """

@@ -9,11 +9,11 @@ public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
 {
     private List<LocalNode> Nodes => voters.Nodes;
 
-    [Theory]
-    [SlowData(6000)]
+    [Fact]
     [Sampled]
-    public async Task A_node_that_was_away_and_one_that_joins_should_get_every_change_of_schema_with_its_rows(int rows)
+    public async Task A_node_that_was_away_and_one_that_joins_should_get_every_change_of_schema_with_its_rows()
     {
+        var rows = SampledAttribute.Share(6000);
         await RunAsync(Nodes[0], "CREATE TABLE pet (id int PRIMARY KEY, age int, gone text); "
             + $"INSERT INTO pet SELECT n, 1, 'x' FROM generate_series(1, {rows}) n");
         await RunAsync(Nodes[1], "CREATE TABLE old (id int PRIMARY KEY); INSERT INTO old VALUES (1)");

@@ -139,11 +139,11 @@ public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Equal("near", Assert.Single(statement.CommonNames));
     }
 
-    [Theory]
+    [Fact]
     [Sampled]
-    [SlowData(1200)]
-    public async Task A_large_insert_should_keep_to_the_table_that_its_caller_sees(int rows)
+    public async Task A_large_insert_should_keep_to_the_table_that_its_caller_sees()
     {
+        var rows = SampledAttribute.Share(1200);
         using var admin = await LogInAsync(_node.Address);
         foreach (var schema in (string[])["ours", "theirs"])
         {

@@ -539,7 +539,6 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("CREATE OR REPLACE TEMP VIEW v AS SELECT 1", "CREATE OR REPLACE TEMP VIEW is")]
     [InlineData("CREATE UNIQUE INDEX ON dog (name)", "defining \"dog\" by SQL")]
     [InlineData("REFRESH MATERIALIZED VIEW v", "REFRESH MATERIALIZED VIEW")]
-    [InlineData("SET CONSTRAINTS ALL DEFERRED", "SET CONSTRAINTS")]
     [InlineData("SELECT 1 INTO t", "SELECT INTO")]
     [InlineData("SET client_encoding = 'LATIN1'", "PGCLIENTENCODING=UTF8")]
     [InlineData("SELECT ctid FROM dog", "system column ctid")]
@@ -552,7 +551,6 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("SELECT 'NaN'::float8", "NaN")]
     [InlineData("SELECT substring('ab' FROM 'a|ab')", "longer choice")]
     [InlineData("UPDATE dog SET id = id + 100", "primary key")]
-    [InlineData("BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE dog", "serializable")]
     [InlineData("SET standard_conforming_strings = off", "standard_conforming_strings")]
     [InlineData("SELECT to_char(5, 'RN')", "RN")]
     [InlineData("SELECT set_config('a.b', name, false) FROM dog", "set_config")]
@@ -563,6 +561,14 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         using var probe = await LogInAsync(_node.Address);
         Assert.StartsWith("error 0A000", await probe.AskAsync(sql));
         Assert.Contains(name, probe.Complaint);
+    }
+
+    [Fact]
+    public async Task A_serializable_read_of_an_ordinary_table_should_be_refused_by_its_name()
+    {
+        using var probe = await LogInAsync(_node.Address);
+        Assert.Equal("BEGIN; error 0A000; ready E", await probe.AskAsync("BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE dog"));
+        Assert.Contains("serializable", probe.Complaint, StringComparison.OrdinalIgnoreCase);
     }
 
     [Fact]

@@ -95,6 +95,9 @@ internal sealed class RealNode(char name, string address, MovedClock clock, bool
         Connect();
     }
 
+    /// <summary>A node answers a moment before it finds that it has caught up.</summary>
+    public Task UntilServingAsync() => Wait.UntilAsync(() => _host!.Life.Facts.StateName == "serving", $"{address} serves");
+
     /// <summary>Throws the files of the stopped node away, and fills its folder from a bucket.</summary>
     public async Task RestoreAsync(string url, double until, string cluster)
     {
