@@ -29,7 +29,9 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(false), InlineData(true)]
+    [SlowData(false)]
+    [InlineData(true)]
+    [Sampled]
     public async Task Every_node_should_answer_as_if_it_held_every_record(bool routes)
     {
         var a = await StartClusterAsync(4, new { replicateTo = 1 }, Quick with { RouteToHolders = routes });

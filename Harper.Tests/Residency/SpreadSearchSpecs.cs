@@ -58,8 +58,9 @@ public sealed class SpreadSearchSpecs : ClusterSpecBase
     }
 
     [Theory]
-    [InlineData(false)]
+    [SlowData(false)]
     [InlineData(true)]
+    [Sampled]
     public async Task Every_way_to_read_should_answer_as_the_holder_does_without_blocking_a_thread(bool isRouted)
     {
         var (reader, holder) = (await JoinAsync(isRouted), await JoinAsync(isRouted));

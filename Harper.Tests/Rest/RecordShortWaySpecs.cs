@@ -17,7 +17,11 @@ public sealed partial class RecordShortWaySpecs(RecordShortWaySpecs.Running runn
         """{"contentType":"text/plain","data":"abc"}""", $$"""{"fresh":"{{new string('x', 20_000)}}"}""",
     ];
 
-    [Theory, InlineData("Text"), InlineData("Whole"), InlineData("Loose")]
+    [Theory]
+    [InlineData("Text")]
+    [SlowData("Whole")]
+    [SlowData("Loose")]
+    [Sampled]
     public async Task Any_sequence_of_requests_should_get_the_answers_of_the_long_way(string table)
     {
         using RawClient repeating = await ConnectAsync(), varying = await ConnectAsync();

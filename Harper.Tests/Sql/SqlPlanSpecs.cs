@@ -16,9 +16,10 @@ public sealed class SqlPlanSpecs
 
     [Theory]
     [InlineData("@indexed", 1 << 20)]
-    [InlineData("", 1 << 20)]
-    [InlineData("@indexed", 1000)]
+    [SlowData("", 1 << 20)]
+    [SlowData("@indexed", 1000)]
     [InlineData("", 1000)]
+    [Sampled]
     public async Task Joins_groups_and_orders_should_answer_as_nested_loops_do(string indexed, long stepBytes)
     {
         var random = new Random(7);

@@ -14,7 +14,7 @@ internal sealed class RunOrder : ITestCollectionOrderer
     private static readonly string[] Longest = ["ModelSpecs", ".PackageSpecs", ".CopySpecs", ".V5RecoverySpecs", ".ConvergenceSpecs", ".SmokeSpecs"];
 
     private static readonly string[] Long =
-        [".Cluster.", ".Components.", ".Installing.", ".Interop.", ".Residency.", ".Routing.", ".Security.", ".V5.", ".WebConsole."];
+        [".Cluster.", ".Components.", ".Consensus.", ".Installing.", ".Interop.", ".Residency.", ".Routing.", ".Security.", ".V5.", ".WebConsole."];
 
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
         where TTestCollection : Xunit.Sdk.ITestCollection =>

@@ -43,10 +43,11 @@ public sealed class SpreadWriteBackSpecs : ClusterSpecBase
     }
 
     [Theory]
-    [InlineData(false, false, new byte[] { 0xC4, 3, 1, 2, 3 })]
-    [InlineData(false, true, new byte[] { 0x91, 0xD6, 0xFF, 0x60, 0, 0, 0 })]
-    [InlineData(true, false, new byte[] { 0xC4, 3, 1, 2, 3 })]
+    [SlowData(false, false, new byte[] { 0xC4, 3, 1, 2, 3 })]
+    [SlowData(false, true, new byte[] { 0x91, 0xD6, 0xFF, 0x60, 0, 0, 0 })]
+    [SlowData(true, false, new byte[] { 0xC4, 3, 1, 2, 3 })]
     [InlineData(true, true, new byte[] { 0xC4, 3, 1, 2, 3 })]
+    [Sampled]
     public async Task Bytes_and_dates_without_a_type_should_stay_when_another_node_writes_them_back(bool routes, bool readsAtHolder, byte[] encoded)
     {
         var (prefix, quick) = (Loopback.TakePrefix(), new ResidencySettings { Interval = TimeSpan.FromMilliseconds(150), RouteToHolders = routes });

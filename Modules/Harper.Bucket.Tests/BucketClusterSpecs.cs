@@ -111,7 +111,8 @@ public sealed class BucketClusterSpecs : BucketNodes
 
     [Theory]
     [InlineData("true")]
-    [InlineData("false")]
+    [SlowData("false")]
+    [Sampled]
     public async Task A_record_that_moved_between_two_bases_should_be_restored_and_a_lacking_share_refused(string routes)
     {
         var nodes = await StartAsync(2, ("REPLICATION_ROUTETOHOLDERS", routes));

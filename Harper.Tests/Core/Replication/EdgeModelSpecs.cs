@@ -10,9 +10,9 @@ public sealed class EdgeModelSpecs
     private static readonly int[] Rare = [65, 251, 83, 153, 235];
 
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(2, false)]
-    [InlineData(1, true)]
+    [SlowData(1, false)]
+    [SlowData(2, false)]
+    [SlowData(1, true)]
     [InlineData(2, true)]
     [Sampled]
     public void Edges_should_end_with_exactly_their_rows_and_never_hear_of_others(int hubsOfEdges, bool changesFilters)

@@ -58,10 +58,10 @@ public sealed class RoutingModelSpecs
 
     [Theory]
     [InlineData(SetBackCourse.MeetsWriter, 0)]
-    [InlineData(SetBackCourse.LogIsTrimmedFirst, 1)]
-    [InlineData(SetBackCourse.WriterRestarts, 0)]
-    [InlineData(SetBackCourse.CopiesFirst, 1)]
-    [InlineData(SetBackCourse.IsRelayedFirst, 0)]
+    [SlowData(SetBackCourse.LogIsTrimmedFirst, 1)]
+    [SlowData(SetBackCourse.WriterRestarts, 0)]
+    [SlowData(SetBackCourse.CopiesFirst, 1)]
+    [SlowData(SetBackCourse.IsRelayedFirst, 0)]
     public Task A_replica_that_has_lost_what_it_confirmed_should_get_its_share_again(SetBackCourse course, int seed) =>
         CheckAsync(new(ByKey[..2]) { SetsBack = course }, seed);
 

@@ -8,7 +8,7 @@ namespace Harper.Tests.Core.Replication;
 public sealed class SchemaModelSpecs
 {
     [Theory]
-    [InlineData(false)]
+    [SlowData(false)]
     [InlineData(true)]
     public void Every_node_should_show_the_schema_and_the_rows_of_one_decision_and_end_with_the_last(bool restores)
     {
