@@ -11,7 +11,8 @@ public sealed class SlowDataAttribute(params object?[] data) : DataAttribute
 {
     public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(MethodInfo testMethod, DisposalTracker disposalTracker)
     {
-        Assert.True(testMethod.IsDefined(typeof(SampledAttribute)), "Put [Sampled] on this spec, or no run has all its rows.");
+        var isSampled = testMethod.IsDefined(typeof(SampledAttribute)) || testMethod.DeclaringType!.IsDefined(typeof(SampledAttribute));
+        Assert.True(isSampled, "Put [Sampled] on this spec, or no run has all its rows.");
         return new(SampledAttribute.TakesSample ? [] : [new TheoryDataRow(data)]);
     }
 
