@@ -126,6 +126,20 @@ internal sealed class OriginalNode : NodeProcess
         return this;
     }
 
+    /// <summary>On SIGTERM 4.7 only removes its process file and exits, and yet it can hang. A kill then skips no work of its own.</summary>
+    public override async Task StopAsync()
+    {
+        Terminate();
+        try
+        {
+            await EndAsync(seconds: 20);
+        }
+        catch (TimeoutException)
+        {
+            await KillAsync();
+        }
+    }
+
     /// <summary>v5 answers operations before its worker takes connections of nodes.</summary>
     protected override bool IsReady => Other is null || IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Contains(IPEndPoint.Parse($"{Address}:9933"));
 
