@@ -1,6 +1,7 @@
 using Harper.Core.Backups;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Harper.Core.Search;
 
 namespace Harper.Core.Buckets;
@@ -32,6 +33,7 @@ internal sealed record UndoArguments(DatabaseName Database, TableName Table, dou
         foreach (var unknown in fields.All.Keys.Except(Known)) check.Problem($"'{unknown}' is no field of undo_table");
         var (database, table, until) = (new DatabaseName(check.Database()), new TableName(check.RequiredName("table")), check.Required("until"));
         if (database.IsForSuperUsers) check.Problem($"The tables of '{database}' cannot be undone");
+        if (table == RoundTable.Name) check.Problem($"'{table}' cannot be undone, because writes of devices could then count twice");
         var arguments = new UndoArguments(database, table, 0, null)
         {
             Into = fields.Has("into") ? new TableName(check.RequiredName("into")) : null,

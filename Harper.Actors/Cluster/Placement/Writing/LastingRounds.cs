@@ -12,6 +12,7 @@ internal sealed class LastingRounds : WritePolicy
 {
     public override bool Concerns(IDatabaseHandle database, WriteList writes)
     {
+        if (database.Engine.Catalog.Find(RoundTable.Name) is null) return false;
         for (var at = 0; at < writes.Count; at++)
         {
             if (writes[at].Table == RoundTable.Name && writes[at] is { Mode: not (WriteMode.Put or WriteMode.Insert) } or { ExpiresAt: not null })
