@@ -1,5 +1,5 @@
-using Harper.Actors.Databases;
 using Harper.Actors.Data;
+using Harper.Actors.Databases;
 using Harper.Actors.Writing;
 using Harper.Core.Commit;
 using Harper.Core.Constraints;
