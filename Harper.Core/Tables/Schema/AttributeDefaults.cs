@@ -24,7 +24,7 @@ internal static class AttributeDefaults
         var all = In(nestedTypes);
         if (value is { ValueKind: not JsonValueKind.Null } given) all[attribute] = given;
         else if (!all.Remove(attribute)) return nestedTypes;
-        var root = JsonNode.Parse(nestedTypes ?? """{"attributes":{},"types":{}}""")!;
+        var root = JsonNode.Parse(nestedTypes ?? NestedColumnTypes.NoTypes)!;
         root[Member] = new JsonObject(all.Select(one => KeyValuePair.Create(one.Key, JsonNode.Parse(one.Value.GetRawText()))));
         return root.ToJsonString();
     }

@@ -54,7 +54,7 @@ internal static class FormerNames
     public static string? AddTo(string? nestedTypes, ImmutableDictionary<string, string?> former)
     {
         if (former.IsEmpty && In(nestedTypes).IsEmpty) return nestedTypes;
-        var root = JsonNode.Parse(nestedTypes ?? """{"attributes":{},"types":{}}""")!;
+        var root = JsonNode.Parse(nestedTypes ?? NestedColumnTypes.NoTypes)!;
         var sorted = former.OrderBy(pair => pair.Key, StringComparer.Ordinal);
         root[Member] = new JsonObject(sorted.Select(pair => KeyValuePair.Create(pair.Key, (JsonNode?)pair.Value)));
         return root.ToJsonString();

@@ -10,7 +10,9 @@ namespace Harper.Core.Schema;
 /// </summary>
 internal static class NestedColumnTypes
 {
-    private const string Member = "columns", NoTypes = """{"attributes":{},"types":{}}""";
+    public const string NoTypes = """{"attributes":{},"types":{}}""";
+
+    private const string Member = "columns";
 
     /// <summary>The nested types of the table with its column types. One that SQL has declared has them in its declaration.</summary>
     public static string? WithNestedTypes(TableDefinition table)
