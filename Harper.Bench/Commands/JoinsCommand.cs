@@ -12,11 +12,12 @@ internal static class JoinsCommand
 
     private static readonly Argument<string[]> Names = new("queries")
     {
-        Description = "Numbers of queries, or whole SELECT statements with an order; all 22 without any",
+        Description = "Numbers of queries, or whole SELECT statements with an order; all without any",
         Arity = ArgumentArity.ZeroOrMore,
     };
     private static readonly Option<double[]> Scales =
-        new("--scale") { Description = "1 is six million lines of orders; may be repeated", DefaultValueFactory = _ => [0.05, 0.5] };
+        new("--scale") { Description = "1 is six million lines of orders, or 200,000 credits; may be repeated; without it 0.05 and 0.5, or 1 for films" };
+    private static readonly Option<bool> Films = new("--films") { Description = "Instead 30 joins over films, people and credits, through PostgreSQL's port" };
     private static readonly Option<string[]> Sides = new Option<string[]>("--side")
     {
         Description = "Measure only this system, and show the kept figures of the others; may be repeated",
@@ -26,14 +27,17 @@ internal static class JoinsCommand
     private static readonly Option<bool> Keep = new("--keep") { Description = "Leave the loaded tables and the figures in the folder, for the next run" };
 
     public static Command Create() =>
-        new("joins", "The CPU of 22 queries derived from TPC-H beside PostgreSQL and DuckDB, with answers compared") { Names, Scales, Sides, Rounds, Keep };
+        new("joins", "The CPU of 22 queries derived from TPC-H beside PostgreSQL and DuckDB, with answers compared")
+        { Names, Scales, Films, Sides, Rounds, Keep };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
         var ours = new Lazy<SystemUnderTest>(() => settings.Build(Console.WriteLine));
         try
         {
-            return parse.GetValue(Scales)!.Sum(scale => Run(scale, Path.Combine(settings.Folder, $"joins-{scale}"), ours, parse)) == 0 ? 0 : 1;
+            var name = parse.GetValue(Films) ? "films" : "joins";
+            var scales = parse.GetValue(Scales) is [_, ..] given ? given : name == "joins" ? [0.05, 0.5] : [1];
+            return scales.Sum(scale => Run(scale, Path.Combine(settings.Folder, $"{name}-{scale}"), ours, parse)) == 0 ? 0 : 1;
         }
         finally
         {
@@ -45,15 +49,17 @@ internal static class JoinsCommand
     private static int Run(double scale, string folder, Lazy<SystemUnderTest> ours, ParseResult parse)
     {
         if (scale is not (>= 0.001 and <= 30)) throw new BenchFailure("a scale lies between 0.001 and 30");
-        var (all, tables) = (TradeQueries.All(scale), new TradeTables(scale).All);
+        var set = parse.GetValue(Films) ? TradeSet.Films(scale) : TradeSet.Trade(scale);
+        var (all, tables) = (set.Queries, set.Tables);
         var names = parse.GetValue(Names) is [_, ..] given ? given : [.. all.Select((_, place) => $"{place + 1}")];
         var statements = Array.ConvertAll(names, name => name.Contains(' ') ? name
             : all.ElementAtOrDefault(int.TryParse(name, out var number) ? number - 1 : -1)
-            ?? throw new BenchFailure($"there is no query '{name}': take 1 to 22"));
+            ?? throw new BenchFailure($"there is no query '{name}': take 1 to {all.Length}"));
         var runs = Array.ConvertAll(AllSides, side => new TradeRun(Path.Combine(folder, side)));
-        Func<string, ITradeSide>[] starts = [own => new OurSide(ours.Value, own, tables), own => new PostgresSide(own), own => new DuckSide(own)];
+        Func<string, ITradeSide>[] starts = [own => new OurSide(ours.Value, own, set), own => new PostgresSide(own, set), own => new DuckSide(own)];
         foreach (var (side, run, start) in AllSides.Zip(runs, starts).Where(each => parse.GetValue(Sides)!.Contains(each.First)))
         {
+            if (side == "duckdb" && set.IsThroughPort) continue;
             if (side == "duckdb" && Tool.Run("duckdb", "-version") is null) Console.WriteLine("DuckDB is left out: put its program duckdb on the PATH");
             else run.Measure(start, tables, statements, Math.Max(1, parse.GetValue(Rounds)));
         }

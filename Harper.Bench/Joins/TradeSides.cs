@@ -5,6 +5,7 @@ using Harper.Bench.Load;
 using Harper.Bench.Queries;
 using Harper.Bench.Rivals;
 using Harper.Bench.Systems;
+using Npgsql;
 
 namespace Harper.Bench.Joins;
 
@@ -22,15 +23,19 @@ internal sealed class OurSide : ITradeSide
 {
     private readonly BenchNode _node;
     private readonly BenchClient _client;
+    private readonly NpgsqlConnection? _port;
 
-    public OurSide(SystemUnderTest system, string folder, TradeTable[] tables)
+    public OurSide(SystemUnderTest system, string folder, TradeSet set)
     {
-        _node = new BenchNode(system, "node", "127.0.0.52", folder);
+        var tables = set.Tables;
+        _node = new BenchNode(system, "node", "127.0.0.52", folder) { PostgresPort = set.IsThroughPort ? PortRows.Port : null };
         _node.AddApplication(
             "trade", ("schema.graphql", string.Concat(tables.Select(table => table.Schema))), ("config.yaml", "graphqlSchema:\n  files: '*.graphql'\n"));
         _node.Start();
         _client = new BenchClient(_node.Operations);
-        Wait.Until("the tables exist", TimeSpan.FromMinutes(1), () => _client.Try("""{"operation":"describe_table","table":"lineitem"}""").Status == 200);
+        Wait.Until("the tables exist", TimeSpan.FromMinutes(1),
+            () => _client.Try($$"""{"operation":"describe_table","table":"{{tables[^1].Name}}"}""").Status == 200);
+        _port = set.IsThroughPort ? PortRows.Open(_node) : null;
     }
 
     public int ProcessId => _node.ProcessId;
@@ -44,6 +49,7 @@ internal sealed class OurSide : ITradeSide
     /// <summary>A refusal counts as an answer that differs, so that the other queries are still measured.</summary>
     public string[][] Rows(string statement)
     {
+        if (_port is not null) return PortRows.Ask(_port, statement);
         var (status, body) = _client.Try(JsonSerializer.Serialize(new { operation = "sql", sql = statement }));
         return status != 200 ? [[body]] : [.. JsonElement.Parse(body).EnumerateArray()
             .Select(row => row.EnumerateObject().Select(column => column.Value.ToString().Replace("T00:00:00.000Z", "", StringComparison.Ordinal)).ToArray())];
@@ -51,6 +57,7 @@ internal sealed class OurSide : ITradeSide
 
     public void Dispose()
     {
+        _port?.Dispose();
         _client.Dispose();
         _node.Dispose();
     }
@@ -60,9 +67,11 @@ internal sealed class OurSide : ITradeSide
 internal sealed class PostgresSide : ITradeSide
 {
     private readonly PostgresServer _server;
+    private readonly bool _asText;
 
-    public PostgresSide(string folder)
+    public PostgresSide(string folder, TradeSet set)
     {
+        _asText = set.IsThroughPort;
         _server = new PostgresServer(PostgresPair.Find() ?? throw new BenchFailure("PostgreSQL is missing: install the package postgresql"), folder);
         _server.Rows("SET work_mem = '64MB'");
     }
@@ -79,7 +88,7 @@ internal sealed class PostgresSide : ITradeSide
         _server.Rows($"VACUUM ANALYZE {table.Name}");
     }
 
-    public string[][] Rows(string statement) => [.. _server.Rows(statement).Select(row =>
+    public string[][] Rows(string statement) => _asText ? PortRows.Ask(_server.Connection, statement) : [.. _server.Rows(statement).Select(row =>
         Array.ConvertAll(row, value => value is DateOnly or DateTime ? $"{value:yyyy-MM-dd}" : Convert.ToString(value, CultureInfo.InvariantCulture)!))];
 
     public void Dispose() => _server.Dispose();

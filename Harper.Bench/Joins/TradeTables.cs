@@ -3,8 +3,11 @@ using System.Globalization;
 namespace Harper.Bench.Joins;
 
 /// <param name="Columns">Each as its name and its type. The first is the key, and an exclamation mark asks for an index.</param>
-internal sealed record TradeTable(string Name, string Columns, IEnumerable<object[]> Rows)
+internal sealed record TradeTable(string Name, string Columns, IEnumerable<object?[]> Rows)
 {
+    /// <summary>One of the tables that a cluster would spread.</summary>
+    public bool IsLarge { get; init; }
+
     public (string Name, string Type, bool IsIndexed)[] Fields { get; } =
         [.. Columns.Split(' ').Select(column => (column.Split(':')[0], column.Split(':') is [_, var type] ? type.TrimEnd('!') : "String", column[^1] == '!'))];
 
@@ -13,7 +16,8 @@ internal sealed record TradeTable(string Name, string Columns, IEnumerable<objec
 
     public string Create => $"CREATE TABLE {Name} ({string.Join(", ", Fields.Select(one => $"{one.Name} {one.Type.Replace("String", "text")}"))})";
 
-    public IEnumerable<string> Lines => Rows.Select(row => string.Join('\t', row.Select(value => Convert.ToString(value, CultureInfo.InvariantCulture))));
+    public IEnumerable<string> Lines =>
+        Rows.Select(row => string.Join('\t', row.Select(value => value is null ? @"\N" : Convert.ToString(value, CultureInfo.InvariantCulture))));
 }
 
 /// <summary>
