@@ -56,8 +56,43 @@ public sealed class DecimalSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Equal(
             """[{"total":17.01,"most":"10.00","kinds":3}]""",
             await SqlAsync("SELECT ROUND(SUM(wide), 2) AS total, MAX(wide) AS most, COUNT(DISTINCT exact) AS kinds FROM data.added"));
-        var (status, refusal) = await _node.RunAsync(new { operation = "sql", sql = "UPDATE data.added SET exact = exact + 1" });
+    }
+
+    [Theory]
+    [InlineData("UPDATE data.rounded SET exact = exact + 1")]
+    [InlineData("UPDATE data.rounded SET exact = (SELECT SUM(exact) FROM data.rounded)")]
+    [InlineData("UPDATE data.rounded SET exact = \"exact\" * 2")]
+    [InlineData("INSERT INTO data.rounded (id, exact) SELECT id + 10, exact + 1 FROM data.rounded")]
+    [InlineData("INSERT INTO data.rounded (id, exact) SELECT 10, GREATEST(narrow, exact) + 0 FROM data.rounded WHERE id = 1")]
+    [InlineData("INSERT INTO data.rounded (id, exact) SELECT * FROM (SELECT id + 10, -exact FROM data.rounded) t")]
+    [InlineData("INSERT INTO data.rounded (id, exact) SELECT 10, t.half FROM (SELECT exact / 2 AS half FROM data.rounded WHERE id = 1) t")]
+    [InlineData("WITH t (x) AS (SELECT AVG(exact) FROM data.rounded) INSERT INTO data.rounded (id, exact) SELECT 10, COALESCE(x, 0) FROM t")]
+    [InlineData("INSERT INTO data.rounded (id, exact) SELECT 10, 1 UNION ALL SELECT 11, 0.1 + 0.2")]
+    [InlineData("INSERT INTO data.rounded (id, exact) VALUES (10, 1), (11, 0.1 + 0.2)")]
+    [InlineData("INSERT INTO data.rounded (id, exact) VALUES (10, -1234567890.123456789012)")]
+    [InlineData("INSERT INTO data.rounded (id, exact) VALUES (10, ?)")]
+    public async Task The_released_dialect_should_refuse_to_store_what_a_float_has_rounded(string sql)
+    {
+        await FillAsync(_node, "rounded");
+        var (status, refusal) = await _node.RunAsync(
+            $$"""{"operation": "sql", "sql": {{JsonSerializer.Serialize(sql)}}, "parameters": [0.10000000000000000001]}""");
         Assert.True(status == 400 && $"{refusal}".Contains("exact is an exact decimal", StringComparison.Ordinal), $"{status} {refusal}");
+    }
+
+    [Fact]
+    public async Task The_released_dialect_should_store_the_decimals_that_it_only_hands_on()
+    {
+        const string big = "12345678901234567890.123456789";
+        await FillAsync(_node, "handed");
+        foreach (var values in (string[])[
+            "VALUES (10, -2.5, 0.145)", "SELECT id + 10, COALESCE(exact, 0), 1.15 * 0.7 FROM data.handed WHERE id = 1",
+            "SELECT 12, MAX(exact), NULL FROM data.handed", "SELECT 13, narrow, NULL FROM data.handed WHERE id = 2 UNION SELECT 13 + 1, exact, 1 "
+                + "FROM data.handed WHERE id = 1", "SELECT DISTINCT 15, exact, NULL FROM data.handed WHERE id = 1 GROUP BY exact"])
+            await SqlAsync($"INSERT INTO data.handed (id, exact, narrow) {values}");
+
+        using var probe = await PgProbe.LogInAsync(_node.Address);
+        Assert.Equal($"-2.5; {big}; {big}; 9.51; {big}; {big}", await probe.RowsAsync("SELECT exact FROM handed WHERE id >= 10 ORDER BY id"));
+        Assert.Equal("0.15; 0.81", await probe.RowsAsync("SELECT narrow FROM handed WHERE id IN (10, 11) ORDER BY id"));
     }
 
     [Fact]

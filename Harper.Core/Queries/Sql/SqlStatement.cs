@@ -24,10 +24,12 @@ public sealed class SqlStatement
     private readonly object? _parameters;
     private readonly long _bytes;
     private readonly bool _isAnalyzed;
+    private readonly HashSet<double> _roundedParameters;
     private Statement _statement;
 
-    private SqlStatement(string text, object? parameters, long bytes)
+    private SqlStatement(string text, ReadOnlySpan<byte> json, long bytes)
     {
+        var parameters = json.IsEmpty ? null : SqlCodec.FromJson(json);
         (_text, _parameters, _bytes) = (new SqlText(text), parameters, bytes);
         var tokens = new SqlTokens(_text);
         Named = tokens.Tables;
@@ -44,6 +46,7 @@ public sealed class SqlStatement
             _statement = other;
         }
         if (_isAnalyzed && Target is not null) throw _text.Invalid(at, "EXPLAIN ANALYZE runs its statement, so it takes only a SELECT");
+        _roundedParameters = WrittenDecimals.RoundedIn(_statement is WriteStatement ? json : default);
     }
 
     public bool IsExplained { get; }
@@ -69,7 +72,7 @@ public sealed class SqlStatement
         lease.Need(length * CostOfByte);
         try
         {
-            return new SqlStatement(text, parameters.IsEmpty ? null : SqlCodec.FromJson(parameters.Span), length * CostOfByte);
+            return new SqlStatement(text, parameters.Span, length * CostOfByte);
         }
         catch (JsonException error)
         {
@@ -94,8 +97,10 @@ public sealed class SqlStatement
     {
         var run = new SqlRun(host, _text, _bytes) { Writes = true };
         var plan = Planned(run);
-        return _statement is InsertStatement insert ? WriteRows.InsertsAsync(insert, plan, run)
-            : WriteRows.ChangesAsync((ChangeStatement)_statement, plan!, run);
+        var write = (WriteStatement)_statement;
+        var decimals = new WrittenDecimals(write, host.Scope.View(write.Table.Database).Catalog.Find(write.Table.Table), _text, _roundedParameters);
+        return write is InsertStatement insert ? WriteRows.InsertsAsync(insert, plan, decimals, run)
+            : WriteRows.ChangesAsync((ChangeStatement)write, plan!, decimals, run);
     }
 
     private SelectPlan? Planned(SqlRun run)

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Harper.Core.Keys;
-using Harper.Core.Schema;
 using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
@@ -15,21 +14,22 @@ internal static class WriteRows
     /// <summary>What a condition with its tag takes until the commit.</summary>
     private const int ConditionBytes = 200;
 
-    public static async IAsyncEnumerable<SqlWrite> InsertsAsync(InsertStatement insert, SelectPlan? query, SqlRun run)
+    public static async IAsyncEnumerable<SqlWrite> InsertsAsync(InsertStatement insert, SelectPlan? query, WrittenDecimals decimals, SqlRun run)
     {
         if (query is not null && query.Names.Length != insert.Columns.Count)
             throw run.Text.Invalid(insert.Query!.Items[0].Value.At, $"expected {insert.Columns.Count} values, one for each column, but found {query.Names.Length}");
         var (binder, formulas) = (new ColumnBinder(run), new Formulas(run));
         var rows = query is not null ? SelectRows.Of(query, run)
             : insert.Rows.Select(row => SelectRows.Project(formulas.Of(row.Select(value => value is Literal ? value : binder.Bind(value))), [], run)).ToAsyncEnumerable();
+        var number = 0;
         await foreach (var row in rows.ConfigureAwait(false))
         {
             await run.NextRowAsync().ConfigureAwait(false);
-            yield return new SqlWrite(null, RecordOf(insert, row, run), null);
+            yield return new SqlWrite(null, RecordOf(insert, decimals.Settled(row, query is null ? insert.Rows[number++] : null), run), null);
         }
     }
 
-    public static async IAsyncEnumerable<SqlWrite> ChangesAsync(ChangeStatement change, SelectPlan plan, SqlRun run)
+    public static async IAsyncEnumerable<SqlWrite> ChangesAsync(ChangeStatement change, SelectPlan plan, WrittenDecimals decimals, SqlRun run)
     {
         if (plan.Final is { } final) plan = await final().ConfigureAwait(false);
         var table = plan.Tables[0].Table.Definition;
@@ -37,7 +37,6 @@ internal static class WriteRows
         // A computed attribute may depend on any other.
         var seen = read.Any(name => table.Find(name) is null) ? default(ImmutableArray<string>?) : read;
         var setKey = change.Columns.IndexOf(table.PrimaryKey);
-        var exact = ComputedDecimals(change, table);
         var left = plan.Limit;
         var (cells, newValues) = (new Cell[plan.Width + 1], Array.ConvertAll(plan.Values, value => value.General));
         var rows = new TableRows(plan.Tables[0], cells, run);
@@ -50,25 +49,12 @@ internal static class WriteRows
             var values = SelectRows.Project(newValues, row, run);
             if (setKey >= 0 && !Names(values[setKey], key, table.KeyType))
                 throw run.Text.Invalid(change.Values[setKey].At, $"the primary key {table.PrimaryKey} cannot be changed: insert a new record and delete the old one");
-            foreach (var place in exact)
-                if (values[place] is double) throw run.Text.Invalid(change.Values[place].At, Inexact(change.Columns[place]));
             run.Hold(ConditionBytes);
             yield return new SqlWrite(
-                new KeyName(key), values.Length == 0 ? default : RecordOf(change, values, run),
+                new KeyName(key), values.Length == 0 ? default : RecordOf(change, decimals.Settled(values), run),
                 read.IsEmpty ? null : new WriteCondition { Match = [RecordTag.Of(rows.Record.Record, seen)], Seen = seen });
         }
     }
-
-    /// <summary>The places of the columns that have more digits than a float, and whose new values are computed from stored ones.</summary>
-    private static int[] ComputedDecimals(ChangeStatement change, TableDefinition table) =>
-    [
-        .. Enumerable.Range(0, change.Columns.Count).Where(place =>
-            table.Find(change.Columns[place])?.Column is { Family: TypeFamily.Numeric, IsRanked: true }
-            && change.Values[place] is Call call && call.Parts().Any(part => part is Column)),
-    ];
-
-    private static string Inexact(string column) =>
-        $"{column} is an exact decimal, and this dialect would compute it as a float: send the new value, or use PostgreSQL's port";
 
     private static bool Names(object? value, RecordKey key, string? type)
     {

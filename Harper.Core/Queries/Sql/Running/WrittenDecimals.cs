@@ -1,0 +1,93 @@
+using System.Globalization;
+using System.Numerics;
+using System.Text;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Kinds;
+using Harper.Core.Sql.Syntax;
+using Harper.Core.Values;
+
+namespace Harper.Core.Sql.Running;
+
+/// <summary>Keeps what this dialect's floats have rounded out of the exact decimals that one statement writes.</summary>
+internal sealed partial class WrittenDecimals
+{
+    private readonly WriteStatement _statement;
+    private readonly SqlText _text;
+    private readonly HashSet<double> _roundedParameters;
+    private readonly (int Place, ColumnType Type, Origin Origin)[] _columns;
+
+    /// <param name="roundedParameters">What <see cref="RoundedIn"/> has found.</param>
+    public WrittenDecimals(WriteStatement statement, TableDefinition? table, SqlText text, HashSet<double> roundedParameters)
+    {
+        (_statement, _text, _roundedParameters) = (statement, text, roundedParameters);
+        _columns =
+        [
+            .. from place in Enumerable.Range(0, statement.Columns.Count)
+               let type = table?.Find(statement.Columns[place])?.Column
+               where type?.Family == TypeFamily.Numeric
+               select (place, type, OriginOf(ValueOrigins.Of(statement, place))),
+        ];
+    }
+
+    /// <summary>The floats, without their signs, that stand for numbers of a JSON text with more digits.</summary>
+    public static HashSet<double> RoundedIn(ReadOnlySpan<byte> json)
+    {
+        HashSet<double> rounded = [];
+        for (var reader = new Utf8JsonReader(json); !json.IsEmpty && reader.Read();)
+        {
+            if (reader.TokenType == JsonTokenType.Number && reader.ValueSpan.Length > ColumnType.FloatDigits && reader.TryGetDouble(out var number)
+                && IsRounded(number, Encoding.UTF8.GetString(reader.ValueSpan)))
+                rounded.Add(Math.Abs(number));
+        }
+
+        return rounded;
+    }
+
+    /// <param name="written">The row of VALUES that has given them; null: the statement has none.</param>
+    public object?[] Settled(object?[] values, List<Expression>? written = null)
+    {
+        foreach (var (place, type, origin) in _columns)
+        {
+            if (values[place] is not (double or BigInteger or object?[])) continue;
+            var value = written?[place] ?? (_statement as ChangeStatement)?.Values[place];
+            var own = written is null ? origin : OriginOf(ValueOrigins.Of((InsertStatement)_statement, written[place]));
+            values[place] = Settled(values[place], type, own, _statement.Columns[place], value?.At ?? _statement.Table.At);
+        }
+
+        return values;
+    }
+
+    private static bool IsRounded(double number, string digits) => DecimalText.Parse(digits)?.Rank != DecimalText.Parse(SqlValue.Text(number))?.Rank;
+
+    private static bool LacksDigits(object computed, ColumnType type) =>
+        type.IsRanked || (type.PlainType == "BigInt" && computed is double number && LargeNumbers.IsLarge(number));
+
+    /// <summary>As in PostgreSQL, a float counts with 15 digits. So an error in its last bits does not decide which way a half is rounded.</summary>
+    private static double WithoutNoise(double number, ColumnType type) =>
+        number.ToString("G15", CultureInfo.InvariantCulture) is var digits && DecimalText.Parse(digits)?.Scale > type.Scale
+            ? double.Parse(digits, CultureInfo.InvariantCulture) : number;
+
+    [GeneratedRegex(@"\G[0-9.]+([eE][+-]?[0-9]+)?")]
+    private static partial Regex Digits();
+
+    private Origin OriginOf(ValueOrigins origins) => new(origins.IsComputed, [
+        .. from constant in origins.Constants
+           where constant.Value is double number && Digits().Match(_text.Value, constant.At) is { Success: true } digits && IsRounded(number, digits.Value)
+           select (double)constant.Value!]);
+
+    private object? Settled(object? value, ColumnType type, Origin origin, string column, int at) => value switch
+    {
+        object?[] list => Array.ConvertAll(list, item => Settled(item, type, origin, column, at)),
+        double or BigInteger when origin.IsComputed && LacksDigits(value, type) => throw _text.Invalid(
+            at, $"{column} is an exact decimal, and this dialect would compute it as a float: send the new value, or use PostgreSQL's port"),
+        double number when origin.IsComputed => WithoutNoise(number, type),
+        double number when type.PlainType != "Float" && (origin.Rounded.Contains(Math.Abs(number)) || _roundedParameters.Contains(Math.Abs(number))) =>
+            throw _text.Invalid(at, $"{column} is an exact decimal, and this dialect would round so long a number to a float: send it as a text"),
+        _ => value,
+    };
+
+    /// <param name="Rounded">The floats that stand for constants with more digits.</param>
+    private sealed record Origin(bool IsComputed, HashSet<double> Rounded);
+}
