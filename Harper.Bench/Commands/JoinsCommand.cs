@@ -25,10 +25,11 @@ internal static class JoinsCommand
     }.AcceptOnlyFromAmong(AllSides);
     private static readonly Option<int> Rounds = new("--rounds") { Description = "Runs of each query after its first", DefaultValueFactory = _ => 5 };
     private static readonly Option<bool> Keep = new("--keep") { Description = "Leave the loaded tables and the figures in the folder, for the next run" };
+    private static readonly Option<bool> Spread = new("--spread") { Description = "Three nodes in place of one, with two copies of each large table" };
 
     public static Command Create() =>
         new("joins", "The CPU of 22 queries derived from TPC-H beside PostgreSQL and DuckDB, with answers compared")
-        { Names, Scales, Films, Sides, Rounds, Keep };
+        { Names, Scales, Films, Sides, Rounds, Keep, Spread };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
@@ -55,8 +56,13 @@ internal static class JoinsCommand
         var statements = Array.ConvertAll(names, name => name.Contains(' ') ? name
             : all.ElementAtOrDefault(int.TryParse(name, out var number) ? number - 1 : -1)
             ?? throw new BenchFailure($"there is no query '{name}': take 1 to {all.Length}"));
-        var runs = Array.ConvertAll(AllSides, side => new TradeRun(Path.Combine(folder, side)));
-        Func<string, ITradeSide>[] starts = [own => new OurSide(ours.Value, own, set), own => new PostgresSide(own, set), own => new DuckSide(own)];
+        var isSpread = parse.GetValue(Spread);
+        var runs = Array.ConvertAll(AllSides, side => new TradeRun(Path.Combine(folder, isSpread && side == "ours" ? "spread" : side)));
+        Func<string, ITradeSide>[] starts =
+        [
+            own => isSpread ? new SpreadSide(ours.Value, own, set) : new OurSide(ours.Value, own, set),
+            own => new PostgresSide(own, set), own => new DuckSide(own),
+        ];
         foreach (var (side, run, start) in AllSides.Zip(runs, starts).Where(each => parse.GetValue(Sides)!.Contains(each.First)))
         {
             if (side == "duckdb" && set.IsThroughPort) continue;
@@ -71,7 +77,8 @@ internal static class JoinsCommand
 
     private static int Print(double scale, IEnumerable<(string Name, TradeFigure?[] Sides)> queries)
     {
-        Console.WriteLine($"\n| ms of CPU, scale {scale} | rows | first time | this system | PostgreSQL | DuckDB | ratio |\n|---|---|---|---|---|---|---|");
+        Console.WriteLine($"\n| ms of CPU, scale {scale} | rows | first time | this system | PostgreSQL | DuckDB | ratio | kB between nodes |");
+        Console.WriteLine("|---|---|---|---|---|---|---|---|");
         var (ratios, wrong) = (new List<(double? Postgres, double? Duck)>(), 0);
         foreach (var (name, sides) in queries)
         {
@@ -80,7 +87,7 @@ internal static class JoinsCommand
             ratios.Add((ours?.Later / postgres?.Later, ours?.Later / duck?.Later));
             wrong += differs ? 1 : 0;
             Console.WriteLine($"| {name} | {ours?.Rows.Length} | {ours?.First:0} | {ours?.Later:0.0} | {postgres?.Later:0.0} | {duck?.Later:0.0} | "
-                + $"{ratios[^1].Postgres:0.00}{(differs ? ", ANOTHER ANSWER" : "")} |");
+                + $"{ratios[^1].Postgres:0.00}{(differs ? ", ANOTHER ANSWER" : "")} | {ours?.Bytes / 1000} |");
         }
 
         Console.WriteLine($"\nGeometric mean {Mean(ratios.Select(one => one.Postgres)):0.00} of PostgreSQL's, worst {ratios.Max(one => one.Postgres):0.00}; "

@@ -8,6 +8,9 @@ namespace Harper.Bench.Joins;
 /// <param name="Later">The median of the later runs.</param>
 internal sealed record TradeFigure(double First, double Later, string[][] Rows)
 {
+    /// <summary>What the nodes sent to each other in the last run.</summary>
+    public long Bytes { get; init; }
+
     /// <summary>Sums of fractions depend on the order of their rows, so numbers need to agree in only ten digits.</summary>
     public bool AgreesWith(TradeFigure other) => Rows.Length == other.Rows.Length
         && Rows.Zip(other.Rows).All(pair => pair.First.Length == pair.Second.Length && pair.First.Zip(pair.Second, AreSame).All(same => same));
@@ -29,13 +32,22 @@ internal sealed class TradeRun(string folder)
     {
         if (!File.Exists(_file)) Load(start, tables, statements);
         using var side = start(folder);
-        var starting = QueryCost.Used(side.ProcessId, () => QueryCost.AwaitRest(side.ProcessId));
+        var starting = QueryCost.Used(side.ProcessIds, () => Array.ForEach(side.ProcessIds, QueryCost.AwaitRest));
         Console.WriteLine($"{Path.GetFileName(folder)} came to rest {starting / 1000:0.0} s of CPU after its start");
         var (runs, rows) = (Array.ConvertAll(statements, _ => new List<double>()), new string[statements.Length][][]);
+        var bytes = new long[statements.Length];
         for (var round = 0; round <= rounds; round++)
-            foreach (var (place, statement) in statements.Index()) runs[place].Add(QueryCost.Used(side.ProcessId, () => rows[place] = side.Rows(statement)));
+        {
+            foreach (var (place, statement) in statements.Index())
+            {
+                var before = round == rounds ? side.BytesBetween : 0;
+                runs[place].Add(QueryCost.Used(side.ProcessIds, () => rows[place] = side.Rows(statement)));
+                if (round == rounds) bytes[place] = side.BytesBetween - before;
+            }
+        }
+
         foreach (var (place, statement) in statements.Index())
-            Figures[statement] = new TradeFigure(runs[place][0], runs[place].Skip(1).Order().ElementAt(rounds / 2), rows[place]);
+            Figures[statement] = new TradeFigure(runs[place][0], runs[place].Skip(1).Order().ElementAt(rounds / 2), rows[place]) { Bytes = bytes[place] };
         File.WriteAllText(_file, JsonSerializer.Serialize(Figures));
         var peak = File.ReadLines($"/proc/{side.ProcessId}/status").First(line => line.StartsWith("VmHWM:", StringComparison.Ordinal));
         Console.WriteLine($"{Path.GetFileName(folder)} held at most {long.Parse(peak[6..^2], CultureInfo.InvariantCulture) >> 10} MB");
@@ -45,7 +57,8 @@ internal sealed class TradeRun(string folder)
     {
         if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
         using var side = start(folder);
-        Console.WriteLine($"{Path.GetFileName(folder)} loaded in {QueryCost.Used(side.ProcessId, () => Array.ForEach(tables, side.Load)) / 1000:0.0} s of CPU");
+        var loading = QueryCost.Used(side.ProcessIds, () => Array.ForEach(tables, side.Load));
+        Console.WriteLine($"{Path.GetFileName(folder)} loaded in {loading / 1000:0.0} s of CPU");
 
         // The measured start is that of a system which was in use.
         foreach (var statement in statements.Concat(statements)) side.Rows(statement);

@@ -9,10 +9,16 @@ using Npgsql;
 
 namespace Harper.Bench.Joins;
 
-/// <summary>A system that answers the queries in one process.</summary>
+/// <summary>A system that answers the queries.</summary>
 internal interface ITradeSide : IDisposable
 {
     int ProcessId { get; }
+
+    /// <summary>All whose CPU counts.</summary>
+    int[] ProcessIds => [ProcessId];
+
+    /// <summary>How many bytes its nodes have sent to each other so far.</summary>
+    long BytesBetween => 0;
 
     void Load(TradeTable table);
 
@@ -46,11 +52,12 @@ internal sealed class OurSide : ITradeSide
             _client.Run(JsonSerializer.Serialize(new { operation = "insert", database = "data", table = table.Name, records }));
     }
 
+    public string[][] Rows(string statement) => _port is null ? Rows(_client, statement) : PortRows.Ask(_port, statement);
+
     /// <summary>A refusal counts as an answer that differs, so that the other queries are still measured.</summary>
-    public string[][] Rows(string statement)
+    public static string[][] Rows(BenchClient client, string statement)
     {
-        if (_port is not null) return PortRows.Ask(_port, statement);
-        var (status, body) = _client.Try(JsonSerializer.Serialize(new { operation = "sql", sql = statement }));
+        var (status, body) = client.Try(JsonSerializer.Serialize(new { operation = "sql", sql = statement }));
         return status != 200 ? [[body]] : [.. JsonElement.Parse(body).EnumerateArray()
             .Select(row => row.EnumerateObject().Select(column => column.Value.ToString().Replace("T00:00:00.000Z", "", StringComparison.Ordinal)).ToArray())];
     }

@@ -48,12 +48,12 @@ internal sealed class TradeTables(double scale)
             [.. Firm("Customer", key, dice), Any(dice, "AUTOMOBILE", "BUILDING", "FURNITURE", "HOUSEHOLD", "MACHINERY"), Text(dice, 12)])),
         new("part", "p_partkey:Int p_name p_mfgr p_brand p_type p_size:Int p_container p_retailprice:Float p_comment", Rows(_parts, Part)),
         new("partsupp", "ps_id:Int ps_partkey:Int! ps_suppkey:Int! ps_availqty:Int ps_supplycost:Float ps_comment", Rows(4 * _parts, (key, dice) =>
-            [key, (key + 3) / 4, SupplierOf((key + 3) / 4, key % 4), dice.Next(1, 10_000), dice.Next(100, 100_001) / 100d, Text(dice, 20)])),
+            [key, (key + 3) / 4, SupplierOf((key + 3) / 4, key % 4), dice.Next(1, 10_000), dice.Next(100, 100_001) / 100d, Text(dice, 20)])) { IsLarge = true },
         new("orders", "o_orderkey:Int o_custkey:Int! o_orderstatus o_totalprice:Float o_orderdate:Date! o_orderpriority o_clerk o_shippriority:Int o_comment",
-            Orders().Select(order => order.Head)),
+            Orders().Select(order => order.Head)) { IsLarge = true },
         new("lineitem", "l_id:Int l_orderkey:Int! l_partkey:Int! l_suppkey:Int! l_linenumber:Int l_quantity:Float l_extendedprice:Float l_discount:Float "
             + "l_tax:Float l_returnflag l_linestatus l_shipdate:Date! l_commitdate:Date l_receiptdate:Date l_shipinstruct l_shipmode l_comment",
-            Orders().SelectMany(order => order.Lines)),
+            Orders().SelectMany(order => order.Lines)) { IsLarge = true },
     ];
 
     private static IEnumerable<object[]> Rows(int count, Func<int, Random, object[]> row)

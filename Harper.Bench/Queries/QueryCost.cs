@@ -22,6 +22,14 @@ internal static partial class QueryCost
     /// <summary>The milliseconds of CPU that the process takes while <paramref name="work"/> runs.</summary>
     public static double Used(int process, Action work) => Round(process, work, 1);
 
+    /// <summary>The same for several processes together.</summary>
+    public static double Used(int[] processes, Action work)
+    {
+        var before = processes.Sum(Used);
+        work();
+        return processes.Sum(Used) - before;
+    }
+
     /// <summary>Waits until a node has merged its files and compiled its code, which would count as the CPU of what is measured next.</summary>
     public static void AwaitRest(int process) => Wait.Until("the node rests", TimeSpan.FromMinutes(5), () => Used(process, () => Thread.Sleep(500)) < 10);
 
