@@ -23,8 +23,9 @@ public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
             ALTER TABLE pet RENAME age TO years; ALTER TABLE pet DROP gone; DROP TABLE old; ALTER TABLE pet RENAME TO old;
             CREATE TABLE pet (name text); INSERT INTO pet VALUES ('Rex'); UPDATE old SET years = 2 WHERE id = 1
             """);
-        await RunAsync(Nodes[0], "CREATE SCHEMA shop");
+        await RunAsync(Nodes[0], "CREATE DATABASE shop");
         await RunAsync(Nodes[0], "CREATE TABLE shop.item (id int PRIMARY KEY); INSERT INTO shop.item VALUES (4)");
+        await RunAsync(Nodes[0], "CREATE SCHEMA yard; CREATE TABLE yard.hut (pet int REFERENCES old); INSERT INTO yard.hut VALUES (1)");
         await using var joining = new LocalNode(voters.Spare, ("POSTGRES_PORT", "5432"));
         joining.GiveKey();
         await Task.WhenAll(Nodes[2].StartAgainAsync(), joining.StartAndWaitAsync());
@@ -37,6 +38,7 @@ public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
             await UntilAsync(node, "SELECT * FROM data.old WHERE id = 1", "1 2");
             await UntilAsync(node, "SELECT name FROM data.pet", "Rex");
             await UntilAsync(node, "SELECT id FROM shop.item", "4");
+            await UntilAsync(node, "SELECT pet FROM data.`yard.hut`", "1");
             await Wait.UntilAsync(() => node.Databases.Find(DatabaseName.Data)!.Engine.Catalog.Hidden.Count == 2, $"{node.Address} has no stage left");
         }
 

@@ -68,7 +68,7 @@ public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
         using (var inside = await LogInToAsync(_node.Address, "trial"))
         {
             Assert.Equal("CREATE TABLE; INSERT 0 1; ready I", await inside.AskAsync("CREATE TABLE t (id int); INSERT INTO t VALUES (1)"));
-            Assert.Equal("error 0A000; ready I", await inside.AskAsync("CREATE SCHEMA IF NOT EXISTS annex"));
+            Assert.Equal("CREATE SCHEMA; CREATE TABLE; ready I", await inside.AskAsync("CREATE SCHEMA annex; CREATE TABLE annex.t (id int)"));
             Assert.Equal("error 55006; ready I", await inside.AskAsync("DROP DATABASE trial"));
         }
 
@@ -77,6 +77,44 @@ public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
             Assert.StartsWith("error 3D000", await late.SendAsync(Greeting("admin", "trial"), Message('p', SecuredNode.Password)));
         Assert.Equal("CREATE DATABASE; ready I", await probe.AskAsync("CREATE DATABASE trial"));
         Assert.Equal("error 42P01; ready I", await probe.AskAsync("TABLE trial.t"));
+    }
+
+    [Fact]
+    public async Task A_database_of_the_node_should_stay_a_schema_of_its_own()
+    {
+        using var probe = await LogInAsync(_node.Address);
+        await _node.CallAsync(new { operation = "create_database", database = "depot" });
+        Assert.Equal("error 42P06; ready I", await probe.AskAsync("CREATE SCHEMA depot"));
+        Assert.Equal("CREATE SCHEMA; CREATE TABLE; ready I", await probe.AskAsync("CREATE SCHEMA IF NOT EXISTS depot; CREATE TABLE depot.box (id int)"));
+        Assert.NotNull(_node.Databases.Find(new DatabaseName("depot"))!.Engine.Catalog.Find(new TableName("box")));
+        Assert.Equal("INSERT 0 1; error 0A000; ready I", await probe.AskAsync("INSERT INTO depot.box VALUES (1); CREATE TABLE lid (id int)"));
+        await probe.AskAsync("DROP SCHEMA depot CASCADE");
+        Assert.Equal("error 42P01; ready I", await probe.AskAsync("TABLE depot.box"));
+    }
+
+    [Fact]
+    public async Task Roles_and_other_protocols_should_know_a_table_of_a_schema_by_its_stored_name()
+    {
+        using var admin = await LogInAsync(_node.Address);
+        await admin.AskAsync("""
+            CREATE SCHEMA mill; CREATE TABLE mill.sack (id serial PRIMARY KEY, kg int DEFAULT 5) WITH (export = true); CREATE TABLE mill.safe (id int);
+            CREATE TABLE "pond.fish" (id int)
+            """);
+        await _node.CallAsync(new { operation = "insert", table = "mill.sack", records = new[] { new { kg = 2 } } });
+        using var miller = await UserAsync("miller", """
+            {"data": {"tables": {"mill.sack": {"read": true, "insert": true, "update": false, "delete": false, "attribute_permissions": []}}}}
+            """);
+        Assert.Equal("2|5", await miller.RowsAsync("INSERT INTO mill.sack DEFAULT VALUES RETURNING *"));
+        Assert.Equal("sack", await miller.RowsAsync("SELECT tablename FROM pg_tables WHERE schemaname = 'mill'"));
+        Assert.Equal("error 42501; ready I", await miller.AskAsync("TABLE mill.safe"));
+        foreach (var sql in (string[])["CREATE SCHEMA pond", "CREATE SCHEMA \"mill.race\"", "CREATE TABLE \"mill.wheel\" (id int)"])
+            Assert.Equal("error 0A000; ready I", await admin.AskAsync(sql));
+
+        // The right to one database lets a role make schemas in it, but none that hides another database.
+        await admin.AskAsync("CREATE DATABASE vault");
+        using var mason = await UserAsync("mason", """{"structure_user": ["data"]}""");
+        Assert.Equal("CREATE SCHEMA; ready I", await mason.AskAsync("CREATE SCHEMA shed"));
+        Assert.Equal("error 42501; ready I", await mason.AskAsync("CREATE SCHEMA vault"));
     }
 
     [Fact]
@@ -124,7 +162,7 @@ public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
     public async Task An_edge_should_leave_a_parent_that_it_lacks_to_the_leader()
     {
         using var probe = await LogInAsync(_node.Address);
-        await probe.AskAsync("CREATE SCHEMA rim");
+        await probe.AskAsync("CREATE DATABASE rim");
         await probe.AskAsync("CREATE TABLE rim.site (id int PRIMARY KEY, zone int); CREATE TABLE rim.pump (id int PRIMARY KEY, site int REFERENCES rim.site)");
         var filter = RowFilter.Parse("""{"edge": "edge", "gets": {"site": {"zone": 1}}, "gives": {}}""");
         await _node.Databases.Find(new DatabaseName("rim"))!.CommitAsync(new CommitRequest.Positions([new PositionUpdate.FiltersRows(new("hub"), filter)]));
@@ -147,7 +185,7 @@ public sealed class DefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
         using var admin = await LogInAsync(_node.Address);
         foreach (var schema in (string[])["ours", "theirs"])
         {
-            await admin.AskAsync($"CREATE SCHEMA {schema}");
+            await admin.AskAsync($"CREATE DATABASE {schema}");
             await admin.AskAsync($"CREATE TABLE {schema}.sale (id int PRIMARY KEY, body text); INSERT INTO {schema}.sale VALUES (0, '{schema}')");
         }
 

@@ -35,6 +35,9 @@ public sealed class ToolSpecs(Kennel kennel) : IClassFixture<Kennel>
     public Task Entity_Framework_should_take_its_first_steps() => CompareAsync("ef");
 
     [LongRunFact]
+    public Task Entity_Framework_should_migrate_a_model_with_several_schemas() => CompareAsync("later_ef");
+
+    [LongRunFact]
     public Task Knex_should_take_its_first_steps() => CompareAsync("knex");
 
     [LongRunFact]
@@ -45,6 +48,9 @@ public sealed class ToolSpecs(Kennel kennel) : IClassFixture<Kennel>
 
     [LongRunFact]
     public Task Drizzle_should_take_its_first_steps() => CompareAsync("drizzle");
+
+    [LongRunFact]
+    public Task Drizzle_should_commit_or_roll_back_a_migration_with_its_history() => CompareAsync("later_drizzle");
 
     [LongRunFact]
     public Task Sequelize_should_take_its_first_steps() => CompareAsync("sequelize");

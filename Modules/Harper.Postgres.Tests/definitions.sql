@@ -234,3 +234,50 @@ CREATE SCHEMA IF NOT EXISTS public
 DROP SCHEMA public
 DROP SCHEMA public CASCADE; CREATE SCHEMA public
 SELECT count(*) FROM information_schema.tables WHERE table_schema = 'public'
+-- Schemas within the database.
+BEGIN; CREATE SCHEMA log; CREATE TABLE log.applied (id serial PRIMARY KEY); CREATE TABLE made (id int); INSERT INTO log.applied DEFAULT VALUES; ROLLBACK
+SELECT to_regclass('made'), to_regnamespace('log'), to_regclass('log.applied')
+CREATE SCHEMA log; CREATE TABLE IF NOT EXISTS log.applied (id serial PRIMARY KEY, hash text UNIQUE)
+CREATE SCHEMA log
+CREATE SCHEMA IF NOT EXISTS log
+BEGIN; CREATE TABLE applied (id serial PRIMARY KEY, hash text UNIQUE); INSERT INTO log.applied (hash) VALUES ('a'); INSERT INTO applied (hash) VALUES ('b'); COMMIT
+BEGIN; INSERT INTO applied (hash) VALUES ('c'); INSERT INTO log.applied (hash) VALUES ('a'); COMMIT
+ROLLBACK
+SELECT log.applied.hash, public.applied.hash FROM log.applied JOIN public.applied USING (id)
+SELECT relnamespace::regnamespace::text, relname FROM pg_class WHERE relname LIKE 'applied%' ORDER BY 1, 2
+SELECT pg_get_serial_sequence('log.applied', 'id'), nextval('log.applied_id_seq'), currval('applied_id_seq')
+DO $EF$ BEGIN IF NOT EXISTS(SELECT 1 FROM pg_namespace WHERE nspname = 'Sales') THEN CREATE SCHEMA "Sales"; END IF; END $EF$
+CREATE TYPE "Sales".state AS ENUM ('new', 'paid'); CREATE SEQUENCE "Sales".number START 7
+SET search_path = "Sales", public
+CREATE TABLE bill (id int PRIMARY KEY, boss int REFERENCES bill, state state DEFAULT 'new' CHECK (state <> 'paid'::state OR id > 1), no text DEFAULT 'b' || nextval('number'))
+CREATE INDEX ON bill (no) WHERE state = 'new'::state; CREATE UNIQUE INDEX IF NOT EXISTS applied_pkey ON bill (no)
+CREATE VIEW public.open AS SELECT bill.id, "Sales".bill.no, hash FROM bill LEFT JOIN applied ON applied.id = bill.id WHERE state = 'new'::state
+SELECT current_schema(), current_schemas(false), 'bill'::regclass::text, 'log.applied'::regclass::text
+RESET search_path
+INSERT INTO "Sales".bill (id) VALUES (1), (2) RETURNING bill.no
+UPDATE "Sales".bill SET state = 'paid' WHERE id = 1
+CREATE TABLE log.line (bill int CONSTRAINT of_bill REFERENCES "Sales".bill ON DELETE CASCADE DEFERRABLE, state "Sales".state, n bigint DEFAULT nextval('"Sales".number'))
+INSERT INTO log.line VALUES (3)
+BEGIN; SET CONSTRAINTS log.of_bill DEFERRED; INSERT INTO log.line VALUES (3, 'paid'); INSERT INTO "Sales".bill (id) VALUES (3); COMMIT
+DELETE FROM "Sales".bill WHERE id = 3; SELECT count(*) FROM log.line
+ALTER TABLE "Sales".bill RENAME TO invoice; ALTER TABLE "Sales".invoice RENAME no TO number; ALTER TYPE "Sales".state RENAME TO stage
+ALTER SEQUENCE "Sales".number RENAME TO counter; ALTER INDEX "Sales".applied_pkey RENAME TO by_number; INSERT INTO "Sales".invoice (id) VALUES (4)
+SELECT * FROM open ORDER BY id
+CREATE TABLE log.copy AS TABLE "Sales".invoice
+ALTER TABLE applied SET SCHEMA log
+ALTER TABLE applied SET SCHEMA absent
+ALTER TABLE applied SET SCHEMA public
+ALTER TABLE applied SET SCHEMA "Sales"; INSERT INTO "Sales".applied (hash) VALUES ('d') RETURNING id
+ALTER SEQUENCE "Sales".applied_id_seq SET SCHEMA log
+ALTER VIEW open SET SCHEMA log; ALTER TYPE "Sales".stage SET SCHEMA public; ALTER SEQUENCE "Sales".counter SET SCHEMA log; INSERT INTO "Sales".invoice (id) VALUES (5)
+SELECT * FROM log.open ORDER BY id
+COMMENT ON SCHEMA log IS 'kept'; COMMENT ON INDEX "Sales".by_number IS 'fast'; SELECT obj_description('log'::regnamespace), obj_description('"Sales".by_number'::regclass)
+DROP INDEX by_number
+DROP INDEX "Sales".by_number
+DROP SCHEMA "Sales"
+DROP SCHEMA "Sales" CASCADE
+SELECT relname FROM pg_class WHERE relnamespace = 'log'::regnamespace UNION ALL SELECT conname FROM pg_constraint WHERE connamespace = 'log'::regnamespace ORDER BY 1
+DROP SCHEMA IF EXISTS "Sales", absent
+DROP SCHEMA absent
+DROP SCHEMA public CASCADE; CREATE SCHEMA public
+SELECT * FROM log.copy ORDER BY id

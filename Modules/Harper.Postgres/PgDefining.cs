@@ -48,7 +48,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             if (rows.Names.Any()) await new PgRewrite(session, _statement, draft, _cancellation).ApplyAsync(rows).ConfigureAwait(false);
             foreach (var (state, words) in draft.Notices) Tell(state, words);
             return _statement is CreateTableAs { HasData: true } create && rows.Changed is not []
-                ? await FillAsync(create, draft.Database, portal.Values(lowering.Context)).ConfigureAwait(false) : _statement.Tag;
+                ? await FillAsync(create, draft.Database, draft.NameFor(create.Name), portal.Values(lowering.Context)).ConfigureAwait(false) : _statement.Tag;
         }
     }
 
@@ -94,7 +94,10 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
     {
         DatabaseLookup.RefuseOwnSchema(database);
         var (caller, isOwn) = (session.Caller, database.Value == _transaction.Settings.Database);
-        var mayChange = IsOfWholeDatabase && !isOwn ? caller.Role.StructureUser : caller.Role.MayStructure(database);
+
+        // A schema hides a database of its name from the connections of its own database, so their writes to that one would come here.
+        var hides = _statement is CreateDatabase { Name: var name } && name != database.Value && _databases.All.Any(other => other.Name.Value == name);
+        var mayChange = (IsOfWholeDatabase && !isOwn) || hides ? caller.Role.StructureUser : caller.Role.MayStructure(database);
         if (database == DatabaseName.Mqtt || !(caller.SuperUser || mayChange))
             throw PgError.Of("42501", $"permission denied for schema {database}: {_statement.Tag} needs a role with structure_user");
         foreach (var operation in Definitions.OperationsFor(_statement)) SqlOperation.CheckListed(caller, operation);
@@ -120,9 +123,9 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         return wanted is not [] && await _transaction.Locks.TryTakeAsync(database, wanted, LockWait.Wait, _cancellation).ConfigureAwait(false);
     }
 
-    private async Task<string> FillAsync(CreateTableAs create, string database, object?[] values)
+    private async Task<string> FillAsync(CreateTableAs create, string database, string table, object?[] values)
     {
-        PgName[] path = [new(database), create.Name[^1]];
+        PgName[] path = [new(database), new(table)];
         var insert = new PgStatement.Insert(new PgFrom.Table(0, path), [], create.Query, null)
         {
             Text = create.Text,

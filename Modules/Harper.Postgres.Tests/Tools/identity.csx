@@ -1,13 +1,17 @@
 // A web application with ASP.NET Core Identity and a small shop. It applies its migrations when it starts. PGHOST and its kin name the server.
-// With the argument "steps" it takes the first steps with Entity Framework and ends; otherwise it serves /register, /login and /manage.
+// With the argument "steps" it takes the first steps with Entity Framework and ends, and with "schemas" those of a model with several schemas.
+// Otherwise it serves /register, /login and /manage.
 using Microsoft.AspNetCore.Identity;
 using Microsoft.AspNetCore.Identity.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 
 var builder = WebApplication.CreateBuilder(args);
 var server = $"Host={Environment.GetEnvironmentVariable("PGHOST") ?? "localhost"};Database={Environment.GetEnvironmentVariable("PGDATABASE")}";
 builder.Logging.ClearProviders();
 builder.Services.AddDbContext<Shop>(options => options.UseNpgsql(server + ";Gss Encryption Mode=Disable"));
+builder.Services.AddDbContext<Library>(options => options.UseNpgsql(server + ";Gss Encryption Mode=Disable"));
 builder.Services.AddAuthorization();
 builder.Services.AddIdentityApiEndpoints<IdentityUser>().AddRoles<IdentityRole>().AddEntityFrameworkStores<Shop>();
 var app = builder.Build();
@@ -15,6 +19,13 @@ app.MapIdentityApi<IdentityUser>();
 
 using (var scope = app.Services.CreateScope())
 {
+    if (args.Contains("schemas"))
+    {
+        await LendAsync(scope.ServiceProvider.GetRequiredService<Library>());
+        Console.WriteLine("done");
+        return;
+    }
+
     var shop = scope.ServiceProvider.GetRequiredService<Shop>();
     await shop.Database.MigrateAsync();
     Console.WriteLine($"{(await shop.Database.GetAppliedMigrationsAsync()).Count()} applied");
@@ -58,6 +69,42 @@ static async Task SellAsync(Shop shop)
     Console.WriteLine(await shop.Set<Line>().Where(line => line.Price < 1).ExecuteUpdateAsync(set => set.SetProperty(line => line.Price, 0.25m)));
     Console.WriteLine(await shop.Orders.ExecuteDeleteAsync());
     Console.WriteLine(await shop.Set<Line>().CountAsync());
+}
+
+static async Task LendAsync(Library library)
+{
+    await library.Database.MigrateAsync();
+    library.Add(new Book { Title = "Emma", Reader = new Reader { Name = "ann" } });
+    await library.SaveChangesAsync();
+    Console.WriteLine(await library.Set<Book>().Select(book => book.Id + book.Title + book.Reader!.Name).SingleAsync());
+    Console.WriteLine($"{await library.Set<Reader>().ExecuteDeleteAsync()} {await library.Set<Book>().CountAsync()}");
+    await library.GetService<IMigrator>().MigrateAsync(Migration.InitialDatabase);
+    Console.WriteLine($"{(await library.Database.GetAppliedMigrationsAsync()).Count()} applied");
+    await library.Database.MigrateAsync();
+    Console.WriteLine($"{(await library.Database.GetAppliedMigrationsAsync()).Count()} applied");
+}
+
+public class Library(DbContextOptions<Library> options) : DbContext(options)
+{
+    protected override void OnModelCreating(ModelBuilder model)
+    {
+        model.HasDefaultSchema("library");
+        model.Entity<Reader>().ToTable("Readers", "people").Property(reader => reader.Id).UseHiLo();
+        model.Entity<Book>().HasOne(book => book.Reader).WithMany().OnDelete(DeleteBehavior.Cascade);
+    }
+}
+
+public class Reader
+{
+    public int Id { get; set; }
+    public required string Name { get; set; }
+}
+
+public class Book
+{
+    public int Id { get; set; }
+    public required string Title { get; set; }
+    public Reader? Reader { get; set; }
 }
 
 public class Shop(DbContextOptions<Shop> options) : IdentityDbContext<IdentityUser>(options)

@@ -36,7 +36,7 @@ if ! cmp -s "$here/identity.csx" "$folder/identity/built"; then
 END
   [ -x "$folder/ef/dotnet-ef" ] || dotnet tool install --tool-path "$folder/ef" --version 10.0.15 dotnet-ef >&2
   dotnet build --disable-build-servers >&2
-  "$folder/ef/dotnet-ef" migrations add First --no-build >&2
+  for context in Shop Library; do "$folder/ef/dotnet-ef" migrations add "First$context" --context $context --no-build >&2; done
   dotnet build --disable-build-servers --no-restore >&2
   cp Program.cs built
 fi

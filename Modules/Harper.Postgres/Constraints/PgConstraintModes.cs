@@ -40,11 +40,10 @@ internal static class PgConstraintModes
 
     private static void RefuseUnknown(PgCatalog catalog, PgName[] path, bool isDeferred)
     {
-        var schemas = path is [.., { Value: var schema }, _] ? [schema == PgCatalog.PublicName ? catalog.Public : schema] : catalog.Path;
         var deferrals = (
-            from database in schemas
-            from table in catalog.SchemaOf(database).Tables
-            where catalog.Sight.Sees(new DatabaseName(database), new TableName(table.Name))
+            from home in catalog.SchemasOf(path)
+            from table in catalog.SchemaOf(home.Database).Tables
+            where catalog.HomeOf(home.Database, table.Name) == home && catalog.Sight.Sees(new DatabaseName(home.Database), new TableName(table.Name))
             from constraint in ConstraintsOf(table)
             where constraint.Name == path[^1].Value
             select constraint.Deferral).ToList();

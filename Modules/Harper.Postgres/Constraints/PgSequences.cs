@@ -39,7 +39,7 @@ internal sealed class PgSequences(PgParts parts) : ISequenceCounters
         return SequenceCounter.In(view, sequence.Declared);
     }
 
-    public SequenceCounter Of(PgSequence sequence) => CounterOf(new SequenceIn(new DatabaseName(sequence.Schema), sequence.Declared));
+    public SequenceCounter Of(PgSequence sequence) => CounterOf(new SequenceIn(new DatabaseName(sequence.Home.Database), sequence.Declared));
 
     /// <summary>The counter from which the next values of this session will probably follow.</summary>
     public SequenceCounter Expected(SequenceIn sequence) =>

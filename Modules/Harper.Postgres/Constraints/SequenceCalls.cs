@@ -83,17 +83,17 @@ internal sealed class SequenceCalls(PgSession connection, bool mayWrite) : ISequ
         var relation = catalog.Find(path) ?? throw catalog.Missing(path);
         if (relation is not PgSequence found) throw PgError.Of("42809", $"\"{relation.Name}\" is not a sequence");
         if (needed != Grants.None) SqlOperation.CheckListed(connection.Caller, needed == Grants.Update ? "update" : "insert");
-        var database = new DatabaseName(found.Schema);
+        var database = new DatabaseName(found.Home.Database);
         var isAllowed = connection.Caller.Role.MayStructure(database) || (found.Allows(needed, catalog) && (needed != Grants.Update || MaySet(found, catalog)));
         return isAllowed ? new SequenceIn(database, found.Declared) : throw found.Denied();
     }
 
     /// <summary>A counter that is set wrongly stops all inserts, so only a caller who could change its column in any row may set it.</summary>
     private bool MaySet(PgSequence sequence, PgCatalog catalog) => catalog.Sight.SuperUser || (
-        from declared in catalog.SchemaOf(sequence.Schema).Tables
+        from declared in catalog.SchemaOf(sequence.Home.Database).Tables
         from column in declared.Columns
-        where column.Sequence == sequence.Name || (sequence.Declared.Owner is { } owner && owner.Table == declared.Name && owner.Column == column.Name)
-        select catalog.Find([new PgName(sequence.Schema), new PgName(declared.Name)]) is PgTable table
+        where column.Sequence == sequence.StoredName || (sequence.Declared.Owner is { } owner && owner.Table == declared.Name && owner.Column == column.Name)
+        select catalog.Find([new PgName(sequence.Home.Database), new PgName(declared.Name)]) is PgTable table
             && table.Permission.Granted.HasFlag(Grants.Update) && table.Permission.Missing(column.Name, isKey: false, Grants.Update) == Grants.None
             && !connection.IsUnderRule(table)).Contains(true);
 

@@ -11,6 +11,9 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
 
     public DatabaseDeclaration Database => Declared.GetValueOrDefault("database") as DatabaseDeclaration ?? new();
 
+    /// <summary>The schemas within the database.</summary>
+    public IEnumerable<DatabaseDeclaration> Inner => Declared.Values.OfType<DatabaseDeclaration>().Where(one => one.Name is not "");
+
     public IEnumerable<TableDeclaration> Tables => Declared.Values.OfType<TableDeclaration>().Where(table => table.StagedAs is null);
 
     public IEnumerable<SequenceDeclaration> Sequences => Declared.Values.OfType<SequenceDeclaration>();
@@ -26,6 +29,16 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
     public EnumDeclaration? Enum(string name) => Declared.GetValueOrDefault($"enum/{name}") as EnumDeclaration;
 
     public ViewDeclaration? View(string name) => Declared.GetValueOrDefault($"view/{name}") as ViewDeclaration;
+
+    public DatabaseDeclaration? InnerSchema(string prefix) => Declared.GetValueOrDefault($"schema/{prefix}") as DatabaseDeclaration;
+
+    /// <summary>The beginning of a stored name that tells its schema; empty: it belongs to the database itself.</summary>
+    public string PrefixOf(string name)
+    {
+        for (var dot = name.IndexOf('.'); dot >= 0; dot = name.IndexOf('.', dot + 1))
+            if (InnerSchema(name[..(dot + 1)]) is { } inner) return inner.Name;
+        return "";
+    }
 
     /// <summary>The foreign keys that point at a table, each with the table that has it.</summary>
     public IEnumerable<(TableDeclaration Child, ForeignKeyDeclaration Key)> ReferencesTo(string table) =>

@@ -50,7 +50,10 @@ internal abstract record Declaration(string Name)
     }
 }
 
-/// <summary>What holds for a whole database. It has no name, because each database has one at most.</summary>
+/// <summary>
+/// What holds for a whole database, which has no name here. With a name, such as <c>shop.</c>, it declares a schema within the database: all objects whose
+/// names begin so belong to that (ADR 41).
+/// </summary>
 internal sealed record DatabaseDeclaration() : Declaration("")
 {
     /// <summary>That of the tables whose statements name none.</summary>
@@ -64,7 +67,7 @@ internal sealed record DatabaseDeclaration() : Declaration("")
     /// <summary>SQL has dropped the database, or has not yet committed it. Its empty store stays, to tell that to a node that was away.</summary>
     public bool IsDropped { get; init; }
 
-    internal override string RowKey => "database";
+    internal override string RowKey => Name is "" ? "database" : $"schema/{Name}";
 }
 
 /// <param name="Id">Names its counter. It outlasts a rename, and a sequence that is made again or restarted gets another.</param>

@@ -13,7 +13,7 @@ namespace Harper.Core.Sql.Postgres;
 /// </param>
 /// <param name="rows">Null: a node has no such things.</param>
 internal sealed class CatalogTable(string name, string columns, Func<PgContext, IEnumerable<object?[]>>? rows = null)
-    : PgRelation(name.StartsWith("pg_", StringComparison.Ordinal) ? PgCatalog.Own : PgCatalog.Standard, name)
+    : PgRelation(new PgHome(name.StartsWith("pg_", StringComparison.Ordinal) ? PgCatalog.Own : PgCatalog.Standard), name)
 {
     /// <summary>A column of each table of <c>pg_catalog</c> that <c>*</c> leaves out.</summary>
     public const string TableOid = "tableoid";
@@ -88,13 +88,14 @@ internal sealed class CatalogTable(string name, string columns, Func<PgContext, 
             var next = 0;
             var row = Array.ConvertAll(Columns, column => column.IsGiven ? Held(given[next++]) : column.Value);
             if (Schema == PgCatalog.Own) row = [.. row, Held(Oid)];
-            if (schemas is [] || !catalog.Settings.Database.Equals(row[schemas[0]]))
+            var own = schemas.FindAll(place => catalog.Settings.Database.Equals(row[place]));
+            if (own is [])
             {
                 yield return row;
                 continue;
             }
 
-            foreach (var listed in catalog.ListedAs) yield return [.. row.Select((value, place) => schemas.Contains(place) ? listed : value)];
+            foreach (var listed in catalog.ListedAs) yield return [.. row.Select((value, place) => own.Contains(place) ? listed : value)];
         }
     }
 }

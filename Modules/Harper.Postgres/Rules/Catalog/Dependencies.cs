@@ -44,7 +44,7 @@ internal sealed class Dependencies(PgCatalog catalog)
     private static IEnumerable<object?[]> OnEnums(PgRelation relation) =>
         from declared in relation.DeclaredColumns
         where declared.Column.Type.Family == TypeFamily.Enum
-        let type = PgColumnTypes.TypeOf(declared.Column.Type, relation.Schema)
+        let type = PgColumnTypes.TypeOf(declared.Column.Type, relation.Home.Database)
         select new object?[] { Relations, relation.Oid, declared.Number, Types, type.Oid, 0, Normal };
 
     /// <summary>The query of a view is its rule, which has the view's oid.</summary>
@@ -61,12 +61,13 @@ internal sealed class Dependencies(PgCatalog catalog)
     private IEnumerable<object?[]> OnOwner(PgSequence sequence)
     {
         if (sequence.Declared.Owner is not { } owner || Beside(sequence, owner.Table) is not PgTable table) return [];
-        var isIdentity = table.Definition.Declaration?.Find(owner.Column) is { Identity: not IdentityKind.None } column && column.Sequence == sequence.Name;
+        var isIdentity = table.Definition.Declaration?.Find(owner.Column) is { Identity: not IdentityKind.None } column
+            && column.Sequence == sequence.StoredName;
         return [Row(sequence, isIdentity ? Internal : Automatic, table, table.NumberOf(owner.Column))];
     }
 
     private IEnumerable<object?[]> OnSequence(PgDefault value) =>
         SequenceEdits.UsedBy(value.Column).Select(name => Beside(value, name)).OfType<PgSequence>().Select(sequence => Row(value, Normal, sequence));
 
-    private PgRelation? Beside(PgObject one, string name) => catalog.Find([new(one.Schema), new(name)]);
+    private PgRelation? Beside(PgObject one, string name) => catalog.Find([new(one.Home.Database), new(name)]);
 }

@@ -192,8 +192,8 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
         }
     }
 
-    /// <summary>A stored name means something of the table's own schema, whatever the path of the session is.</summary>
-    private PgName[] PathOf(string[] names) => [new(table.Schema), new(names[^1])];
+    /// <summary>A stored name means something of the table's own database, whatever the path of the session is.</summary>
+    private PgName[] PathOf(string[] names) => [new(table.Home.Database), new(names[^1])];
 
     private Printed Test(string text, Binding binding) => Compound(text, PgType.Bool, binding);
 

@@ -8,7 +8,7 @@ using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Postgres;
 
-/// <summary>What exists for one caller during one statement. Each database is a schema.</summary>
+/// <summary>What exists for one caller during one statement. Each database is a schema, and that of the connection may have more within it.</summary>
 internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 {
     public const string Own = "pg_catalog", Standard = "information_schema", PublicName = "public";
@@ -19,7 +19,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private readonly ConcurrentDictionary<(DatabaseName, TableName), PgTable> _tables = [];
     private readonly ConcurrentDictionary<string, List<PgRelation>> _others = [];
 
-    /// <summary>While the query of a view is lowered, the schema of that view.</summary>
+    /// <summary>While the query of a view is lowered, the database of that view.</summary>
     private string? _home;
 
     public PgSettings Settings => settings;
@@ -29,19 +29,20 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     /// <summary>Those that are listed as schemas. Any other can be named, and is listed while it is in the path.</summary>
     public IEnumerable<string> Databases =>
         Seen.Where(catalog => settings.Path.Contains(catalog.Database.Value) || (!IsOfNode(catalog) && catalog.Schema.Database.Within == Within))
-            .Select(catalog => catalog.Database.Value).Order(StringComparer.Ordinal);
+            .Select(catalog => catalog.Database.Value).Where(name => InnerOf(name) is null).Order(StringComparer.Ordinal);
 
     /// <summary>Those that are listed as databases: all but the schemas that were made within another.</summary>
     public IEnumerable<string> WholeDatabases =>
         Seen.Where(catalog => !IsOfNode(catalog) && (catalog.Schema.Database.Within ?? catalog.Database.Value) == catalog.Database.Value)
             .Select(catalog => catalog.Database.Value).Union([settings.Database]).Order(StringComparer.Ordinal);
 
-    public IEnumerable<string> Schemas => Databases.Union([Own, Standard]);
+    public IEnumerable<string> Schemas =>
+        Databases.Concat(SchemaOf(settings.Database).Inner.Select(inner => new PgHome(settings.Database, inner.Name).Schema)).Union([Own, Standard]);
 
-    public IEnumerable<string> Path => settings.Path.Select(name => SchemaOf(new PgName(name))).OfType<string>();
+    public IEnumerable<PgHome> Path => settings.Path.Select(name => SchemaOf(new PgName(name))).OfType<PgHome>();
 
     /// <summary>The schema that the name <c>public</c> means.</summary>
-    public string Public => SchemaOf(new PgName(PublicName))!;
+    public string Public => SchemaOf(new PgName(PublicName))!.Value.Database;
 
     /// <summary>The database of the connection is also called <c>public</c>, since no other has that name.</summary>
     public bool HasTwoNames => Public != PublicName;
@@ -55,10 +56,11 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     /// <summary>The names that the database of the connection has in the rows of this statement. <see cref="SchemaNaming"/> chooses them.</summary>
     public string[] ListedAs { get => field ??= [UsualName]; set; }
 
-    public IEnumerable<string> NamesOfPath => Path.Select(schema => schema == settings.Database ? UsualName : schema).Distinct();
+    public IEnumerable<string> NamesOfPath => Path.Select(home => home.Schema == settings.Database ? UsualName : home.Schema).Distinct();
 
     /// <summary>All that is listed.</summary>
-    public List<PgObject> Objects => field ??= Schemas.ToHashSet() is var listed ? [.. ByOid.Values.Where(one => listed.Contains(one.Schema))] : [];
+    public List<PgObject> Objects => field ??= Databases.Union([Own, Standard]).ToHashSet() is var listed
+        ? [.. ByOid.Values.Where(one => one.Home.Prefix is not "" || listed.Contains(one.Schema))] : [];
 
     public IEnumerable<PgRelation> Relations => Objects.OfType<PgRelation>();
 
@@ -74,7 +76,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private List<DatabaseCatalog> Seen => field ??= [.. host.Node.Databases.Where(catalog => Sight.Sees(catalog.Database) && !catalog.IsDropped)];
 
     private List<PgEnum> Enums =>
-        field ??= [.. Seen.SelectMany(catalog => catalog.Schema.Enums.Select(declared => new PgEnum(catalog.Database.Value, declared)))];
+        field ??= [.. Seen.SelectMany(catalog => catalog.Schema.Enums.Select(declared => EnumOf(catalog.Database.Value, declared)))];
 
     private Dictionary<long, PgObject> ByOid => field ??= Numbered();
 
@@ -87,15 +89,26 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     /// <summary>What SQL has declared in a database.</summary>
     public DatabaseSchema SchemaOf(string database) => Seen.Find(catalog => catalog.Database.Value == database)?.Schema ?? DatabaseSchema.None;
 
-    public string? CommentOf(string schema) => SchemaOf(schema).Database is var declared && declared.Within != schema && declared.Comment is { } words ? words
+    /// <summary>The schema of this name within the database of the connection. It hides a database of the same name.</summary>
+    public DatabaseDeclaration? InnerOf(string schema) => SchemaOf(settings.Database).InnerSchema(schema + ".");
+
+    /// <summary>The schema of a stored name. The schemas within another database are not listed, so their objects show under their stored names.</summary>
+    public PgHome HomeOf(string database, string stored) =>
+        new(database, stored.Contains('.') && database == settings.Database ? SchemaOf(database).PrefixOf(stored) : "");
+
+    public PgEnum EnumOf(string database, EnumDeclaration declared) => new(HomeOf(database, declared.Name), declared);
+
+    public string? CommentOf(string schema) => InnerOf(schema) is { } inner ? inner.Comment
+        : SchemaOf(schema).Database is var declared && declared.Within != schema && declared.Comment is { } words ? words
         : ListedName(schema) == PublicName ? "standard public schema" : null;
 
     /// <summary>What a query can read: a stored table, a view, a sequence, or a table of the catalog.</summary>
-    public PgRelation? Find(PgName[] path) => SchemasOf(path).Select(schema => Find(schema, path[^1])).FirstOrDefault(found => found is not null);
+    public PgRelation? Find(PgName[] path) =>
+        SchemasOf(path).Select(home => Find(home.Database, home.Stored(path[^1]))).FirstOrDefault(found => found is not null);
 
-    /// <summary>The schemas in which a name is sought, in their order.</summary>
-    public IEnumerable<string> SchemasOf(PgName[] path) => _home is not null && path is [_] or [.., { Value: PublicName }, _] ? [Own, _home]
-        : path.Length == 1 ? Path.Prepend(Own)
+    /// <summary>The schemas in which a name is sought, in their order. A stored name, as stored texts have them, needs no search path.</summary>
+    public IEnumerable<PgHome> SchemasOf(PgName[] path) => _home is not null && path is [_] or [.., { Value: PublicName }, _] ? [new(Own), new(_home)]
+        : path.Length == 1 ? (HomeOf(settings.Database, path[0].Value).Prefix is "" ? Path : [new(settings.Database)]).Prepend(new(Own))
         : path.Length > 3 || (path.Length == 3 && path[0].Value != settings.Database)
             ? throw PgError.NotServed("a reference to another database", "write database.table")
         : SchemaOf(path[^2]) is { } schema ? [schema] : [];
@@ -103,10 +116,10 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     public IEnumerable<string> SchemasWithin(string database) =>
         Seen.Where(catalog => catalog.Schema.Database.Within == database).Select(catalog => catalog.Database.Value).Except([database]);
 
-    /// <summary>Finds names in one schema for a while, since a view means the same under every search path.</summary>
-    public T AtHome<T>(string schema, Func<T> work)
+    /// <summary>Finds names in one database for a while, since a view means the same under every search path.</summary>
+    public T AtHome<T>(string database, Func<T> work)
     {
-        (var outer, _home) = (_home, schema);
+        (var outer, _home) = (_home, database);
         try
         {
             return work();
@@ -119,14 +132,15 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     /// <summary>Also finds an index.</summary>
     public PgRelation? FindRelation(PgName[] path) => Find(path) ?? (
-        from schema in SchemasOf(path)
-        from table in DefinitionsOf(schema)
-        from index in TableOf(schema, table).Indexes
-        where index.Name == path[^1].Value
+        from home in SchemasOf(path)
+        from table in DefinitionsOf(home.Database)
+        from index in TableOf(home.Database, table).Indexes
+        where index.StoredName == home.Stored(path[^1]).Value
         select index).FirstOrDefault();
 
     public PgType? FindEnum(PgName[] path) => SchemasOf(path)
-        .Select(schema => SchemaOf(schema).Enum(path[^1].Value) is { } found ? new PgEnum(schema, found).Type : null).FirstOrDefault(type => type is not null);
+        .Select(home => SchemaOf(home.Database).Enum(home.Stored(path[^1]).Value) is { } found ? new PgEnum(home, found).Type : null)
+        .FirstOrDefault(type => type is not null);
 
     public PgType? TypeOf(long oid) => PgType.Find(oid) ?? (EnumOf(oid)?.Type is not { } type ? null : type.Oid == oid ? type : type.Array);
 
@@ -140,9 +154,9 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         : PgError.Of("42501", $"permission denied for table {string.Join('.', path)}, or it does not exist", at);
 
     public bool IsVisible(PgRelation relation) =>
-        relation is PgIndex index ? IsVisible(index.Table) : Find([new PgName(relation.Name)])?.Schema == relation.Schema;
+        relation is PgIndex index ? IsVisible(index.Table) : Find([new PgName(relation.Name)])?.Home == relation.Home;
 
-    public bool IsVisible(PgEnum type) => FindEnum([new PgName(type.Declared.Name)])?.Oid == type.Type.Oid;
+    public bool IsVisible(PgEnum type) => FindEnum([new PgName(type.Name)])?.Oid == type.Type.Oid;
 
     /// <summary>The name under which a schema stands in the rows of this statement.</summary>
     public string ListedName(string schema) => schema == settings.Database ? ListedAs[0] : schema;
@@ -155,7 +169,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     public string NameOf(PgType type, int? modifier)
     {
         if (type is { Element: { } element, First: 1 }) return NameOf(element, modifier) + "[]";
-        if (type.Category == 'E') return (EnumOf(type.Oid) is { } found && !IsVisible(found) ? ShownName(found.Schema) + "." : "") + PgNames.Quoted(type.Name);
+        if (type.Category == 'E' && EnumOf(type.Oid) is var found)
+            return (found is not null && !IsVisible(found) ? ShownName(found.Schema) + "." : "") + PgNames.Quoted(found?.Name ?? type.Name);
         if (modifier is not (>= 0 and var given)) return type == PgType.Bpchar && modifier is not null ? type.Name : type.ToString();
         int[] sizes = type.Form switch
         {
@@ -194,7 +209,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
             "regtype" => TypeNamed(text)?.Oid,
             "regproc" => PgProcedure.All.FirstOrDefault(known => known.Name == path[^1].Value)?.Oid,
             "regprocedure" => PgProcedure.All.FirstOrDefault(known => Unspaced(known.Signature) == Unspaced(path[^1].Value))?.Oid,
-            _ => SchemaOf(path[^1]) is { } schema ? OidOf(schema) : null,
+            _ => SchemaOf(path[^1]) is { } home ? OidOf(home.Schema) : null,
         };
     }
 
@@ -214,12 +229,14 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     }
 
     /// <summary>Programs take <c>public</c> for granted, so it stands for the database of the connection.</summary>
-    private string? SchemaOf(PgName name) => name.Value is Own or Standard ? name.Value
-        : name.Among(Seen, catalog => catalog.Database.Value) is [var only] ? only.Database.Value : name.Value == PublicName ? settings.Database : null;
+    private PgHome? SchemaOf(PgName name) => name.Value is Own or Standard ? new(name.Value)
+        : name.Value != settings.Database && name.Value != PublicName && InnerOf(name.Value) is { } inner ? new(settings.Database, inner.Name)
+        : name.Among(Seen, catalog => catalog.Database.Value) is [var only] ? new(only.Database.Value)
+        : name.Value == PublicName ? new(settings.Database) : null;
 
     private PgRelation? Find(string schema, PgName name) => schema is Own or Standard ? CatalogTable.Find(schema, name.Value)
         : SchemaOf(schema) is var declared && (declared.View(name.Value) is not null || declared.Sequence(name.Value) is not null)
-            ? OthersOf(schema).Find(other => other.Name == name.Value)
+            ? OthersOf(schema).Find(other => other.StoredName == name.Value)
         : name.Among(DefinitionsOf(schema), table => table.Name.Value) is [var only] ? TableOf(schema, only) : null;
 
     /// <summary>The views and sequences of a schema. A role that does not see a table is not told of those that name it.</summary>
@@ -228,8 +245,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         var declared = SchemaOf(schema);
         return
         [
-            .. declared.Views.Where(view => view.Reads.All(source => Sees(source.Name))).Select(view => new PgView(schema, view)),
-            .. declared.Sequences.Where(one => one.Owner is null || Sees(one.Owner.Table)).Select(sequence => new PgSequence(schema, sequence)),
+            .. declared.Views.Where(view => view.Reads.All(source => Sees(source.Name))).Select(view => new PgView(HomeOf(schema, view.Name), view)),
+            .. declared.Sequences.Where(one => one.Owner is null || Sees(one.Owner.Table)).Select(one => new PgSequence(HomeOf(schema, one.Name), one)),
         ];
 
         bool Sees(string name) => declared.View(name) is { } view ? view.Reads.All(source => Sees(source.Name))
@@ -244,7 +261,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         select table;
 
     private PgTable TableOf(string schema, TableDefinition table) =>
-        _tables.GetOrAdd((new DatabaseName(schema), table.Name), key => new PgTable(key.Item1, table, host));
+        _tables.GetOrAdd((new DatabaseName(schema), table.Name), key => new PgTable(key.Item1, table, host, this));
 
     private Dictionary<long, PgObject> Numbered()
     {
@@ -257,8 +274,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     private IEnumerable<PgObject> ObjectsOf(string schema)
     {
-        var tables = DefinitionsOf(schema).Select(table => TableOf(schema, table)).OrderBy(table => table.Name, StringComparer.Ordinal).ToList();
-        var byName = tables.ToDictionary(table => table.Name, StringComparer.Ordinal);
+        var tables = DefinitionsOf(schema).Select(table => TableOf(schema, table)).OrderBy(table => table.StoredName, StringComparer.Ordinal).ToList();
+        var byName = tables.ToDictionary(table => table.StoredName, StringComparer.Ordinal);
         return
         [
             .. tables, .. tables.SelectMany(table => table.Indexes), .. OthersOf(schema),

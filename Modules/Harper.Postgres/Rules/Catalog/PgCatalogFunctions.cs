@@ -43,7 +43,7 @@ internal static class PgCatalogFunctions
         Strict("pg_indexam_has_property", "oid text > bool", a => a.Text(1) == "can_order" ? a.Whole(0) == RelationTables.MethodOf("btree")
             : throw PgError.NotServed($"the property {a.Text(1)} of an index method")),
         Strict("obj_description", "oid name? > text", a => a.Context.Catalog.ObjectOf(a.Whole(0))?.Comment
-            ?? a.Context.Catalog.Databases.Where(name => PgCatalog.OidOf(name) == a.Whole(0)).Select(a.Context.Catalog.CommentOf).FirstOrDefault()),
+            ?? a.Context.Catalog.Schemas.Where(name => PgCatalog.OidOf(name) == a.Whole(0)).Select(a.Context.Catalog.CommentOf).FirstOrDefault()),
         Strict("col_description", "oid int4 > text", a =>
             RelationOf(a, 0)?.DeclaredColumns.Where(one => one.Number == a.Whole(1)).Select(one => one.Column.Comment).FirstOrDefault()),
         Strict("shobj_description", "oid name > text", a => a.Context.Catalog.WholeDatabases.Where(name => PgCatalog.OidOf(name) == a.Whole(0))
@@ -55,7 +55,7 @@ internal static class PgCatalogFunctions
         Strict("pg_table_size pg_relation_size pg_total_relation_size", "regclass > int8", a => (RelationOf(a, 0) as PgTable)?.Bytes),
         Strict("pg_stat_get_numscans", "oid > int8", _ => null), // The scans of an index are not counted.
         Strict("pg_database_size", "any > int8", a =>
-            a.Context.Catalog.Tables.Where(table => Names(a, 0, table.Schema)).Sum(table => table.Bytes)),
+            a.Context.Catalog.Tables.Where(table => Names(a, 0, table.Home.Database)).Sum(table => table.Bytes)),
         Strict("pg_size_pretty", "numeric > text", a => Pretty(a.Exact(0).ToDouble())),
 
         // A node has no partitions, triggers, rules or functions of users, so there is nothing to describe.
@@ -82,8 +82,8 @@ internal static class PgCatalogFunctions
         if (table is null) return null;
         if (table is PgTable stored && stored.Find(column) is null)
             throw PgError.Of("42703", $"column \"{column}\" of relation \"{table.Name}\" does not exist");
-        var owned = catalog.SchemaOf(table.Schema).Sequences.FirstOrDefault(one => one.Owner?.Table == table.Name && one.Owner.Column == column);
-        return owned is null ? null : catalog.NameOf(new PgSequence(table.Schema, owned), isShort: false);
+        var owned = catalog.SchemaOf(table.Home.Database).Sequences.FirstOrDefault(one => one.Owner?.Table == table.StoredName && one.Owner.Column == column);
+        return owned is null ? null : catalog.NameOf(new PgSequence(catalog.HomeOf(table.Home.Database, owned.Name), owned), isShort: false);
     }
 
     private static IEnumerable<PgFunction> Privileges(string key) => ((string[])["", "name"]).SelectMany(IEnumerable<PgFunction> (user) =>

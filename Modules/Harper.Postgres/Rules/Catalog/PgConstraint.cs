@@ -3,7 +3,7 @@ using Harper.Core.Schema;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>A row of <c>pg_constraint</c>.</summary>
-internal abstract class PgConstraint(PgTable table, string name) : PgObject(table.Schema, $"{table.Name}/constraint/{name}")
+internal abstract class PgConstraint(PgTable table, string name) : PgObject(table.Home, $"{table.StoredName}/constraint/{name}")
 {
     public PgTable Table => table;
 
@@ -25,7 +25,7 @@ internal abstract class PgConstraint(PgTable table, string name) : PgObject(tabl
     public virtual PgIndex? Index => null;
 
     /// <summary>The constraints of a table that name only what the caller knows.</summary>
-    /// <param name="find">Gives another table of its schema; null: the caller does not see it.</param>
+    /// <param name="find">Gives another table of its database; null: the caller does not see it.</param>
     public static IEnumerable<PgConstraint> AllOf(PgTable table, Func<string, PgTable?> find) =>
     [
         .. table.Indexes.Where(index => index.IsConstraint).Select(index => new Key(index)),

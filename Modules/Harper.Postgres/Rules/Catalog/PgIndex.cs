@@ -3,7 +3,7 @@ using Harper.Core.Schema;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>The primary key or an index of a table.</summary>
-internal sealed class PgIndex(PgTable table, IndexDeclaration declared) : PgRelation(table.Schema, declared.Name)
+internal sealed class PgIndex(PgTable table, IndexDeclaration declared) : PgRelation(table.Home, table.Home.Prefix + declared.Name)
 {
     public PgTable Table => table;
 

@@ -7,21 +7,27 @@ using Harper.Core.Schema;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>Something that the catalog names by an oid.</summary>
-/// <param name="key">Tells it from all else in its schema.</param>
-internal abstract class PgObject(string schema, string key)
+/// <param name="key">Tells it from all else in its database.</param>
+internal abstract class PgObject(PgHome home, string key)
 {
-    public string Schema => schema;
+    public PgHome Home => home;
+
+    public string Schema => home.Schema;
 
     /// <summary>It follows from the name, so that every node gives the same.</summary>
-    public long Oid { get; set; } = PgCatalog.OidOf($"{schema}/{key}");
+    public long Oid { get; set; } = PgCatalog.OidOf($"{home.Database}/{key}");
 
     public virtual string? Comment => null;
 }
 
 /// <summary>A row of <c>pg_class</c>.</summary>
-internal abstract class PgRelation(string schema, string name) : PgObject(schema, name)
+internal abstract class PgRelation(PgHome home, string stored) : PgObject(home, stored)
 {
-    public string Name { get; } = name;
+    /// <summary>Within its schema.</summary>
+    public string Name { get; } = stored[home.Prefix.Length..];
+
+    /// <summary>Within its database, where declarations and roles name it.</summary>
+    public string StoredName { get; } = stored;
 
     /// <summary>The letter of <c>relkind</c>.</summary>
     public abstract string Kind { get; }
@@ -46,7 +52,7 @@ internal sealed record PgAttribute(string Name, PgType Type, bool IsRequired = f
     public bool IsGenerated { get; init; }
 }
 
-internal sealed class PgView(string schema, ViewDeclaration declared) : PgRelation(schema, declared.Name)
+internal sealed class PgView(PgHome home, ViewDeclaration declared) : PgRelation(home, declared.Name)
 {
     public ViewDeclaration Declared => declared;
 
@@ -55,16 +61,16 @@ internal sealed class PgView(string schema, ViewDeclaration declared) : PgRelati
     public override string? Comment => declared.Comment;
 
     public override IEnumerable<PgAttribute> Shape =>
-        declared.Columns.Select(column => new PgAttribute(column.Name, PgColumnTypes.TypeOf(column.Type, Schema)) { Sized = column.Type });
+        declared.Columns.Select(column => new PgAttribute(column.Name, PgColumnTypes.TypeOf(column.Type, Home.Database)) { Sized = column.Type });
 
     public override IEnumerable<(int Number, ColumnDeclaration Column)> DeclaredColumns => declared.Columns.Select((column, place) => (place + 1, column));
 }
 
-internal sealed class PgSequence(string schema, SequenceDeclaration declared) : PgRelation(schema, declared.Name)
+internal sealed class PgSequence(PgHome home, SequenceDeclaration declared) : PgRelation(home, declared.Name)
 {
     public SequenceDeclaration Declared => declared;
 
-    public PgType Type => PgColumnTypes.TypeOf(new ColumnType(declared.Type), Schema);
+    public PgType Type => PgColumnTypes.TypeOf(new ColumnType(declared.Type), Home.Database);
 
     public override string Kind => "S";
 
@@ -74,9 +80,9 @@ internal sealed class PgSequence(string schema, SequenceDeclaration declared) : 
         [new("last_value", PgType.Int8, true), new("log_cnt", PgType.Int8, true), new("is_called", PgType.Bool, true)];
 
     /// <summary>A role has no rights to sequences, so those to the tables that draw from one stand for them.</summary>
-    public bool Allows(Grants needed, PgCatalog catalog) => catalog.Sight.SuperUser || catalog.SchemaOf(Schema).Tables
-        .Where(table => table.Name == declared.Owner?.Table || table.Columns.Any(column => column.Sequence == Name))
-        .Any(table => catalog.Sight.On(new DatabaseName(Schema), new TableName(table.Name)).Granted.HasFlag(needed));
+    public bool Allows(Grants needed, PgCatalog catalog) => catalog.Sight.SuperUser || catalog.SchemaOf(Home.Database).Tables
+        .Where(table => table.Name == declared.Owner?.Table || table.Columns.Any(column => column.Sequence == StoredName))
+        .Any(table => catalog.Sight.On(new DatabaseName(Home.Database), new TableName(table.Name)).Granted.HasFlag(needed));
 
     public OperationError Denied() => PgError.Of("42501", $"permission denied for sequence {Name}");
 
@@ -85,17 +91,19 @@ internal sealed class PgSequence(string schema, SequenceDeclaration declared) : 
 }
 
 /// <summary>A row of <c>pg_type</c> that SQL has declared. Its oid is that of its type.</summary>
-internal sealed class PgEnum(string schema, EnumDeclaration declared) : PgObject(schema, $"type/{declared.Name}")
+internal sealed class PgEnum(PgHome home, EnumDeclaration declared) : PgObject(home, $"type/{declared.Name}")
 {
     public EnumDeclaration Declared => declared;
 
-    public PgType Type => PgColumnTypes.TypeOf(ColumnType.OfEnum(declared.Name, declared.Labels), Schema);
+    public string Name => declared.Name[Home.Prefix.Length..];
+
+    public PgType Type => PgColumnTypes.TypeOf(ColumnType.OfEnum(declared.Name, declared.Labels), Home.Database);
 
     public override string? Comment => declared.Comment;
 }
 
 /// <summary>A row of <c>pg_attrdef</c>: the default of a column, or what a generated one computes.</summary>
-internal sealed class PgDefault(PgTable table, int number, ColumnDeclaration column) : PgObject(table.Schema, $"{table.Name}/default/{column.Name}")
+internal sealed class PgDefault(PgTable table, int number, ColumnDeclaration column) : PgObject(table.Home, $"{table.StoredName}/default/{column.Name}")
 {
     public PgTable Table => table;
 

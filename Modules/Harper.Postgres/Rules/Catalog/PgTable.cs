@@ -8,7 +8,8 @@ using Harper.Core.Values;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>A stored table as one caller sees it during one statement.</summary>
-internal sealed class PgTable(DatabaseName database, TableDefinition definition, ISqlHost host) : PgRelation(database.Value, definition.Name.Value)
+internal sealed class PgTable(DatabaseName database, TableDefinition definition, ISqlHost host, PgCatalog catalog)
+    : PgRelation(catalog.HomeOf(database.Value, definition.Name.Value), definition.Name.Value)
 {
     private ValueSample? _sample;
     private bool _isSampled;
@@ -28,7 +29,7 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
             .Where(attribute => definition.Declaration is null || attribute.Name != TableDeclaration.HiddenKey)
             .Select(attribute => new PgColumn(attribute, isComputed: false, () => SortsOf(attribute))
             {
-                Schema = Schema,
+                Schema = Home.Database,
                 IsTrusted = definition.KeepsItsTypes && attribute.Column is not null,
             })
             .Concat(from derived in definition.Derived.Items

@@ -165,7 +165,7 @@ internal static class RelationTables
 
     private static IEnumerable<object?[]> Comments(PgCatalog catalog) =>
     [
-        .. catalog.Databases.Select(schema => Row(OidOf(schema), Dependencies.Schemas, 0, catalog.CommentOf(schema))),
+        .. catalog.Schemas.Select(schema => Row(OidOf(schema), Dependencies.Schemas, 0, catalog.CommentOf(schema))),
         .. catalog.Objects.Select(one => Row(one.Oid, Dependencies.ClassOf(one), 0, one.Comment)),
         .. catalog.Relations.SelectMany(one => one.DeclaredColumns.Select(its => Row(one.Oid, Dependencies.Relations, its.Number, its.Column.Comment))),
     ];

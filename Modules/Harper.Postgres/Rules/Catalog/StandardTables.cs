@@ -66,9 +66,9 @@ internal static class StandardTables
             + "*match_option:varchar *update_rule:varchar *delete_rule:varchar",
             all => all.Catalog.Constraints.OfType<PgConstraint.ForeignKey>().Select(key => Row(
             [
-                .. NameOf(all, key), all.Settings.Database, all.Catalog.ListedName(key.Schema), key.Index is { IsConstraint: true } parent ? parent.Name : null,
-                key.Declared.MatchesFully ? "FULL" : "NONE", PgConstraint.ForeignKey.Describe(key.Declared.OnUpdate).Words,
-                PgConstraint.ForeignKey.Describe(key.Declared.OnDelete).Words,
+                .. NameOf(all, key), all.Settings.Database, all.Catalog.ListedName(key.Parent.Schema),
+                key.Index is { IsConstraint: true } parent ? parent.Name : null, key.Declared.MatchesFully ? "FULL" : "NONE",
+                PgConstraint.ForeignKey.Describe(key.Declared.OnUpdate).Words, PgConstraint.ForeignKey.Describe(key.Declared.OnDelete).Words,
             ]))),
         new("check_constraints", $"{Constraint} *check_clause:varchar", all => all.Catalog.Constraints.OfType<PgConstraint.Check>()
             .Select(check => Row([.. NameOf(all, check), check.Definition(all, isPretty: false)["CHECK ".Length..]]))),
@@ -83,7 +83,7 @@ internal static class StandardTables
     private static object?[] NameOf(PgContext all, PgConstraint constraint) => [all.Settings.Database, constraint.Schema, constraint.Name];
 
     private static bool IsOfIdentity(PgSequence sequence, PgCatalog catalog) => sequence.Declared.Owner is { } owner
-        && catalog.SchemaOf(sequence.Schema).Table(owner.Table)?.Find(owner.Column) is { Identity: not IdentityKind.None };
+        && catalog.SchemaOf(sequence.Home.Database).Table(owner.Table)?.Find(owner.Column) is { Identity: not IdentityKind.None };
 
     private static int? PlaceInParent(PgConstraint one, int place) => one is PgConstraint.ForeignKey { Index: { } parent } key
         ? Array.FindIndex(parent.Parts, part => part.Column == key.Declared.ParentColumns[place]) + 1 : null;
@@ -97,6 +97,7 @@ internal static class StandardTables
     private static object?[] RowOf(PgContext all, PgRelation relation, PgAttribute column, int number)
     {
         var (type, identity) = (column.Type, column.Declared?.Identity ?? IdentityKind.None);
+        var enumeration = (type.Element ?? type).Category == 'E' ? all.Catalog.EnumOf(type.Oid) : null;
         var isComputed = column.Declared?.Generated is not null;
         var expression = PgDefault.ExpressionOf(column.Declared) is { } text
             ? new ExpressionPrinter((PgTable)relation, all, isPretty: false).Print(text, type) : null;
@@ -104,9 +105,10 @@ internal static class StandardTables
         [
             .. NameOf(all, relation), column.Name, number, isComputed ? null : expression, Word(!column.IsRequired),
             type.Element is not null ? "ARRAY" : type.Category == 'E' ? "USER-DEFINED" : type.ToString(), .. SizesOf(column), all.Settings.Database,
-            (type.Element ?? type).Category == 'E' ? all.Catalog.ListedName(relation.Schema) : PgCatalog.Own, type.Name, Word(identity != IdentityKind.None),
+            enumeration is null ? PgCatalog.Own : all.Catalog.ListedName(enumeration.Schema),
+            enumeration is null ? type.Name : (type.Element is null ? "" : "_") + enumeration.Name, Word(identity != IdentityKind.None),
             identity switch { IdentityKind.Always => "ALWAYS", IdentityKind.ByDefault => "BY DEFAULT", _ => null },
-            .. OptionsOf(identity == IdentityKind.None ? null : all.Catalog.SchemaOf(relation.Schema).Sequence(column.Declared!.Sequence!)),
+            .. OptionsOf(identity == IdentityKind.None ? null : all.Catalog.SchemaOf(relation.Home.Database).Sequence(column.Declared!.Sequence!)),
             isComputed || column.IsGenerated ? "ALWAYS" : "NEVER", isComputed ? expression : null, Word(relation is PgTable),
         ];
     }

@@ -18,8 +18,9 @@ internal static class SystemTables
             + "*typispreferred:bool typisdefined:bool=t typdelim:char=, typrelid typsubscript:regproc *typelem *typarray *typinput:regproc *typoutput:regproc "
             + "*typreceive:regproc *typsend:regproc typmodin:regproc typmodout:regproc typanalyze:regproc typalign:char=i *typstorage:char typnotnull:bool "
             + "typbasetype typtypmod:int4=-1 typndims:int4 *typcollation typdefaultbin:text typdefault:text typacl:_text",
-            all => PgType.All.Select(type => RowOf(type, Own))
-                .Concat(all.Catalog.Objects.OfType<PgEnum>().SelectMany(one => new[] { RowOf(one.Type, one.Schema), RowOf(one.Type.Array, one.Schema) })))
+            all => PgType.All.Select(type => RowOf(type, Own, type.Name))
+                .Concat(all.Catalog.Objects.OfType<PgEnum>()
+                    .SelectMany(one => new[] { RowOf(one.Type, one.Schema, one.Name), RowOf(one.Type.Array, one.Schema, "_" + one.Name) })))
         { Oid = Dependencies.Types },
         new("pg_enum", "*oid *enumtypid *enumsortorder:float4 *enumlabel:name", all =>
             from one in all.Catalog.Objects.OfType<PgEnum>()
@@ -110,9 +111,9 @@ internal static class SystemTables
 
     public static int CollationOf(PgType type) => (type.Element ?? type).Category == 'S' ? Collation : 0;
 
-    private static object?[] RowOf(PgType type, string schema) =>
+    private static object?[] RowOf(PgType type, string schema, string name) =>
     [
-        type.Oid, type.Name, OidOf(schema), type.Length, IsByValue(type), type.Category switch { 'P' or 'X' => "p", 'E' => "e", _ => "b" }, $"{type.Category}",
+        type.Oid, name, OidOf(schema), type.Length, IsByValue(type), type.Category switch { 'P' or 'X' => "p", 'E' => "e", _ => "b" }, $"{type.Category}",
         type.IsPreferred, type.Element?.Oid ?? 0, type.ArrayOrNone?.Oid ?? 0, .. PgProcedure.Of(type).Select(one => (object)one.Oid), StorageOf(type),
         CollationOf(type),
     ];

@@ -16,13 +16,13 @@ internal static class ViewPrinter
         if (Lower(view, context, uses) is not { } rows) return null;
         var relations =
             from use in uses
-            let relation = catalog.Find([new(use.Schema), new(use.Name)])!
+            let relation = catalog.Find([new(use.Database), new(use.Name)])!
             select (use.Written.At, text.EndOfPath(use.Written.At), catalog.NameOf(relation, isShort: true));
         var types =
-            from declared in catalog.SchemaOf(view.Schema).Enums
+            from declared in catalog.SchemaOf(view.Home.Database).Enums
             from cast in text.CastsAt(declared.Name)
             where !text.Before(cast.At).Is(".")
-            select (cast.At, cast.End, catalog.NameOf(new PgEnum(view.Schema, declared).Type, modifier: null));
+            select (cast.At, cast.End, catalog.NameOf(catalog.EnumOf(view.Home.Database, declared).Type, modifier: null));
         var (query, names) = (text.Replaced(relations.Concat(types)), view.Declared.Columns.Select(column => column.Name).ToList());
         return rows.Columns.Select(column => column.Name).SequenceEqual(names) ? $" {query};"
             : $" SELECT * FROM ({query}) AS {PgNames.Quoted(view.Name)} {PgNames.Listed(names)};";
@@ -36,7 +36,7 @@ internal static class ViewPrinter
         var queries = new QueryLowering(new PgScope(statement) { Uses = uses });
         try
         {
-            return apart.Catalog.AtHome(view.Schema, () => queries.Lower(ViewLowering.StatementOf(view.Declared).Query));
+            return apart.Catalog.AtHome(view.Home.Database, () => queries.Lower(ViewLowering.StatementOf(view.Declared).Query));
         }
         catch (OperationError error) when (error.Status == 403 || error.Sql is { State: ['4', '2', ..] })
         {

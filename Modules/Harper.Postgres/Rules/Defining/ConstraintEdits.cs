@@ -10,8 +10,9 @@ internal sealed class ConstraintEdits(SchemaDraft draft, string name)
 {
     private TableDeclaration Table => draft.Table(name);
 
-    /// <summary>A chosen name differs from those in all tables, although a given one need not.</summary>
-    public static bool IsTaken(SchemaDraft draft, string constraint) => draft.Schema.Tables.SelectMany(ObjectNames.OfConstraints).Contains(constraint);
+    /// <summary>A chosen name differs from those in all tables of the schema, although a given one need not.</summary>
+    public bool IsTaken(string constraint) => draft.Schema.Tables.Where(table => draft.Before.PrefixOf(table.Name) == draft.Before.PrefixOf(name))
+        .SelectMany(ObjectNames.OfConstraints).Contains(constraint);
 
     /// <summary>Refuses the name of a new constraint if the table has one of it.</summary>
     public string Free(string constraint) => !ObjectNames.OfConstraints(Table).Contains(constraint) ? constraint
@@ -58,7 +59,8 @@ internal sealed class ConstraintEdits(SchemaDraft draft, string name)
     }
 
     public void Rename(PgName constraint, string to) => Change(
-        constraint, check => check with { Name = Free(to) }, key => key with { Name = Free(to) }, index => index with { Name = Free(draft.Free(to)) });
+        constraint, check => check with { Name = Free(to) }, key => key with { Name = Free(to) },
+        index => index with { Name = Free(new IndexEdits(draft, name).Free(to)) });
 
     public void Comment(PgName constraint, string? words) =>
         Change(constraint, check => check with { Comment = words }, key => key with { Comment = words }, index => index with { Comment = words });
@@ -103,7 +105,7 @@ internal sealed class ConstraintEdits(SchemaDraft draft, string name)
     }
 
     private string NameOf(string? given, IEnumerable<string> columns, string label) =>
-        given is null ? ObjectNames.Chosen(name, columns, label, taken => IsTaken(draft, taken)) : Free(given);
+        given is null ? ObjectNames.Chosen(draft.Short(name), columns, label, IsTaken) : Free(given);
 
     private ForeignKeyDeclaration Declared(AddForeignKey key)
     {

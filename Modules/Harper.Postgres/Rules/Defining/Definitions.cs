@@ -8,11 +8,7 @@ internal static class Definitions
 {
     public static string DatabaseOf(PgDefinition statement, PgCatalog catalog) => statement switch
     {
-        CreateTable create => PlaceFor(create.Name, catalog),
-        CreateTableAs create => PlaceFor(create.Name, catalog),
-        CreateSequence create => PlaceFor(create.Name, catalog),
-        CreateEnum create => PlaceFor(create.Name, catalog),
-        CreateView create => PlaceFor(create.Name, catalog),
+        _ when NewPathOf(statement) is { } path => SchemaDraft.HomeFor(path, catalog).Database,
         CreateIndex create => HomeOf(PgKind.Table, [create.Table], catalog),
         CreateDatabase create => DatabaseEdits.Named(create.Kind, create.Name, catalog),
         Alter alter => HomeOf(alter.Kind, [alter.Name], catalog),
@@ -34,27 +30,25 @@ internal static class Definitions
 
     public static void Apply(SchemaDraft draft, PgDefinition statement)
     {
-        var name = statement switch
-        {
-            CreateTable create => create.Name,
-            CreateTableAs create => create.Name,
-            CreateSequence create => create.Name,
-            _ => null,
-        };
-        if (name is not null && !draft.IsNew(name[^1].Value, statement.IsConditional)) return;
+        var name = NewPathOf(statement) is { } path ? draft.NameFor(path) : "";
+        if (statement is CreateTable or CreateTableAs or CreateSequence && !draft.IsNew(name, statement.IsConditional)) return;
         switch (statement)
         {
-            case CreateTable create: new TableEdits(draft, create.Name[^1].Value).Create(create.Parts, create.Options); break;
-            case CreateTableAs create: new TableEdits(draft, create.Name[^1].Value).Create(create); break;
-            case CreateSequence create: new SequenceEdits(draft).Create(create.Name[^1].Value, create.Options); break;
-            case CreateEnum create: new EnumEdits(draft).Create(create.Name[^1].Value, create.Labels); break;
-            case CreateView create: new ViewEdits(draft).Create(create); break;
+            case CreateTable create: new TableEdits(draft, name).Create(create.Parts, create.Options); break;
+            case CreateTableAs create: new TableEdits(draft, name).Create(create); break;
+            case CreateSequence create: new SequenceEdits(draft).Create(name, create.Options); break;
+            case CreateEnum create: new EnumEdits(draft).Create(name, create.Labels); break;
+            case CreateView create: new ViewEdits(draft).Create(name, create); break;
             case CreateIndex create: new IndexEdits(draft, draft.Table(create.Table).Name).Create(create); break;
-            case CreateDatabase create: new DatabaseEdits(draft, create.Kind).Create(create.IsConditional); break;
-            case Alter { Kind: PgKind.Schema or PgKind.Database } alter: new DatabaseEdits(draft, alter.Kind).Alter(alter.Steps[0]); break;
+            case CreateDatabase create: new DatabaseEdits(draft, create.Kind, create.Name).Create(create.IsConditional); break;
+            case Alter { Kind: PgKind.Schema or PgKind.Database } alter:
+                new DatabaseEdits(draft, alter.Kind, alter.Name[0].Value).Alter(alter.Steps[0]);
+                break;
             case Alter { Kind: PgKind.Type } alter: new EnumEdits(draft).Alter(draft.Enum(alter.Name), alter.Steps[0]); break;
             case Alter alter: AlterRelation(draft, alter); break;
-            case Drop { Kind: PgKind.Schema or PgKind.Database } drop: new DatabaseEdits(draft, drop.Kind).Drop(drop); break;
+            case Drop { Kind: PgKind.Schema or PgKind.Database } drop:
+                foreach (var dropped in drop.Objects) new DatabaseEdits(draft, drop.Kind, dropped[0].Value).Drop(drop);
+                break;
             case Drop { Kind: PgKind.Type } drop: new Dropping(draft, drop.Cascades).Enums(drop.Objects, drop.IsConditional); break;
             case Drop drop: new Dropping(draft, drop.Cascades).Relations(drop.Kind, drop.Objects, drop.IsConditional); break;
             case Truncate truncate: Empty(draft, truncate); break;
@@ -62,20 +56,21 @@ internal static class Definitions
         }
     }
 
-    private static string PlaceFor(PgName[] path, PgCatalog catalog) => catalog.SchemasOf(path).Skip(path.Length == 1 ? 1 : 0).FirstOrDefault() switch
+    private static PgName[]? NewPathOf(PgDefinition statement) => statement switch
     {
-        // A fresh node gets the database of the connection with its first table.
-        null when (path.Length == 1 ? catalog.Settings.Path : [path[^2].Value]).Contains(catalog.Settings.Database) => catalog.Settings.Database,
-        null when path is [.., { Value: "pg_temp" }, _] => throw PgError.NotServed("a temporary object"),
-        null => throw PgError.Of("3F000", path.Length == 1 ? "no schema has been selected to create in" : $"schema \"{path[^2]}\" does not exist"),
-        PgCatalog.Own or PgCatalog.Standard => throw PgError.Of("42501", $"permission denied to create \"{string.Join('.', path)}\""),
-        var schema => schema,
+        CreateTable create => create.Name,
+        CreateTableAs create => create.Name,
+        CreateSequence create => create.Name,
+        CreateEnum create => create.Name,
+        CreateView create => create.Name,
+        _ => null,
     };
 
     private static string HomeOf(PgKind kind, List<PgName[]> paths, PgCatalog catalog) => kind is PgKind.Schema or PgKind.Database
-        ? DatabaseEdits.Named(kind, paths is [[var only]] ? only.Value : throw SchemaDraft.TwoSchemas(), catalog)
+        ? paths.Select(path => DatabaseEdits.Named(kind, path is [var name] ? name.Value : throw SchemaDraft.TwoDatabases(), catalog)).Distinct().ToList()
+            is [var only] ? only : throw SchemaDraft.TwoDatabases()
         : paths.Select(path => kind == PgKind.Type ? SchemaDraft.HomeOfEnum(catalog, path) : SchemaDraft.HomeOfRelation(catalog, path))
-            .FirstOrDefault(home => home is not null) ?? catalog.Settings.Database;
+            .FirstOrDefault(home => home is not null)?.Database ?? catalog.Settings.Database;
 
     private static void AlterRelation(SchemaDraft draft, Alter alter)
     {
@@ -85,29 +80,33 @@ internal static class Definitions
             return;
         }
 
-        var name = alter.Name[^1].Value;
+        var name = draft.NameOf(alter.Name);
         if (alter.Kind is PgKind.View or PgKind.Sequence) draft.Require(alter.Kind, alter.Name);
         switch (kind, alter.Steps)
         {
             case (_, [PgAlteration.Ignored { Column: null }]) or (PgKind.Index, [PgAlteration.SetOptions]):
                 break;
+            case (_, [PgAlteration.Rename { IsOfSchema: true } moved]) when draft.Renamed(name, moved) == name:
+                break;
+            case (PgKind.Sequence, [PgAlteration.Rename { IsOfSchema: true }]) when draft.Schema.Sequence(name)!.Owner is not null:
+                throw PgError.Of(PgError.NotServedState, "cannot move an owned sequence into another schema");
             case (PgKind.Table, _):
                 new TableEdits(draft, draft.Table(name).Name).Alter(alter.Steps);
                 break;
             case (PgKind.View, [PgAlteration.Rename rename]):
-                new ViewEdits(draft).Rename(draft.Schema.View(name)!, rename.To);
+                new ViewEdits(draft).Rename(draft.Schema.View(name)!, draft.Renamed(name, rename));
                 break;
             case (PgKind.View, [PgAlteration.RenameColumn rename]):
                 new ViewEdits(draft).RenameColumn(draft.Schema.View(name)!, rename.Column.Value, rename.To);
                 break;
             case (PgKind.Sequence, [PgAlteration.Rename rename]):
-                new SequenceEdits(draft).Rename(name, draft.Free(rename.To));
+                new SequenceEdits(draft).Rename(name, draft.Renamed(name, rename));
                 break;
             case (PgKind.Sequence, [PgAlteration.SetSequence change]):
                 new SequenceEdits(draft).Change(name, change.Options);
                 break;
-            case (PgKind.Index, [PgAlteration.Rename rename]):
-                new IndexEdits(draft, draft.TableOfIndex(name).Name).Rename(name, rename.To);
+            case (PgKind.Index, [PgAlteration.Rename { IsOfSchema: false } rename]):
+                new IndexEdits(draft, draft.TableOfIndex(name).Name).Rename(draft.Short(name), rename.To);
                 break;
             default:
                 throw PgError.Of("42809", $"this ALTER action cannot be performed on the {SchemaDraft.WordFor(kind)} \"{name}\"");
@@ -136,11 +135,11 @@ internal static class Definitions
 
     private static void Describe(SchemaDraft draft, Comment comment)
     {
-        var (name, words) = (comment.Name[^1].Value, comment.Words);
+        var (name, words) = (draft.NameOf(comment.Name), comment.Words);
         switch (comment.Kind)
         {
             case PgKind.Schema or PgKind.Database:
-                new DatabaseEdits(draft, comment.Kind).Comment(words);
+                new DatabaseEdits(draft, comment.Kind, comment.Name[0].Value).Comment(words);
                 break;
             case PgKind.Type:
                 draft.Put(draft.Enum(comment.Name) with { Comment = words });
@@ -157,7 +156,7 @@ internal static class Definitions
                 break;
             case PgKind.Index:
                 draft.Require(PgKind.Index, comment.Name);
-                new IndexEdits(draft, draft.TableOfIndex(name).Name).Change(name, index => index with { Comment = words });
+                new IndexEdits(draft, draft.TableOfIndex(name).Name).Change(draft.Short(name), index => index with { Comment = words });
                 break;
             default:
                 draft.Require(comment.Kind, comment.Name);

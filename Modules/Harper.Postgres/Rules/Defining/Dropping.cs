@@ -14,7 +14,7 @@ internal sealed class Dropping(SchemaDraft draft, bool cascades)
         foreach (var path in paths)
         {
             if (draft.KindOf(path) is not { } found) draft.Skip(isConditional, Missing(kind, path));
-            else if (found == kind) names.Add(path[^1].Value);
+            else if (found == kind) names.Add(draft.NameOf(path));
             else throw SchemaDraft.NoSuch(kind, path);
         }
 
@@ -23,7 +23,7 @@ internal sealed class Dropping(SchemaDraft draft, bool cascades)
             if (kind == PgKind.Table) Table(draft.Table(name).Name, names);
             else if (kind == PgKind.View) View(name, names);
             else if (kind == PgKind.Sequence) Sequence(name);
-            else Index(draft.TableOfIndex(name).Name, name, isConstraint: false);
+            else Index(draft.TableOfIndex(name).Name, draft.Short(name), isConstraint: false);
         }
     }
 
@@ -62,14 +62,17 @@ internal sealed class Dropping(SchemaDraft draft, bool cascades)
         Sequence(column.Sequence!);
     }
 
-    /// <summary>Drops all that SQL has declared in the database.</summary>
-    public void All(string dropped)
+    /// <summary>Drops all that SQL has declared in one schema of the database.</summary>
+    public void All(string prefix, string dropped)
     {
-        foreach (var declaration in Schema.Declared.Values.Where(one => one is not (DatabaseDeclaration or TableDeclaration { StagedAs: not null })))
-        {
-            Needed(dropped, declaration.Name);
-            draft.Schema = Schema.Without(declaration);
-        }
+        var own = Schema.Declared.Values
+            .Where(one => one is not (DatabaseDeclaration or TableDeclaration { StagedAs: not null }) && Schema.PrefixOf(one.Name) == prefix).ToList();
+        foreach (var declaration in own) Needed(dropped, declaration.Name);
+        List<string> views = [.. own.OfType<ViewDeclaration>().Select(view => view.Name)], tables = [.. own.OfType<TableDeclaration>().Select(one => one.Name)];
+        foreach (var view in views) View(view, views);
+        foreach (var table in tables) Table(table, tables);
+        foreach (var sequence in own.OfType<SequenceDeclaration>().Where(one => Schema.Sequence(one.Name) is not null)) Sequence(sequence.Name);
+        foreach (var type in own.OfType<EnumDeclaration>()) Enum(type);
     }
 
     private static OperationError Missing(PgKind kind, PgName[] path) =>

@@ -18,7 +18,7 @@ internal sealed class EnumEdits(SchemaDraft draft)
     public void Create(string name, List<string> labels)
     {
         // An unqualified name would always mean the built-in type.
-        if (PgType.Find(name) is not null) throw PgError.NotServed($"an enum with the name of the type {name}");
+        if (PgType.Find(draft.Short(name)) is not null) throw PgError.NotServed($"an enum with the name of the type {name}");
         if (labels.Count > MaxLabels) throw PgError.Of("54000", $"an enum has at most {MaxLabels} labels");
         if (labels.Distinct().Count() < labels.Count) throw PgError.Of("23505", "the labels of an enum must differ");
         draft.Put(new EnumDeclaration(draft.FreeForType(name), [.. labels.Select(Checked)]));
@@ -26,6 +26,7 @@ internal sealed class EnumEdits(SchemaDraft draft)
 
     public void Alter(EnumDeclaration type, PgAlteration step)
     {
+        var name = step is Rename rename ? draft.Renamed(type.Name, rename) : type.Name;
         switch (step)
         {
             case AddLabel added when type.Labels.Contains(added.Label):
@@ -38,13 +39,13 @@ internal sealed class EnumEdits(SchemaDraft draft)
             case RenameLabel renamed:
                 Relabel(type, renamed.Label, Checked(renamed.To));
                 break;
-            case Rename renamed:
-                draft.Schema = draft.Schema.ChangeEnum(type.Name, type with { Name = draft.FreeForType(renamed.To) });
-                Respell(text => new StoredText(text).WithType(type.Name, renamed.To));
+            case Rename renamed when !renamed.IsOfSchema || name != type.Name:
+                draft.Schema = draft.Schema.ChangeEnum(type.Name, type with { Name = draft.FreeForType(name) });
+                Respell(text => new StoredText(text).WithType(type.Name, name));
                 break;
         }
 
-        if (draft.Schema.Enum(step is Rename rename ? rename.To : type.Name) is { } changed && changed != type) FollowInViews(type.Name, changed);
+        if (draft.Schema.Enum(name) is { } changed && changed != type) FollowInViews(type.Name, changed);
     }
 
     private static IEnumerable<DeclaredExpression> ConditionsOf(TableDeclaration table) => table.Checks.Select(check => check.Condition)

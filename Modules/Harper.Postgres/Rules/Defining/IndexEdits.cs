@@ -25,7 +25,7 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
             Included = ColumnsOf(written.Included, ""),
         };
         CheckMethod(index);
-        if (written.Name is null || draft.IsNew(written.Name, written.IsConditional)) Add(index, written.Name);
+        if (written.Name is null || draft.IsNew(draft.Beside(name, written.Name), written.IsConditional)) Add(index, written.Name);
     }
 
     public void Add(PgAlteration.AddKey key)
@@ -52,14 +52,17 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
         if (index.Method == "btree" && index.Parts.Any(part => part.Column is { } column && Table.Find(column)!.Type.Family == TypeFamily.Json))
             throw PgError.Of("42704", "data type json has no default operator class for access method \"btree\"");
         var isConstraint = index.Role is IndexRole.PrimaryKey or IndexRole.UniqueConstraint;
-        var chosen = given is null ? NameOf(index, isConstraint) : draft.Free(given);
+        var chosen = given is null ? NameOf(index, isConstraint) : Free(given);
         if (isConstraint) new ConstraintEdits(draft, name).Free(chosen);
         draft.Put(Table with { Indexes = Table.Indexes.Add(index with { Name = chosen }) });
     }
 
+    /// <summary>Refuses the name of a new index if it is taken in the schema of the table.</summary>
+    public string Free(string index) => draft.Short(draft.Free(draft.Beside(name, index)));
+
     public void Rename(string index, string to) => Change(index, one => one with
     {
-        Name = one.Role > IndexRole.UniqueIndex ? new ConstraintEdits(draft, name).Free(draft.Free(to)) : draft.Free(to),
+        Name = one.Role > IndexRole.UniqueIndex ? new ConstraintEdits(draft, name).Free(Free(to)) : Free(to),
     });
 
     public void Change(string index, Func<IndexDeclaration, IndexDeclaration> change) =>
@@ -79,7 +82,8 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
     {
         var columns = index.Role == IndexRole.PrimaryKey ? [] : ObjectNames.Distinct(index.Parts.Select(WordFor).Concat(index.Included));
         var label = index.Role == IndexRole.PrimaryKey ? "pkey" : isConstraint ? "key" : "idx";
-        return ObjectNames.Chosen(name, columns, label, taken => draft.KindOf(taken) is not null || (isConstraint && ConstraintEdits.IsTaken(draft, taken)));
+        return ObjectNames.Chosen(draft.Short(name), columns, label, taken =>
+            draft.KindOf(draft.Beside(name, taken)) is not null || (isConstraint && new ConstraintEdits(draft, name).IsTaken(taken)));
 
         static string WordFor(IndexPart part) =>
             part.Column ?? (TermLowering.NameOf(StoredText.Parse(part.Expression!.Text)).Name is not "?column?" and var word ? word : "expr");

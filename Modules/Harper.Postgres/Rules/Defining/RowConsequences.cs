@@ -53,9 +53,10 @@ internal sealed class RowConsequences
     public IEnumerable<string> Parents =>
         Changed.SelectMany(change => change.After.ForeignKeys.Except(change.Before?.ForeignKeys ?? [])).Select(key => key.Table).Distinct();
 
-    /// <summary>What new views read, and so must keep its names.</summary>
+    /// <summary>What new views read, and the inner schemas that get objects. These must keep their names.</summary>
     public IEnumerable<string> Sources =>
-        _draft.Schema.Views.Where(view => view != _draft.Before.View(view.Name)).SelectMany(view => view.Reads).Select(source => source.Name);
+        _draft.Schema.Views.Where(view => view != _draft.Before.View(view.Name)).SelectMany(view => view.Reads).Select(source => source.Name)
+            .Concat(Names.Select(_draft.Before.PrefixOf).Where(prefix => prefix is not ""));
 
     /// <summary>Each table whose rows must be judged now, with the rules that they are known to keep.</summary>
     public IEnumerable<(string Table, TableDeclaration Kept)> ToValidate =>
@@ -65,7 +66,7 @@ internal sealed class RowConsequences
         where change.Before != change.After || kept.Length < change.Before!.ForeignKeys.Length
         select (change.After.Name, (Rewritten.Contains(change) ? change.After : change.Before!) with { ForeignKeys = kept });
 
-    private static IEnumerable<string> NamesOfIndexes(TableDeclaration? table) => table?.Indexes.Select(index => index.Name) ?? [];
+    private IEnumerable<string> NamesOfIndexes(TableDeclaration? table) => SchemaDraft.IndexesOf(_draft.Before, table);
 
     private static bool JudgesAlike(TableChange change) => RulesOf(change.Before!) == RulesOf(change.After);
 

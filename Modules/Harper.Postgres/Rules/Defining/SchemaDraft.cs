@@ -51,41 +51,90 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
         schema.Table(name) is not null ? PgKind.Table
         : schema.View(name) is not null ? PgKind.View
         : schema.Sequence(name) is not null ? PgKind.Sequence
-        : schema.Tables.Any(table => table.Indexes.Any(index => index.Name == name)) ? PgKind.Index : null;
+        : TableOfIndex(schema, name) is not null ? PgKind.Index : null;
+
+    /// <summary>An index lies in the schema of its table, and is declared by its name within that.</summary>
+    public static IEnumerable<string> IndexesOf(DatabaseSchema schema, TableDeclaration? table) =>
+        table?.Indexes.Select(index => schema.PrefixOf(table.Name) + index.Name) ?? [];
 
     /// <summary>The first schema of the search path that has this relation; null: none has.</summary>
-    public static string? HomeOfRelation(PgCatalog catalog, PgName[] path) => catalog.SchemasOf(path).FirstOrDefault(schema =>
-        KindIn(catalog.SchemaOf(schema), path[^1].Value) is not null || catalog.Find([new PgName(schema), new PgName(path[^1].Value)]) is PgTable);
+    public static PgHome? HomeOfRelation(PgCatalog catalog, PgName[] path) => catalog.SchemasOf(path).Cast<PgHome?>().FirstOrDefault(home =>
+        home is var (database, prefix) && prefix + path[^1].Value is var name
+        && (KindIn(catalog.SchemaOf(database), name) is not null || catalog.Find([new PgName(database), new PgName(name)]) is PgTable));
 
-    public static string? HomeOfEnum(PgCatalog catalog, PgName[] path) =>
-        catalog.SchemasOf(path).FirstOrDefault(schema => catalog.SchemaOf(schema).Enum(path[^1].Value) is not null);
+    public static PgHome? HomeOfEnum(PgCatalog catalog, PgName[] path) => catalog.SchemasOf(path).Cast<PgHome?>()
+        .FirstOrDefault(home => home is var (database, prefix) && catalog.SchemaOf(database).Enum(prefix + path[^1].Value) is not null);
+
+    /// <summary>The schema in which a new object is made.</summary>
+    public static PgHome HomeFor(PgName[] path, PgCatalog catalog) =>
+        catalog.SchemasOf(path).Skip(path.Length == 1 ? 1 : 0).Cast<PgHome?>().FirstOrDefault() switch
+        {
+            // A fresh node gets the database of the connection with its first table.
+            null when (path.Length == 1 ? catalog.Settings.Path : [path[^2].Value]).Contains(catalog.Settings.Database) => new(catalog.Settings.Database),
+            null when path is [.., { Value: "pg_temp" }, _] => throw PgError.NotServed("a temporary object"),
+            null => throw PgError.Of("3F000", path.Length == 1 ? "no schema has been selected to create in" : $"schema \"{path[^2]}\" does not exist"),
+            { Database: PgCatalog.Own or PgCatalog.Standard } => throw PgError.Of("42501", $"permission denied to create \"{string.Join('.', path)}\""),
+            { } home => home,
+        };
 
     public static OperationError MissingType(PgName[] path) => PgError.Of("42704", $"type \"{string.Join('.', path)}\" does not exist");
 
     public static OperationError NoSuch(PgKind kind, PgName[] path) =>
         PgError.Of("42809", $"\"{path[^1]}\" is not {(kind == PgKind.Index ? "an" : "a")} {WordFor(kind)}");
 
-    public static OperationError TwoSchemas() =>
-        PgError.NotServed("a definition that concerns two schemas", "each schema is a database of its own, so keep what belongs together in one");
+    public static OperationError TwoDatabases() =>
+        PgError.NotServed("a definition that concerns two databases", "one of its schemas is a database of the node, so keep what belongs together in one");
+
+    /// <summary>The stored name of the relation that a path names.</summary>
+    public string NameOf(PgName[] path) => NameIn(HomeOf(path), path);
+
+    /// <summary>The stored name for a new object.</summary>
+    public string NameFor(PgName[] path) => HomeFor(path, Catalog) is var home && home.Database == Database ? Within(home.Prefix, path[^1].Value)
+        : throw TwoDatabases();
+
+    /// <summary>The stored name for a name in the schema of another object.</summary>
+    public string Beside(string other, string name) => Within(Before.PrefixOf(other), name);
+
+    public string Renamed(string name, PgAlteration.Rename step) => step.IsOfSchema ? NameFor([new(step.To), new(Short(name))]) : Beside(name, step.To);
+
+    /// <summary>A stored name without its schema.</summary>
+    public string Short(string name) => name[Before.PrefixOf(name).Length..];
+
+    /// <summary>Writes the enums and sequences of inner schemas by their stored names, so that a text means the same under every search path.</summary>
+    public string Pinned(string written)
+    {
+        var text = new StoredText(written);
+        var types =
+            from cast in text.Casts
+            let home = HomeOfEnum(Catalog, cast.Path)
+            where home is { Prefix: not "" }
+            select (cast.At, cast.Last.End, PgNames.Quoted(home.Value.Stored(cast.Path[^1]).Value));
+        var sequences =
+            from token in text.Sequences.Select(one => one.Token)
+            let path = TableTerms.PathOf(token.Value)
+            where HomeOfRelation(Catalog, path) is { Prefix: not "" }
+            select (token.At, token.End, StoredText.Literal(PgNames.Quoted(NameOf(path))));
+        return text.Replaced(types.Concat(sequences));
+    }
 
     public PgKind? KindOf(string name) => KindIn(Schema, name) ?? (stored.Find(new TableName(name)) is { Declaration: null } ? PgKind.Table : null);
 
     /// <summary>The kind of the relation that a path names; null: there is none.</summary>
-    public PgKind? KindOf(PgName[] path) => IsHere(path, HomeOfRelation(Catalog, path)) ? KindOf(path[^1].Value) : null;
+    public PgKind? KindOf(PgName[] path) => HomeOf(path) is var home && IsHere(home) ? KindOf(NameIn(home, path)) : null;
 
-    public EnumDeclaration? FindEnum(PgName[] path) => IsHere(path, HomeOfEnum(Catalog, path)) ? Schema.Enum(path[^1].Value) : null;
+    public EnumDeclaration? FindEnum(PgName[] path) => HomeOfEnum(Catalog, path) is var home && IsHere(home) ? Schema.Enum(NameIn(home, path)) : null;
 
     public EnumDeclaration Enum(PgName[] path) => FindEnum(path) ?? throw MissingType(path);
 
     /// <summary>The name of a relation that must exist, and be of this kind.</summary>
-    public string Require(PgKind kind, PgName[] path) => (KindOf(path) ?? throw Missing(path)) == kind ? path[^1].Value : throw NoSuch(kind, path);
+    public string Require(PgKind kind, PgName[] path) => (KindOf(path) ?? throw Missing(path)) == kind ? NameOf(path) : throw NoSuch(kind, path);
 
     public TableDeclaration Table(PgName[] path) => Table(Require(PgKind.Table, path));
 
     public TableDeclaration Table(string name) => Schema.Table(name) ?? throw PgError.NotServed(
         $"defining \"{name}\" by SQL", "a schema file or an operation has made this table, so change it there, and empty it with DELETE");
 
-    public TableDeclaration TableOfIndex(string index) => Schema.Tables.First(table => table.Indexes.Any(one => one.Name == index));
+    public TableDeclaration TableOfIndex(string index) => TableOfIndex(Schema, index)!;
 
     /// <summary>A name without quotes is not sought in another case, since a statement must never drop what it has not named.</summary>
     public static ColumnDeclaration Column(TableDeclaration table, PgName name) =>
@@ -100,13 +149,13 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
     /// <summary>Refuses the name of a new relation if it is taken.</summary>
     public string Free(string name)
     {
-        if (KindOf(name) is not null) throw PgError.Of("42P07", $"relation \"{name}\" already exists");
+        if (KindOf(name) is not null) throw PgError.Of("42P07", $"relation \"{Short(name)}\" already exists");
         return ObjectNames.Checked(name);
     }
 
     /// <summary>In PostgreSQL a table or a view is also a type.</summary>
     public string FreeForType(string name) =>
-        Schema.Enum(name) is not null || KindOf(name) is PgKind.Table or PgKind.View ? throw PgError.Of("42710", $"type \"{name}\" already exists")
+        Schema.Enum(name) is not null || KindOf(name) is PgKind.Table or PgKind.View ? throw PgError.Of("42710", $"type \"{Short(name)}\" already exists")
         : ObjectNames.Checked(name);
 
     /// <summary>Throws the error, unless the statement has IF EXISTS or IF NOT EXISTS.</summary>
@@ -120,12 +169,27 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
     public bool IsNew(string name, bool isConditional)
     {
         if (KindOf(name) is null) return true;
-        Skip(isConditional, PgError.Of("42P07", $"relation \"{name}\" already exists"));
+        Skip(isConditional, PgError.Of("42P07", $"relation \"{Short(name)}\" already exists"));
         return false;
     }
 
     public string NewId() => lowering.Context.Host.Node.NewId().ToString("N");
 
-    private bool IsHere(PgName[] path, string? home) =>
-        home is null ? Catalog.SchemasOf(path).Contains(Database) : home == Database ? true : throw TwoSchemas();
+    private static TableDeclaration? TableOfIndex(DatabaseSchema schema, string index) =>
+        schema.Tables.FirstOrDefault(table => IndexesOf(schema, table).Contains(index));
+
+    private static string NameIn(PgHome? home, PgName[] path) => (home?.Stored(path[^1]) ?? path[^1]).Value;
+
+    /// <summary>Also finds what the statement itself has made, such as a table that refers to itself.</summary>
+    private PgHome? HomeOf(PgName[] path)
+    {
+        var known = HomeOfRelation(Catalog, path);
+        return Catalog.SchemasOf(path).Cast<PgHome?>()
+            .FirstOrDefault(home => home == known || (home!.Value.Database == Database && KindOf(NameIn(home, path)) is not null));
+    }
+
+    private string Within(string prefix, string name) => Before.PrefixOf(prefix + name) == prefix ? prefix + name
+        : throw PgError.NotServed($"the name \"{name}\"", "it begins with the name of a schema and a dot, so it would belong to that schema");
+
+    private bool IsHere(PgHome? home) => home is { Database: var database } && (database == Database ? true : throw TwoDatabases());
 }

@@ -21,7 +21,8 @@ internal sealed class SequenceEdits(SchemaDraft draft)
     public string CreateFor(string table, ColumnDeclaration column, PgSequenceOptions options)
     {
         if (!CanCount(column.Type)) throw PgError.BadArgument("identity column type must be smallint, integer, or bigint");
-        var name = options.Name?[^1].Value ?? ObjectNames.Chosen(table, [column.Name], "seq", taken => draft.KindOf(taken) is not null);
+        var name = draft.Beside(table, options.Name?[^1].Value
+            ?? ObjectNames.Chosen(draft.Short(table), [column.Name], "seq", taken => draft.KindOf(draft.Beside(table, taken)) is not null));
         Create(name, options with { Type = PgColumnTypes.TypeOf(column.Type, draft.Database), Owner = null });
         draft.Put(draft.Schema.Sequence(name)! with { Owner = new(table, column.Name) });
         return name;
@@ -33,7 +34,7 @@ internal sealed class SequenceEdits(SchemaDraft draft)
 
     public void Rename(string name, string to)
     {
-        draft.Schema = draft.Schema.RenameSequence(name, to);
+        draft.Schema = draft.Schema.RenameSequence(name, draft.Free(to));
         foreach (var (table, column) in draft.Schema.Tables.SelectMany(table => table.Columns.Select(column => (table.Name, column))).ToList())
         {
             if (column.Default is { } text && UsedBy(column).Contains(name))

@@ -39,6 +39,11 @@ internal sealed class StoredText
     public string WithSequence(string sequence, string name) =>
         Replaced(Sequences.Where(one => one.Name == sequence).Select(one => (one.Token.At, one.Token.End, Literal(PgNames.Quoted(name)))));
 
+    /// <summary>Each place at which it names a type.</summary>
+    public IEnumerable<(int At, SqlToken Last, PgName[] Path)> Casts => FindCasts();
+
+    public IEnumerable<SqlToken> CastsAt(string type) => Casts.Select(cast => cast.Last).Where(last => last.Value == type);
+
     public bool CastsTo(string type) => CastsAt(type).Any();
 
     public string WithType(string type, string name) => Replaced(CastsAt(type).Select(token => (token.At, token.End, PgNames.Quoted(name))));
@@ -62,7 +67,7 @@ internal sealed class StoredText
     }
 
     /// <summary>A type stands after <c>::</c>, after the AS of a CAST, or before a literal.</summary>
-    public IEnumerable<SqlToken> CastsAt(string type)
+    private IEnumerable<(int At, SqlToken Last, PgName[] Path)> FindCasts()
     {
         var open = new Stack<bool>();
         for (var place = 0; place < _tokens.Count; place++)
@@ -71,10 +76,10 @@ internal sealed class StoredText
             if (_tokens[place].Is("(")) open.Push(before.Is("cast"));
             else if (_tokens[place].Is(")")) open.TryPop(out _);
             if (!IsName(_tokens[place])) continue;
-            place = LastOfPath(place);
+            (var first, place) = (place, LastOfPath(place));
             var isType = before.Is("::") || (before.Is("as") && open.TryPeek(out var isCast) && isCast)
                 || (place + 1 < _tokens.Count && _tokens[place + 1].Kind == TokenKind.Text && !PgNames.Reserved.Contains(_tokens[place].Value));
-            if (isType && _tokens[place].Value == type) yield return _tokens[place];
+            if (isType) yield return (_tokens[first].At, _tokens[place], [.. _tokens[first..(place + 1)].Where(IsName).Select(one => new PgName(one.Value))]);
         }
     }
 }

@@ -113,11 +113,18 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
             case SetDeferral deferral: _constraints.Defer(deferral); break;
             case SetOptions set: draft.Put(TableOptions.Applied(Table, set.Options, isNew: false)); break;
             case Ignored { Column: { } column }: SchemaDraft.Column(Table, column); break;
-            case Rename rename:
-                new ViewEdits(draft).FollowRelation(name, draft.FreeForType(draft.Free(rename.To)));
-                (draft.Schema, draft.OldNames[rename.To]) = (draft.Schema.RenameTable(name, rename.To), name);
-                break;
+            case Rename rename: Move(draft.Renamed(name, rename), rename.IsOfSchema); break;
         }
+    }
+
+    /// <param name="changesSchema">Its indexes and sequences go with it.</param>
+    private void Move(string to, bool changesSchema)
+    {
+        new ViewEdits(draft).FollowRelation(name, draft.FreeForType(draft.Free(to)));
+        foreach (var index in changesSchema ? Table.Indexes : []) draft.Free(draft.Beside(to, index.Name));
+        foreach (var sequence in draft.Schema.Sequences.Where(one => changesSchema && one.Owner?.Table == name))
+            new SequenceEdits(draft).Rename(sequence.Name, draft.Beside(to, draft.Short(sequence.Name)));
+        (draft.Schema, draft.OldNames[to]) = (draft.Schema.RenameTable(name, to), name);
     }
 
     private void CheckAfterRetyping()

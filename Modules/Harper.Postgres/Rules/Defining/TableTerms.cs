@@ -27,7 +27,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         var type = PgColumnTypes.Of(written, draft.Catalog);
         var isForeign = type.Family == TypeFamily.Enum
             && PgColumnTypes.Resolved(written.Type, draft.Catalog).Oid != PgColumnTypes.TypeOf(type, draft.Database).Oid;
-        return isForeign ? throw SchemaDraft.TwoSchemas() : type;
+        return isForeign ? throw SchemaDraft.TwoDatabases() : type;
     }
 
     /// <summary>The column with this default, or with the sequence that it draws from.</summary>
@@ -52,7 +52,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         return column with
         {
             Default = isSpelledOut && converted.Value is Literal { Value: { } constant }
-                ? StoredText.Literal(PgText.Of(constant, type, _lowering.Context)) : value.Text,
+                ? StoredText.Literal(PgText.Of(constant, type, _lowering.Context)) : draft.Pinned(value.Text),
         };
     }
 
@@ -124,7 +124,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         PartsOf(expression.Term).Any(part => part is PgTerm.Function call && Changing.Contains(call.Name))
             ? throw PgError.Of("42P17", $"functions in {place} must be marked IMMUTABLE") : expression;
 
-    private static PgName[] PathOf(string text) => Array.ConvertAll(PgNames.Split(text, '.'), name => new PgName(name));
+    public static PgName[] PathOf(string text) => Array.ConvertAll(PgNames.Split(text, '.'), name => new PgName(name));
 
     /// <param name="mayDraw">It may call <c>nextval</c>.</param>
     private static void RefuseUnstorable(PgExpression expression, string place, bool mayDraw = false)
@@ -141,9 +141,8 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
 
     private string SequenceFor(ColumnDeclaration column, string text)
     {
-        var path = PathOf(text);
-        draft.Require(PgKind.Sequence, path);
-        return PgCasts.PlaceOf(PgType.Int8, TypeOf(column)) <= CastPlace.Assignment ? path[^1].Value
+        var name = draft.Require(PgKind.Sequence, PathOf(text));
+        return PgCasts.PlaceOf(PgType.Int8, TypeOf(column)) <= CastPlace.Assignment ? name
             : throw PgError.Mismatch($"column \"{column.Name}\" is of type {column.Type} but default expression is of type bigint");
     }
 
@@ -152,7 +151,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         List<string> read = [];
         RefuseUnstorable(expression, place);
         check(Scope(read).In($"{place}s").Lower(expression.Term));
-        var text = StoredText.WithColumns(expression.Text, name => name.Among(table.Columns, column => column.Name) is [var only] ? only.Name
+        var text = StoredText.WithColumns(draft.Pinned(expression.Text), name => name.Among(table.Columns, column => column.Name) is [var only] ? only.Name
             : throw PgError.NotServed($"a whole row in a {place}"));
         return new DeclaredExpression(text, [.. read.Distinct()]);
     }
@@ -164,6 +163,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
             read.Add(column.Name);
             return new Typed(new Column(at, [table.Name], column.Name), TypeOf(column));
         }));
-        return new PgScope(_lowering).Inner(PgNamespace.Of(new PgFrom.Table(0, []), table.Name, columns, draft.Database));
+        var home = draft.Catalog.HomeOf(draft.Database, table.Name);
+        return new PgScope(_lowering).Inner(PgNamespace.Of(new PgFrom.Table(0, []), draft.Short(table.Name), columns, home.Schema));
     }
 }

@@ -29,19 +29,20 @@ internal sealed class ViewEdits(SchemaDraft draft)
         {
             var type = items.ElementAtOrDefault(place)?.Value is PgTerm.Cast { Sizes: [_, ..] } cast ? PgColumnTypes.Of(cast, draft.Catalog)
                 : output.Value.Origin?.Column is { Attribute.Column: { } stored } origin && origin.Type == output.Type ? stored : PgColumnTypes.Of(output.Type);
-            return PgColumnTypes.TypeOf(type, draft.Database).Oid == output.Type.Oid || type.Family != TypeFamily.Enum ? type : throw SchemaDraft.TwoSchemas();
+            return PgColumnTypes.TypeOf(type, draft.Database).Oid == output.Type.Oid || type.Family != TypeFamily.Enum ? type
+                : throw SchemaDraft.TwoDatabases();
         }
     }
 
-    public void Create(PgDefinition.CreateView written)
+    public void Create(string name, PgDefinition.CreateView written)
     {
         if (written.Parameters > 0) throw PgError.Of("42P02", "there is no parameter $1");
         if (written.LocksRows) throw PgError.NotServed("FOR UPDATE or FOR SHARE in a view");
-        var (name, uses) = (written.Name[^1].Value, new List<RelationUse>());
+        List<RelationUse> uses = [];
         var rows = new QueryLowering(new PgScope(draft.Lowering) { Uses = uses }).Lower(written.Query);
-        uses.RemoveAll(use => use.Schema is PgCatalog.Own or PgCatalog.Standard);
-        if (uses.Exists(use => use.Schema != draft.Database)) throw SchemaDraft.TwoSchemas();
-        var view = new ViewDeclaration(name, written.QueryText)
+        uses.RemoveAll(use => use.Database is PgCatalog.Own or PgCatalog.Standard);
+        if (uses.Exists(use => use.Database != draft.Database)) throw SchemaDraft.TwoDatabases();
+        var view = new ViewDeclaration(name, Pinned(written.QueryText))
         {
             Columns = ColumnsOf(draft, written.Query, rows, written.Columns),
             Reads = [.. uses.GroupBy(use => use.Name, (source, all) => new ViewDeclaration.Source(source, [.. all.SelectMany(use => use.Read).Distinct()]))],
@@ -114,20 +115,35 @@ internal sealed class ViewEdits(SchemaDraft draft)
     /// <summary>Puts another source in each place where a view names a relation.</summary>
     private string Respelled(ViewDeclaration view, string relation, Func<RelationUse, string> sourceOf)
     {
-        var (text, uses) = (new StoredText(view.Query), new List<RelationUse>());
+        List<RelationUse> uses = [];
         new ViewLowering(draft.Lowering, draft.Database, view).Lower(uses);
+        return Respelled(view.Query, uses.FindAll(use => use.Name == relation && use.Database == draft.Database), sourceOf);
+    }
+
+    /// <summary>Writes the relations of inner schemas by their stored names: <c>FROM shop.orders</c> becomes <c>FROM "shop.orders" AS orders</c>.</summary>
+    private string Pinned(string query)
+    {
+        List<RelationUse> uses = [];
+        new QueryLowering(new PgScope(draft.Lowering) { Uses = uses }).Lower(((PgStatement.Read)PgParser.Parse(query)[0]).Query);
+        return draft.Pinned(Respelled(query, uses.FindAll(use => draft.Short(use.Name) != use.Name), use => PgNames.Quoted(use.Name)));
+    }
+
+    private string Respelled(string query, List<RelationUse> uses, Func<RelationUse, string> sourceOf)
+    {
+        var text = new StoredText(query);
 
         // A column may be written as public.orders.total, but an alias has no schema.
         var qualified =
             from place in Enumerable.Range(0, Math.Max(0, text.Tokens.Count - 4))
-            where text.Tokens[place + 1].Is(".") && text.Tokens[place + 2].Value == relation && text.Tokens[place + 3].Is(".")
+            where text.Tokens[place + 1].Is(".") && text.Tokens[place + 3].Is(".")
+                && uses.Exists(use => draft.Short(use.Name) == text.Tokens[place + 2].Value)
             select (text.Tokens[place].At, text.Tokens[place + 2].At, "");
-        return text.Replaced(uses.Where(use => use.Name == relation && use.Schema == draft.Database).Select(Replacement).Concat(qualified));
+        return text.Replaced(uses.Select(Replacement).Concat(qualified));
 
         (int, int, string) Replacement(RelationUse use)
         {
             var (before, end) = (text.Before(use.Written.At), text.EndOfPath(use.Written.At));
-            var source = use.Written.Alias is null ? $"{sourceOf(use)} AS {PgNames.Quoted(relation)}" : sourceOf(use);
+            var source = use.Written.Alias is null ? $"{sourceOf(use)} AS {PgNames.Quoted(draft.Short(use.Name))}" : sourceOf(use);
             return before.Is("table") ? (before.At, end, $"SELECT * FROM {source}") : (before.Is("only") ? before.At : use.Written.At, end, source);
         }
     }

@@ -94,7 +94,7 @@ internal sealed class FromLowering(PgScope outer)
         var found = catalog.Find(written.Path) ?? throw catalog.Missing(written.Path, written.At);
         var read = Relation(written, found, alias, where);
         if (outer.Uses is null || found is not (PgTable or PgView)) return read;
-        outer.Uses.Add(new RelationUse(written, found.Schema, found.Name, [.. found.Shape.Select(column => column.Name)]));
+        outer.Uses.Add(new RelationUse(written, found.Home.Database, found.StoredName, [.. found.Shape.Select(column => column.Name)]));
         return read with { Names = outer.Uses[^1].Noting(read.Names) };
     }
 
@@ -102,7 +102,7 @@ internal sealed class FromLowering(PgScope outer)
     {
         if (found is PgView or PgSequence)
         {
-            var query = found is PgView view ? new ViewLowering(_statement, view.Schema, view.Declared).Lower() : RowOf((PgSequence)found, written.At);
+            var query = found is PgView view ? new ViewLowering(_statement, view.Home.Database, view.Declared).Lower() : RowOf((PgSequence)found, written.At);
             var names = PgNamespace.Of(written, found.Name, PgNamespace.ColumnsOf(query.From(alias)), found.Schema);
             return new Joined([Lowered.SourceOf(new Derived(query.Query), alias)], names);
         }

@@ -104,6 +104,7 @@ internal sealed record PgScope(PgLowering Statement)
     {
         var found = path[^1].Among(Names.Tables, table => table.Name);
         if (path is [.., { Value: not "public" } schema, _]) found = schema.Among(found, table => table.Schema);
+        else if (path.Length > 1) found.RemoveAll(table => table.Schema is { } own && Statement.Context.Catalog.InnerOf(own) is not null);
         if (found is []) return Outer?.FindTable(path, at);
         OnUse?.Invoke();
         return found is [var only] ? only.Columns : throw PgError.Of("42P09", $"table reference \"{path[^1]}\" is ambiguous", at);

@@ -4,8 +4,9 @@ using Harper.Core.Schema;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>One place at which a view names a table or another view.</summary>
+/// <param name="Name">As it is stored.</param>
 /// <param name="Columns">All that the relation has.</param>
-internal sealed record RelationUse(PgFrom.Table Written, string Schema, string Name, List<string> Columns)
+internal sealed record RelationUse(PgFrom.Table Written, string Database, string Name, List<string> Columns)
 {
     /// <summary>A list of aliases goes by places, so the view depends on all columns that it covers.</summary>
     public HashSet<string> Read { get; } = [.. Columns.Take(Written.Columns.Count)];
@@ -24,8 +25,8 @@ internal sealed record RelationUse(PgFrom.Table Written, string Schema, string N
     }
 }
 
-/// <summary>Lowers the query of a view. It reads with the rights of whoever reads the view, and finds its names in its own schema.</summary>
-internal sealed class ViewLowering(PgLowering statement, string schema, ViewDeclaration view)
+/// <summary>Lowers the query of a view. It reads with the rights of whoever reads the view, and finds its names in its own database.</summary>
+internal sealed class ViewLowering(PgLowering statement, string database, ViewDeclaration view)
 {
     private static readonly ConditionalWeakTable<ViewDeclaration, PgStatement.Read> Parsed = [];
 
@@ -38,7 +39,7 @@ internal sealed class ViewLowering(PgLowering statement, string schema, ViewDecl
         for (var place = 0; place < found.Count; place++)
         {
             if (found[place].Relation is PgView inner && StatementOf(inner.Declared) is var query && !found.Exists(one => ReferenceEquals(one.Reader, query)))
-                found.AddRange(catalog.AtHome(inner.Schema, () => Named(query)));
+                found.AddRange(catalog.AtHome(inner.Home.Database, () => Named(query)));
         }
 
         return found;
@@ -55,7 +56,7 @@ internal sealed class ViewLowering(PgLowering statement, string schema, ViewDecl
     /// <param name="uses">Gets what the query names itself; null: nobody asks.</param>
     public Lowered Lower(List<RelationUse>? uses = null)
     {
-        var rows = statement.Context.Catalog.AtHome(schema, () => new QueryLowering(new PgScope(statement) { Uses = uses }).Lower(StatementOf(view).Query));
+        var rows = statement.Context.Catalog.AtHome(database, () => new QueryLowering(new PgScope(statement) { Uses = uses }).Lower(StatementOf(view).Query));
 
         // Only a table of a schema file can change without its views.
         return rows.Columns.Count == view.Columns.Length

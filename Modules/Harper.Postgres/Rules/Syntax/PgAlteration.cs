@@ -87,7 +87,8 @@ internal abstract record PgAlteration
 
     public sealed record SetDeferral(PgName Name, bool IsDeferrable, bool IsDeferred) : PgAlteration;
 
-    public sealed record Rename(string To) : PgAlteration;
+    /// <param name="IsOfSchema">SET SCHEMA: it keeps its name, and <paramref name="To"/> is its new schema.</param>
+    public sealed record Rename(string To, bool IsOfSchema = false) : PgAlteration;
 
     public sealed record RenameColumn(PgName Column, string To) : PgAlteration;
 

@@ -181,7 +181,8 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     {
         var (kind, isConditional) = (Kind(), tokens.Take("if", "exists"));
         var name = kind == PgKind.Table ? TablePath() : tokens.ObjectPath();
-        tokens.Refuse("set schema", "each schema is a database of its own");
+        if (kind is PgKind.Table or PgKind.View or PgKind.Sequence or PgKind.Type && tokens.Take("set", "schema"))
+            return new Alter(kind, name, [new PgAlteration.Rename(tokens.Name().Value, IsOfSchema: true)]) { IsConditional = isConditional };
         var steps = kind is PgKind.Table or PgKind.View or PgKind.Index ? tokens.List(_tables.Step) : [_tables.StepOfAny() ?? StepOf(kind)];
         if (steps.Count > 1 && steps.Exists(step => step is PgAlteration.Rename or PgAlteration.RenameColumn or PgAlteration.RenameConstraint))
             throw PgError.Syntax("RENAME needs a statement of its own", tokens.At);

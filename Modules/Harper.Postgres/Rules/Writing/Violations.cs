@@ -37,7 +37,11 @@ internal static class Violations
         var broken = error.Violation!;
         var detail = broken.Detail
             ?? (TableOf(broken.Table) is { Definition.Declaration: { } declared } table ? DetailOf(broken, table, future ?? declared) : null);
-        return new(status, error.Message) { Sql = error.Sql, Violation = broken with { Detail = detail } };
+        var home = context.Catalog.HomeOf(broken.Database, broken.Table);
+        var shown = broken with { Database = home.Schema, Table = broken.Table[home.Prefix.Length..], Detail = detail };
+        return new(status, string.Join('"', error.Message.Split('"').Select(Short))) { Sql = error.Sql, Violation = shown };
+
+        string Short(string stored) => stored[context.Catalog.HomeOf(broken.Database, stored).Prefix.Length..];
 
         PgTable? TableOf(string name) => context.Catalog.Find([new PgName(broken.Database), new PgName(name)]) as PgTable;
 
@@ -52,7 +56,7 @@ internal static class Violations
                     breach.Kind == ViolationKind.Taken ? $"Key {taken} already exists." : $"Key {taken} is duplicated.",
                 ViolationKind.NoParent when breach.Values.Any(value => StoredValues.IsNull(value)) =>
                     "MATCH FULL does not allow mixing of null and nonnull key values.",
-                ViolationKind.NoParent when key is not null => $"Key{Referring(table, key.Columns)} is not present in table \"{key.Table}\".",
+                ViolationKind.NoParent when key is not null => $"Key{Referring(table, key.Columns)} is not present in table \"{Short(key.Table)}\".",
                 ViolationKind.HasChildren when key is not null =>
                     $"Key{Referring(TableOf(key.Table), key.ParentColumns)} is still referenced from table \"{table.Name}\".",
                 _ => null,
