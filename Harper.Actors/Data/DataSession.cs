@@ -261,6 +261,9 @@ public sealed class DataSession : IDisposable, IQueryScope
 
     public void Dispose() => CloseViews();
 
+    /// <summary>Later reads are of a new moment. What was read before is no longer valid.</summary>
+    internal void MoveOn() => CloseViews();
+
     /// <summary>Another session of the same caller. It keeps its own view of the data while this session commits.</summary>
     public DataSession Beside()
     {

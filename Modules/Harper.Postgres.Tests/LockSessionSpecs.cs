@@ -69,6 +69,30 @@ public sealed class LockSessionSpecs
         Assert.Null(Ask(inLine));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void One_who_would_stop_writers_should_wait_until_it_is_known_what_was_taken_on_credit(bool isUsed)
+    {
+        var asking = Take(0, "t", LockMode.RowExclusive) with { WantsCredit = true };
+        Assert.Null(_leader.Ask(asking, _now, out var session));
+        Assert.True(_leader.TryGiveCredit(session, asking));
+        var stopping = Take(1, "u", LockMode.Share) with { Wait = LockWait.Refuse };
+        Assert.Equal(LockRefusal.Waiting, Ask(stopping));
+        var next = Take(0, "v", LockMode.RowExclusive) with { Depth = 1, WantsCredit = true };
+        Assert.Null(Ask(next = isUsed ? next with { Depth = 2, Batches = [[Table("u", LockMode.RowExclusive)]] } : next));
+        Assert.False(_leader.TryGiveCredit(session, next));
+        Assert.Equal(isUsed ? LockRefusal.Busy : null, Ask(stopping));
+        Assert.Equal(isUsed, _leader.TryGiveCredit(session, next));
+    }
+
+    [Fact]
+    public void A_session_without_credit_should_not_get_what_it_has_not_asked_for()
+    {
+        Assert.Null(Ask(Take(0, "t", LockMode.RowExclusive)));
+        Assert.Equal(LockRefusal.Lost, Ask(Of(0, LockStep.Commit) with { Depth = 2, Batches = [[Table("u", LockMode.RowExclusive)]] }));
+    }
+
     [Fact]
     public void Random_requests_should_never_give_two_sessions_locks_that_exclude_each_other_or_leave_all_waiting()
     {
@@ -97,6 +121,7 @@ public sealed class LockSessionSpecs
     {
         WantedLock advisory = new(new(DatabaseName.Data, "", LockKind.Number, ulong.MaxValue), LockMode.Share);
         var request = Take(0, "t") with { Wanted = [Table("t"), Table("t"), Table("u")], OfSession = [advisory], Batches = [[Table("v")]], Groups = (2, 3) };
+        request = request with { WantsCredit = true };
         var read = Proposal.Read(new Proposal(DatabaseName.Data, [], new CommitRequest.Local([], null) { Locks = request }).Write().Span, new ShapeCache());
         Assert.Equal(request.Claimed.Concat(request.OfSession), read.Request.Locks!.Claimed.Concat(read.Request.Locks.OfSession));
         Assert.Equal(request, read.Request.Locks with { Wanted = request.Wanted, OfSession = request.OfSession, Batches = request.Batches });

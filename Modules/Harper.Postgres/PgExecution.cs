@@ -1,4 +1,3 @@
-using Harper.Actors.Describe;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Postgres;
 using Harper.Core.Sql;
@@ -136,7 +135,7 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
     private async ValueTask OpenAsync(PgPortal portal, bool isLast)
     {
         var statement = portal.Prepared.Statement is Execute execute ? session.Prepared(execute.Name).Statement : portal.Prepared.Statement;
-        var locks = new PgStatementLocks(session, statement, portal.Cancelling.Token);
+        var locks = new PgStatementLocks(session, statement, portal.Cancelling.Token) { Portal = portal.Prepared.Statement is Execute ? null : portal };
 
         // A write may run several times, and begins each by itself.
         if (statement is not Write) await locks.BeginAsync().ConfigureAwait(false);

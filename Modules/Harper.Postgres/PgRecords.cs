@@ -100,32 +100,22 @@ internal sealed class PgRecords(
         }
     }
 
+    /// <param name="found">Stands for the query of the change; null: that needs a plan.</param>
     /// <param name="needsWhole">The commit depends on all attributes of a record, and not only on those that were read.</param>
-    public async Task ChangeAsync(ChangePlan change, bool needsWhole)
+    public async Task ChangeAsync(ChangePlan change, OneRowQuery? found, bool needsWhole)
     {
         ImmutableArray<string>? seen = needsWhole || change.Read.Exists(name => _table.Definition.Find(name) is null) ? null : [.. change.Read];
-        await foreach (var batch in lowering.Rows(change.Query).Where(row => _changed.Add(row[0])).Select(Held).Chunk(Batch).ConfigureAwait(false))
+        if (found is not null)
         {
-            var stored = await FindAsync(batch.Select(row => row[0]!)).ConfigureAwait(false);
-            foreach (var row in batch)
+            if (await found.RowAsync().ConfigureAwait(false) is var (row, record))
+                await ChangeAsync(change, Held(row), Kept(record), seen).ConfigureAwait(false);
+        }
+        else
+        {
+            await foreach (var batch in lowering.Rows(change.Query).Where(row => _changed.Add(row[0])).Select(Held).Chunk(Batch).ConfigureAwait(false))
             {
-                await lowering.Run.NextRowAsync().ConfigureAwait(false);
-
-                // The holders of a spread table give no snapshot, so the record may be newer than the row.
-                if (Current(row[0]!, stored) is not { } before || !IsAsRead(before, change.Read, row[(1 + change.Columns.Count)..]))
-                    throw new OperationError(412, "A record has changed while the statement read it");
-                var condition = new WriteCondition { Match = seen is [] ? [] : [RecordTag.Of(before, seen)], Seen = seen };
-                if (declared is not null)
-                {
-                    Change(change.Columns, row, before, condition);
-                    continue;
-                }
-
-                RefuseNulls(change.Columns, row, before);
-                if (change.Columns is []) data.Delete(access, NameOf(row[0]!), condition);
-                else data.Write(access, WriteMode.Update, NameOf(row[0]!), Changes(change, row, before), condition);
-                await RefuseTakenAsync(row[0]!, data.LastWrite(access).Value, change.Columns).ConfigureAwait(false);
-                Add(row[0]!, before, data.LastWrite(access), NameOf(row[0]!).Sent, row);
+                var stored = await FindAsync(batch.Select(row => row[0]!)).ConfigureAwait(false);
+                foreach (var row in batch) await ChangeAsync(change, row, Current(row[0]!, stored), seen).ConfigureAwait(false);
             }
         }
 
@@ -138,6 +128,28 @@ internal sealed class PgRecords(
 
         // Programs match the rows of RETURNING with those that they sent.
         if (plan is { Inserted: not null, Returning: not null }) plan.Written.Sort((one, other) => _met[KeyOf(one.Record)] - _met[KeyOf(other.Record)]);
+    }
+
+    /// <param name="current">The record of the row; null: there is none.</param>
+    private async ValueTask ChangeAsync(ChangePlan change, object?[] row, EncodedRecord? current, ImmutableArray<string>? seen)
+    {
+        await lowering.Run.NextRowAsync().ConfigureAwait(false);
+
+        // The holders of a spread table give no snapshot, so the record may be newer than the row.
+        if (current is not { } before || !IsAsRead(before, change.Read, row[(1 + change.Columns.Count)..]))
+            throw new OperationError(412, "A record has changed while the statement read it");
+        var condition = new WriteCondition { Match = seen is [] ? [] : [RecordTag.Of(before, seen)], Seen = seen };
+        if (declared is not null)
+        {
+            Change(change.Columns, row, before, condition);
+            return;
+        }
+
+        RefuseNulls(change.Columns, row, before);
+        if (change.Columns is []) data.Delete(access, NameOf(row[0]!), condition);
+        else data.Write(access, WriteMode.Update, NameOf(row[0]!), Changes(change, row, before), condition);
+        await RefuseTakenAsync(row[0]!, data.LastWrite(access).Value, change.Columns).ConfigureAwait(false);
+        Add(row[0]!, before, data.LastWrite(access), NameOf(row[0]!).Sent, row);
     }
 
     private void Insert((LocalWrite Write, RecordKey Sent, object?[] Row) encoded, bool isBlind)

@@ -6,7 +6,6 @@ using Harper.Core.Postgres;
 using Harper.Core.Records;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Postgres;
-using Harper.Core.Sql.Syntax;
 using Harper.Core.Transactions;
 
 namespace Harper.Actors.Postgres;
@@ -59,7 +58,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     {
         var (plan, records, answer) = await _sequences.RunAsync(() => WriteAsync(host, locks, pending, isAlone, isBlind, cancellation), cancellation)
             .ConfigureAwait(false);
-        await locks.LockWrittenAsync(plan.Table, pending, records.Pending).ConfigureAwait(false);
+        await locks.LockWrittenAsync(plan, pending, records.Pending).ConfigureAwait(false);
         if (!isAlone) return (records.Pending, answer);
         host.EndReading();
         Stamp(plan, answer.Rows, records.Now, await session.Transaction.StoreAsync(records.Pending, session.Caller, cancellation).ConfigureAwait(false));
@@ -80,6 +79,8 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         var lowering = await PgLowering.OfAsync(_statement, context, prepared.Types, values).ConfigureAwait(false);
         var plan = new WriteLowering(_statement, lowering);
         var (columns, access) = (prepared.Checked(PgField.Of(plan.Returning)), Open(plan, host.Session));
+        var found = plan is { Inserted: null, Change.Query: { } query } ? OneRowQuery.Of(query, lowering) : null;
+        if (found is not null) await locks.LockFoundAsync(plan, found).ConfigureAwait(false);
         var constraints = plan.Table.Definition.Declaration is null ? null : new PgConstraints(session.Parts, plan.Table.Database, context, _sequences);
         var declared = constraints is null ? null : new DeclaredRecords(plan, constraints, session.Caller);
         var records = new PgRecords(plan, lowering, host.Session, access, declared, session.Parts.Sql.Operations, cancellation);
@@ -88,8 +89,11 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
             if (plan.Inserted is { } inserted)
                 await records.InsertAsync(NewRows(plan, inserted, lowering), isBlind).ConfigureAwait(false);
             if (plan.Change is { } change)
-                await records.ChangeAsync(change, needsWhole: !isAlone || plan.Inserted is not null || columns is not null || _statement.Tables.Count > 1)
-                    .ConfigureAwait(false);
+            {
+                var needsWhole = !isAlone || plan.Inserted is not null || columns is not null || _statement.Tables.Count > 1;
+                await records.ChangeAsync(change, found, needsWhole).ConfigureAwait(false);
+            }
+
             constraints?.EndStatement(isAlone);
         }
         catch (OperationError broken) when (broken.Violation is { Kind: not ViolationKind.Other })

@@ -1,4 +1,5 @@
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Permissions;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
@@ -17,6 +18,9 @@ internal interface ISqlNode
 
     /// <summary>The rows of a table of <c>information_schema</c>. Null: the source is a table of the users, or unknown.</summary>
     Planning.RowSource? InformationSchema(Syntax.TableSource source);
+
+    /// <summary>The record under a key, as a search would give it; null: the caller has none there.</summary>
+    ValueTask<VisibleRecord?> FindAsync(DatabaseName database, TableName table, KeyName key) => throw new NotSupportedException("This host has no tables.");
 
     /// <summary>Searches with the node's own rights, since a column has the same type for a role that may only write it.</summary>
     IAsyncEnumerable<VisibleRecord> SampleAsync(DatabaseName database, TableName table, SearchQuery query);

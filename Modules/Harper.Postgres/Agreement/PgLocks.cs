@@ -50,6 +50,14 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
         return true;
     }
 
+    /// <summary>The same for a statement that has run, and so needs no news of the leader unless it locks rows or values.</summary>
+    public async Task<bool> TakeWrittenAsync(DatabaseName database, IEnumerable<WantedLock> wanted, CancellationToken cancellation)
+    {
+        if (Missing(wanted) is not [_, ..] missing || _holder.TryTakeOnCredit(database, missing)) return false;
+        await AskAsync(database, new LockRequest(LockStep.Take) { Wanted = missing }, cancellation).ConfigureAwait(false);
+        return true;
+    }
+
     /// <summary>Takes locks that a statement names. False: one is held by another, and the statement does not wait.</summary>
     public async Task<bool> TryTakeAsync(DatabaseName database, IEnumerable<WantedLock> wanted, LockWait wait, CancellationToken cancellation) =>
         Missing(wanted) is not [_, ..] missing

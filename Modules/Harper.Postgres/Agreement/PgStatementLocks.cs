@@ -30,10 +30,13 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
 
     /// <summary>The table that the statement writes, if that is agreed.</summary>
     private PgTable? _target;
-    private bool _isCurrent = true, _isAlone, _isByKey, _hasCheckedValues;
+    private bool _isCurrent = true, _isAlone, _isByKey, _onlyInserts, _hasCheckedValues;
     private int _runs;
 
     private SqlHost Host => _host ?? throw new InvalidOperationException("The statement does not run.");
+
+    /// <summary>Has the parameters of the statement; null: they are not known yet.</summary>
+    public PgPortal? Portal { get; init; }
 
     /// <summary>Comes before anything is read.</summary>
     /// <param name="isAlone">It is the first attempt of a write that is its own transaction. The leader sees to the locks when it judges the commit.</param>
@@ -76,9 +79,29 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         throw PgTransaction.Overtaken();
     }
 
-    /// <summary>Locks what a run has written.</summary>
-    public async Task LockWrittenAsync(PgTable table, PendingRows before, PendingRows after)
+    /// <summary>
+    /// Locks the row that an UPDATE or a DELETE by key has found, before anything is computed from it. The run then goes on with the row as its last holder
+    /// has left it, and need not begin again.
+    /// </summary>
+    public async ValueTask LockFoundAsync(WriteLowering plan, OneRowQuery query)
     {
+        var (database, table, columns) = (plan.Table.Database, plan.Table.Definition, plan.Change!.Columns);
+        if (!_isByKey || _isAlone || statement.UsesSequences || _transaction is not { Isolation: null, Pending.Schema: null } || query.Key is not { } key
+            || columns.Exists(column => column.Attribute.IsPrimaryKey) || !await query.HasRowAsync().ConfigureAwait(false))
+            return;
+        var row = WantedLock.OfRow(database, table.Name, key.Key, columns is [] ? LockMode.ForUpdate : LockMode.ForNoKeyUpdate);
+        if (!await _locks.TakeAsync(database, [WantedLock.OfTable(database, table.Name, LockMode.RowExclusive), row], cancellation).ConfigureAwait(false))
+            return;
+        _isCurrent = true;
+        Host.Session.MoveOn();
+        if (HasNewSchema(plan)) throw new OutdatedException();
+        Host.Begin(cancellation);
+    }
+
+    /// <summary>Locks what a run has written.</summary>
+    public async Task LockWrittenAsync(WriteLowering plan, PendingRows before, PendingRows after)
+    {
+        var table = plan.Table;
         var (isolation, writes) = (_transaction.Isolation, Added(before.Writes, after.Writes).ConvertAll(each => each.Write));
         isolation?.Admit(table);
         if (statement is PgStatement.Insert { Conflict: not null } || (_isByKey && writes is [])) isolation?.NoteSearch(table);
@@ -93,7 +116,7 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         _isCurrent |= _isAlone;
         if (_isAlone) return;
         List<WantedLock> wanted = [.. WantedLock.ToWrite(table.Database, writes), .. Added(before.Needed, after.Needed)];
-        var hasAsked = await _locks.TakeAsync(table.Database, wanted, cancellation).ConfigureAwait(false);
+        var hasAsked = await _locks.TakeWrittenAsync(table.Database, wanted, cancellation).ConfigureAwait(false);
         _isCurrent |= hasAsked;
         if (isolation is not null)
         {
@@ -101,7 +124,8 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
             var met = writes.Where(write => write.Mode != WriteMode.Insert || statement is PgStatement.Insert { Conflict: not null });
             if (HasChangedRows(WantedLock.ToWrite(table.Database, met))) throw PgIsolation.ConcurrentUpdate();
         }
-        else if (hasAsked && (HasChangedRows(wanted) || MayHaveLostValues(wanted) || MayHaveGainedChildren(table.Database, writes)))
+        else if (hasAsked && (HasChangedRows(wanted) || HasNewSchema(plan) || MayHaveLostValues(wanted)
+            || MayHaveGainedChildren(table.Database, writes)))
         {
             throw new OutdatedException();
         }
@@ -158,21 +182,30 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
 
     /// <summary>A name may be missing in an old schema, and a constraint may fail for an old row.</summary>
     private bool MayComeOfOldData(OperationError error) =>
-        error is { Status: 400, Sql.State: var state } && (state is ['4', '2', ..] || (_isByKey && state is ['2', '2' or '3', ..]));
+        _onlyInserts ? PgError.StateOf(error) is ['4', '2', ..] or ['2', '2' or '3', ..]
+        : error is { Status: 400, Sql.State: var state } && (state is ['4', '2', ..] || (_isByKey && state is ['2', '2' or '3', ..]));
 
     private async Task PrepareTablesAsync(bool isBlind)
     {
         List<PgRelation?> relations;
         using (var host = session.HostOf(statement, cancellation))
         {
-            var catalog = _transaction.ContextOf(host).Catalog;
+            var context = _transaction.ContextOf(host);
+            var catalog = context.Catalog;
             relations = ViewLowering.RelationsOf(statement, catalog).ConvertAll(one => one.Relation);
+            if (relations is [PgTable only] && Portal is { } portal && session.Caller.Rules is null
+                && NarrowStatements.ReadsOwnRow(statement, only, context.Pending.Of(only), portal.Prepared.Types, () => portal.Values(context)))
+                return;
             _target = statement is PgStatement.Write write && catalog.Find(write.Table.Path) is PgTable { Definition.IsAgreed: true } table ? table : null;
         }
 
-        _isByKey = _target is not null && !statement.LocksRows && LockLowering.IsByKey(statement, _target);
+        _isByKey = _target is not null && !statement.LocksRows && NarrowStatements.IsByKey(statement, _target);
         var (hasMoment, needsMoment) = (_transaction.Isolation is not null, _transaction.Settings.ReadsOneMoment);
-        if (!needsMoment && _target is not null && (_isByKey || (isBlind && relations.Count == 1)))
+
+        // A rule by row may follow relationships to other tables.
+        _onlyInserts = !needsMoment && !_isAlone && _target is not null && session.Caller.Rules is null && _transaction.Pending.Schema is null
+            && NarrowStatements.OnlyInserts(statement, _target) && MayLock(_target);
+        if (!needsMoment && _target is not null && (_isByKey || _onlyInserts || (isBlind && relations.Count == 1)))
         {
             _isCurrent = false;
             return;
@@ -203,6 +236,11 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
     {
         var (database, table) = (_target!.Database, _target.Definition);
         _isCurrent = true;
+
+        // Whoever has locked the table may be about to remove what the INSERT has failed for.
+        if (_onlyInserts
+            && await _locks.TakeAsync(database, [WantedLock.OfTable(database, table.Name, LockMode.RowExclusive)], cancellation).ConfigureAwait(false))
+            return;
         try
         {
             await (table.Declaration is null ? AskAsync() : _locks.CatchUpAsync(database, cancellation)).ConfigureAwait(false);
@@ -218,6 +256,9 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
 
     private bool HasChangedRows(IEnumerable<WantedLock> locks) => locks.Where(one => one.Name.Kind == LockKind.Row).GroupBy(one => one.Name.OfItsTable)
         .Any(rows => Host.Session.HasChanged(rows.Key.Database, new TableName(rows.Key.Table), rows.Select(row => row.Key)));
+
+    private bool HasNewSchema(WriteLowering plan) => _transaction.Pending.Schema is null
+        && !ReferenceEquals(plan.Schema, session.Parts.Data.Databases.Find(plan.Table.Database)?.Engine.Catalog.Schema);
 
     /// <summary>Only a run shows who has a unique value. One is enough: values that differ in the next are drawn anew, and no other writer has those.</summary>
     private bool MayHaveLostValues(List<WantedLock> locks)

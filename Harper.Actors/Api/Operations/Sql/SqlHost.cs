@@ -1,5 +1,6 @@
 using Harper.Actors.Data;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Memory;
 using Harper.Core.Permissions;
 using Harper.Core.Reading;
@@ -59,6 +60,9 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
 
     public IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query) =>
         new FoundRecords(session, Open(database, table), query, _cancellation);
+
+    ValueTask<VisibleRecord?> ISqlNode.FindAsync(DatabaseName database, TableName table, KeyName key) =>
+        session.FindAsync(Open(database, table), key, _cancellation);
 
     ValueTask<long> ISqlHost.CountAsync(DatabaseName database, TableName table, SearchQuery query) =>
         session.CountAsync(Open(database, table), query, _cancellation);

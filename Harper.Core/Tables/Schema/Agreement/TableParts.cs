@@ -37,6 +37,9 @@ internal sealed record ColumnDeclaration(string Name, ColumnType Type)
 
     internal bool HasDefault => (Default ?? Sequence) is not null;
 
+    /// <summary>Its default may draw from a sequence.</summary>
+    internal bool MayDraw => Sequence is not null || Default?.Contains("nextval", StringComparison.OrdinalIgnoreCase) == true;
+
     /// <summary>As a key it has a default that is neither a random GUID nor a counted number, which are all that a node generates by itself.</summary>
     internal bool NeedsComputedKey => Type.PlainType == "String" ? HasDefault && Default != "gen_random_uuid()" : Default is not null;
 }

@@ -21,21 +21,6 @@ internal sealed class LockLowering(PgScope scope, PgQuery query)
     public static OperationError NotAgreed(PgTable table, string clause) =>
         PgError.Of(PgError.NotServedState, Exclusions.WordsOf(TableFeature.Locking, table.Name, clause));
 
-    /// <summary>Whether a statement is an UPDATE or a DELETE that depends on nothing but the row under one key.</summary>
-    public static bool IsByKey(PgStatement statement, PgTable table)
-    {
-        return statement is PgStatement.Change { From: null, Tables.Count: 1, Where: { } where } && NamesKey(where);
-
-        bool NamesKey(PgTerm term) => term switch
-        {
-            PgTerm.Operator { Sign: "and" } all => Array.Exists(all.Sides, NamesKey),
-            PgTerm.Operator { Sign: "=", Sides: [PgTerm.Named column, var value] } => column.Path[^1].Value == table.Definition.PrimaryKey && IsFixed(value),
-            _ => false,
-        };
-
-        static bool IsFixed(PgTerm term) => term is PgTerm.Constant or PgTerm.Parameter || (term is PgTerm.Cast cast && IsFixed(cast.Value));
-    }
-
     /// <summary>The columns that the SELECT must add.</summary>
     public List<PgOutput> KeysOf(FromLowering from, List<TableSource> sources, List<PgOutput> outputs)
     {

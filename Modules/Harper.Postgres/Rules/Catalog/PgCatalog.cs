@@ -16,8 +16,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     private const int FirstOid = 16_384;
 
-    private readonly ConcurrentDictionary<(DatabaseName, TableName), PgTable> _tables = [];
-    private readonly ConcurrentDictionary<string, List<PgRelation>> _others = [];
+    private readonly ConcurrentDictionary<TableDefinition, PgTable> _tables = new(concurrencyLevel: 1, capacity: 1, ReferenceEqualityComparer.Instance);
+    private readonly ConcurrentDictionary<string, List<PgRelation>> _others = new(concurrencyLevel: 1, capacity: 1);
 
     /// <summary>While the query of a view is lowered, the database of that view.</summary>
     private string? _home;
@@ -104,7 +104,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     /// <summary>What a query can read: a stored table, a view, a sequence, or a table of the catalog.</summary>
     public PgRelation? Find(PgName[] path) =>
-        SchemasOf(path).Select(home => Find(home.Database, home.Stored(path[^1]))).FirstOrDefault(found => found is not null);
+        FindUsual(path) ?? SchemasOf(path).Select(home => Find(home.Database, home.Stored(path[^1]))).FirstOrDefault(found => found is not null);
 
     /// <summary>The schemas in which a name is sought, in their order. A stored name, as stored texts have them, needs no search path.</summary>
     public IEnumerable<PgHome> SchemasOf(PgName[] path) => _home is not null && path is [_] or [.., { Value: PublicName }, _] ? [new(Own), new(_home)]
@@ -234,6 +234,20 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         : name.Among(Seen, catalog => catalog.Database.Value) is [var only] ? new(only.Database.Value)
         : name.Value == PublicName ? new(settings.Database) : null;
 
+    /// <summary>Finds with few steps what most names mean: a declared table that has exactly this name in the connection's database.</summary>
+    private PgTable? FindUsual(PgName[] path)
+    {
+        if (_home is not null || path is not [{ Value: var name }] || settings.Path is not [var first, ..] || first != settings.Database || name.Contains('.'))
+            return null;
+        foreach (var catalog in Seen)
+        {
+            if (catalog.Database.Value != first || catalog.Schema.Table(name) is null || CatalogTable.Find(Own, name) is not null) continue;
+            if (catalog.Tables.GetValueOrDefault(new TableName(name)) is { } table && Sight.Sees(catalog.Database, table.Name)) return TableOf(first, table);
+        }
+
+        return null;
+    }
+
     private PgRelation? Find(string schema, PgName name) => schema is Own or Standard ? CatalogTable.Find(schema, name.Value)
         : SchemaOf(schema) is var declared && (declared.View(name.Value) is not null || declared.Sequence(name.Value) is not null)
             ? OthersOf(schema).Find(other => other.StoredName == name.Value)
@@ -261,7 +275,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         select table;
 
     private PgTable TableOf(string schema, TableDefinition table) =>
-        _tables.GetOrAdd((new DatabaseName(schema), table.Name), key => new PgTable(key.Item1, table, host, this));
+        _tables.GetOrAdd(table, static (table, with) => new PgTable(new DatabaseName(with.schema), table, with.host, with.all), (schema, host, all: this));
 
     private Dictionary<long, PgObject> Numbered()
     {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using Harper.Core.Sql.Functions;
 
@@ -8,6 +9,10 @@ namespace Harper.Core.Sql.Postgres;
 /// <param name="Apply">May give any .NET integer for a whole number or a time, and any sequence for an array.</param>
 internal sealed record PgFunction(string Names, string[] Parameters, string Result, Func<PgArguments, object?> Apply)
 {
+    private const int MostChosen = 4096;
+
+    private static readonly ConcurrentDictionary<Signature, PgChoice> Chosen = [];
+
     private static readonly ILookup<string, PgFunction> ByName = (
         from function in PgNumberFunctions.All.Concat(PgTextFunctions.All).Concat(PgPatterns.All).Concat(PgTimeFunctions.All).Concat(PgFormats.All)
             .Concat(PgNumberFormats.All).Concat(PgListFunctions.All).Concat(PgJsonFunctions.All).Concat(PgCatalogFunctions.All)
@@ -38,6 +43,15 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
 
     /// <summary>Chooses the form that needs the fewest conversions, and then the one that leads to preferred types; null: none fits.</summary>
     public static PgChoice? Choose(string name, PgType[] given)
+    {
+        // The types of enums and rows are made for each statement.
+        if (given.Length is 0 or > 2 || !Array.TrueForAll(given, type => PgType.Find(type.Oid) == type)) return Sought(name, given);
+        var call = new Signature(name, given[0], given.Length == 2 ? given[1] : null);
+        if (!Chosen.TryGetValue(call, out var choice) && (choice = Sought(name, given)) is not null && Chosen.Count < MostChosen) Chosen[call] = choice;
+        return choice;
+    }
+
+    private static PgChoice? Sought(string name, PgType[] given)
     {
         // Beside a known type, an operator first takes an unknown one for the same.
         if (!char.IsLetter(name[0]) && given is [var left, var right] && (left == PgType.Unknown) != (right == PgType.Unknown)
@@ -72,6 +86,8 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
 
         PgType? TypeOf(string name) => name == "T" ? shared : name == "_T" ? shared.ArrayOrNone : PgType.Find(name);
     }
+
+    private sealed record Signature(string Name, PgType First, PgType? Second);
 }
 
 /// <summary>A function with the types that it takes and gives in one call.</summary>

@@ -35,6 +35,7 @@ internal sealed class FromLowering(PgScope outer)
         if (!use.Table.IsReadable) throw use.Denied();
         use.NoteGuards();
         Uses.Add((written, use));
+        _statement.Uses[use.Alias] = use;
         _statement.Context.Locks?.NoteRead(use.Table);
         return new Joined([pending.Rows.IsEmpty ? use.Source : use.Under(pending, Narrowing(names, where))], names);
     }

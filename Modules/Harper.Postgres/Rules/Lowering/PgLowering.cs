@@ -41,6 +41,9 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     public GuardLowering Guards => field ??= new(this);
 
+    /// <summary>The sources that are tables or records of them, by their aliases.</summary>
+    public Dictionary<string, TableUse> Uses => field ??= [];
+
     public static async ValueTask<PgLowering> OfAsync(PgStatement statement, PgContext context, PgType[] types, object?[]? values)
     {
         for (var place = 0; place < types.Length; place++) types[place] = PgColumnTypes.Resolved(types[place], context.Catalog);
@@ -53,7 +56,8 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
             if (context.Settings["row_security"] == "off" && table.HidesRows)
                 throw PgError.Of("42501", $"query would be affected by row-level security policy for table \"{table.Name}\"");
             await table.SampleAsync(context.Pending).ConfigureAwait(false);
-            if (values is not null && table.IsReadable && (!table.IsWhollySampled || table.Columns.Exists(column => column.IsComputed)))
+            if (values is not null && table.IsReadable && !table.Columns.TrueForAll(column => column.IsTrusted)
+                && (!table.IsWhollySampled || table.Columns.Exists(column => column.IsComputed)))
                 await new ColumnFit(table, new PgLowering(context, NewRun(null), [], [])).JudgeAsync(reader).ConfigureAwait(false);
         }
 
@@ -76,8 +80,8 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         return plan;
     }
 
-    public IAsyncEnumerable<object?[]> Rows(SelectStatement query) =>
-        Plan(query) is { Limit: not 0 } plan ? SelectRows.Of(plan, run) : AsyncEnumerable.Empty<object?[]>();
+    public IAsyncEnumerable<object?[]> Rows(SelectStatement query) => OneRowQuery.Of(query, this)?.ReadAsync()
+        ?? (Plan(query) is { Limit: not 0 } plan ? SelectRows.Of(plan, run) : AsyncEnumerable.Empty<object?[]>());
 
     /// <summary>Runs a query, and gives the steps of its plan with their figures.</summary>
     public async IAsyncEnumerable<object?[]> AnalyzeAsync(SelectStatement query)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Harper.Core.Operations;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Planning;
@@ -20,6 +21,9 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
 
     /// <summary>The attributes that are read, beginning with the key.</summary>
     public List<string> Used { get; } = [table.Definition.PrimaryKey];
+
+    /// <summary>Null: it reads the table.</summary>
+    public List<RowAtHand>? RowsAtHand { get; private set; }
 
     public TableSource Source => new(0, table.Database, table.Definition.Name, Alias) { HasDatabase = true };
 
@@ -60,11 +64,28 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
         return $"/{place}";
     }
 
-    public TableSource AtHand(List<RowAtHand> rows) => Lowered.SourceOf(
-        new Provided(_ => new MadeRows(
-            [.. Used, .. _others.ToList().Select(Other)], rows.Count,
-            () => rows.Select(object?[] (row) => [.. ValuesOf(row.Record), .. _others.Select(place => row.Others[place])]).ToAsyncEnumerable())),
-        Alias);
+    public TableSource AtHand(List<RowAtHand> rows)
+    {
+        (RowsAtHand, statement.Uses[Alias]) = (rows, this);
+        return Lowered.SourceOf(
+            new Provided(_ => new MadeRows(
+                [.. Used, .. _others.ToList().Select(Other)], rows.Count,
+                () => rows.Select(object?[] (row) => [.. ValuesOf(row.Record), .. _others.Select(place => row.Others[place])]).ToAsyncEnumerable())),
+            Alias);
+    }
+
+    /// <param name="names">Of attributes, or those that <see cref="Other"/> has given.</param>
+    public object?[] ValuesOf(RowAtHand row, List<string> names)
+    {
+        var values = new object?[names.Count];
+        for (var slot = 0; slot < values.Length; slot++)
+        {
+            var name = names[slot];
+            values[slot] = Used.Contains(name) ? table.ValueOf(row.Record, name) : row.Others[int.Parse(name.AsSpan(1), CultureInfo.InvariantCulture)];
+        }
+
+        return values;
+    }
 
     /// <summary>The table as the transaction has left it: the stored records that it has not written, and then its own.</summary>
     /// <param name="narrowing">Holds for all rows that the statement needs.</param>

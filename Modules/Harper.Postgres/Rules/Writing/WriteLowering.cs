@@ -33,6 +33,9 @@ internal sealed class WriteLowering
 
     public PgTable Table { get; }
 
+    /// <summary>That of the table's database, as the statement has found it.</summary>
+    public DatabaseSchema Schema => _statement.Context.Catalog.SchemaOf(Table.Database.Value);
+
     /// <summary>The columns that new records get; null: the statement inserts none.</summary>
     public List<PgColumn>? Inserted { get; private set; }
 

@@ -54,7 +54,10 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     }
 
     /// <summary>Answers a request without writes, once the writes are decided that had passed the granted locks before.</summary>
-    /// <returns>This term as its version. It has one write done, and then for each group of a request that skips whether that was taken.</returns>
+    /// <returns>
+    /// This term as its version. It has one write, which is done unless the session has credit, and then for each group of a request that skips whether that
+    /// was taken.
+    /// </returns>
     public async Task<CommitResult.Written> AskAsync(LockRequest request)
     {
         var (refusal, session, served) = Ask(request, mayWait: true);
@@ -67,9 +70,15 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
 
         if (refusal is { } refused) throw refused.ToError();
         List<Task> earlier;
-        lock (_gate) earlier = [.. _admitted.Where(writes => request.Wanted.Any(writes.Excludes)).Select(writes => writes.Ended)];
+        bool hasCredit;
+        lock (_gate)
+        {
+            earlier = [.. _admitted.Where(writes => request.Wanted.Any(writes.Excludes)).Select(writes => writes.Ended)];
+            hasCredit = _sessions.TryGiveCredit(session, request);
+        }
+
         await Task.WhenAll(earlier).ConfigureAwait(false);
-        return new CommitResult.Written(new Stamp(lead.Term, default), [true, .. session.TakenGroups], []);
+        return new CommitResult.Written(new Stamp(lead.Term, default), [!hasCredit, .. session.TakenGroups], []);
     }
 
     /// <summary>Has writes decided that no lock of another stands against.</summary>

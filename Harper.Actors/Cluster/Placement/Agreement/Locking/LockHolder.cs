@@ -40,7 +40,13 @@ internal sealed class LockHolder(ClusterLocks cluster)
     private readonly Dictionary<WantedLock, int> _ofSession = [];
     private DatabaseName _database;
     private long _number, _term, _heardAt, _releases, _toldReleases;
-    private bool _isRenewing;
+    private bool _isRenewing, _wantsCredit;
+
+    /// <summary>The database in which the session has <see cref="LockKind.Credit"/>; null: none.</summary>
+    private DatabaseName? _credit;
+
+    /// <summary>So many of the last batches were taken on credit, and the leader may not know them.</summary>
+    private int _untold;
 
     /// <summary>How many batches the transaction has. A savepoint keeps this number.</summary>
     public int Depth => _batches.Count;
@@ -72,12 +78,14 @@ internal sealed class LockHolder(ClusterLocks cluster)
     {
         if (request.Step == LockStep.TakeForSession && TryTakeAgain(request.Wanted[0])) return new LockGrant(IsServed: true, []);
         Verdict answer;
+        long number;
         await _asking.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
             RefuseLost();
             _database = database;
-            answer = await AskAsync(request, cancellation).ConfigureAwait(false);
+            answer = await AskAsync(request with { WantsCredit = _wantsCredit }, cancellation).ConfigureAwait(false);
+            number = _number;
             if (GrantOf(answer) is { IsServed: true } grant) Add(request, grant);
         }
         catch
@@ -93,7 +101,28 @@ internal sealed class LockHolder(ClusterLocks cluster)
         }
 
         await cluster.AwaitDecisionsAsync(database, answer, cancellation).ConfigureAwait(false);
+        lock (_gate)
+        {
+            if (answer.Result is CommitResult.Written { Done: [false, ..] } && _number == number) _credit = database;
+        }
+
         return GrantOf(answer);
+    }
+
+    /// <summary>Takes the locks of a writer on its tables without a question. False: the leader must be asked for them.</summary>
+    public bool TryTakeOnCredit(DatabaseName database, ImmutableArray<WantedLock> wanted)
+    {
+        if (Depth == 0 || !wanted.All(one => one.IsOfWriter && one.Name.Database == database)) return false;
+        lock (_gate)
+        {
+            // Credit makes changes of schema wait, so only a session that has once had a use for it asks for it.
+            _wantsCredit = true;
+            if (_credit != database) return false;
+            _batches.Add(wanted);
+            _untold++;
+            Note(wanted);
+            return true;
+        }
     }
 
     /// <summary>Sends writes that the leader takes only while the locks are held.</summary>
@@ -214,6 +243,7 @@ internal sealed class LockHolder(ClusterLocks cluster)
     private void Forget(int depth)
     {
         if (Depth <= depth) return;
+        (_credit, _untold) = (null, Math.Max(0, _untold - (Depth - depth)));
         _batches.RemoveRange(depth, Depth - depth);
         _exclusions.Clear();
         if (depth == 0) _exclusions.TrimExcess(16);
@@ -236,6 +266,7 @@ internal sealed class LockHolder(ClusterLocks cluster)
     {
         lock (_gate)
         {
+            _credit = null;
             return request with
             {
                 Session = _id,
@@ -243,7 +274,7 @@ internal sealed class LockHolder(ClusterLocks cluster)
                 Term = _term,
                 Depth = Depth,
                 OfSession = [.. _ofSession.Keys],
-                Batches = request.Step == LockStep.Reclaim ? [.. _batches] : [],
+                Batches = request.Step == LockStep.Reclaim ? [.. _batches] : [.. _batches.TakeLast(_untold)],
             };
         }
     }
@@ -262,6 +293,7 @@ internal sealed class LockHolder(ClusterLocks cluster)
                 // After its lease the leader before may have given the locks to others.
                 if (asked.Step == LockStep.Reclaim && NowMs - _heardAt > LockSessions.LeaseMs) throw LockRefusal.Lost.ToError();
                 (_term, _heardAt, _toldReleases) = ((long)((CommitResult.Written)answer.Result).Stamp.Version, sentAt, releases);
+                lock (_gate) _untold = 0;
                 return answer;
             }
             catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.Waiting)

@@ -62,8 +62,11 @@ internal sealed record LockRequest(LockStep Step)
     /// <summary>For <see cref="LockWait.Skip"/>: the wanted locks come in groups of this size, and so many of the free groups are taken.</summary>
     public (int Size, int Most) Groups { get; init; }
 
-    /// <summary>For <see cref="LockStep.Reclaim"/>: the batches themselves.</summary>
+    /// <summary>For <see cref="LockStep.Reclaim"/>: the batches themselves. Otherwise the last ones, which were taken on credit.</summary>
     public ImmutableArray<ImmutableArray<WantedLock>> Batches { get; init; } = [];
+
+    /// <summary>Asks for <see cref="LockKind.Credit"/> until the next request. An older leader passes over this.</summary>
+    public bool WantsCredit { get; init; }
 
     public bool HoldsAny => Depth > 0 || !OfSession.IsEmpty;
 
@@ -79,6 +82,7 @@ internal sealed record LockRequest(LockStep Step)
         Write(to, Wanted);
         to.Number(Batches.Length);
         foreach (var batch in Batches) Write(to, batch);
+        if (WantsCredit) to.Byte(1);
     }
 
     public static LockRequest Read(ref ByteParser parser)
@@ -96,7 +100,7 @@ internal sealed record LockRequest(LockStep Step)
         };
         var batches = ImmutableArray.CreateBuilder<ImmutableArray<WantedLock>>(parser.Count());
         while (batches.Count < batches.Capacity) batches.Add(ReadLocks(ref parser));
-        return request with { Batches = batches.MoveToImmutable() };
+        return request with { Batches = batches.MoveToImmutable(), WantsCredit = parser.Left > 0 && parser.Byte() != 0 };
     }
 
     /// <summary>A run of locks in one table names it once.</summary>

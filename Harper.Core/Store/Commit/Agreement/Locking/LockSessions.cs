@@ -16,6 +16,9 @@ internal sealed class LockSession : LockOwner
 
     public bool HasReclaimed { get; set; }
 
+    /// <summary>It lasts until the session's next request. Null: it has none.</summary>
+    public WantedLock? Credit { get; set; }
+
     /// <summary>For a request that skips: which of its groups were taken.</summary>
     public ImmutableArray<bool> TakenGroups { get; set; } = [];
 
@@ -55,9 +58,22 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
         if (takes && nowMs < opensAtMs) return LockRefusal.Waiting;
         if (takes && request.Number == session.Number) return GoOnWaiting(session, request);
         session.Number = request.Number;
+        if (session.Credit is not null && session.Batches.Count + request.Batches.Length == request.Depth) Grant(session, request.Batches);
         if (Keep(session, request)) return takes ? Take(session, request) : null;
         End(session);
         return LockRefusal.Lost;
+    }
+
+    /// <summary>Gives credit with a request that was granted, unless somebody holds or awaits a lock that stops writers in its database.</summary>
+    public bool TryGiveCredit(LockSession session, LockRequest request)
+    {
+        if (request is not { WantsCredit: true, Step: LockStep.Take, Wanted: [var first, ..] } || session.Number != request.Number) return false;
+        if (session.Credit is not null) return true;
+        var credit = WantedLock.OfCredit(first.Name.Database, LockMode.RowExclusive);
+        if (!Queues.IsFree(session, credit)) return false;
+        Queues.Grant(session, credit);
+        (session.Credit, session.Taken) = (credit, []);
+        return true;
     }
 
     /// <summary>Whether writes may go on that need these locks. They hold none: who is granted one later waits for their decision.</summary>
@@ -88,13 +104,28 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
         }
     }
 
+    /// <summary>Whoever would stop writers first waits until all have told what they have taken on credit, and lets none get more.</summary>
+    private static IReadOnlyList<WantedLock> BehindCredits(IReadOnlyList<WantedLock> wanted) => !wanted.Any(one => one.StopsWriters) ? wanted
+        : [.. wanted.Where(one => one.StopsWriters).Select(one => WantedLock.OfCredit(one.Name.Database, LockMode.Share)).Distinct(), .. wanted];
+
+    private void Grant(LockSession session, ImmutableArray<ImmutableArray<WantedLock>> batches)
+    {
+        foreach (var batch in batches)
+        {
+            foreach (var wanted in BehindCredits(batch)) Queues.Grant(session, wanted);
+            session.Batches.Add(session.Taken);
+            session.Taken = [];
+        }
+    }
+
     private void End(LockSession session) => Keep(session, new LockRequest(LockStep.Keep));
 
     /// <summary>Frees all that the request does not name. False: it names what the session does not hold.</summary>
     private bool Keep(LockSession session, LockRequest request)
     {
         Queues.Withdraw(session);
-        session.TakenGroups = [];
+        if (session.Credit is { } credit) Queues.Release(session, [credit]);
+        (session.TakenGroups, session.Credit) = ([], null);
         while (session.Batches.Count > request.Depth)
         {
             Queues.Release(session, session.Batches[^1]);
@@ -121,7 +152,7 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
             session.Taken = [];
             session.Waking?.Invoke();
         };
-        Queues.Ask(session, request.Wait == LockWait.Skip ? FreeGroups(session, request) : request.Wanted);
+        Queues.Ask(session, request.Wait == LockWait.Skip ? FreeGroups(session, request) : BehindCredits(request.Wanted));
         return session.Awaited.Count == 0 ? null : LockRefusal.Waiting;
     }
 
@@ -142,9 +173,11 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
 
     private LockRefusal? GoOnWaiting(LockSession session, LockRequest request)
     {
-        if (!Queues.IsDeadlocked(session)) return session.Awaited.Count == 0 ? null : LockRefusal.Waiting;
+        // A request that does not wait has only waited for credits, on which another has taken its table.
+        var isBusy = request.Wait == LockWait.Refuse && session.Awaited.TryPeek(out var awaited) && awaited.Name.Kind != LockKind.Credit;
+        if (!isBusy && !Queues.IsDeadlocked(session)) return session.Awaited.Count == 0 ? null : LockRefusal.Waiting;
         Keep(session, request);
-        return LockRefusal.Deadlock;
+        return isBusy ? LockRefusal.Busy : LockRefusal.Deadlock;
     }
 
     /// <summary>A claim holds only if nobody can have had one of its locks since: no leader came between, and no write.</summary>
@@ -156,8 +189,8 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
         if (request.Term != earlierTerm || nowMs >= opensAtMs || !Admits(session, claimed)
             || claimed.Any(wanted => wanted.Mode.IsAmong(_crossed.GetValueOrDefault(wanted.Name))))
             return LockRefusal.Lost;
-        foreach (var wanted in claimed) Queues.Grant(session, wanted);
-        session.Batches.AddRange(request.Batches.Select(batch => (IReadOnlyList<WantedLock>)batch));
+        Grant(session, request.Batches);
+        foreach (var wanted in request.OfSession) Queues.Grant(session, wanted);
         session.OfSession.UnionWith(request.OfSession);
         (session.Taken, session.HasReclaimed) = ([], true);
         return null;

@@ -22,6 +22,9 @@ internal enum LockKind : byte
 
     /// <summary>An advisory lock on two numbers.</summary>
     Pair,
+
+    /// <summary>The right to take the locks of a writer on tables first, and to tell the leader later. Only the leader names it, so it never travels.</summary>
+    Credit,
 }
 
 /// <param name="Table">Empty for an advisory lock.</param>
@@ -36,6 +39,13 @@ internal readonly record struct WantedLock(LockName Name, LockMode Mode)
 {
     /// <summary>The key of a locked row. It does not travel.</summary>
     public RecordKey Key { get; private init; }
+
+    /// <summary>Whether it is the lock that every writer has on its table.</summary>
+    public bool IsOfWriter => this is { Name.Kind: LockKind.Table, Mode: LockMode.RowExclusive };
+
+    public bool StopsWriters => Name.Kind == LockKind.Table && Mode.Excludes(LockMode.RowExclusive);
+
+    public static WantedLock OfCredit(DatabaseName database, LockMode mode) => new(new(database, "", LockKind.Credit, 0), mode);
 
     public static WantedLock OfTable(DatabaseName database, TableName table, LockMode mode) => new(new(database, table.Value, LockKind.Table, 0), mode);
 

@@ -42,7 +42,7 @@ internal static class TableOptions
             throw Refused("a foreign key to", toOrdinary.Table);
         if (table.Placement.IsByCluster) return;
         if (!table.ForeignKeys.IsEmpty) throw Refused("a foreign key in", table.Name);
-        if (table.Columns.Any(column => column.Sequence is not null || column.Default?.Contains("nextval", StringComparison.OrdinalIgnoreCase) == true))
+        if (table.Columns.Any(column => column.MayDraw))
             throw Refused("a serial or an identity in", table.Name);
         if (table.Indexes.Any(index => index.IsUnique && index.Role != IndexRole.PrimaryKey)) throw Refused("UNIQUE in", table.Name);
         if (table is { PrimaryKey: not null, Key: TableDeclaration.HiddenKey })
