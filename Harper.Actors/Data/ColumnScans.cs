@@ -51,6 +51,8 @@ internal sealed class ColumnScans(long bytes, TimeProvider time)
         private byte[]? _half;
         private bool _hasAsked;
 
+        public byte[]? Place => scan.Place;
+
         public ColumnBlock? Next()
         {
             if (_half is not null && scan.Place.AsSpan().SequenceCompareTo(_half) >= 0) EndHelp();

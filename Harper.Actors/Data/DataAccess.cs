@@ -32,7 +32,8 @@ public sealed class DataAccess(
 
     internal VectorRoom Vectors { get; init; } = (spread?.Vectors ??= new(settings.Memory.Limit / 3)) ?? new(settings.Memory.Limit / 3);
 
-    internal ColumnScans Scans { get; init; } = new(settings.Memory.Limit / 4, TimeProvider.System);
+    internal ColumnScans Scans { get; init; } =
+        (spread?.Scans ??= new(settings.Memory.Limit / 4, TimeProvider.System)) ?? new(settings.Memory.Limit / 4, TimeProvider.System);
 
     internal IDatabaseDirectory Databases => databases;
 

@@ -156,6 +156,10 @@ public sealed class DataSession : IDisposable, IQueryScope
         return ReadsOf(table).TallyAsync(ViewOf(table), DefinitionOf(table), counting, groups, Slices(cancellation), cancellation);
     }
 
+    /// <summary>Blocks have hidden rows too, so a caller with a rule for the table gets none.</summary>
+    internal IShareReader? SharesOf(TableAccess table, SearchQuery query, Action tick, CancellationToken cancellation) => RuleOf(table) is not null ? null
+        : ReadsOf(table).SharesOf(ViewOf(table), DefinitionOf(table), Readable(table, query).Condition, table.Counts, tick, cancellation);
+
     /// <summary>Runs a search, and tells how it went in place of its records.</summary>
     internal async ValueTask<SearchReport> ExplainAsync(TableAccess table, SearchQuery query, CancellationToken cancellation)
     {

@@ -78,7 +78,7 @@ public sealed class LargePlanSpecs : IDisposable
             (RowsForKeyFilters, [0, 0, 0, null]), (RowsForJoinedSubSelect, [0, 0, 0, null]), (RowsForBlocks, [0, 0, null]), (BlockWeight, [4, null]),
             (CostForJoinOrder, [0, null]), (JoinsPassedOver, [0, 0, 1, 2]), (GatheredRows, [2, null]), (SoughtKeys, [9, null]), (PairsOfBlock, [3, null]),
             (BlocksBeforeSharing, [0, null]), (SearchedValues, [0, null]), (SpilledJoin, [50, null, null, null]), (SpilledGroups, [150, null, null, null]),
-            (SpilledSubSelect, [100, null, null, null]),
+            (SpilledSubSelect, [100, null, null, null]), (RowsOfHolder, [3, null]), (KeysOfHolder, [1, null, null]),
         ];
 
         private readonly Dictionary<Threshold, int?> _values = random is null ? new() { [RowsForJoinedSubSelect] = int.MaxValue }

@@ -31,6 +31,11 @@ internal class TableReads
         IReadView view, TableDefinition table, SearchQuery counting, PartialGroups? groups, ReadSlices slices, CancellationToken cancellation) =>
         Task.FromResult<long?>(null);
 
+    /// <summary>The replicas that scan the table in blocks. Null: the caller must read the records.</summary>
+    /// <param name="tick">Throws at the deadline.</param>
+    public virtual IShareReader? SharesOf(
+        IReadView view, TableDefinition table, SearchCondition? condition, Metrics.TableCounts? counts, Action tick, CancellationToken cancellation) => null;
+
     private sealed class OneByOne(TableReads reads, IReadView view, TableDefinition table, List<KeyName> keys) : IKeyLookup
     {
         private int _next;

@@ -30,6 +30,10 @@ internal sealed class SpreadReads : TableReads
         return RoutedTally.RunAsync(routed.Reader, RoutedTally.Plan(view, table, counting), groups, slices.CheckDeadline, cancellation);
     }
 
+    public override IShareReader? SharesOf(
+        IReadView view, TableDefinition table, SearchCondition? condition, Metrics.TableCounts? counts, Action tick, CancellationToken cancellation) =>
+        ((SpreadView)view).Routed(table) is { } routed ? RoutedShares.Of(routed.Reader, condition, counts, tick, cancellation) : null;
+
     private sealed class InBatches(IFetchingCursor records) : IKeyLookup
     {
         public ValueTask<VisibleRecord?> NextAsync(CancellationToken cancellation) => records.NextAsync(cancellation);

@@ -34,6 +34,9 @@ public interface ISqlHost
     /// <summary>Lets the holders of a routed table fill the groups. Null: they cannot. Otherwise how many records they have taken in.</summary>
     internal Task<long?> TallyAsync(DatabaseName database, TableName table, SearchQuery query, Sharing.PartialGroups groups) => Task.FromResult<long?>(null);
 
+    /// <summary>The holders that would give the records of a search in a routed table, in blocks. Null: they cannot.</summary>
+    internal Sharing.IShareReader? SharesOf(DatabaseName database, TableName table, SearchQuery query) => null;
+
     /// <summary>Begins work on a further core, if one is free. Nobody waits for it, and it must not throw.</summary>
     internal void RunAside(Action work)
     {

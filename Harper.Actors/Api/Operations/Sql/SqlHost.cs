@@ -70,6 +70,9 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     Task<long?> ISqlHost.TallyAsync(DatabaseName database, TableName table, SearchQuery query, Core.Sql.Sharing.PartialGroups groups) =>
         session.TallyAsync(Open(database, table), query, groups, _cancellation);
 
+    Core.Sql.Sharing.IShareReader? ISqlHost.SharesOf(DatabaseName database, TableName table, SearchQuery query) =>
+        session.SharesOf(Open(database, table), query, CheckDeadline, _cancellation);
+
     public VisibleRecord WithTexts(DatabaseName database, TableName table, in VisibleRecord record) => session.TextsOf(Open(database, table))?.WithTexts(record) ?? record;
 
     public void CheckDeadline() => _slices.CheckDeadline();

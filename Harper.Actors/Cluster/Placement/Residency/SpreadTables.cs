@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
-using Harper.Actors.Describe;
 using Harper.Actors.Membership;
 using Harper.Actors.Node;
 using Harper.Actors.Operations;
@@ -15,7 +14,6 @@ using Harper.Core.Operations;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
 using Harper.Core.Schema;
-using Harper.Core.Sessions;
 using Harper.Core.Time;
 using Harper.Core.Wire.Control;
 
@@ -51,6 +49,9 @@ public sealed class SpreadTables
 
     /// <summary>The memory for indexes of vectors, which the answers to other nodes share with the searches here. Null until the node serves reads.</summary>
     internal Core.Vectors.VectorRoom? Vectors { get; set; }
+
+    /// <summary>The same for the columns that scans keep.</summary>
+    internal ColumnScans? Scans { get; set; }
 
     /// <summary>How often a thread has waited for a holder, as that of a copy does.</summary>
     internal long BlockedReads => Interlocked.Read(ref _blockedReads);

@@ -12,7 +12,12 @@ internal static class RoutedAnswers
 
     private const int LongestWaitMs = 1000;
 
-    public static async Task<RoutedAnswer> AnswerAsync(RoutedTable table, RoutedQuestion question, CancellationToken cancellation)
+    public static Task<RoutedAnswer> AnswerAsync(RoutedTable table, RoutedQuestion question, CancellationToken cancellation) =>
+        AnswerAsync(table, question, () => BodyAsync(table, question, cancellation), cancellation);
+
+    /// <summary>The same with a body that the asker makes, which is this node.</summary>
+    public static async Task<RoutedAnswer> AnswerAsync(
+        RoutedTable table, RoutedQuestion question, Func<Task<ReadOnlyMemory<byte>>> makeBody, CancellationToken cancellation)
     {
         if (table.Routing is null) throw new OperationError(503, "it does not route the table");
         LateVersions.AskFor(table, question.AtLeast);
@@ -21,7 +26,7 @@ internal static class RoutedAnswers
 
         var isApart = table.Reunion.Awaits(question.Asker) || (table.Layout.IsScattered && table.Reunion.IsCrossedBy(question.AtLeast));
         var before = table.Header() with { HasReached = HasReached(table, question) };
-        var body = await BodyAsync(table, question, cancellation).ConfigureAwait(false);
+        var body = await makeBody().ConfigureAwait(false);
         var after = table.Header();
 
         // Rows may come and go while the body is made, so the header must hold both before and after that.
@@ -52,6 +57,8 @@ internal static class RoutedAnswers
         // 40 to 49: reads.
         >= ReadAnswers.Rows and <= ReadAnswers.MergedTally => ReadAnswers.AnswerAsync(table, question),
         ReadAnswers.Kinds => Task.FromResult(ReplicaKinds.Answer(table.Table, question.Body)),
+        ReadAnswers.Blocks =>
+            Task.FromResult(RoutedShares.Answer(table, question.LayoutId, Core.Sql.Sharing.ShareQuestion.Read(question.Body))?.Write() ?? default),
 
         // 50 to 59: subscribers.
         >= 50 and < 60 => Following.FollowAnswers.AnswerAsync(table, question, cancellation),

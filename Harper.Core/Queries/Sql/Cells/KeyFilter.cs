@@ -1,6 +1,9 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Harper.Core.Records;
+using Harper.Core.Residency;
+using Harper.Core.Storage.Layout;
 
 namespace Harper.Core.Sql.Cells;
 
@@ -13,12 +16,14 @@ internal sealed class KeyFilter(long mostBytes)
 {
     private const int MostListed = 4096, MostListedBytes = 512;
 
+    private const byte OfList = 0, OfRange = 1, OfHashes = 2;
+
     private List<double> _numbers = [];
     private List<int> _hashes = [];
     private HashSet<Cell>? _listed = new(CellOrder.Equality);
     private ulong[] _bits = [];
     private long _listedBytes;
-    private bool _isFull, _isDense;
+    private bool _isFull, _isDense, _staysHere;
     private double _least = double.MaxValue, _greatest = double.MinValue;
 
     /// <summary>About how many values differ. It is 0 only if there is none.</summary>
@@ -28,6 +33,26 @@ internal sealed class KeyFilter(long mostBytes)
     public (double Least, double Greatest)? Range { get; private set; }
 
     public long Bytes => (8L * (_bits.Length + _numbers.Capacity)) + (4L * _hashes.Capacity) + (_listed is null ? 0 : _listedBytes);
+
+    /// <summary>The closed filter for another node. Null: it has values whose hash only this process knows.</summary>
+    public byte[]? Written => field ??= _staysHere ? null : Write();
+
+    /// <summary>A filter that only tests.</summary>
+    /// <exception cref="InvalidDataException">The bytes are no filter.</exception>
+    public static KeyFilter Read(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new StoredReader(bytes);
+        var (form, filter) = (from.Byte(), new KeyFilter(1 << 20));
+        if (form == OfList)
+        {
+            for (var left = Math.Min(from.Count(), MostListed + 1); left > 0; left--) filter.Add(Cell.Of(from.Double()));
+            return from.AtEnd ? filter.Close()! : throw Malformed();
+        }
+
+        (filter._isDense, filter._least) = (form == OfRange, from.Double());
+        filter._bits = MemoryMarshal.Cast<byte, ulong>(from.Rest().Span).ToArray();
+        return (form == OfRange ? filter._bits is [.., 0] : form == OfHashes && int.IsPow2(filter._bits.Length)) ? filter : throw Malformed();
+    }
 
     public void Add(in Cell value)
     {
@@ -45,7 +70,8 @@ internal sealed class KeyFilter(long mostBytes)
         }
 
         if (_listed?.Contains(value) == true) return;
-        _hashes.Add(CellOrder.Hash(value));
+        _hashes.Add(HashOf(value));
+        _staysHere |= value.Kind == CellKind.Boxed && value.Box() is var boxed && boxed is not string && !SqlOrder.IsNumber(boxed);
         _listedBytes += 64 + value.Size();
         if (_listed is { Count: < MostListed } && value.Size() <= MostListedBytes && _listedBytes <= mostBytes / 2) _listed.Add(value.Copy());
         else _listed = null;
@@ -66,7 +92,7 @@ internal sealed class KeyFilter(long mostBytes)
         foreach (var number in _numbers)
         {
             if (_isDense) Set((int)((long)(number - _least) >> 6), 1UL << (int)((long)(number - _least) & 63));
-            else Set(WordOf(CellOrder.Hash(number)), BitsOf(CellOrder.Hash(number)));
+            else Set(WordOf(HashOf(number)), BitsOf(HashOf(number)));
         }
 
         _hashes = [];
@@ -80,7 +106,7 @@ internal sealed class KeyFilter(long mostBytes)
 
     /// <summary>A boxed value may be a big integer that equals a number.</summary>
     public bool Passes(in Cell value) => !value.IsNull
-        && (!_isDense ? HasHash(CellOrder.Hash(value)) : value.IsNumeric ? BitOf(_bits, value.Number - _least) != 0 : value.Kind == CellKind.Boxed);
+        && (!_isDense ? HasHash(HashOf(value)) : value.IsNumeric ? BitOf(_bits, value.Number - _least) != 0 : value.Kind == CellKind.Boxed);
 
     public NumberLane Test(Lane lane, RowBlock block) =>
         lane is NumberLane { IsNumeric: true } numbers ? Test(numbers, block) : block.Test(lane, row => Passes(lane[row]) ? 1 : 0)!;
@@ -95,7 +121,7 @@ internal sealed class KeyFilter(long mostBytes)
         if (_isDense)
             for (var row = 0; row < values.Length; row++) into[row] = -BitOf(bits, values[row] - least) & truth;
         else
-            for (var row = 0; row < values.Length; row++) into[row] = HasHash(CellOrder.Hash(values[row])) ? truth : 0;
+            for (var row = 0; row < values.Length; row++) into[row] = HasHash(HashOf(values[row])) ? truth : 0;
         return truths;
     }
 
@@ -110,6 +136,30 @@ internal sealed class KeyFilter(long mostBytes)
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool HasHash(int hash) => (~_bits[WordOf(hash)] & BitsOf(hash)) == 0;
+
+    /// <summary>The same on every node, but for lists and objects. Values that were chosen to share a hash only let more pass.</summary>
+    private static int HashOf(in Cell value) => value.IsNumeric ? HashOf(value.Number) : value.IsText ? (int)StableHash.Of(value.Text) : value.Box() switch
+    {
+        string => HashOf(value.AsStored()),
+        bool truth => truth ? 1 : 0,
+        var other => SqlOrder.IsNumber(other) ? HashOf(SqlValue.Number(other)!.Value) : CellOrder.Hash(value),
+    };
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int HashOf(double number) => (int)StableHash.Mix(BitConverter.DoubleToUInt64Bits(number + 0d));
+
+    private static InvalidDataException Malformed() => new("The filter of keys is malformed.");
+
+    /// <summary>A few numbers take less room than their bits.</summary>
+    private byte[] Write()
+    {
+        var bytes = new ByteBuilder();
+        if (Range is null || _numbers.Count == 0 || _numbers.ToHashSet() is not { Count: <= MostListed } numbers || numbers.Count >= _bits.Length)
+            return bytes.Byte(_isDense ? OfRange : OfHashes).Double(_least).Bytes(MemoryMarshal.AsBytes(_bits.AsSpan())).Written.ToArray();
+        bytes.Byte(OfList).Number(numbers.Count);
+        foreach (var number in numbers) bytes.Double(number);
+        return bytes.Written.ToArray();
+    }
 
     private static ulong BitsOf(int hash) => (1UL << (hash >> 26)) | (1UL << (hash >> 20));
 

@@ -28,13 +28,12 @@ internal sealed record HoldersWork(Field[] Keys, AggregatePlan[] Parts)
     }
 
     /// <param name="records">The rows of the table one by one, in case the holders cannot add them up now.</param>
-    public IEnumerable<Task?> Rows(TablePlan table, Cell[] row, IEnumerable<Task?> records)
+    public IEnumerable<Task?> Rows(TablePlan table, KeySieve[] sieves, Cell[] row, Func<IEnumerable<Task?>> records)
     {
-        var (run, groups) = (table.Run, StatementPart.OfWork(table, this) is { } part ? new PartialGroups(part) : null);
-        var tallying = groups is null ? null : run.Host.TallyAsync(table.Table.Source.Database, table.Table.Source.Table, table.Query, groups);
-        if (tallying is not null) yield return tallying;
-        var rows = tallying?.Result is null || groups!.Bytes > run.Host.StepBytes ? OneByOne(records, row)
-            : groups.Rows(row, [.. Parts.Select(each => each.Slot)], StateOf, run);
+        var tallying = ShareTally.OfAsync(table, sieves, reading => StatementPart.OfWork(reading, this));
+        yield return tallying;
+        var rows = tallying.Result is var (groups, _) && groups.Bytes <= table.Run.Host.StepBytes
+            ? groups.Rows(row, [.. Parts.Select(each => each.Slot)], StateOf, table.Run) : OneByOne(records(), row);
         foreach (var wait in rows) yield return wait;
     }
 

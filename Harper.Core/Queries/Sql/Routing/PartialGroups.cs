@@ -25,6 +25,25 @@ internal sealed class PartialGroups(StatementPart part)
 
     public static bool CanMerge(Call call) => call is { Distinct: false, Arguments.Length: 1 } && Aggregates.Merging(call) is not null;
 
+    /// <summary>Writes what follows the least key of a group.</summary>
+    /// <param name="values">Its key, and then its first row.</param>
+    public static void Write(StoredWriter to, IEnumerable<Cell> values, IEnumerable<(object? Value, long Count)> states)
+    {
+        var encoded = new Storage.Layout.ByteBuilder(32);
+        foreach (var value in values)
+        {
+            CellCodec.Write(value, encoded.Clear());
+            to.Counted(encoded.Written);
+        }
+
+        foreach (var (value, count) in states)
+        {
+            CellCodec.Write(Cell.Unbox(value), encoded.Clear());
+            to.Counted(encoded.Written);
+            to.Double(count);
+        }
+    }
+
     public void Add(Cell[] key, RecordKey record, object?[] row, Cell[] values)
     {
         var group = GroupOf(key);
@@ -39,12 +58,7 @@ internal sealed class PartialGroups(StatementPart part)
         foreach (var (key, group) in _groups)
         {
             to.Counted(group.First.Span);
-            foreach (var value in key.Select(cell => cell.Box()).Concat(group.Row)) to.Counted(SqlCodec.Encode(value));
-            foreach (var state in group.States)
-            {
-                to.Counted(SqlCodec.Encode(state.Partial.Value));
-                to.Double(state.Partial.Count);
-            }
+            Write(to, key.Concat(group.Row.Select(Cell.Unbox)), group.States.Select(state => state.Partial));
         }
 
         return bytes.WrittenMemory;

@@ -2,6 +2,7 @@ using System.Buffers;
 using Harper.Core.Records;
 using Harper.Core.Routing;
 using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Values;
@@ -37,6 +38,18 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
 
     /// <summary>Null: the table is not routed, or has no filter that its holders can test better than its search does.</summary>
     public static StatementPart? OfFilter(TablePlan table) => TableReads.IsExact(table) ? null : Of(table)?.Written();
+
+    /// <summary>The reading of a table in blocks, with those of its conditions that can travel. Null: its search would leave out more records.</summary>
+    /// <param name="isWhole">No condition is left to the asker.</param>
+    public static StatementPart? OfScan(TablePlan table, out bool isWhole)
+    {
+        var part = Of(table) is { } all ? all with { Fields = [.. table.Attributes.Select(attribute => (attribute.Key, attribute.Value))] } : null;
+        isWhole = part?.Filter is null || part.Travels(part.Filter);
+        if (isWhole) return part?.Written();
+        var filter = Conditions.All(Conditions.Split(part!.Filter).Where(part.Travels));
+        var tested = filter?.Parts().OfType<Field>().Select(field => field.Name) ?? [];
+        return table.Query.Condition?.Attributes.Except(tested).Any() == true ? null : (part with { Filter = filter }).Written();
+    }
 
     /// <summary>Null: the holders cannot sort for the statement.</summary>
     public static StatementPart? OfPage(SelectPlan plan) =>
@@ -83,6 +96,8 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
             Bytes = bytes,
         };
     }
+
+    public bool Reads(int slot) => Array.Exists(Fields, field => field.Slot == slot);
 
     /// <summary>Null: nothing is left to do.</summary>
     public StatementPart? WithoutPage() => Filter is null ? null : (this with { Order = [], Keep = 0, IsOfPartitions = false }).Written();

@@ -1,13 +1,9 @@
-using Harper.Core.Identity;
 using Harper.Core.Keys;
-using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Routing;
-using Harper.Core.Search;
 using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Planning;
-using Harper.Core.Sql.Syntax;
 using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Sharing;
@@ -30,7 +26,7 @@ internal sealed class StatementRows
     public StatementRows(StatementPart part)
     {
         _part = part;
-        _run = new SqlRun(new Host(DateTimeOffset.FromUnixTimeMilliseconds(part.Now)), new SqlText(""), 0);
+        _run = HolderHost.RunOf(part);
         _row = new object?[part.Fields.Select(field => field.Slot + 1).DefaultIfEmpty().Max()];
         var formulas = new Formulas(_run);
         _filter = part.Filter is { } filter ? formulas.Of(filter) : null;
@@ -109,42 +105,5 @@ internal sealed class StatementRows
             else _bytes += bytes;
             return true;
         }
-    }
-
-    /// <summary>A holder has no deadline of its own, so it bounds the work of its formulas by their steps.</summary>
-    private sealed class Host(DateTimeOffset now) : ISqlHost
-    {
-        private const long MostSteps = 100L * StretchWalk.MostLooked, MostBytes = 16 << 20;
-
-        private long _steps;
-
-        public IQueryScope Scope => throw Refusal();
-
-        public IShapes Shapes => throw Refusal();
-
-        public DateTimeOffset Now => now;
-
-        public long StepBytes => MostBytes;
-
-        public MemoryLease Memory { get; } = new(new MemoryBudget(MostBytes));
-
-        public double NextRandom() => throw Refusal();
-
-        public IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query) => throw Refusal();
-
-        public VisibleRecord WithTexts(DatabaseName database, TableName table, in VisibleRecord record) => throw Refusal();
-
-        public void CheckDeadline()
-        {
-            if (++_steps > MostSteps) throw Refusal();
-        }
-
-        public ValueTask PauseIfDueAsync() => ValueTask.CompletedTask;
-
-        public long WriteScratch(ReadOnlySpan<byte> bytes) => throw Refusal();
-
-        public void ReadScratch(long offset, Span<byte> into) => throw Refusal();
-
-        private static OperationError Refusal() => OperationError.Bad("only the node that runs the statement can do this");
     }
 }

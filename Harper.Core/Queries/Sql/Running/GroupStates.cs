@@ -39,6 +39,9 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
 
     public virtual Cell Result(int group) => Cell.Unbox(_states[group]!.Result());
 
+    /// <inheritdoc cref="MergingAggregate.Partial"/>
+    public virtual (object? Value, long Count) Partial(int group) => ((MergingAggregate)_states[group]!).Partial;
+
     protected virtual void Add(int group, in Cell value)
     {
         if (_states[group]!.Add(value) is not 0 and var grown) hold(grown);
@@ -99,6 +102,9 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
         public override Cell Result(int group) => IsGeneral(group) ? base.Result(group) : _counts ? Cell.Of(_totals[group].Count)
             : _totals[group] is (var sum, > 0 and var count) ? Cell.OfResult(_isMean ? sum / count : sum) : Cell.Unbox(Plan.Begin().Result());
 
+        public override (object? Value, long Count) Partial(int group) =>
+            IsGeneral(group) ? base.Partial(group) : (_counts ? null : SqlValue.Of(_totals[group].Sum), _totals[group].Count);
+
         protected override void Add(int group, in Cell value)
         {
             if (value.IsNull) return;
@@ -139,6 +145,8 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
 
         public override Cell Result(int group) => IsGeneral(group) ? base.Result(group) : double.IsNaN(_greatest[group]) ? default
             : _kind == CellKind.Date ? Cell.OfDate(_sign * _greatest[group]) : Cell.Of(_sign * _greatest[group]);
+
+        public override (object? Value, long Count) Partial(int group) => (Result(group).Box(), 0);
 
         protected override void Add(int group, in Cell value)
         {
@@ -188,5 +196,7 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
         }
 
         public override Cell Result(int group) => _least[group] is { } least ? Cell.Unbox(RowFlow.Box(least, least.Length)) : default;
+
+        public override (object? Value, long Count) Partial(int group) => (Result(group).Box(), 0);
     }
 }

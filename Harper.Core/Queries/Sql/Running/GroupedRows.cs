@@ -31,6 +31,14 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
     /// <summary>The slots of its first row that are read of a group; null: all.</summary>
     public int[]? Shown { get; init; }
 
+    /// <summary>The slot of an aggregate gets its boxed <see cref="GroupStates.Partial"/> in place of its result.</summary>
+    public bool GivesStates { get; init; }
+
+    /// <summary>The groups that are in memory.</summary>
+    public int Count => _groups.Count;
+
+    public long Bytes => _groups.Bytes + _stateBytes;
+
     /// <summary>Without aggregates a group is known at its first row, so a LIMIT may end the reading.</summary>
     private bool GivesAtOnce => aggregates.Length == 0 && key.Length > 0 && !AnyOrder;
 
@@ -167,7 +175,7 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
         foreach (ref var part in _key.AsSpan()) hash = (hash * 31) + CellOrder.Hash(part);
         for (var group = _groups.First(hash); group != 0; group = _groups.Next(group))
             if (HasKey(group)) return group;
-        if (_round.Later is not null || (_groups.Count > 0 && Threshold.SpilledGroups.IsExceeded(_groups.Bytes + _stateBytes, run.Host.StepBytes)))
+        if (_round.Later is not null || (_groups.Count > 0 && Threshold.SpilledGroups.IsExceeded(Bytes, run.Host.StepBytes)))
         {
             block?.Load(place, _slots, row);
             (_round.Later ??= new Partitions(_slots, _round.Level, run)).Add(hash, row, _turn + place);
@@ -203,7 +211,8 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
         for (var part = 0; part < key.Length; part++) CellCodec.Read(bytes, ref at);
         CellCodec.Read(bytes, ref at, row, Shown ?? _slots);
         row[^1] = CellCodec.Read(bytes, ref at);
-        for (var index = 0; index < aggregates.Length; index++) row[aggregates[index].Slot] = _states[index].Result(group);
+        for (var index = 0; index < aggregates.Length; index++)
+            row[aggregates[index].Slot] = GivesStates ? Cell.Unbox(_states[index].Partial(group)) : _states[index].Result(group);
     }
 
     private void Hold(long bytes)

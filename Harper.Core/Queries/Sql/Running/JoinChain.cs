@@ -21,7 +21,11 @@ internal sealed class JoinChain
     public JoinChain(SelectPlan plan, Cell[] row, SqlRun run)
     {
         (_tables, _row, _run) = (plan.Tables, row, run);
-        _first = new TableRows(_tables[0], row, run) { Page = Sharing.StatementPart.OfPage(plan) };
+        _first = new TableRows(_tables[0], row, run)
+        {
+            Page = Sharing.StatementPart.OfPage(plan),
+            Wanted = plan is { Groups: null, Sort: [] } ? plan.Offset + plan.Limit : null,
+        };
         _slots = _first.Carried;
         for (var place = 1; place < _tables.Length; place++)
         {

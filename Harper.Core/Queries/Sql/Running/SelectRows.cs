@@ -54,9 +54,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
 
     public IEnumerable<Task?> Rows()
     {
-        var rows = plan.Tables is [{ IsCounted: false }] && StatementPart.OfGroups(plan) is { } part ? OnHolders(part)
-            : plan is { Tables: [{ IsCounted: true } table], Groups: { } counts } && !IsScanned(table)
-            ? Noted(Counted(table, counts, _row).Where(counts.Having, _row), "group") : Grouped();
+        var rows = StatementPart.OfGroups(plan) is { } part ? OnHolders(part) : Here();
         if (plan.AfterGroups is { } afterGroups) rows = Through(afterGroups, rows);
         rows = Projected(rows);
         if (plan.Distinct) rows = Noted(new GroupedRows([.. plan.Names.Select((_, column) => KeyOf(column))], [], Answer, run).Of(rows), "distinct");
@@ -88,23 +86,28 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
     /// <summary>The groups of a routed table as its holders add them up, or else as this node does from their records.</summary>
     private IEnumerable<Task?> OnHolders(StatementPart part)
     {
-        var (table, row) = (SievedReads.OnHolders(plan.Tables[0], plan.Tables[0].Sieves), _row);
-        var groups = new PartialGroups(table.Sieves is [] ? part : StatementPart.OfGroups(plan with { Tables = [table] }) ?? part);
+        var (table, row) = (plan.Tables[0], _row);
         return Rows();
 
         IEnumerable<Task?> Rows()
         {
-            var tallying = run.Host.TallyAsync(table.Table.Source.Database, table.Table.Source.Table, table.Query, groups);
+            var tallying = ShareTally.OfAsync(
+                table, table.Sieves, reading => ReferenceEquals(reading, table) ? part : StatementPart.OfGroups(plan with { Tables = [reading] }));
             yield return tallying;
-            if (tallying.Result is { } records) run.Notes?.Of(table).Rows = records;
-            foreach (var wait in tallying.Result is null ? Grouped(row) : Noted(Merged().Where(plan.Groups!.Having, row), "group")) yield return wait;
+            if (tallying.Result is var (_, records)) run.Notes?.Of(table).Rows = records;
+            foreach (var wait in tallying.Result is var (groups, _) ? Noted(Merged(groups).Where(plan.Groups!.Having, row), "group") : Here(row))
+                yield return wait;
         }
 
-        IEnumerable<Task?> Merged() => groups.Rows(row, [.. plan.Groups!.Aggregates.Select(aggregate => aggregate.Slot)], state => state.Result(), run);
+        IEnumerable<Task?> Merged(PartialGroups groups) =>
+            groups.Rows(row, [.. plan.Groups!.Aggregates.Select(aggregate => aggregate.Slot)], state => state.Result(), run);
     }
 
     /// <summary>The same steps, when those that follow them have been put together already and have moved on to a row of their own.</summary>
-    private IEnumerable<Task?> Grouped(Cell[] row) => new SelectRows(plan, run) { _row = row }.Grouped();
+    private IEnumerable<Task?> Here(Cell[] row) => new SelectRows(plan, run) { _row = row }.Here();
+
+    private IEnumerable<Task?> Here() => plan is { Tables: [{ IsCounted: true } table], Groups: { } counts } && !IsScanned(table)
+        ? Noted(Counted(table, counts, _row).Where(counts.Having, _row), "group") : Grouped();
 
     private IEnumerable<Task?> Grouped()
     {

@@ -45,6 +45,9 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
     /// <summary>Null: all rows that pass the filter are needed.</summary>
     public StatementPart? Page { get; init; }
 
+    /// <summary>How many rows will probably be enough; null: that is not known.</summary>
+    public long? Wanted { get; init; }
+
     /// <inheritdoc cref="TablePlan.Carried"/>
     public int[] Carried => plan.Carried ?? _slots;
 
@@ -64,24 +67,37 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
         if (plan.Table.Rows is { } source) return ofRows(Computed(source, sieves));
         if (SievedReads.Searches(plan, plan.TakesAnyOrder || plan.Query.AnyOrder ? sieves : KeysOfLeft) is { } searches)
             return ofRows(searches.SelectMany(search => Search(search, sieves, ofBlocks: null, rows => rows)));
-
-        // A filter that the search does not know may pass over any number of records.
-        var expected = plan is { Filter: not null, Query.Condition: null, Query.Sort.IsEmpty: true } ? null : plan.Query.Expected;
-        var narrowed = SievedReads.OnHolders(plan, sieves);
-        var statement = Page ?? StatementPart.OfFilter(narrowed);
-
-        // A search that only counts gives no record, and a count comes here where it hopes for blocks that it may not get.
-        var query = narrowed.Query with { IsCounted = false };
-        if (_computed.Length > 0 || _mayLeaveOut) return Search(query, sieves, ofBlocks: null, ofRows);
-        query = query with { Needs = _names, Expected = expected, Statement = statement };
-        return plan.OnHolders is { } work ? ofRows(work.Rows(narrowed, row, Search(query, sieves, ofBlocks: null, rows => rows)))
-            : Search(query, sieves, _names.Length <= MaxLanes ? ofBlocks : null, ofRows);
+        if (_computed.Length > 0 || _mayLeaveOut)
+            return Search(SievedReads.OnHolders(plan, sieves).Query with { IsCounted = false }, sieves, ofBlocks: null, ofRows);
+        return plan.OnHolders is { } work ? ofRows(work.Rows(plan, sieves, row, () => Stored(sieves, blocks => blocks.Rows(row, _slots), rows => rows)))
+            : Stored(sieves, ofBlocks, ofRows);
     }
 
     /// <summary>The rows of a search that pass the filter.</summary>
     public IEnumerable<Task?> Search(SearchQuery query) => Search(query, [], ofBlocks: null, rows => rows);
 
     public void Close() => TableSizes.NoteFetched(plan, Read);
+
+    private IEnumerable<Task?> Stored(KeySieve[] sieves, Func<BlockFlow, IEnumerable<Task?>> ofBlocks, Func<IEnumerable<Task?>, IEnumerable<Task?>> ofRows)
+    {
+        IEnumerable<Task?> Searched() => Search(QueryOf(sieves, Page), sieves, _names.Length <= MaxLanes ? ofBlocks : null, ofRows);
+        var shares = ShareScan.Of(plan, sieves, Page, plan.OnHolders is null ? Carried : _slots, Wanted ?? plan.Query.Expected);
+        return shares is null ? Searched() : shares.Rows(ofBlocks, Searched, Behind, row, run, _note);
+
+        // A holder that chooses a page might choose among the records that the blocks have dealt with.
+        IEnumerable<Task?> Behind() => Search(QueryOf(sieves, page: null), sieves, ofBlocks: null, rows => rows)
+            .Where(wait => wait is not null || !shares.HasPassed(Record.Key.Span));
+    }
+
+    private SearchQuery QueryOf(KeySieve[] sieves, StatementPart? page)
+    {
+        // A filter that the search does not know may pass over any number of records.
+        var expected = plan is { Filter: not null, Query.Condition: null, Query.Sort.IsEmpty: true } ? null : plan.Query.Expected;
+        var narrowed = SievedReads.OnHolders(plan, sieves);
+
+        // A search that only counts gives no record, and a count comes here where it hopes for blocks that it may not get.
+        return narrowed.Query with { IsCounted = false, Needs = _names, Expected = expected, Statement = page ?? StatementPart.OfFilter(narrowed) };
+    }
 
     private IEnumerable<Task?> Search(
         SearchQuery query, KeySieve[] sieves, Func<BlockFlow, IEnumerable<Task?>>? ofBlocks, Func<IEnumerable<Task?>, IEnumerable<Task?>> ofRows)

@@ -62,6 +62,14 @@ internal sealed class DisguisedAttributes
         }
     }
 
+    /// <summary>The same for the rows of a column that another node has sent.</summary>
+    public void Note(string attribute, Reading.BlockColumn column, int rows)
+    {
+        if (column is Reading.NumberColumn { IsDates: true }) Add(attribute, Disguise.DateText);
+        for (var row = 0; column is Reading.StoredColumn stored && row < rows; row++)
+            if (KeptValues.IsShownOtherwise(stored[row].Span)) Add(attribute, KeptValues.DisguisesIn(stored[row].Span, isStored: true));
+    }
+
     public void Add(string attribute, Disguise disguises)
     {
         var name = Known.Count < MostNames || Known.ContainsKey(attribute) ? attribute : Others;

@@ -15,6 +15,9 @@ internal sealed record ColumnBlock(int Rows, BlockColumn[] Columns, long RecordB
 /// <summary>Gives the records of a range of keys in blocks, in key order. The first and the last block may reach beyond the range.</summary>
 internal interface IBlockCursor : IDisposable
 {
+    /// <summary>The key at which the next block begins; null: there is none.</summary>
+    byte[]? Place { get; }
+
     /// <summary>Null: there are no more. A block may have no rows.</summary>
     ColumnBlock? Next();
 }

@@ -34,7 +34,6 @@ internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attrib
 
     public long Turn => turn;
 
-    /// <summary>The key at which the next block begins; null: there is none.</summary>
     public byte[]? Place { get; private set; } = rows.From[StoreKeys.TablePrefix..];
 
     /// <summary>How many blocks came from the store.</summary>

@@ -38,6 +38,9 @@ internal sealed class StoredColumn : BlockColumn
 
     public int StartOf(int row) => _starts[Codes is { } codes ? codes[row] : row];
 
+    /// <summary>Of the column of <see cref="ColumnScan.Keys"/>.</summary>
+    public ReadOnlySpan<byte> KeyOf(int row) => Values.AsSpan((_starts[row] + 2).._starts[row + 1]);
+
     public override bool TryWrite(int row, ByteBuilder to)
     {
         var value = this[row].Span;

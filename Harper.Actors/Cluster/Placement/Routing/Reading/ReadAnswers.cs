@@ -6,7 +6,7 @@ namespace Harper.Actors.Routing;
 /// <summary>Answers the readers of other nodes from what this node has itself.</summary>
 internal static class ReadAnswers
 {
-    public const byte Rows = 40, Stretch = 41, Tally = 42, Size = 43, Shared = 44, Rest = 45, Kinds = 48;
+    public const byte Rows = 40, Stretch = 41, Tally = 42, Size = 43, Shared = 44, Rest = 45, Kinds = 48, Blocks = 49;
 
     /// <summary>The same with <see cref="StretchQuestion.Merged"/>, which an earlier version must refuse and not overlook.</summary>
     public const byte MergedStretch = 46, MergedTally = 47;

@@ -49,6 +49,11 @@ internal sealed class SessionReads(SessionToken? brought)
         }
     }
 
+    public void Saw(DatabaseName database, Stamp[] changes)
+    {
+        lock (_seen) Array.ForEach(changes, stamp => Note(database, stamp));
+    }
+
     /// <param name="counts">Whether a token may name an origin.</param>
     public SessionMark[] Marks(Func<DatabaseName, NodeName, bool> counts)
     {

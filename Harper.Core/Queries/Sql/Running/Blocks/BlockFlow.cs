@@ -17,6 +17,9 @@ internal sealed class BlockFlow(Func<(ILaneSource Columns, int Rows)?> scan, int
     /// <summary>Whether the last block had to be read from the store. Blocks are read ahead only while they are in memory anyway.</summary>
     public required Func<bool> ReadsStore { get; init; }
 
+    /// <summary>Gives what must be awaited before the next block can be scanned, until it gives null.</summary>
+    public Func<Task?>? Awaits { get; init; }
+
     public void Add(BlockStep step) => _steps.Add(step);
 
     public void Where(RowFormula? condition, IReadOnlyCollection<KeySieve> sieves)
@@ -38,8 +41,9 @@ internal sealed class BlockFlow(Func<(ILaneSource Columns, int Rows)?> scan, int
     /// <param name="values">What the reader needs of each row. It gets their lanes, which the second core may have computed.</param>
     public IEnumerable<Task?> Into(RowFormula[] values, Action<RowBlock, Lane[]> take)
     {
-        foreach (var (block, lanes) in Blocks(values))
+        foreach (var (block, lanes, wait) in Blocks(values))
         {
+            if (wait is not null) yield return wait;
             if (block?.Tested() is { Count: > 0 }) take(block, lanes ?? Array.ConvertAll(values, block.Of));
             if (run.NextBlock() is { } pause) yield return pause;
         }
@@ -48,8 +52,9 @@ internal sealed class BlockFlow(Func<(ILaneSource Columns, int Rows)?> scan, int
     /// <summary>A condition that needs single rows is tested as late as these are asked for, so a LIMIT spares the rest.</summary>
     public IEnumerable<Task?> Rows(Cell[] row, int[] slots)
     {
-        foreach (var (block, _) in Blocks([]))
+        foreach (var (block, _, wait) in Blocks([]))
         {
+            if (wait is not null) yield return wait;
             for (var place = 0; block is not null && place < block.Count; place++)
             {
                 if (run.NextRow() is { } due) yield return due;
@@ -67,22 +72,24 @@ internal sealed class BlockFlow(Func<(ILaneSource Columns, int Rows)?> scan, int
         }
     }
 
-    private IEnumerable<(RowBlock? Block, Lane[]? Lanes)> Blocks(RowFormula[] values)
+    private IEnumerable<(RowBlock? Block, Lane[]? Lanes, Task? Wait)> Blocks(RowFormula[] values)
     {
         var (own, held, ahead) = (new RowBlock(width, run), 0L, new List<(ILaneSource Columns, int Rows)>());
         var shared = new SharedBlocks(block => Through(block, 0), values, width, run);
         try
         {
-            for (var done = 0; scan() is { } first; done += ahead.Count)
+            for (var done = 0; ; done += ahead.Count)
             {
+                while (Awaits?.Invoke() is { } wait) yield return (null, null, wait);
+                if (scan() is not { } first) yield break;
                 ahead = [first];
                 var shares = run.Notes is null && _steps.Count + values.Length > 0 && Threshold.BlocksBeforeSharing.IsReached(done, BlocksOfRound);
                 while (shares && shared.IsWilling && ahead.Count < BlocksOfRound && !ReadsStore() && scan() is { } next) ahead.Add(next);
                 var round = ahead.Count > 1 ? shared.Offer(ahead) : null;
                 for (var place = 0; place < ahead.Count; place++)
                 {
-                    if (round?.Take(place) is { } made) yield return (made.Block, made.Lanes);
-                    else foreach (var block in Through(own.Begin(ahead[place].Columns, ahead[place].Rows), 0)) yield return (block, null);
+                    if (round?.Take(place) is { } made) yield return (made.Block, made.Lanes, null);
+                    else foreach (var block in Through(own.Begin(ahead[place].Columns, ahead[place].Rows), 0)) yield return (block, null, null);
                 }
 
                 (var before, held) = (held, own.Bytes + shared.Bytes);
