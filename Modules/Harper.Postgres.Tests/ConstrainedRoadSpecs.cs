@@ -127,6 +127,34 @@ public sealed class ConstrainedRoadSpecs(Voters voters) : IClassFixture<Voters>
     }
 
     [Fact]
+    public async Task A_busy_sequence_should_need_few_decisions_and_show_nobody_its_reserve()
+    {
+        using var first = await DeclaredAsync("CREATE SEQUENCE busy");
+        using var second = await LogInAsync(voters.Nodes[1].Address);
+        var (next, step, probes) = (1, 1, new[] { first, second });
+        await DrawUntilReservedAsync();
+        Assert.Equal($"{next - 1}", await second.RowsAsync("SELECT last_value FROM busy"));
+        await DrawUntilReservedAsync();
+        Assert.Equal("5", await second.RowsAsync("SELECT setval('busy', 5)"));
+        next = 6;
+        await DrawUntilReservedAsync();
+        await first.AskAsync("ALTER SEQUENCE busy INCREMENT 10");
+        (next, step) = (next + 9, 10);
+        await DrawUntilReservedAsync();
+        Assert.Equal($"{next - step}", await first.RowsAsync("SELECT last_value FROM pg_sequences WHERE sequencename = 'busy'"));
+
+        Task DrawUntilReservedAsync() => Wait.UntilAsync(async () =>
+        {
+            var before = await DecidedAsync();
+            for (var turn = 0; turn < 20; turn++, next += step) Assert.Equal($"{next}", await probes[turn % 2].RowsAsync("SELECT nextval('busy')"));
+            return await DecidedAsync() - before < 5;
+        }, "twenty draws need few decisions");
+
+        async Task<long> DecidedAsync() =>
+            (await voters.Nodes[0].CallAsync(new { operation = "cluster_status" })).GetProperty("consensus").GetProperty("committed").GetInt64();
+    }
+
+    [Fact]
     public async Task A_parent_should_wait_for_a_new_child_and_take_it_along()
     {
         using var one = await DeclaredAsync("""

@@ -92,29 +92,37 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     }
 
     /// <summary>Returns when this node has all that was decided for a database before the call.</summary>
-    public async Task CatchUpAsync(DatabaseName database, CancellationToken cancellation)
+    public Task CatchUpAsync(DatabaseName database, CancellationToken cancellation) => CatchUpAsync(database, wantsCounters: false, cancellation);
+
+    /// <inheritdoc cref="CatchUpAsync(DatabaseName, CancellationToken)"/>
+    /// <param name="wantsCounters">The caller reads the counters of its sequences.</param>
+    private async Task CatchUpAsync(DatabaseName database, bool wantsCounters, CancellationToken cancellation)
     {
+        var question = new LockRequest(LockStep.Read) { WantsCounters = wantsCounters };
         Verdict answer;
         try
         {
-            answer = await _cluster.AskAsync(database, new LockRequest(LockStep.Read), cancellation).ConfigureAwait(false);
+            answer = await _cluster.AskAsync(database, question, cancellation).ConfigureAwait(false);
         }
         catch (OperationError error) when (error.Case == WriteCase.Unknown)
         {
             // A question changes nothing, so the next leader can be asked.
-            answer = await _cluster.AskAsync(database, new LockRequest(LockStep.Read), cancellation).ConfigureAwait(false);
+            answer = await _cluster.AskAsync(database, question, cancellation).ConfigureAwait(false);
         }
 
         await _cluster.AwaitDecisionsAsync(database, answer, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>The same for a statement that must also work while this node is cut off.</summary>
-    public async Task TryCatchUpAsync(DatabaseName database, CancellationToken cancellation)
+    public Task TryCatchUpAsync(DatabaseName database, CancellationToken cancellation) => TryCatchUpAsync(database, wantsCounters: false, cancellation);
+
+    /// <inheritdoc cref="CatchUpAsync(DatabaseName, bool, CancellationToken)"/>
+    public async Task TryCatchUpAsync(DatabaseName database, bool wantsCounters, CancellationToken cancellation)
     {
         if (!AreInUse || IsCutOff) return;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(ShortPatience);
-        await CatchUpAsync(database, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await CatchUpAsync(database, wantsCounters, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
     }
 

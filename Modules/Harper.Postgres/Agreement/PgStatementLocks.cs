@@ -223,6 +223,9 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
                 await _locks.CatchUpAsync(tables.Key, cancellation).ConfigureAwait(false);
         }
 
+        foreach (var database in readsHere ? [] : CountersReadBy(relations))
+            await _locks.TryCatchUpAsync(database, wantsCounters: true, cancellation).ConfigureAwait(false);
+
         // The catalog, a view, or a table that another node has just made.
         if (!hasMoment && !readsHere && relations.Exists(relation => relation is not PgTable))
             await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
@@ -230,6 +233,11 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         // Who may only read a table is refused later, and must not hold up others until then.
         static bool MayLock(PgTable table) => (table.Permission.Granted & ~Grants.Read) != 0;
     }
+
+    /// <summary>The databases of whose sequences a statement shows the last values.</summary>
+    private IEnumerable<DatabaseName> CountersReadBy(List<PgRelation?> relations) => relations.Exists(one => one is CatalogTable { Name: "pg_sequences" })
+        ? session.Parts.Data.Databases.All.Where(database => database.Engine.Catalog.Schema.Sequences.Any()).Select(database => database.Name)
+        : relations.OfType<PgSequence>().Select(sequence => new DatabaseName(sequence.Home.Database)).Distinct();
 
     /// <summary>A table that SQL has not made can be dropped on one node alone, which only the dearer question finds out.</summary>
     private async Task BecomeCurrentAsync()

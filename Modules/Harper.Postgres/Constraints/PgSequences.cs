@@ -25,6 +25,9 @@ internal sealed class PgSequences(PgParts parts) : ISequenceCounters
     private readonly Dictionary<string, SequenceCounter> _uncommitted = [];
     private readonly Dictionary<string, Queue<long>> _cached = [];
 
+    /// <summary>For each sequence, where the session's last draw has left it, and the stored counter of that moment. The leader may have drawn ahead.</summary>
+    private readonly Dictionary<string, (SequenceCounter Own, SequenceCounter Stored)> _drawn = [];
+
     /// <summary>What <c>currval</c> gives, by the ids of the sequences.</summary>
     public Dictionary<string, long> Current { get; } = [];
 
@@ -42,8 +45,12 @@ internal sealed class PgSequences(PgParts parts) : ISequenceCounters
     public SequenceCounter Of(PgSequence sequence) => CounterOf(new SequenceIn(new DatabaseName(sequence.Home.Database), sequence.Declared));
 
     /// <summary>The counter from which the next values of this session will probably follow.</summary>
-    public SequenceCounter Expected(SequenceIn sequence) =>
-        _cached.GetValueOrDefault(sequence.Id)?.TryPeek(out var next) == true ? new(next, IsGiven: false) : CounterOf(sequence);
+    public SequenceCounter Expected(SequenceIn sequence)
+    {
+        if (_cached.GetValueOrDefault(sequence.Id)?.TryPeek(out var next) == true) return new(next, IsGiven: false);
+        var stored = CounterOf(sequence);
+        return _drawn.TryGetValue(sequence.Id, out var last) && last.Stored == stored ? last.Own : stored;
+    }
 
     /// <returns>Fewer values if the sequence has no more.</returns>
     public async ValueTask<List<long>> DrawAsync(SequenceIn sequence, int count, CancellationToken cancellation)
@@ -62,6 +69,7 @@ internal sealed class PgSequences(PgParts parts) : ISequenceCounters
             var drawn = (int)Math.Max(count - ready.Count, Math.Min(declared.Cache, MostCached));
             var before = await parts.Data.Writes.Sequences.DrawAsync(sequence.Database, declared, drawn, cancellation).ConfigureAwait(false);
             foreach (var step in before.Following(declared).Take(drawn)) ready.Enqueue(step.Last);
+            if (ready.Count > 0) _drawn[sequence.Id] = (new SequenceCounter(ready.Last(), IsGiven: true), CounterOf(sequence));
         }
 
         List<long> values = [];
@@ -73,6 +81,7 @@ internal sealed class PgSequences(PgParts parts) : ISequenceCounters
     public Task SetAsync(SequenceIn sequence, SequenceCounter counter, CancellationToken cancellation)
     {
         _cached.Remove(sequence.Id);
+        _drawn.Remove(sequence.Id);
         if (IsCommitted(sequence)) return parts.Data.Writes.Sequences.SetAsync(sequence.Database, sequence.Declared, counter, cancellation);
         _uncommitted[sequence.Id] = counter;
         return Task.CompletedTask;
@@ -94,6 +103,7 @@ internal sealed class PgSequences(PgParts parts) : ISequenceCounters
     public void Discard()
     {
         _cached.Clear();
+        _drawn.Clear();
         Current.Clear();
         Last = null;
     }

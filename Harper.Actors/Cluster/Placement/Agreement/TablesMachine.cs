@@ -39,6 +39,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     private readonly ConcurrentDictionary<DatabaseName, DecidedChanges> _decided = new();
     private readonly ConditionalWeakTable<ILeadership, ConcurrentDictionary<DatabaseName, Rounds>> _rounds = [];
     private readonly ConditionalWeakTable<ILeadership, LeaderLocks> _locks = [];
+    private readonly ConditionalWeakTable<ILeadership, ConcurrentDictionary<DatabaseName, LeaderSequences>> _sequences = [];
     private readonly ClusterTime _time = new(parts.Others, parts.Clock, parts.Voters);
     private readonly ShapeCache _shapes = new();
 
@@ -60,7 +61,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     public Task TendAsync(ILeadership lead)
     {
         LocksOf(lead).Sweep();
-        return Task.CompletedTask;
+        return Task.WhenAll(_sequences.GetOrCreateValue(lead).Values.Select(sequences => sequences.TendAsync()));
     }
 
     /// <summary>The grant names the last decision, so that its holder reads what the one before has written.</summary>
@@ -69,6 +70,8 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
         var locks = LocksOf(lead);
         var granted = request.Step == LockStep.Read ? null : await locks.AskAsync(request).ConfigureAwait(false);
         if (request.Step is LockStep.Keep or LockStep.Reclaim) return new Verdict(default, granted!);
+        if (request.WantsCounters && _sequences.GetOrCreateValue(lead).GetValueOrDefault(proposal.Database) is { } sequences)
+            await sequences.GiveBackAsync(cancellation).ConfigureAwait(false);
         var current = locks.IsConfirmed(proposal.Database) && Find(proposal.Database) is var decided
             ? Verdict.Current(decided?.Last?.Last ?? default, decided?.LatestDrops ?? [])
             : await locks.ConfirmAsync(proposal.Database, () => JudgeAsync(lead, proposal, cancellation)).ConfigureAwait(false);
@@ -104,7 +107,18 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
         // The first attempt of a commit has freed the locks that its repeat names.
         if (proposal.Request is { Locks: not null, Name: { IsInDoubt: true } name } && Of(proposal.Database).Recall(name, out _) is { } earlier)
             return earlier;
-        return await LocksOf(lead).DecideAsync(proposal, rounds, cancellation).ConfigureAwait(false);
+        var deciding = LeaderSequences.Concerns(proposal) ? CountAsync(lead, proposal, rounds, cancellation)
+            : LocksOf(lead).DecideAsync(proposal, rounds, cancellation);
+        return await deciding.ConfigureAwait(false);
+    }
+
+    /// <summary>Decides what may move or end the counter of a sequence.</summary>
+    private Task<Verdict> CountAsync(ILeadership lead, Proposal proposal, Rounds rounds, CancellationToken cancellation)
+    {
+        var (locks, name) = (LocksOf(lead), proposal.Database);
+        var sequences = _sequences.GetOrCreateValue(lead).GetOrAdd(name, _ => new LeaderSequences(name, locks, rounds));
+        return LeaderSequences.DrawnBy(proposal) is var (sequence, count) ? sequences.DrawAsync(sequence, count, cancellation)
+            : sequences.DecideAsync(proposal, cancellation);
     }
 
     public ValueTask ApplyAsync(IReadOnlyList<AgreedEntry> entries, CancellationToken cancellation)

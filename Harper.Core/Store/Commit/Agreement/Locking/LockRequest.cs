@@ -42,6 +42,8 @@ internal enum LockWait : byte
 /// </summary>
 internal sealed record LockRequest(LockStep Step)
 {
+    private const byte CreditFlag = 1, CountersFlag = 2;
+
     public Guid Session { get; init; }
 
     /// <summary>Rises with each request of the session. One that goes on waiting keeps its number.</summary>
@@ -68,6 +70,9 @@ internal sealed record LockRequest(LockStep Step)
     /// <summary>Asks for <see cref="LockKind.Credit"/> until the next request. An older leader passes over this.</summary>
     public bool WantsCredit { get; init; }
 
+    /// <summary>For <see cref="LockStep.Read"/>: the stored counters of sequences must be exact. Those of an older leader always are.</summary>
+    public bool WantsCounters { get; init; }
+
     public bool HoldsAny => Depth > 0 || !OfSession.IsEmpty;
 
     public bool HasWrites => Step is LockStep.Write or LockStep.Commit;
@@ -82,7 +87,7 @@ internal sealed record LockRequest(LockStep Step)
         Write(to, Wanted);
         to.Number(Batches.Length);
         foreach (var batch in Batches) Write(to, batch);
-        if (WantsCredit) to.Byte(1);
+        if (WantsCredit || WantsCounters) to.Byte((byte)((WantsCredit ? CreditFlag : 0) | (WantsCounters ? CountersFlag : 0)));
     }
 
     public static LockRequest Read(ref ByteParser parser)
@@ -100,7 +105,8 @@ internal sealed record LockRequest(LockStep Step)
         };
         var batches = ImmutableArray.CreateBuilder<ImmutableArray<WantedLock>>(parser.Count());
         while (batches.Count < batches.Capacity) batches.Add(ReadLocks(ref parser));
-        return request with { Batches = batches.MoveToImmutable(), WantsCredit = parser.Left > 0 && parser.Byte() != 0 };
+        var flags = parser.Left > 0 ? parser.Byte() : 0;
+        return request with { Batches = batches.MoveToImmutable(), WantsCredit = (flags & CreditFlag) != 0, WantsCounters = (flags & CountersFlag) != 0 };
     }
 
     /// <summary>A run of locks in one table names it once.</summary>
