@@ -16,8 +16,9 @@ internal static class JoinsCommand
         Arity = ArgumentArity.ZeroOrMore,
     };
     private static readonly Option<double[]> Scales =
-        new("--scale") { Description = "1 is six million lines of orders, or 200,000 credits; may be repeated; without it 0.05 and 0.5, or 1 for films" };
+        new("--scale") { Description = "1 is six million lines of orders, or 200,000 credits; may be repeated; without it 0.05 and 0.5, or else 1" };
     private static readonly Option<bool> Films = new("--films") { Description = "Instead 30 joins over films, people and credits, through PostgreSQL's port" };
+    private static readonly Option<bool> Shop = new("--shop") { Description = "Instead 20 queries of mappers, over tables that CREATE TABLE has made" };
     private static readonly Option<string[]> Sides = new Option<string[]>("--side")
     {
         Description = "Measure only this system, and show the kept figures of the others; may be repeated",
@@ -29,14 +30,14 @@ internal static class JoinsCommand
 
     public static Command Create() =>
         new("joins", "The CPU of 22 queries derived from TPC-H beside PostgreSQL and DuckDB, with answers compared")
-        { Names, Scales, Films, Sides, Rounds, Keep, Spread };
+        { Names, Scales, Films, Shop, Sides, Rounds, Keep, Spread };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
         var ours = new Lazy<SystemUnderTest>(() => settings.Build(Console.WriteLine));
         try
         {
-            var name = parse.GetValue(Films) ? "films" : "joins";
+            var name = parse.GetValue(Films) ? "films" : parse.GetValue(Shop) ? "shop" : "joins";
             var scales = parse.GetValue(Scales) is [_, ..] given ? given : name == "joins" ? [0.05, 0.5] : [1];
             return scales.Sum(scale => Run(scale, Path.Combine(settings.Folder, $"{name}-{scale}"), ours, parse)) == 0 ? 0 : 1;
         }
@@ -50,13 +51,14 @@ internal static class JoinsCommand
     private static int Run(double scale, string folder, Lazy<SystemUnderTest> ours, ParseResult parse)
     {
         if (scale is not (>= 0.001 and <= 30)) throw new BenchFailure("a scale lies between 0.001 and 30");
-        var set = parse.GetValue(Films) ? TradeSet.Films(scale) : TradeSet.Trade(scale);
+        var set = parse.GetValue(Films) ? TradeSet.Films(scale) : parse.GetValue(Shop) ? TradeSet.Shop(scale) : TradeSet.Trade(scale);
         var (all, tables) = (set.Queries, set.Tables);
         var names = parse.GetValue(Names) is [_, ..] given ? given : [.. all.Select((_, place) => $"{place + 1}")];
         var statements = Array.ConvertAll(names, name => name.Contains(' ') ? name
             : all.ElementAtOrDefault(int.TryParse(name, out var number) ? number - 1 : -1)
             ?? throw new BenchFailure($"there is no query '{name}': take 1 to {all.Length}"));
         var isSpread = parse.GetValue(Spread);
+        if (isSpread && set.IsMadeBySql) throw new BenchFailure("CREATE TABLE makes no spread tables: leave out --spread");
         var runs = Array.ConvertAll(AllSides, side => new TradeRun(Path.Combine(folder, isSpread && side == "ours" ? "spread" : side)));
         Func<string, ITradeSide>[] starts =
         [

@@ -19,27 +19,27 @@ internal sealed class FilmTables(double scale)
 
     public TradeTable[] All =>
     [
-        new("kind", "id:Int name", Rows(Kinds.Length, 1, (key, _) => [key, Kinds[key - 1]])),
-        new("job", "id:Int name", Rows(Roles.Length, 2, (key, _) => [key, Roles[key - 1]])),
-        new("company", "id:Int name country", Rows(_companies, 3, (key, dice) =>
+        new("kind", "id:Int name", Made(Kinds.Length, 1, (key, _) => [key, Kinds[key - 1]])),
+        new("job", "id:Int name", Made(Roles.Length, 2, (key, _) => [key, Roles[key - 1]])),
+        new("company", "id:Int name country", Made(_companies, 3, (key, dice) =>
             [key, $"{Firms[key % Firms.Length]} Pictures {key}", Maybe(dice, 0.9, Countries[Skewed(dice, Countries.Length) - 1])])),
-        new("keyword", "id:Int word:String!", Rows(_keywords, 4, (key, _) => [key, $"{Words[key % Words.Length]}-{key}"])),
-        new("person", "id:Int name gender born:Int country", Rows(_people, 5, (key, dice) =>
+        new("keyword", "id:Int word:String!", Made(_keywords, 4, (key, _) => [key, $"{Words[key % Words.Length]}-{key}"])),
+        new("person", "id:Int name gender born:Int country", Made(_people, 5, (key, dice) =>
         [
             key, $"{Given[dice.Next(Given.Length)]} {Families[key % Families.Length]} {key}", Maybe(dice, 0.8, dice.Next(2) == 0 ? "f" : "m"),
             Maybe(dice, 0.6, dice.Next(1920, 2005)), Maybe(dice, 0.7, Countries[Skewed(dice, Countries.Length) - 1]),
         ])) { IsLarge = true },
-        new("film", "id:Int title kind_id:Int! year:Int! rating:Float votes:Int minutes:Int sequel_of:Int!", Rows(_films, 6, (key, dice) =>
+        new("film", "id:Int title kind_id:Int! year:Int! rating:Float votes:Int minutes:Int sequel_of:Int!", Made(_films, 6, (key, dice) =>
         [
             key, $"{string.Join(' ', dice.GetItems(Words, dice.Next(1, 4)))} {key}", Skewed(dice, Kinds.Length),
             Maybe(dice, 0.97, 2025 - (int)(75 * Math.Pow(dice.NextDouble(), 1.6))), Maybe(dice, 0.85, (dice.Next(10, 51) + dice.Next(51)) / 10d),
             Skewed(dice, 100_000), Maybe(dice, 0.9, dice.Next(5, 200)), Maybe(dice, 0.08, dice.Next(_films) + 1),
         ])) { IsLarge = true },
-        new("made", "id:Int film_id:Int! company_id:Int! note", Rows(Scaled(40_000, scale), 7, (key, dice) =>
+        new("made", "id:Int film_id:Int! company_id:Int! note", Made(Scaled(40_000, scale), 7, (key, dice) =>
             [key, dice.Next(_films) + 1, Skewed(dice, _companies), Maybe(dice, 0.4, dice.Next(3) == 0 ? "production" : "distribution")])),
-        new("tag", "id:Int film_id:Int! keyword_id:Int!", Rows(Scaled(80_000, scale), 8, (key, dice) => [key, AnyFilm(dice), Skewed(dice, _keywords)]))
+        new("tag", "id:Int film_id:Int! keyword_id:Int!", Made(Scaled(80_000, scale), 8, (key, dice) => [key, AnyFilm(dice), Skewed(dice, _keywords)]))
         { IsLarge = true },
-        new("credit", "id:Int film_id:Int! person_id:Int! job_id:Int billing:Int part fee:Int", Rows(Scaled(200_000, scale), 9, (key, dice) =>
+        new("credit", "id:Int film_id:Int! person_id:Int! job_id:Int billing:Int part fee:Int", Made(Scaled(200_000, scale), 9, (key, dice) =>
         [
             key, AnyFilm(dice), Skewed(dice, _people), Skewed(dice, Roles.Length), Maybe(dice, 0.7, Skewed(dice, 40)),
             Maybe(dice, 0.5, $"the {Words[dice.Next(Words.Length)]}"), Maybe(dice, 0.6, 100 * Skewed(dice, 5000)),
@@ -53,7 +53,7 @@ internal sealed class FilmTables(double scale)
 
     public static object? Maybe(Random dice, double chance, object value) => dice.NextDouble() < chance ? value : null;
 
-    public static IEnumerable<object?[]> Rows(int count, int seed, Func<int, Random, object?[]> row)
+    public static IEnumerable<object?[]> Made(int count, int seed, Func<int, Random, object?[]> row)
     {
         var dice = new Random(seed);
         for (var key = 1; key <= count; key++) yield return row(key, dice);

@@ -17,6 +17,23 @@ internal static class PortRows
         return connection;
     }
 
+    /// <summary>Makes a table and fills it, in pieces that one transaction holds.</summary>
+    public static void Load(NpgsqlConnection connection, TradeTable table)
+    {
+        var indexes = table.Fields.Where(one => one.IsIndexed).Select(one => $"CREATE INDEX ON {table.Name} ({one.Name})");
+        foreach (var statement in indexes.Prepend($"{table.Create[..^1]}, PRIMARY KEY ({table.Fields[0].Name}))"))
+        {
+            using var command = new NpgsqlCommand(statement, connection);
+            command.ExecuteNonQuery();
+        }
+
+        foreach (var lines in table.Lines.Chunk(5000))
+        {
+            using var copy = connection.BeginTextImport($"COPY {table.Name} FROM STDIN");
+            foreach (var line in lines) copy.WriteLine(line);
+        }
+    }
+
     /// <summary>A refusal counts as an answer that differs, so that the other queries are still measured.</summary>
     public static string[][] Ask(NpgsqlConnection connection, string statement)
     {

@@ -30,17 +30,18 @@ internal sealed class OurSide : ITradeSide
     private readonly BenchNode _node;
     private readonly BenchClient _client;
     private readonly NpgsqlConnection? _port;
+    private readonly bool _isMadeBySql;
 
     public OurSide(SystemUnderTest system, string folder, TradeSet set)
     {
-        var tables = set.Tables;
+        (var tables, _isMadeBySql) = (set.Tables, set.IsMadeBySql);
         _node = new BenchNode(system, "node", "127.0.0.52", folder) { PostgresPort = set.IsThroughPort ? PortRows.Port : null };
-        _node.AddApplication(
-            "trade", ("schema.graphql", string.Concat(tables.Select(table => table.Schema))), ("config.yaml", "graphqlSchema:\n  files: '*.graphql'\n"));
+        var schema = string.Concat(tables.Select(table => table.Schema));
+        if (!_isMadeBySql) _node.AddApplication("trade", ("schema.graphql", schema), ("config.yaml", "graphqlSchema:\n  files: '*.graphql'\n"));
         _node.Start();
         _client = new BenchClient(_node.Operations);
         Wait.Until("the tables exist", TimeSpan.FromMinutes(1),
-            () => _client.Try($$"""{"operation":"describe_table","table":"{{tables[^1].Name}}"}""").Status == 200);
+            () => _isMadeBySql || _client.Try($$"""{"operation":"describe_table","table":"{{tables[^1].Name}}"}""").Status == 200);
         _port = set.IsThroughPort ? PortRows.Open(_node) : null;
     }
 
@@ -48,6 +49,12 @@ internal sealed class OurSide : ITradeSide
 
     public void Load(TradeTable table)
     {
+        if (_isMadeBySql)
+        {
+            PortRows.Load(_port!, table);
+            return;
+        }
+
         foreach (var records in table.Rows.Select(row => table.Fields.Select(one => one.Name).Zip(row).ToDictionary()).Chunk(2000))
             _client.Run(JsonSerializer.Serialize(new { operation = "insert", database = "data", table = table.Name, records }));
     }
