@@ -17,7 +17,7 @@ namespace Harper.Tests.Sql;
 /// <summary>Runs a SELECT, and counts the records that its searches give.</summary>
 internal sealed class CountingHost(ISqlHost inner) : ISqlHost
 {
-    private long _records;
+    private long _records, _searches;
 
     public IQueryScope Scope => inner.Scope;
 
@@ -29,7 +29,11 @@ internal sealed class CountingHost(ISqlHost inner) : ISqlHost
 
     public MemoryLease Memory => inner.Memory;
 
-    public static async Task<(string Answer, long Records)> RunAsync(SqlNode node, string sql)
+    public static Task<(string Answer, long Records)> RunAsync(SqlNode node, string sql) => RunAsync(node, sql, host => host._records);
+
+    public static Task<(string Answer, long Searches)> SearchesAsync(SqlNode node, string sql) => RunAsync(node, sql, host => host._searches);
+
+    private static async Task<(string, long)> RunAsync(SqlNode node, string sql, Func<CountingHost, long> count)
     {
         var settings = new OperationSettings { ReadDeadline = Wait.Deadline };
         using var host = new SqlHost(
@@ -38,13 +42,14 @@ internal sealed class CountingHost(ISqlHost inner) : ISqlHost
         var (counting, answer) = (new CountingHost(host), new ArrayBufferWriter<byte>());
         var statement = SqlStatement.Parse(OperationFields.ParseObject(JsonSerializer.SerializeToUtf8Bytes(new { sql })), settings.Memory);
         await using (var json = new Utf8JsonWriter(answer)) await statement.Read(counting)(json, () => ValueTask.CompletedTask);
-        return (JsonElement.Parse(answer.WrittenSpan)[0].EnumerateObject().First().Value.ToString(), counting._records);
+        return (JsonElement.Parse(answer.WrittenSpan)[0].EnumerateObject().First().Value.ToString(), count(counting));
     }
 
     public double NextRandom() => inner.NextRandom();
 
     public async IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query)
     {
+        _searches++;
         await foreach (var record in inner.SearchAsync(database, table, query))
         {
             _records++;

@@ -15,7 +15,20 @@ public sealed class SameAsPostgresSpecs(Kennel kennel) : IClassFixture<Kennel>
     public Task Written_statements_should_give_the_same_as_texts_and_in_binary() => CompareWrittenAsync(kennel.Node);
 
     [Fact]
-    public Task Generated_statements_should_give_the_same_or_be_refused_by_name() => CompareGeneratedAsync(kennel.Node, LongRun.Scale(300, 2000));
+    public Task Generated_statements_should_give_the_same_or_be_refused_by_name() =>
+        CompareGeneratedAsync(kennel.Node, new TypedDice(seed: 1).Next, LongRun.Scale(300, 2000));
+
+    [Fact]
+    public Task Generated_relations_should_give_the_same() => CompareGeneratedAsync(kennel.Node, new RelationDice(seed: 1).Next, LongRun.Scale(120, 2000));
+
+    [Fact]
+    public async Task A_lateral_join_should_run_only_for_the_rows_of_its_page_and_of_its_outer_row()
+    {
+        const string joined = "dog d LEFT JOIN LATERAL (SELECT 12 / (d.id - 5) + count(*) AS n FROM breed b WHERE b.id = d.breed) x ON true";
+        await using var ours = await Kennel.OpenAsync(kennel.Node.Address);
+        Assert.Equal("n:20; -5; -3", await AnswerAsync(ours, $"SELECT x.n FROM {joined} WHERE d.id > 0 ORDER BY d.id > 3, d.id DESC LIMIT 2"));
+        Assert.Equal("max:20; -2", await AnswerAsync(ours, $"SELECT (SELECT max(x.n) FROM {joined} WHERE d.breed = o.id) FROM breed o WHERE o.id = 1"));
+    }
 
     [LongRunFact]
     public async Task Spread_strict_and_agreed_tables_should_give_the_same()
@@ -37,7 +50,8 @@ public sealed class SameAsPostgresSpecs(Kennel kennel) : IClassFixture<Kennel>
             await Wait.UntilAsync(() => IsReady(a, kind) && IsReady(b, kind) && IsReady(c, kind), $"all nodes have the tables with {kind}");
             await Kennel.FillAsync(a.Address);
             await CompareWrittenAsync(a);
-            await CompareGeneratedAsync(a, 200);
+            await CompareGeneratedAsync(a, new TypedDice(seed: 1).Next, 200);
+            await CompareGeneratedAsync(a, new RelationDice(seed: 1).Next, 60);
             foreach (var table in (string[])["dog", "breed"]) await a.CallAsync(new { operation = "drop_table", table, replicated = true });
         }
 
@@ -125,13 +139,13 @@ public sealed class SameAsPostgresSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.True(differences.Count == 0, string.Join('\n', differences) + node.Output);
     }
 
-    private async Task CompareGeneratedAsync(TestNode node, int count)
+    private async Task CompareGeneratedAsync(TestNode node, Func<string> draw, int count)
     {
         await using NpgsqlConnection real = await Kennel.OpenAsync(await kennel.PostgresAsync()), ours = await Kennel.OpenAsync(node.Address);
-        var (dice, differences, equal) = (new TypedDice(seed: 1), new List<string>(), 0);
+        var (differences, equal) = (new List<string>(), 0);
         for (var turn = 0; turn < count; turn++)
         {
-            var sql = dice.Next();
+            var sql = draw();
             var (expected, actual) = (await AnswerAsync(real, sql), await AnswerAsync(ours, sql));
 
             // Whether a value that overflows is computed at all depends on the plan.

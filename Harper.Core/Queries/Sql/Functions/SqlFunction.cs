@@ -16,6 +16,9 @@ internal sealed record SqlFunction(string Names, int Least, int Most, Func<objec
     /// <summary>The same for two numbers, without boxes. NaN: only <see cref="Apply"/> can tell.</summary>
     public Func<double, double, double>? OfNumbers { get; init; }
 
+    /// <summary>No value makes it fail. The planner knows that of the functions of the engine by their names.</summary>
+    public bool NeverFails { get; init; }
+
     public string Arity => ArityOf(Least, Most);
 
     public static string ArityOf(int least, int most) => least != most ? $"{least} to {most} arguments" : least == 1 ? "1 argument" : $"{least} arguments";

@@ -4,7 +4,8 @@ using Harper.Core.Sql.Syntax;
 namespace Harper.Core.Sql.Nesting;
 
 /// <summary>A step that checks conditions and then computes values into slots. Unlike other steps it can wait for sub-selects.</summary>
-internal sealed class ComputedSlots(ColumnBinder binder)
+/// <param name="ahead">How many rows first wait before it (<see cref="RowsAhead"/>); 0: each must be the one that was read last.</param>
+internal sealed class ComputedSlots(ColumnBinder binder, int ahead)
 {
     private readonly List<Expression> _conditions = [], _fields = [];
     private readonly List<(Expression Value, int Slot)> _values = [];
@@ -47,7 +48,8 @@ internal sealed class ComputedSlots(ColumnBinder binder)
     {
         if (IsEmpty) return null;
         var (conditions, values) = (formulas.Of(_conditions), formulas.Of(_values.Select(computed => computed.Value)));
-        return rows => ComputeAsync(rows, conditions, values);
+        var waits = ahead > 0 && _conditions.Concat(_values.Select(computed => computed.Value)).Any(SubSelect.IsNeededFor);
+        return rows => ComputeAsync(waits ? RowsAhead.Of(rows, ahead, binder) : rows, conditions, values);
     }
 
     private async IAsyncEnumerable<object?[]> ComputeAsync(IAsyncEnumerable<object?[]> rows, Formula[] conditions, Formula[] values)

@@ -13,7 +13,9 @@ internal static class InnerSteps
     public static (BoundSelect Select, IEnumerable<object?[]> Steps) Lift(BoundSelect select)
     {
         var binder = select.Binder;
-        var (joined, grouped, shown) = (new ComputedSlots(binder), new ComputedSlots(binder), new ComputedSlots(binder));
+        var ahead = select.IsProbed || select.Limit < RowsAhead.Few ? RowsAhead.Few : RowsAhead.Usual;
+        var (joined, grouped, shown) = (new ComputedSlots(binder, ahead), new ComputedSlots(binder, ahead), new ComputedSlots(binder, ahead));
+        var page = new PageValues(select);
         var windows = new WindowSteps(binder, grouped);
         var where = joined.Take(select.Where);
         var keys = select.Keys.ConvertAll(joined.Lift);
@@ -26,13 +28,15 @@ internal static class InnerSteps
             Having = having,
             First = null,
             Ranked = select.First is Call isFirst ? RankedRows.Of(select, isFirst.Arguments[0], isFirst) : select.Ranked,
-            Items = select.Items.ConvertAll(item => item with { Value = shown.Lift(Plain(item.Value)) }),
+            Items = [.. select.Items.Select((item, column) =>
+                item with { Value = PageValues.MayWait(select, item.Value) ? page.Postpone(column, item.Value) : shown.Lift(Plain(item.Value)) })],
             Order = select.Order.ConvertAll(term => term with { Value = shown.Lift(Plain(term.Value)) }),
         };
         lifted = lifted with
         {
             StepSlots = [.. joined.Inputs, .. grouped.Inputs, .. shown.Inputs],
             AfterJoins = joined.StepOf(new Formulas(binder.Scope.Run)),
+            AfterPage = page.Step,
             AfterGroups = grouped.IsEmpty && shown.IsEmpty && !select.HasWindows ? null
                 : formulas => Chain(grouped.StepOf(formulas), windows.Apply, shown.StepOf(formulas)),
         };

@@ -50,7 +50,7 @@ internal static class JoinSubSelects
         var (table, run) = (binder.Tables[number], binder.Scope.Run);
         var source = table.Source with { Join = JoinKind.Inner, On = null, Using = [] };
         var alone = new ColumnBinder([new BoundTable(source, table.Definition) { Rows = table.Rows }], binder.Scope);
-        var computed = new ComputedSlots(alone);
+        var computed = new ComputedSlots(alone, RowsAhead.Usual);
         var items = table.Slots.Keys.Select(name => new SelectItem(
             added.Find(item => item.Name == name) is { } item ? computed.Lift(Own(item.Value)) : alone.FieldOf(source.At, 0, name), name)).ToList();
         var own = where.Where(condition => TablesOf(condition) is [var only] && only == number

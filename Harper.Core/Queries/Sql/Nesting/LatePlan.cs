@@ -19,7 +19,10 @@ internal sealed class LatePlan
     private readonly StatementState _state;
     private readonly bool _isChange;
 
-    /// <summary>Takes over once reading the tables a single time is cheaper; null: it never is.</summary>
+    /// <summary>The sub-selects that no row of this SELECT changes.</summary>
+    private readonly List<SubSelect> _early;
+
+    /// <summary>Reads the tables for many outer rows at once; null: each run reads its own.</summary>
     private readonly OuterMatching? _matching;
 
     /// <summary>It finds the mistakes before any record is read.</summary>
@@ -29,6 +32,7 @@ internal sealed class LatePlan
     private LatePlan(BoundSelect select, bool isChange)
     {
         (_written, _state, _isChange) = (select, select.Binder.Scope.State, isChange);
+        _early = SubSelects.FindAll(sub => !sub.IsForEachRow);
         (_lifted, _windows) = isChange ? (select, []) : InnerSteps.Lift(select);
         _matching = select is { UsesOuter: true, JoinsUseOuter: false } ? OuterMatching.Of(_lifted) : null;
         _first = Plan(_lifted, []);
@@ -37,6 +41,11 @@ internal sealed class LatePlan
     private List<SubSelect> SubSelects => _written.Binder.SubSelects;
 
     private bool MayJoin => !_isChange && !_written.UsesOuter && _first.Tables.Length > 0 && SubSelects.Count > 0 && !_state.Run.AsksSubtracted;
+
+    /// <summary>A plan that is made for the values of one outer row can search by them.</summary>
+    private bool GainsFromValues => _written.UsesOuter && Array.Exists(_written.Binder.Tables, table => table.Rows is null)
+        && _written.Binder.Tables.Select(table => table.On).Append(_lifted.Where).Concat(_lifted.Order.Select(term => term.Value))
+            .Any(value => value is not null && Formulas.HasLatePart(value));
 
     public static SelectPlan Of(BoundSelect select) =>
         select is { Binder.SubSelects.Count: 0, HasWindows: false, UsesOuter: false } ? Plain(select) : new LatePlan(select, isChange: false).First();
@@ -51,16 +60,17 @@ internal sealed class LatePlan
         return Sharing.HoldersWork.AddedTo(select.IgnoresOrder ? plan with { Sort = [] } : plan, select);
     }
 
-    private SelectPlan First() => !_written.UsesOuter && SubSelects.Count == 0 ? _first
+    private SelectPlan First() => _matching is null && !GainsFromValues && (_written.UsesOuter ? _early is [] : SubSelects.Count == 0) ? _first
         : _first with { Final = FinalAsync, Expected = () => _last ?? Joined(_first, Unread(), select => select) };
 
     private async ValueTask<SelectPlan> FinalAsync()
     {
         if (!_written.UsesOuter && _last is not null) return _last;
         var unread = Unread();
-        var early = SubSelects.FindAll(sub => !sub.IsForEachRow && !unread.Contains(sub));
+        var early = unread is [] ? _early : _early.FindAll(sub => !unread.Contains(sub));
         foreach (var sub in early) await sub.PrepareAsync().ConfigureAwait(false);
-        if (_matching?.IsDue() == true && await _matching.PlanAsync(select => Plan(select, [])).ConfigureAwait(false) is { } matched) return matched;
+        if (_matching is not null && await _matching.PlanAsync(select => Plan(select, [])).ConfigureAwait(false) is { } matched) return matched;
+        if (_written.UsesOuter && !GainsFromValues) return _first;
         foreach (var risks in MayJoin ? new SubSelectJoins(_written, _first).WorthTrying() : []) await risks.TryAsync().ConfigureAwait(false);
         var isSame = unread.Count > 0 || (early.Count == 0 && !_written.UsesOuter);
         return _last = _state.WithValues(() => Joined(isSame ? _first : Plan(Narrowed(_lifted), []), unread, Narrowed));
@@ -77,7 +87,7 @@ internal sealed class LatePlan
     {
         var steps = SubSelects.Except(joined).SelectMany(sub => sub.Steps).Concat(_windows);
         var plan = _isChange ? new SelectPlanner(select, _state.Run).PlanChange() : Plain(select);
-        return plan with { InnerSteps = _matching is null ? steps : steps.Prepend(_matching.Step) };
+        return plan with { AfterPage = select.AfterPage, InnerSteps = _matching is null ? steps : steps.Prepend(_matching.Step) };
     }
 
     /// <summary>Gives each IN with a small sub-select the list of its values, and lets a larger one filter the tables.</summary>

@@ -1,82 +1,125 @@
-using Harper.Core.Operations;
 using Harper.Core.Search;
-using Harper.Core.Sql.Keeping;
+using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Nesting;
 
 /// <summary>
-/// Serves a sub-select whose WHERE wants values to equal those of the outer row. Its tables are read and joined once, and each run finds its rows by hash.
+/// Serves a sub-select whose WHERE wants values to equal those of the outer row. Its tables are read and joined once for the keys of many outer rows, or for
+/// all, and each run finds its rows by hash. All else is computed only in the runs, so nothing fails for a row that does not ask.
 /// </summary>
 internal sealed class OuterMatching
 {
+    private const int ManyPartners = 32;
+
     private readonly BoundSelect _select;
     private readonly StatementState _state;
     private readonly OuterTies _ties;
-    private long? _runsLeft;
+
+    /// <summary>The equality by whose column batches are read; -1: there are none.</summary>
+    private int _part;
+
+    /// <summary>The keys of the batch at hand, and how many runs it has served.</summary>
+    private HashSet<object?> _keys = [];
+    private int _served = RowsAhead.Usual / RowsAhead.Growth;
+
+    /// <summary>What runs and batches may still cost, in records, before the tables are read for all keys; null: there was no run.</summary>
+    private double? _credit;
+    private bool _hasAll;
+    private MatchedRows? _rows;
     private SelectPlan? _plan;
+    private Formula? _key;
 
-    private OuterMatching(BoundSelect select) => (_select, _state, _ties) = (select, select.Binder.Scope.State, new OuterTies(select));
+    private OuterMatching(BoundSelect select)
+    {
+        (_select, _state, _ties) = (select, select.Binder.Scope.State, new OuterTies(select));
+        var tables = select.Binder.Tables;
+        var column = _ties.Searched ?? _ties.Equal.Select(pair => pair.Inner).OfType<Field>().FirstOrDefault();
+        _part = column is null || tables[column.Table].Source.Join != JoinKind.Inner
+            || Array.Exists(tables, table => table.Rows is not null || table.Source.Join.HasFlag(JoinKind.Right))
+            ? -1 : _ties.Equal.FindIndex(pair => pair.Inner.IsSameAs(column));
+    }
 
-    /// <summary>A table of which an index serves an equality; null: there is none.</summary>
-    private BoundTable? Searched => _ties.Searched is { } inner ? _select.Binder.Tables[inner.Table] : null;
+    public object?[] Step => ["match", null, _part >= 0 ? "the outer rows in batches of keys, or by hash once that is cheaper"
+        : _ties.Searched is null ? "the outer row by hash" : "the outer row by key or index, or by hash once that is cheaper"];
 
-    public object?[] Step => ["match", null, Searched is null ? "the outer row by hash" : "the outer row by key or index, or by hash once that is cheaper"];
+    private MatchedRows Rows => _rows ??= new MatchedRows(_select, _ties);
+
+    /// <summary>A run of its own may read far fewer records than its key has.</summary>
+    private bool MayStopEarly => _select.IsProbed || _ties.Varying.Count > 0 || _ties.Equal.Count > 1 || (_select.IsGrouped
+        ? _select.Keys is [] && _select.Shown.SelectMany(value => value.Parts()).OfType<Call>().Where(Aggregates.Is)
+            .All(call => call.Name is "MIN" or "MAX" or "COUNT")
+        : _select.Limit is not null && (_select.Order is not [var first, ..] || IsInIndex(first.Value)));
 
     /// <summary>Null: no equality ties the SELECT to the outer row.</summary>
     /// <param name="select">Its tables and joins do not depend on the outer row.</param>
     public static OuterMatching? Of(BoundSelect select) =>
         select.Binder.Tables.Length > 0 && new OuterMatching(select) is { _ties.Equal.Count: > 0 } matching ? matching : null;
 
-    /// <summary>Counts a run, and returns whether the runs so far have cost as much as reading the tables.</summary>
-    public bool IsDue()
-    {
-        _runsLeft ??= Searched is not { Source.Database: var database, Definition: var table } ? 1
-            : 1 + (_state.Run.Host.Scope.View(database).Count(table, exact: false) / ReadRules.Of(table).RecordsPerRun);
-        return _runsLeft-- <= 0;
-    }
-
-    /// <summary>Null: a value has failed, perhaps for a row that nobody asks for. Each run must then search for its own rows.</summary>
+    /// <summary>The plan for the current outer row; null: this run must search for its own rows.</summary>
     public async ValueTask<SelectPlan?> PlanAsync(Func<BoundSelect, SelectPlan> plan)
     {
+        if (_keys.Count > 0 && Key() is var key && (key is null || _keys.Contains(key))) _served++;
+        else if (!_hasAll && !await ReadAsync().ConfigureAwait(false)) return null;
         if (_plan is not null) return _plan;
-        var (binder, formulas) = (_select.Binder, new Formulas(_state.Run));
-        var fields = binder.Tables.SelectMany((table, number) => table.Slots.Keys.ToList().Select(name => binder.FieldOf(0, number, name))).ToArray();
-        var items = _ties.Equal.Select(pair => pair.Inner).Concat(fields).Select(value => new SelectItem(value, "")).ToList();
-        var whole = new BoundSelect(binder, items, Conditions.All(_ties.Fixed)) { Names = [.. items.Select(item => item.Name)] };
-        var rows = new KeyedRows(_ties.Equal.Count, isSet: false, _state.Kept);
-        var source = new SelectSource(_state.WithValues(() => new SelectPlanner(whole, _state.Run).Plan()), [], _state.Run);
-        try
+        var formulas = new Formulas(_state.Run);
+        var (keys, filter) = (formulas.Of(_ties.Equal.Select(pair => pair.Outer)), formulas.All(_ties.Varying));
+        _select.Binder.Coming.Matching = this;
+        return _plan = plan(_select with
         {
-            await _state.ReadAsync(source, Keep, rows.CloseAsync).ConfigureAwait(false);
-        }
-        catch (OperationError error) when (error.Status == 400)
+            ReadsTables = false,
+            AfterJoins = _ => _select.AfterJoins?.Invoke(Rows.FindAsync(keys, filter)) ?? Rows.FindAsync(keys, filter),
+        });
+    }
+
+    /// <summary>The values of a column in the rows of the next runs, as far as these are at hand.</summary>
+    public IEnumerable<object?> Coming(Field field, int most) =>
+        _ties.Equal is [var (_, outer)] ? Rows.ValuesOf(field, _select.Binder.Coming.Of(outer, most)) : [];
+
+    private bool IsInIndex(Expression value) => Kinds.Forms.FieldIn(value) is { } field && _select.Binder.Tables[field.Table].Definition is var table
+        && (field.Name == table.PrimaryKey || table.Indexes.Any(index => index.Attributes.Contains(field.Name)));
+
+    private object? Key() => (_key ??= new Formulas(_state.Run).Of(_ties.Equal[_part].Outer))([]);
+
+    /// <summary>False: no rows are at hand for this run.</summary>
+    private async ValueTask<bool> ReadAsync()
+    {
+        var (isFirst, column) = (_credit is null, _part >= 0 ? (Field)_ties.Equal[_part].Inner : _ties.Searched);
+        var table = column is null ? null : _select.Binder.Tables[column.Table];
+        var records = table is null ? 0 : _state.Run.Sizes.Records(table);
+        _keys = [];
+        if (_credit < 0) return (_hasAll = await Rows.ReadAllAsync().ConfigureAwait(false)) || GiveUp();
+
+        // Without an index, each reading passes the whole table.
+        var cost = table is null ? 1 : ReadRules.Of(table.Definition).RecordsPerRun + (_ties.Searched is null ? records / 4 : 0);
+        _credit = (_credit ?? records) - cost;
+        if (_part < 0 || NextKeys() is not { } keys || (isFirst && keys.Count == 1)) return false;
+        var mostRows = MayStopEarly && _ties.Searched is not null ? 2L * ManyPartners * (keys.Count + ManyPartners) : long.MaxValue;
+        if (mostRows < long.MaxValue && _state.Run.Sizes.Values(table!, column!) is > 0 and var values && records > values * ManyPartners) _part = -1;
+        else if (await Rows.ReadAsync(_part, keys, mostRows).ConfigureAwait(false)) (_keys, _served, _credit) = (keys, 1, _credit - (Rows.Read / 2));
+        else _part = -1;
+        return _part >= 0;
+    }
+
+    /// <summary>A batch grows with the use that the one before had, since a condition may keep most outer rows from asking. Null: the key is null.</summary>
+    private HashSet<object?>? NextKeys()
+    {
+        if (Key() is not { } own) return null;
+        var (keys, most) = (new HashSet<object?>(SqlOrder.Equality) { own }, Math.Min(RowsAhead.Most, _served * RowsAhead.Growth));
+        var bytes = 0L;
+        foreach (var key in _select.Binder.Coming.Of(_ties.Equal[_part].Outer, most * RowsAhead.Growth))
         {
-            rows.Clear();
-            _runsLeft = long.MaxValue;
-            return null;
+            if (key is not null && keys.Add(key)) bytes += SqlValue.Size(key);
+            if (keys.Count >= most || bytes > _state.Run.Host.StepBytes / 16) break;
         }
 
-        var (key, filter) = (formulas.Of(_ties.Equal.Select(pair => pair.Outer)), formulas.All(_ties.Varying));
-        return _plan = plan(_select with { ReadsTables = false, AfterJoins = _ => _select.AfterJoins?.Invoke(MatchesAsync()) ?? MatchesAsync() });
+        return keys;
+    }
 
-        bool Keep(object?[] row)
-        {
-            // Null equals nothing.
-            if (Array.IndexOf(row, null, 0, _ties.Equal.Count) < 0) rows.Add(row[..items.Count]);
-            return true;
-        }
-
-        async IAsyncEnumerable<object?[]> MatchesAsync()
-        {
-            foreach (var kept in rows.Find(Formulas.Evaluate(key, [])))
-            {
-                await _state.Run.NextRowAsync().ConfigureAwait(false);
-                var row = new object?[binder.Width];
-                for (var index = 0; index < fields.Length; index++) row[fields[index].Slot] = kept[_ties.Equal.Count + index];
-                if (Formulas.Holds(filter, row)) yield return row;
-            }
-        }
+    private bool GiveUp()
+    {
+        _credit = double.PositiveInfinity;
+        return false;
     }
 }

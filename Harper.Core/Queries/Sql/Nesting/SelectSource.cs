@@ -30,6 +30,9 @@ internal sealed class SelectSource(SelectPlan plan, SourceColumn[] columns, SqlR
         }
     }
 
+    public override IEnumerable<object?> Coming(int column, int most) =>
+        Select is { UsesOuter: true } ? Select.Binder.Coming.Of(Select.Items[column].Value, most) : [];
+
     public override IAsyncEnumerable<object?[]> ReadAsync() => plan.Limit == 0 ? AsyncEnumerable.Empty<object?[]>() : SelectRows.Of(Checked, run);
 
     public override IEnumerable<Task?> Read(Cell[] row, int[] slots, RowWish? wish)
@@ -43,6 +46,8 @@ internal sealed class SelectSource(SelectPlan plan, SourceColumn[] columns, SqlR
     {
         if (Checked is not { Tables: [.., var last], Groups: not { Key.Length: 0 } }) return 1;
         var rows = (last.Estimate ?? run.Sizes.Of(last, TableSizes.IsLarge(Records)).Rows) / (plan.Groups is null ? 1 : 10);
+        if (Select is { UsesOuter: true } tied && new OuterTies(tied).Searched is { } key && tied.Binder.Tables[key.Table] is var table)
+            rows = Math.Min(rows, run.Sizes.Values(table, key) is > 0 and var values ? run.Sizes.Records(table) / values : rows);
         return (long)Math.Clamp(Math.Min(rows, plan.Limit ?? rows), 1, 1e12);
     }
 }

@@ -15,7 +15,7 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
     /// <summary>Each join is a step on the stack, and has its own memory.</summary>
     private const int MostJoins = 16;
 
-    private const int ManyPartners = 32;
+    private const int ManyPartners = 32, FewOfAll = 8;
 
     private readonly SqlRun _run = select.Binder.Scope.Run;
     private readonly List<TablePlan> _joins = [];
@@ -70,10 +70,13 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
 
         // The values of the answer are needed only for the rows of its page.
         if (Wanted is { } wanted && select.Binder.SubSelects.Exists(sub => sub.IsForEachRow)) _rows = Math.Min(OuterRows, wanted);
+
+        // A join would compute them for all rows that are sorted.
+        var waits = Wanted is null && select.Limit * FewOfAll < OuterRows;
         var rewritten = select with
         {
             Where = Conditions.All(where),
-            Items = select.Items.ConvertAll(item => item with { Value = Shown(item.Value) }),
+            Items = select.Items.ConvertAll(item => waits && PageValues.MayWait(select, item.Value) ? item : item with { Value = Shown(item.Value) }),
             Order = select.Order.ConvertAll(term => term with { Value = Shown(term.Value) }),
         };
         return _joins.Count == 0 ? null : (rewritten with { Joins = [.. _joins] }, _values.Keys);

@@ -29,7 +29,7 @@ internal static class Alternatives
     /// <summary>Only such an expression may be computed for rows that a condition before it would have kept from it.</summary>
     public static bool NeverFails(Expression value) => value is not Call call || call.Detail is OuterValue
         || (Formulas.IsConstant(call) && !call.Parts().Any(part => part is Call { Detail: not null } or Call { Function: not null }))
-        || ((call.IsComparison || IsPlainLike(call)
+        || ((call.IsComparison || IsPlainLike(call) || call.Function is { NeverFails: true }
                 || (call.Name == "-" && Array.TrueForAll(call.Arguments, IsNumber))
                 || call.Name is "AND" or "OR" or "NOT" or "IS" or "CASE" or "COALESCE" or "+" or "*" or "/" or "%" or "LENGTH" or "ROUND" or "LOWER" or "UPPER"
                     or "IF" or "IIF" or "IFNULL" or "NULLIF" or "ABS" or "->" or DateFunctions.AsTimeName or CalendarFunctions.IsDateName

@@ -76,4 +76,7 @@ internal sealed record BoundSelect(ColumnBinder Binder, List<SelectItem> Items, 
 
     /// <summary>Makes <see cref="SelectPlan.AfterGroups"/> with the formulas that know the aggregates.</summary>
     public Func<Formulas, RowStep>? AfterGroups { get; init; }
+
+    /// <inheritdoc cref="SelectPlan.AfterPage"/>
+    public RowStep? AfterPage { get; init; }
 }

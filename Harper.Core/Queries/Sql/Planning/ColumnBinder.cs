@@ -34,6 +34,8 @@ internal sealed class ColumnBinder
 
     public BoundTable[] Tables { get; }
 
+    public ComingValues Coming => field ??= new ComingValues(this);
+
     /// <summary>The statement is an UPDATE or a DELETE.</summary>
     public bool IsWrite { get; set; }
 

@@ -19,6 +19,9 @@ internal abstract class RowSource
     /// <summary>What EXPLAIN shows before the step that reads these rows.</summary>
     public virtual IEnumerable<object?[]> Steps => [];
 
+    /// <inheritdoc cref="Nesting.ComingValues.Of"/>
+    public virtual IEnumerable<object?> Coming(int column, int most) => [];
+
     /// <summary>Each row begins with the values of <see cref="Columns"/>. A reader must not change it.</summary>
     public abstract IAsyncEnumerable<object?[]> ReadAsync();
 

@@ -97,7 +97,7 @@ internal sealed class SelectBinder
         var changed = _binder.Tables[0].Source;
         foreach (var table in _binder.Scope.State.Tables.Where(table => (table.Source.Database, table.Source.Table) == (changed.Database, changed.Table)))
             foreach (var name in table.Slots.Keys.ToList()) _binder.FieldOf(changed.At, 0, name);
-        var computed = new ComputedSlots(_binder);
+        var computed = new ComputedSlots(_binder, ahead: 0);
         bound = bound with { Where = computed.Take(where), Items = items.ConvertAll(item => item with { Value = computed.Lift(item.Value) }) };
         return LatePlan.OfChange(bound with { AfterJoins = computed.StepOf(new Formulas(_run)) });
     }

@@ -33,6 +33,9 @@ internal sealed record SelectPlan(
     /// <summary>Comes before <see cref="Values"/>: windows, and the sub-selects of groups and columns.</summary>
     public RowStep? AfterGroups { get; init; }
 
+    /// <summary>The last step, whose rows are those of the answer: the columns that need a sub-select only for the page.</summary>
+    public RowStep? AfterPage { get; init; }
+
     /// <summary>Runs the sub-selects that no row changes, and returns the plan to run in place of this one; null: this plan is final.</summary>
     public Func<ValueTask<SelectPlan>>? Final { get; init; }
 

@@ -62,7 +62,9 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
         if (plan.IsSortedByFirst && wanted is { } enough) rows = UpToTies(rows, enough);
         if (plan.Sort.Length > 0)
             rows = Noted(new CellSorter(RowSorter.TermsFirst(plan.Values.Length, plan.Sort.Length), plan.Sort, wanted, run).Of(rows, Answer), "sort");
-        return plan is { Limit: null, Offset: 0 } ? rows : Noted(Page(rows, plan.Offset, plan.Limit ?? long.MaxValue), "limit");
+        if (plan is not { Limit: null, Offset: 0 }) rows = Noted(Page(rows, plan.Offset, plan.Limit ?? long.MaxValue), "limit");
+        return plan.AfterPage is not { } afterPage ? rows
+            : RowFlow.Unboxed(afterPage(RowFlow.BoxedAsync(rows, Answer, plan.Names.Length)), Answer, RowFlow.Slots(plan.Names.Length));
     }
 
     /// <summary>What DISTINCT tells the values of a column apart by.</summary>

@@ -70,7 +70,7 @@ internal sealed record Call(int At, string Name, Expression[] Arguments, bool Di
     /// <summary>What a call has besides its arguments: a sub-select, a window or an order.</summary>
     public object? Detail { get; init; }
 
-    /// <summary>The function of a typed statement, which no other node knows; null: the name tells which. It may fail for any row.</summary>
+    /// <summary>The function of a typed statement, which no other node knows; null: the name tells which.</summary>
     public Functions.SqlFunction? Function { get; init; }
 
     /// <summary>The first argument is compared with each of the others.</summary>

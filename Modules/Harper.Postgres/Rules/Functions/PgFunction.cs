@@ -30,11 +30,21 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
     /// <inheritdoc cref="SqlFunction.OfNumbers"/>
     public Func<double, double, double>? OfNumbers { get; init; }
 
+    /// <inheritdoc cref="SqlFunction.NeverFails"/>
+    public bool NeverFails { get; init; }
+
+    /// <summary>The function of the engine that is the same, and that holders know too; null: there is none.</summary>
+    public string? Native { get; init; }
+
     /// <param name="signature">Such as <c>text int4? > text</c>, where the second argument may be left out. Rows are <c>name:type name:type</c>.</param>
     public static PgFunction Strict(string names, string signature, Func<PgArguments, object?> apply) =>
         new(names, signature.Split('>')[0].Split(' ', StringSplitOptions.RemoveEmptyEntries), signature.Split('>')[1].Trim(), apply);
 
     public static PgFunction Lax(string names, string signature, Func<PgArguments, object?> apply) => Strict(names, signature, apply) with { TakesNull = true };
+
+    /// <summary>A strict function that has a result for all arguments.</summary>
+    public static PgFunction Total(string names, string signature, Func<PgArguments, object?> apply) =>
+        Strict(names, signature, apply) with { NeverFails = true };
 
     public static PgFunction Rows(string names, string signature, Func<PgArguments, object?> apply) =>
         Strict(names, signature, apply) with { GivesRows = true };

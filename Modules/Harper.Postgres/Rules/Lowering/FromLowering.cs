@@ -19,6 +19,9 @@ internal sealed class FromLowering(PgScope outer)
     /// <summary>The stored tables that it has met.</summary>
     public List<(PgFrom.Table Written, TableUse Use)> Uses { get; } = [];
 
+    /// <summary>The whole FROM of a SELECT; null: the statement is another.</summary>
+    public PgFrom? Whole { get; init; }
+
     /// <param name="where">Holds for every row of these tables that reaches the answer.</param>
     public Joined Lower(PgFrom? from, PgTerm? where) => _statement.Nested(() => from switch
     {
@@ -37,7 +40,7 @@ internal sealed class FromLowering(PgScope outer)
         Uses.Add((written, use));
         _statement.Uses[use.Alias] = use;
         _statement.Context.Locks?.NoteRead(use.Table);
-        return new Joined([pending.Rows.IsEmpty ? use.Source : use.Under(pending, Narrowing(names, where))], names);
+        return new Joined([pending.Rows.IsEmpty ? use.Source : use.Under(pending, Conditions.All(Narrowing(names, where, whole: null)))], names);
     }
 
     public Joined Beside(Joined left, PgFrom.Join join, PgTerm? where)
@@ -66,6 +69,14 @@ internal sealed class FromLowering(PgScope outer)
 
     private static IEnumerable<PgTerm> PartsOf(PgTerm? condition) =>
         condition switch { null => [], PgTerm.Operator { Sign: "and" } all => all.Sides.SelectMany(PartsOf), _ => [condition] };
+
+    private static IEnumerable<string?> NamesIn(PgFrom from) => from switch
+    {
+        PgFrom.Join join => [join.Alias, .. NamesIn(join.Left), .. NamesIn(join.Right)],
+        PgFrom.Table table => [table.Alias ?? table.Path[^1].Value],
+        PgFrom.Function function => [function.Alias ?? function.Call.Name],
+        _ => [from.Alias],
+    };
 
     private Joined BesideTables(Joined left, PgFrom.Join join, PgTerm? where)
     {
@@ -124,9 +135,11 @@ internal sealed class FromLowering(PgScope outer)
     }
 
     /// <summary>Those parts of a condition that need only these names. The planner cannot move them into rows that the dialect makes.</summary>
-    private Expression? Narrowing(PgNamespace names, PgTerm? where)
+    /// <param name="whole">Not null: a part may also name a table of a SELECT further out, which is none of these.</param>
+    private List<Expression> Narrowing(PgNamespace names, PgTerm? where, PgFrom? whole)
     {
-        var (alone, parts) = (outer.Inner(names).In("WHERE") with { Outer = null }, new List<Expression>());
+        var (alone, parts) = (outer.Inner(names).In("WHERE"), new List<Expression>());
+        alone = whole is null ? alone with { Outer = null } : alone with { WholeFrom = [.. NamesIn(whole).OfType<string>()] };
         (var wasNarrowing, _statement.IsNarrowing) = (_statement.IsNarrowing, true);
         foreach (var part in PartsOf(where))
         {
@@ -141,7 +154,7 @@ internal sealed class FromLowering(PgScope outer)
         }
 
         _statement.IsNarrowing = wasNarrowing;
-        return Conditions.All(parts);
+        return parts;
     }
 
     /// <summary>Each row on the left computes its partners as lists, which are then taken apart.</summary>
@@ -150,17 +163,19 @@ internal sealed class FromLowering(PgScope outer)
         var isPlain = join.On is null or PgTerm.Constant { Value: true };
         if (join.Kind.HasFlag(JoinKind.Right) || join.Using is not null || (join.Kind == JoinKind.Left && !isPlain))
             throw PgError.NotServed("this LATERAL join", "write ON true, and the condition within", join.At);
-        var inner = new SelectStatement(Lowered.ItemsOf(lists), left.Sources, _statement.Guards.OfRows(left.Sources, Narrowing(left.Names, where)));
-        var rows = MadeRows.Expanded(inner, lists.Count, least: join.Kind == JoinKind.Left ? 1 : 0);
+        var tested = Narrowing(left.Names, where, Whole);
+        var inner = new SelectStatement(Lowered.ItemsOf(lists), left.Sources, _statement.Guards.OfRows(left.Sources, Conditions.All(tested)));
+        var rows = new LateralRows(inner, lists.Count, join.Kind == JoinKind.Left, alias) { Tested = tested.Count == PartsOf(where).Count() ? where : null };
+        _statement.Laterals[rows.Rows] = rows;
         right = right.Optional(join.Kind == JoinKind.Left);
-        var both = new Joined([Lowered.SourceOf(rows, alias)], left.Names.Through(alias, value => Lowered.Add(inner.Items, value)).Beside(right));
+        var both = new Joined([Lowered.SourceOf(rows.Rows, alias)], left.Names.Through(alias, rows.HandOn).Beside(right));
         return isPlain ? both : AsOne(both, On(join, both.Names));
     }
 
     private Joined AsOne(Joined tables, Expression? where)
     {
         var (alias, inner) = (_statement.NewName(), new SelectStatement(Lowered.ItemsOf([]), tables.Sources, _statement.Guards.OfRows(tables.Sources, where)));
-        return new Joined([Lowered.SourceOf(new Derived(inner), alias)], tables.Names.Through(alias, value => Lowered.Add(inner.Items, value)));
+        return new Joined([Lowered.SourceOf(new Derived(inner), alias)], tables.Names.Through(alias, value => Lowered.Add(inner.Items, value.Value)));
     }
 
     private Expression? On(PgFrom.Join join, PgNamespace names) =>

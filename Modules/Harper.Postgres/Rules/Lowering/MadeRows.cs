@@ -16,13 +16,17 @@ internal sealed class MadeRows(IEnumerable<string> names, long estimate, Func<IA
 
     public override IEnumerable<object?[]> Steps => inner?.Steps ?? [];
 
+    /// <summary>The columns that are those of the inner rows.</summary>
+    private (int First, int End) Handed { get; init; }
+
     /// <summary>The rows of a SELECT whose first columns are lists. Each gives one row for each place in its lists.</summary>
     /// <param name="least">How many rows one with empty lists gives.</param>
     public static Provided Expanded(SelectStatement select, int lists, int least) => new(scope =>
     {
         var rows = SelectBinder.RowsOf(select, scope);
         var width = rows.Columns.Length;
-        return new MadeRows([.. rows.Columns.Select(column => column.Name), Ordinal], 10 * rows.Estimate, () => rows.ReadAsync().SelectMany(Each), rows);
+        return new MadeRows([.. rows.Columns.Select(column => column.Name), Ordinal], 10 * rows.Estimate, () => rows.ReadAsync().SelectMany(Each), rows)
+        { Handed = (lists, width) };
 
         IEnumerable<object?[]> Each(object?[] row)
         {
@@ -46,6 +50,8 @@ internal sealed class MadeRows(IEnumerable<string> names, long estimate, Func<IA
             yield return [""];
         }
     });
+
+    public override IEnumerable<object?> Coming(int column, int most) => column >= Handed.First && column < Handed.End ? inner!.Coming(column, most) : [];
 
     public override IAsyncEnumerable<object?[]> ReadAsync() => read();
 }

@@ -44,6 +44,8 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
     /// <summary>The sources that are tables or records of them, by their aliases.</summary>
     public Dictionary<string, TableUse> Uses => field ??= [];
 
+    public Dictionary<Relation, LateralRows> Laterals => field ??= new(ReferenceEqualityComparer.Instance);
+
     public static async ValueTask<PgLowering> OfAsync(PgStatement statement, PgContext context, PgType[] types, object?[]? values)
     {
         for (var place = 0; place < types.Length; place++) types[place] = PgColumnTypes.Resolved(types[place], context.Catalog);
@@ -174,11 +176,13 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         if (name == "set_config" && !OnlySets) throw PgError.NotServed("set_config within a query", "give it a SELECT of its own", at);
         var choice = Choose(at, name, arguments);
         var function = new SqlFunction(name, 0, SqlFunction.Many, (given, its) => choice.Apply(given, context, its), choice.Function.TakesNull)
-        { OfNumbers = choice.Function.OfNumbers };
+        { OfNumbers = choice.Function.OfNumbers, NeverFails = choice.Function.NeverFails };
 
         // The planner leaves a call where it stands if it has chance among its arguments.
         Typed[] chance = choice.Function.IsVolatile ? [Typed.Native(at, "RANDOM", PgType.Float8)] : [];
-        return Call(at, function, choice.Result, [.. arguments.Zip(choice.Types, (argument, type) => Convert(argument, type)), .. chance]);
+        var result = Call(at, function, choice.Result, [.. arguments.Zip(choice.Types, (argument, type) => Convert(argument, type)), .. chance]);
+        return choice.Function.Native is { } native && result.Value is Call call
+            ? result with { Value = call with { Name = native, Function = null } } : result;
     }
 
     public Typed Map(string name, Typed value, PgType result, Func<object, object?> map) =>

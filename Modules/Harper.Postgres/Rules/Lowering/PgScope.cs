@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Postgres;
 
@@ -43,7 +42,7 @@ internal sealed record PgNamespace(List<(string? Name, string? Schema, List<Scop
             ? throw PgError.Of("42712", $"table name \"{twice}\" specified more than once") : new([.. Tables, .. other.Tables], [.. Columns, .. other.Columns]);
 
     /// <summary>The same names for a SELECT further out. The inner one hands on each column that is used.</summary>
-    public PgNamespace Through(string alias, Func<Expression, string> handOn)
+    public PgNamespace Through(string alias, Func<Typed, string> handOn)
     {
         Dictionary<Func<int, Typed>, Typed> handed = [];
         return new(Tables.ConvertAll(table => table with { Columns = table.Columns.ConvertAll(Outer) }), Columns.ConvertAll(Outer));
@@ -51,7 +50,7 @@ internal sealed record PgNamespace(List<(string? Name, string? Schema, List<Scop
         ScopeColumn Outer(ScopeColumn column) =>
             column with { Use = at => handed.GetValueOrDefault(column.Use) ?? (handed[column.Use] = Handed(column.Use(at))) };
 
-        Typed Handed(Typed inner) => inner.From(alias, handOn(inner.Value), inner.At);
+        Typed Handed(Typed inner) => inner.From(alias, handOn(inner), inner.At);
     }
 }
 
@@ -79,6 +78,11 @@ internal sealed record PgScope(PgLowering Statement)
     /// <summary>Gets the relations that the query of a view names; null: nobody asks.</summary>
     public List<RelationUse>? Uses { get; init; }
 
+    /// <summary>
+    /// Not null: <see cref="Names"/> are only a part of a FROM that has these tables. So only a column that names another table may be one further out.
+    /// </summary>
+    public List<string>? WholeFrom { get; init; }
+
     public PgScope Inner(PgNamespace names) => new(Statement) { Outer = this, Common = Common, Names = names, Uses = Uses };
 
     public PgScope In(string? clause) => this with { Clause = clause, Expand = null };
@@ -92,7 +96,7 @@ internal sealed record PgScope(PgLowering Statement)
     public Typed? Find(PgName[] path, int at)
     {
         var found = path[^1].Among(path.Length == 1 ? Names.Columns : ColumnsOf(path[..^1], at), column => column.Name);
-        if (found is []) return path.Length == 1 ? Outer?.Find(path, at) : null;
+        if (found is []) return path.Length == 1 && WholeFrom is null ? Outer?.Find(path, at) : null;
         OnUse?.Invoke();
         return found is [var only] ? only.Use(at) : throw PgError.Of("42702", $"column reference \"{string.Join('.', path)}\" is ambiguous", at);
     }
@@ -105,7 +109,7 @@ internal sealed record PgScope(PgLowering Statement)
         var found = path[^1].Among(Names.Tables, table => table.Name);
         if (path is [.., { Value: not "public" } schema, _]) found = schema.Among(found, table => table.Schema);
         else if (path.Length > 1) found.RemoveAll(table => table.Schema is { } own && Statement.Context.Catalog.InnerOf(own) is not null);
-        if (found is []) return Outer?.FindTable(path, at);
+        if (found is []) return WholeFrom is null || path[^1].Among(WholeFrom, name => name) is [] ? Outer?.FindTable(path, at) : null;
         OnUse?.Invoke();
         return found is [var only] ? only.Columns : throw PgError.Of("42P09", $"table reference \"{path[^1]}\" is ambiguous", at);
     }

@@ -81,7 +81,7 @@ internal sealed class WriteLowering
         var items = (Change = Changing(use, all, change.Assignments, change.Where)).Query.Items;
         return new PgNamespace(all.Names.Tables[1..], all.Names.Columns[own.Names.Columns.Count..]).Through(returned.Alias, value =>
         {
-            Lowered.Add(items, value);
+            Lowered.Add(items, value.Value);
             return returned.Other(items.Count - 1);
         });
     }
