@@ -60,6 +60,13 @@ public sealed class DataAccess(
         this, databases, settings, _roles, computed,
         caller.IsNobody && (caller.Role.IsPublic || ReferenceEquals(caller.Role, RolePermission.None)) ? caller with { Role = PublicRights } : caller);
 
+    /// <summary>Says who runs the joins for which other nodes ask.</summary>
+    internal DataAccess JoiningSharesWith(Routing.ShareJoiner joiner)
+    {
+        spread?.Joiner ??= joiner;
+        return this;
+    }
+
     /// <summary>The same access under other limits, such as the longer deadline of a job.</summary>
     public DataAccess With(OperationSettings other) =>
         new(databases, other, _writes, computed, spread) { Scans = Scans, Subscribers = Subscribers, Vectors = Vectors };

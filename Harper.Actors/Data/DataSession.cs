@@ -160,6 +160,12 @@ public sealed class DataSession : IDisposable, IQueryScope
     internal IShareReader? SharesOf(TableAccess table, SearchQuery query, Action tick, CancellationToken cancellation) => RuleOf(table) is not null ? null
         : ReadsOf(table).SharesOf(ViewOf(table), DefinitionOf(table), Readable(table, query).Condition, table.Counts, tick, cancellation);
 
+    /// <summary>Holders that join know no rule by row either.</summary>
+    /// <param name="tables">Those of the part.</param>
+    internal Joiners? JoinersOf(TableAccess[] tables, JoinedPart part, Action tick, CancellationToken cancellation) =>
+        Array.Exists(tables, table => RuleOf(table) is not null) ? null
+            : ReadsOf(tables[0]).JoinersOf(ViewOf(tables[0]), Array.ConvertAll(tables, DefinitionOf), part, tick, cancellation);
+
     /// <summary>Runs a search, and tells how it went in place of its records.</summary>
     internal async ValueTask<SearchReport> ExplainAsync(TableAccess table, SearchQuery query, CancellationToken cancellation)
     {

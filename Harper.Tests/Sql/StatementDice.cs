@@ -42,6 +42,24 @@ internal sealed class StatementDice(int seed)
         };
     }
 
+    /// <summary>Groups of joined tables, mostly by x and id, with aggregates that several nodes can work on.</summary>
+    public string Totals()
+    {
+        string[] own = [Name()];
+        var from = $"FROM {Any(Tables)} {own[0]}";
+        for (var left = 1 + _random.Next(2); left > 0; left--)
+        {
+            var next = Name();
+            var tie = OneIn(4) ? Tie([next], own) : $"{next}.{Any("x", "x", "id")} = {Any(own)}.{Any("x", "x", "id")}";
+            from += $" {Any("", "", "LEFT")} JOIN {Any(Tables)} {next} ON {tie}{(OneIn(4) ? $" AND {Condition([.. own, next], 0)}" : "")}";
+            own = [.. own, next];
+        }
+
+        var (rows, key) = ($"{from}{Any("", $" WHERE {Condition(own, 0)}", $" WHERE {Column(own)} IN (1, 3)")}", Column(own));
+        var sums = $"COUNT({Any("*", Column(own))}), COALESCE(SUM({Column(own)} * {Column(own)}), 0), {Any("MIN", "MAX")}({Column(own)})";
+        return OneIn(4) ? $"SELECT {sums} {rows}" : $"SELECT {key}, {sums} {rows} GROUP BY 1{Any("", " HAVING COUNT(*) > 1")}{Any("", " ORDER BY 1")}";
+    }
+
     public string Change()
     {
         var (with, table) = (With(), Any(Tables));

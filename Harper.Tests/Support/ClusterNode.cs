@@ -112,12 +112,12 @@ public sealed class ClusterNode : IAsyncDisposable
         return body;
     }
 
-    public Task<OperationAnswer> AnswerAsync(object operation) => _dispatcher.RunAsync(
-        Encoding.UTF8.GetBytes(operation as string ?? JsonSerializer.Serialize(operation)), new Caller(Administrator, true), CallOrigin.Http, default);
+    public Task<OperationAnswer> AnswerAsync(object operation, Caller? caller = null) => _dispatcher.RunAsync(
+        Encoding.UTF8.GetBytes(operation as string ?? JsonSerializer.Serialize(operation)), caller ?? new(Administrator, true), CallOrigin.Http, default);
 
-    public async Task<(int Status, JsonElement Body)> TryCallAsync(object operation)
+    public async Task<(int Status, JsonElement Body)> TryCallAsync(object operation, Caller? caller = null)
     {
-        var answer = await AnswerAsync(operation);
+        var answer = await AnswerAsync(operation, caller);
         using var stream = new MemoryStream();
         await using (var writer = new Utf8JsonWriter(stream)) await answer.WriteToAsync(writer, default);
         using var document = JsonDocument.Parse(stream.ToArray());

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Harper.Actors.Transport;
+using Harper.Core.Residency;
 using Harper.Core.Wire;
 using Harper.Core.Wire.Control;
 
@@ -32,6 +33,9 @@ public sealed class TransportFaults
 
     /// <summary>The bytes that have come over the sockets which the node has dialled.</summary>
     public long Received => Interlocked.Read(ref _received);
+
+    /// <summary>Is told each question to a holder that got an answer, with the bytes of both.</summary>
+    public Action<HolderQuestion, int>? Answered { get; set; }
 
     public void Count(int bytes) => Interlocked.Add(ref _received, bytes);
 
@@ -111,6 +115,7 @@ public sealed class FaultyTransport(IPeerTransport inner, TransportFaults faults
 
     private sealed class FaultySocket(IPeerSocket inner, TransportFaults faults) : IPeerSocket
     {
+        private readonly ConcurrentDictionary<long, byte[]> _asked = new();
         private string? _database;
         private HeldReading? _held;
 
@@ -126,6 +131,7 @@ public sealed class FaultyTransport(IPeerTransport inner, TransportFaults faults
         {
             if (_database is null && ControlFrameCodec.IsControl(message.Span) && ControlFrameCodec.Decode(message.Span, FrameLimits.Default) is ControlFrame.PeerName name)
                 _database = name.Database.Value;
+            if (Watched(message) is ControlFrame.HolderRequest request) _asked[request.RequestId] = request.Question.ToArray();
             await LateAsync(cancellation);
             if (faults.HalfClosed || faults.TakesDrop()) return;
             if (faults.TakeTruncation() is >= 0 and var length) message = message[..Math.Min(length, message.Length)];
@@ -141,6 +147,8 @@ public sealed class FaultyTransport(IPeerTransport inner, TransportFaults faults
             }
             var message = await inner.ReceiveAsync(cancellation);
             faults.Count(message?.Length ?? 0);
+            if (Watched(message) is ControlFrame.HolderResponse response && _asked.TryRemove(response.RequestId, out var question))
+                faults.Answered?.Invoke(HolderQuestion.Read(question), question.Length + message!.Value.Length);
             if (message is { } came && faults.Hold is { IsReached: false } hold && hold.Takes(_database, came)) _held = hold;
             await LateAsync(cancellation);
             if (faults.Stalls?.Invoke() is not true) return message;
@@ -149,6 +157,9 @@ public sealed class FaultyTransport(IPeerTransport inner, TransportFaults faults
             await inner.DisposeAsync();
             return null;
         }
+
+        private ControlFrame? Watched(ReadOnlyMemory<byte>? message) => faults.Answered is not null && message is { } bytes
+            && ControlFrameCodec.IsControl(bytes.Span) ? ControlFrameCodec.Decode(bytes.Span, FrameLimits.Default) : null;
 
         private Task LateAsync(CancellationToken cancellation) => faults.Delay > TimeSpan.Zero ? Task.Delay(faults.Delay, cancellation) : Task.CompletedTask;
 

@@ -10,7 +10,7 @@ internal class ReadRules
     private static readonly ReadRules Whole = new();
 
     /// <summary>What beginning one search costs, in the units of <see cref="JoinCosts"/>.</summary>
-    public virtual double SearchCost => 30;
+    public virtual double SearchCost => JoinCosts.Seek;
 
     /// <summary>For so many records a scan costs as much as one run of a sub-select.</summary>
     public virtual int RecordsPerRun => 20;

@@ -44,6 +44,9 @@ public enum HolderTopic : byte
 
     /// <summary>A question of a search, with one for the rows that the node has replaced meanwhile.</summary>
     Watched = 26,
+
+    /// <summary>The groups of a join of the node's shares. It may name other tables of the database.</summary>
+    Joined = 27,
 }
 
 /// <summary>What one node asks another about spread tables. docs/internals/wire-protocol.md has the bytes; <see cref="HolderAnswer"/> has those of the answers.</summary>
@@ -65,7 +68,7 @@ public sealed record HolderQuestion(HolderTopic Topic, DatabaseName Database, Ta
 
     private bool HasBody =>
         Topic is HolderTopic.Reports or HolderTopic.Routed or HolderTopic.Write or HolderTopic.Attached or HolderTopic.MergedIndex or HolderTopic.Kinds
-            or HolderTopic.Watched;
+            or HolderTopic.Watched or HolderTopic.Joined;
 
     /// <exception cref="InvalidDataException">The bytes are no question.</exception>
     public static HolderQuestion Read(ReadOnlyMemory<byte> bytes)

@@ -35,6 +35,11 @@ internal class SpreadReadRules : ReadRules
     /// <summary>The store has only this node's share of the rows.</summary>
     private sealed class OfShare : SpreadReadRules
     {
+        /// <summary>A question and its answer for each node that is asked.</summary>
+        public override double SearchCost => 4000;
+
+        public override int RecordsPerRun => 4000;
+
         public override double Estimate(IReadView view, TableStore store, double matches) =>
             view.Count(store.Table, exact: false) * (store.Rows > 0 ? matches / store.Rows : 0.1);
     }

@@ -57,6 +57,9 @@ public sealed record SearchQuery(SearchCondition? Condition)
     /// <summary>The table is joined to a large one, so a scan takes blocks however small it is.</summary>
     internal bool PrefersBlocks { get; init; }
 
+    /// <summary>A holder that joins its shares reads all that it holds of the table, and not only the records that it answers for.</summary>
+    internal bool TakesAllHeld { get; init; }
+
     /// <summary>The records are only counted.</summary>
     internal bool IsCounted { get; init; }
 

@@ -27,6 +27,9 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
     /// <summary>The statement is an INSERT, an UPDATE or a DELETE.</summary>
     public bool Writes { get; init; }
 
+    /// <summary>It runs on a holder for another node, and has of each routed table only this node's share, in blocks.</summary>
+    public bool ReadsOwnShares { get; init; }
+
     /// <summary>Every value of the statement has its type already, so the binder converts and rewrites nothing.</summary>
     public bool IsTyped { get; init; }
 

@@ -24,6 +24,18 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
         return new SqlHost(session, settings, watched) { Data = data };
     }
 
+    /// <summary>Joins this node's shares for another node, which has asked the caller's role.</summary>
+    public static Routing.ShareJoiner Joiner(DataAccess data, SqlSettings settings) => async (database, part, shares, cancellation) =>
+    {
+        using var host = new SqlHost(data.Open(new Caller(null, SuperUser: true)), settings)
+        {
+            Shares = shares,
+            Now = DateTimeOffset.FromUnixTimeMilliseconds(part.Statement.Now),
+        };
+        host.Begin(cancellation);
+        return await Core.Sql.Sharing.ShareJoin.RunAsync(part, database, host).ConfigureAwait(false);
+    };
+
     public DataSession Session => session;
 
     ISqlNode ISqlHost.Node => this;
@@ -36,11 +48,14 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
 
     private DataAccess? Data { get; init; }
 
+    /// <summary>Not null: of a routed table nothing else is read.</summary>
+    private Routing.OwnShares? Shares { get; init; }
+
     public IQueryScope Scope => session;
 
     public IShapes Shapes => settings.Shapes;
 
-    public DateTimeOffset Now { get; } = settings.Time.GetUtcNow();
+    public DateTimeOffset Now { get; private init; } = settings.Time.GetUtcNow();
 
     public long StepBytes => settings.StepBytes;
 
@@ -59,7 +74,8 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     public double NextRandom() => Random.Shared.NextDouble();
 
     public IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query) =>
-        new FoundRecords(session, Open(database, table), query, _cancellation);
+        Shares is not null && Open(database, table).Definition.Residency is not null ? throw Core.Sql.Sharing.HolderHost.Refusal()
+            : new FoundRecords(session, Open(database, table), query, _cancellation);
 
     ValueTask<VisibleRecord?> ISqlNode.FindAsync(DatabaseName database, TableName table, KeyName key) =>
         session.FindAsync(Open(database, table), key, _cancellation);
@@ -71,7 +87,10 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
         session.TallyAsync(Open(database, table), query, groups, _cancellation);
 
     Core.Sql.Sharing.IShareReader? ISqlHost.SharesOf(DatabaseName database, TableName table, SearchQuery query) =>
-        session.SharesOf(Open(database, table), query, CheckDeadline, _cancellation);
+        Shares is { } own ? own.Of(table, query) : session.SharesOf(Open(database, table), query, CheckDeadline, _cancellation);
+
+    Core.Sql.Sharing.Joiners? ISqlHost.JoinersOf(DatabaseName database, Core.Sql.Sharing.JoinedPart part) =>
+        session.JoinersOf(Array.ConvertAll(part.Tables, table => Open(database, table.Name)), part, CheckDeadline, _cancellation);
 
     public VisibleRecord WithTexts(DatabaseName database, TableName table, in VisibleRecord record) => session.TextsOf(Open(database, table))?.WithTexts(record) ?? record;
 

@@ -25,6 +25,8 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
 {
     private const int LongestPauseMilliseconds = 100;
 
+    private readonly DataAccess _data = data.JoiningSharesWith(SqlHost.Joiner(data, settings));
+
     public IEnumerable<OperationEntry> Entries => [new("sql", OperationAccess.User, RunAsync) { Demand = _ => AccessDemand.Nothing, Prepare = Prepare }];
 
     internal static void CheckListed(Caller caller, string operation)
@@ -66,7 +68,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
         var maySkip = check.Flag(WriteSteps.Allowance) ?? false;
         if (call.Fields.IsGiven("expiresAt")) check.Problem("'expiresAt' has no effect on SQL: write with insert, update or upsert");
         check.Throw();
-        if (target.Mode != WriteMode.Insert) await data.CatchUpAsync(target.Database, target.Table, cancellation).ConfigureAwait(false);
+        if (target.Mode != WriteMode.Insert) await _data.CatchUpAsync(target.Database, target.Table, cancellation).ConfigureAwait(false);
 
         var began = settings.Time.GetTimestamp();
         for (var pause = 2; ; pause = Math.Min(2 * pause, LongestPauseMilliseconds))
@@ -90,14 +92,14 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
     {
         if (call.Fields.Text("database") is not { Length: > 0 } named || new DatabaseName(named) is var database && database == DatabaseName.Data) return;
         foreach (var table in statement.Named.Where(source => !source.HasDatabase).Select(source => source.Table))
-            if (call.Caller.On(database, table).Visible && data.Bind(database, table) is not null && data.Bind(DatabaseName.Data, table) is not null)
+            if (call.Caller.On(database, table).Visible && _data.Bind(database, table) is not null && _data.Bind(DatabaseName.Data, table) is not null)
                 throw OperationError.Bad($"'database' has no effect on SQL: write {database}.{table}, or data.{table}");
     }
 
     /// <summary>Finds the mistakes in the statement before the first byte is written.</summary>
     private OperationAnswer Read(SqlStatement statement, Caller caller)
     {
-        var host = SqlHost.Of(statement.Text, statement.Target, data, caller, settings);
+        var host = SqlHost.Of(statement.Text, statement.Target, _data, caller, settings);
         try
         {
             var write = statement.Read(host);
@@ -118,7 +120,7 @@ public sealed class SqlOperation(DataAccess data, SqlSettings settings) : IOpera
     private async Task<WriteOutcome> WriteAsync(
         SqlStatement statement, SqlTarget target, Caller caller, ConfirmationWish confirmation, bool maySkip, CancellationToken cancellation)
     {
-        using var host = SqlHost.Of(statement.Text, target, data, caller, settings);
+        using var host = SqlHost.Of(statement.Text, target, _data, caller, settings);
         var session = host.Session;
         host.Begin(cancellation);
         var table = session.Table(target.Database, target.Table, DataOperations.Needed(target.Mode), target.Attributes);

@@ -14,6 +14,8 @@ using Harper.Core.Operations;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
 using Harper.Core.Schema;
+using Harper.Core.Sessions;
+using Harper.Core.Sql.Sharing;
 using Harper.Core.Time;
 using Harper.Core.Wire.Control;
 
@@ -52,6 +54,9 @@ public sealed class SpreadTables
 
     /// <summary>The same for the columns that scans keep.</summary>
     internal ColumnScans? Scans { get; set; }
+
+    /// <summary>Null until the node serves SQL.</summary>
+    internal ShareJoiner? Joiner { get; set; }
 
     /// <summary>How often a thread has waited for a holder, as that of a copy does.</summary>
     internal long BlockedReads => Interlocked.Read(ref _blockedReads);
@@ -193,6 +198,13 @@ public sealed class SpreadTables
             }
 
             if (!MayRead(spread)) throw OperationError.NotFound("it does not share the table");
+            if (question.Topic == HolderTopic.Joined)
+            {
+                var (part, sends) = (JoinedPart.Read(question.Body), known.LinkWith(peer, LocalDatabase.Of(catalog)).Sends);
+                if (!Array.TrueForAll(part.Tables, table => LocalTables.MayPass(catalog, table.Name, sends)))
+                    throw OperationError.NotFound("it does not share every table of the join");
+                return new ControlFrame.HolderResponse(request.RequestId, await OwnShares.AnswerAsync(spread, peer, part, cancellation).ConfigureAwait(false));
+            }
 
             // An older node would fill its partial rows with the values.
             if (asked.IsStrict && question.Topic == HolderTopic.Rows && !Peers.MayRoute(peer)) throw new OperationError(403, "the rule of the table is strict");

@@ -14,7 +14,10 @@ namespace Harper.Core.Sql.Cells;
 /// <param name="mostBytes">With more values than fit into these it is given up.</param>
 internal sealed class KeyFilter(long mostBytes)
 {
-    private const int MostListed = 4096, MostListedBytes = 512;
+    /// <summary>Up to so many values can be told one by one.</summary>
+    public const int MostListed = 4096;
+
+    private const int MostListedBytes = 512;
 
     private const byte OfList = 0, OfRange = 1, OfHashes = 2;
 

@@ -5,10 +5,16 @@ namespace Harper.Core.Sql.Planning;
 /// <summary>What the parts of a join cost, in about a tenth of a microsecond.</summary>
 internal static class JoinCosts
 {
-    public const double Scan = 2, Fetch = 25, Hold = 2, Probe = 1, Sort = 4;
+    public const double Scan = 2, Seek = 30, Fetch = 25, Hold = 2, Probe = 1, Sort = 4;
 
     /// <summary>A row that passes a join within a block, one that waits for the other side, and a record that another node sends.</summary>
     public const double InBlock = 0.5, Wait = 3, Sent = 20;
+
+    /// <summary>A row that the holders of a routed table send in a block.</summary>
+    public const double SentInBlock = 1;
+
+    /// <summary>About so many holders look for each key, and pass each row.</summary>
+    public const double Asked = 2;
 
     /// <summary>In a large table a search costs so many times more, since its records lie far apart.</summary>
     public const double Scattered = 3;
@@ -21,4 +27,10 @@ internal static class JoinCosts
 
     /// <summary>Beginning one search. In a spread table it asks other nodes.</summary>
     public static double Search(BoundTable table) => ReadRules.Of(table.Definition).SearchCost;
+
+    /// <summary>Seeking one of many keys. Those for a routed table travel together.</summary>
+    public static double Key(BoundTable table) => table.Definition.IsRouted ? Asked * Seek : Search(table);
+
+    /// <summary>Bringing a row to this node.</summary>
+    public static double Sending(BoundTable table) => table.Definition.IsRouted ? SentInBlock : table.Definition.Residency is null ? 0 : Sent;
 }

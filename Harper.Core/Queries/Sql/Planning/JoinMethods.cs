@@ -60,11 +60,11 @@ internal static class JoinMethods
         // Rows that wait are counted, and their keys are then sought only if that still pays.
         var cost = left * each * JoinCosts.Scattered;
         var waits = left is > LeastWaiting and < MostWaiting && !mayEndEarly && table.Definition.Allows(TableFeature.IndexAlone);
-        yield return waits ? Way(JoinMethod.LeftFirst, cost) : step with { Cost = cost, Lookup = (field, value) };
+        yield return table.Definition.IsRouted ? Way(JoinMethod.LeftFirst, cost + JoinCosts.Search(table)) with { SeeksKeys = true }
+            : waits ? Way(JoinMethod.LeftFirst, cost) : step with { Cost = cost, Lookup = (field, value) };
 
         JoinStep Way(JoinMethod method, double cost) => step with { Method = method, Cost = cost, Lookup = null };
     }
 
-    private static double HoldCost(BoundTable table, bool isHeld) =>
-        (isHeld ? JoinCosts.Hold : 0) + (table.Definition.Allows(TableFeature.IndexAlone) ? 0 : JoinCosts.Sent);
+    private static double HoldCost(BoundTable table, bool isHeld) => (isHeld ? JoinCosts.Hold : 0) + JoinCosts.Sending(table);
 }

@@ -20,6 +20,9 @@ internal sealed record JoinStep(int Table, double Rows, double Cost, (Field Fiel
 
     /// <inheritdoc cref="TablePlan.FirstGathered"/>
     public double? FirstGathered { get; init; }
+
+    /// <inheritdoc cref="TablePlan.SeeksKeys"/>
+    public bool SeeksKeys { get; init; }
 }
 
 /// <summary>What ties a table to some that are joined before it.</summary>
@@ -139,12 +142,12 @@ internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinCond
         var searched = keys.Find(key => key.Right is Field right && TableSizes.IsIndexed(tables[table], right)
             && (keys.Count == 1 || right.Name == tables[table].Definition.PrimaryKey || large?.Values(tables[table], right) > 0));
         var share = keys.GroupBy(key => key.Table).Aggregate(1d, (product, same) => product * ShareOf([.. same], table));
+        var search = large is null || conditions.IsFixed ? JoinCosts.Search(tables[table]) : JoinCosts.Key(tables[table]);
         return _links[table][near] = new JoinLink(keys.Count > 0, share, Settled(table, near).Count() - keys.Count)
         {
             Filtered = keys.Find(key => key.Left is Field) is { } best ? (best.Table, best.Share) : null,
             TakesKeys = keys.Exists(key => key.Right is Field),
-            Search = searched is null ? null
-                : ((Field)searched.Right, searched.Left, JoinCosts.Search(tables[table]) + (sizes[table].Records * searched.Share * JoinCosts.Fetch)),
+            Search = searched is null ? null : ((Field)searched.Right, searched.Left, search + (sizes[table].Records * searched.Share * JoinCosts.Fetch)),
         };
     }
 

@@ -63,6 +63,7 @@ internal sealed class JoinPlanner
                 Estimate = step.Rows,
                 Method = step.Method,
                 FirstGathered = step.FirstGathered,
+                SeeksKeys = step.SeeksKeys,
             };
         })];
     }

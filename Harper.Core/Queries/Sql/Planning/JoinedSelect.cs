@@ -1,4 +1,5 @@
 using Harper.Core.Search;
+using Harper.Core.Sql.Sharing;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
@@ -22,7 +23,9 @@ internal sealed class JoinedSelect
         var isMoved = Tables.Where((table, place) => table.Number != place).Any();
         var isLed = inOrder is not null && Tables[0].Number == leader;
         var isLocal = TableReads.IsLocal(Tables[0]);
-        var isShuffled = isMoved || !(isLocal || TableOrder.IsInKeyOrder(Tables[0]));
+        HoldersLeader = ReplicaJoin.LeaderOf(select, joins.Conditions, Tables[^1].Estimate!.Value, Tables[0].Run) is { } table
+            && (select.TakesAnyOrder || SortsGroups) ? table : null;
+        var isShuffled = isMoved || HoldersLeader is not null || !(isLocal || TableOrder.IsInKeyOrder(Tables[0]));
         var first = isShuffled || select.TakesAnyOrder ? Tables[0].Query with { AnyOrder = true } : isLocal ? TableReads.ByKey(Tables[0]) : Tables[0].Query;
         Tables[0] = Tables[0] with { Query = isLed ? inOrder! with { Expected = (long)Tables[0].Estimate!.Value + 1 } : first };
         for (var place = 1; place < Tables.Length; place++) Tables[place] = Joined(Tables[place], byKeys: !isMoved && !select.TakesAnyOrder, isLed);
@@ -41,6 +44,9 @@ internal sealed class JoinedSelect
 
     /// <inheritdoc cref="SelectPlan.IsSortedByFirst"/>
     public bool IsSortedByFirst { get; }
+
+    /// <inheritdoc cref="ReplicaJoin.LeaderOf"/>
+    public int? HoldersLeader { get; }
 
     /// <summary>The groups can be put into the order of their first rows afterwards, so the rows need no sort.</summary>
     private bool SortsGroups => _select is { IsGrouped: true, Distinct: false, DependsOnOrder: false, HasWindows: false };

@@ -26,19 +26,23 @@ internal static class PlanSteps
 
     private static IEnumerable<object?[]> Reading(SelectPlan plan, StepNotes? notes)
     {
-        var rows = 1d;
+        var (rows, isOnReplicas) = (1d, plan.OnReplicas is not null && notes?.Of(plan, "group").IsOfHolders != false);
         foreach (var (place, table) in plan.Tables.Index())
         {
             foreach (var step in table.Table.Rows?.Steps ?? []) yield return step;
             var (source, note) = (table.Table.Source, notes?.Of(table));
             var name = table.Table.Rows is null ? $"{source.Database}.{source.Table}" : source.Alias ?? source.Table.Value;
-            object?[] read = [place == 0 ? "read" : $"{table.Kind.ToString().ToLowerInvariant()} join", name, How(table, place, note)];
+            var how = isOnReplicas ? Sharing.PlacedSteps.OfJoined(plan.OnReplicas!, table) : How(plan, table, place, note);
+            object?[] read = [place == 0 ? "read" : $"{table.Kind.ToString().ToLowerInvariant()} join", name, how];
             if (note is not null) rows = table.Estimate ?? table.Run.Sizes.Of(table, samples: false).Rows;
-            yield return note is null ? read : [.. read, Math.Round(rows), (double)note.Rows, table.Table.Rows is null ? (double)note.Read : null];
+            yield return note is null || isOnReplicas ? read
+                : [.. read, Math.Round(rows), (double)note.Rows, table.Table.Rows is null ? (double)note.Read : null];
         }
         if (plan.Filter is not null) yield return Step("filter", "each joined row", rows / 3);
         if (plan.KeySlots.Length > 0) yield return Step("sort", "by key", rows, "keys");
-        if (plan.Groups is { } groups) yield return groups.Key.Length == 0 ? Step("group", "all rows into one", 1) : Step("group", "by hash", rows / 10);
+        var merged = isOnReplicas ? ", on the replicas, merged here" : "";
+        if (plan.Groups is { Key.Length: var keys })
+            yield return keys == 0 ? Step("group", $"all rows into one{merged}", 1) : Step("group", $"by hash{merged}", rows / 10);
         foreach (var step in plan.InnerSteps) yield return step;
         if (plan.Distinct) yield return Step("distinct", "by hash", rows / 10);
         var wanted = plan.Offset + plan.Limit;
@@ -50,15 +54,16 @@ internal static class PlanSteps
             notes is null ? [step, null, how] : [step, null, how, Math.Ceiling(rows = estimate), (double)notes.Of(plan, noted ?? step).Rows, null];
     }
 
-    private static string How(TablePlan table, int place, StepNote? note)
+    private static string How(SelectPlan plan, TablePlan table, int place, StepNote? note)
     {
         var (source, definition) = table.Table;
         var search = table.Table.Rows is not null ? "its rows" : PlanText.Of(table.Run.Host.Scope, source.Database, definition, table.Query);
-        if (table.OnHolders is not null) search += ", grouped on the replicas";
+        search += Sharing.PlacedSteps.OfReading(plan, table);
         if (place == 0) return search;
         var once = $"{search}, {(table.LeftKey.Length > 0 ? "matched by hash" : "compared with every row")}";
         if (table.TakesFirst) once += " up to the first partner";
-        if (table.Method != JoinMethod.RowByRow) return $"{once}, {(table.Method == JoinMethod.RightFirst ? "read first" : "for the keys of the rows so far")}";
+        if (table.Method == JoinMethod.RightFirst) return $"{once}, read first";
+        if (table.Method == JoinMethod.LeftFirst) return $"{once}, for the keys of the rows so far{Sharing.PlacedSteps.OfKeys(table)}";
         if (table.Lookup is not var (field, _)) return once;
         var each = field.Name == definition.PrimaryKey ? "by key, for each row" : $"index {field.Name}, for each row";
         return note is { IsHashed: true } ? $"{each}, then {once}" : each;

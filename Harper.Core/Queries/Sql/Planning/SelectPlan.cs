@@ -45,6 +45,9 @@ internal sealed record SelectPlan(
     /// <inheritdoc cref="BoundSelect.Ranked"/>
     public Windows.RankedRows? Ranked { get; init; }
 
+    /// <summary>Gives the groups in place of the joins, unless the holders cannot; null: this node joins.</summary>
+    public Sharing.ReplicaJoin? OnReplicas { get; init; }
+
     /// <summary>What EXPLAIN shows of sub-selects and windows.</summary>
     public IEnumerable<object?[]> InnerSteps { get; init; } = [];
 }
@@ -80,6 +83,9 @@ internal sealed record TablePlan(BoundTable Table, SearchQuery Query, RowFormula
 
     /// <summary>How many left rows wait for the first reading of the table; null: the table is too small for that to pay.</summary>
     public double? FirstGathered { get; init; }
+
+    /// <summary>No more left rows wait than the holders can seek keys for, until those rounds have cost as much as reading the table.</summary>
+    public bool SeeksKeys { get; init; }
 
     /// <summary>A left row gets only its first partner.</summary>
     public bool TakesFirst { get; init; }

@@ -40,7 +40,13 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
             tables = Trimmed([.. tables, .. select.Joins], shown.Concat(select.Keys).Append(joins?.Filter?.Source), keySlots);
         return new SelectPlan(
             tables, joins?.Filter, groups, select.Names, values, select.Distinct, [.. order.Select(term => term.Direction)], offset, select.Limit, _binder.Width)
-        { KeySlots = keySlots, IsSortedByFirst = joined?.IsSortedByFirst ?? false, AfterJoins = select.AfterJoins, AfterGroups = afterGroups };
+        {
+            KeySlots = keySlots,
+            IsSortedByFirst = joined?.IsSortedByFirst ?? false,
+            AfterJoins = select.AfterJoins,
+            AfterGroups = afterGroups,
+            OnReplicas = joined?.HoldersLeader is { } leader ? Sharing.ReplicaJoin.Of(select, leader, groups!, run) : null,
+        };
     }
 
     /// <summary>Plans the reading of an UPDATE or a DELETE, whose items are the new values.</summary>

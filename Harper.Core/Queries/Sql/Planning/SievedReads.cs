@@ -49,8 +49,10 @@ internal static class SievedReads
     private static TablePlan? With(TablePlan table, Call condition)
     {
         var (formulas, all) = (new Formulas(table.Run), Conditions.Split(table.Filter?.Source).Prepend(condition).ToList());
+        var isByKey = condition.Arguments[0] is Field field && field.Name == table.Table.Definition.PrimaryKey;
         var isSought = table.Query.AnyOrder && condition.Name == "IN" && Threshold.SoughtKeys.IsExceeded(
-            table.Run.Sizes.Of(table, samples: false).ReadingCost, (condition.Arguments.Length - 1) * JoinCosts.Search(table.Table));
+            table.Run.Sizes.Of(table, samples: false).Rows * JoinCosts.Sent,
+            (condition.Arguments.Length - 1) * (isByKey ? JoinCosts.Key(table.Table) : JoinCosts.Search(table.Table)));
         var search = isSought ? new SearchConditions(table.Table.Definition, formulas).All(all) : table.Query.Condition;
         var narrowed = table with
         {

@@ -18,7 +18,7 @@ internal readonly record struct TableSize(double Records, double Rows, double Re
 /// <summary>Estimates rows, different values and costs for one statement: by counts and indexes, and for large joins by samples.</summary>
 internal sealed class TableSizes(SqlRun run)
 {
-    private const int LargeRecords = 2048, FewRecords = 64, MostRemembered = 256;
+    private const int LargeRecords = 2048, FewRecords = 64, MostRemembered = 256, Refinements = 16;
 
     /// <summary>The share of the rows that a condition is taken to keep if nothing is known of it.</summary>
     private const double UnknownShare = 1d / 3;
@@ -41,11 +41,13 @@ internal sealed class TableSizes(SqlRun run)
 
     /// <summary>About how many different values a column has; 0: that is not known.</summary>
     public double Values(BoundTable table, Field field) => table.Rows is null && table.Definition.PrimaryKey == field.Name ? Records(table)
-        : StoreOf(table) is { } store && table.Definition.Find(field.Name) is not null ? TableSample.Of(store).Values(store, field.Name) : 0;
+        : StoreOf(table) is { } store && table.Definition.Find(field.Name) is not null ? ValuesOfAll(table, store, field.Name) : 0;
 
     /// <summary>Of finding the records with so many values of a column by its index; infinite: it has none.</summary>
     public double SearchCost(BoundTable table, Field field, double values) => !IsIndexed(table, field) ? double.PositiveInfinity
-        : values * (JoinCosts.Search(table) + (JoinCosts.Fetch * (Values(table, field) is > 0 and var all ? Records(table) / all : 1))) * JoinCosts.Scattered;
+        : values * (JoinCosts.Key(table) + (JoinCosts.Fetch * RecordsOfValue(table, field))) * JoinCosts.Scattered;
+
+    public double RecordsOfValue(BoundTable table, Field field) => Values(table, field) is > 0 and var all ? Records(table) / all : 1;
 
     public TableSize Of(TablePlan plan, bool samples)
     {
@@ -75,7 +77,7 @@ internal sealed class TableSizes(SqlRun run)
     /// <inheritdoc cref="KeptColumns.Spend"/>
     public static void NoteFetched(TablePlan plan, long records)
     {
-        if (records > FewRecords && plan.Query is { Limit: null, Expected: null } && plan.Run.Sizes.StoreOf(plan.Table) is { } store)
+        if (records > FewRecords && plan.Query is { Limit: null, Expected: null } && IsLocal(plan.Table) && plan.Run.Sizes.StoreOf(plan.Table) is { } store)
             store.State.Columns.Spend(records * JoinCosts.Fetch * JoinCosts.Scattered, store.Rows);
     }
 
@@ -83,7 +85,20 @@ internal sealed class TableSizes(SqlRun run)
 
     private IReadView ViewOf(BoundTable table) => run.Host.Scope.View(table.Source.Database);
 
-    private TableStore? StoreOf(BoundTable table) => IsLocal(table) ? ViewOf(table).StoreOf(table.Definition) : null;
+    /// <summary>Of a routed table it has this node's share, which stands for all.</summary>
+    private TableStore? StoreOf(BoundTable table) => IsLocal(table) ? ViewOf(table).StoreOf(table.Definition)
+        : table.Definition.IsRouted && ViewOf(table).StoreOf(table.Definition) is { Rows: > 0 } share ? share : null;
+
+    /// <summary>A share lacks the values whose few records all lie elsewhere. Of the attribute that places records it has only its part.</summary>
+    private double ValuesOfAll(BoundTable table, TableStore store, string attribute)
+    {
+        var (own, records) = (TableSample.Of(store).Values(store, attribute), Records(table));
+        if (!table.Definition.IsRouted || store.Rows >= records) return own;
+        var (share, each) = (store.Rows / records, records / own);
+        if (attribute == table.Definition.Residency!.Rule.By) return own / share;
+        for (var round = 0; round < Refinements; round++) each = records / own * (1 - Math.Pow(1 - share, each));
+        return records / Math.Max(1, each);
+    }
 
     /// <summary>A SELECT may be planned several times, and each look into an index costs more than all the rest of a plan.</summary>
     private double Found(TablePlan plan, SearchCondition condition)
@@ -97,8 +112,10 @@ internal sealed class TableSizes(SqlRun run)
     {
         if (StoreOf(table) is not { } store || !ColumnScan.Pays(store.Rows)) return JoinCosts.Scan;
         var attributes = table.Slots.Keys.Where(name => name != table.Definition.PrimaryKey).Order(StringComparer.Ordinal).ToArray();
+        if (table.Definition.Routing is { IsRouted: true, Layout: var layout }) attributes = [.. attributes, HoldersColumn.NameOf(layout)];
         var scan = $"{table.Source.Database}/{table.Source.Table}/{string.Join('/', attributes)}";
-        return _scans.TryGetValue(scan, out var cost) ? cost : _scans[scan] = store.State.Columns.CostOfRow(attributes, store.Rows);
+        return _scans.TryGetValue(scan, out var cost) ? cost
+            : _scans[scan] = store.State.Columns.CostOfRow(attributes, store.Rows) * (IsLocal(table) ? 1 : JoinCosts.Asked);
     }
 
     /// <summary>The rows that pass a table's conditions, by its sample. Where hardly any of that pass, the conditions are taken for independent.</summary>
@@ -120,8 +137,8 @@ internal sealed class TableSizes(SqlRun run)
             (apart, unknown) = (apart * Math.Max(0.3, passed) / sample.Rows, truths is null ? unknown * UnknownShare : unknown);
         }
 
-        var hits = failed.AsSpan().Count(false);
-        return unknown * (hits > 3 ? (double)store.Rows * hits / sample.Rows : Math.Min(most, store.Rows * Math.Min(apart, (hits + 1d) / sample.Rows)));
+        var (hits, records) = (failed.AsSpan().Count(false), Records(plan.Table));
+        return unknown * (hits > 3 ? records * hits / sample.Rows : Math.Min(most, records * Math.Min(apart, (hits + 1d) / sample.Rows)));
     }
 
     /// <summary>Null: the condition cannot be computed yet, or that would change the statement.</summary>
@@ -129,6 +146,9 @@ internal sealed class TableSizes(SqlRun run)
     {
         var fields = condition.Parts().OfType<Field>().DistinctBy(field => field.Slot).ToArray();
         if (fields.Length == 0 || Array.Exists(fields, field => store.Table.Find(field.Name) is null)) return null;
+
+        // A share is no sample for the attribute that places its records.
+        if (store.Table.Residency?.Rule is { By: { } by } rule && rule.Places.Any() && Array.Exists(fields, field => field.Name == by)) return null;
         if (condition.Parts().Any(part => part is Call { Detail: not (null or SubSelect { Answer: not null }) } or Call { Name: KindFunctions.Part }))
             return null;
         var lanes = new ScannedLanes([.. fields.Select(field => sample.Column(store, field.Name))], [.. fields.Select(field => field.Slot)], withTexts: null);

@@ -120,7 +120,8 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
     /// <summary>A call knows only the depth with which it was written, and binding may have added to that.</summary>
     private static int DepthOf(Expression bound) => 1 + (bound is Call { Arguments: [_, ..] arguments } ? arguments.Max(DepthOf) : 0);
 
-    private StatementPart? Written()
+    /// <summary>Null: some expression cannot travel.</summary>
+    public StatementPart? Written()
     {
         var values = Array.ConvertAll(Order, term => term.Value);
         if (!Keys.Concat(Aggregates).Concat(values).Append(Filter).All(each => each is null || Travels(each))) return null;

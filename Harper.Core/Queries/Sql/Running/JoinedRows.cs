@@ -129,8 +129,10 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
 
         // The numbers of computed rows give the order of the answer, and would differ from round to round.
         var isReadOnce = plan is { Table.Rows: not null, TakesFirst: false };
-        for (var (most, hasMore) = (plan.FirstGathered!.Value, true); hasMore; most *= Growth)
+        var credit = plan.SeeksKeys ? plan.ReadingCost : 0;
+        for (var (wanted, hasMore) = (plan.FirstGathered!.Value, true); hasMore; wanted *= Growth)
         {
+            var most = credit > 0 ? Math.Min(wanted, KeyFilter.MostListed) : wanted;
             var waiting = new RowFile(leftSlots, run, run.Host.StepBytes);
             var keys = JoinKeys.Of(plan.LeftKey, plan.RightKey, run);
             try
@@ -144,6 +146,7 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
                 // The steps before this one go on with the row as they have left it.
                 Cell[] last = [.. row];
                 _right.KeysOfLeft = keys.Close();
+                credit -= waiting.Count * JoinCosts.Key(plan.Table) * JoinCosts.Scattered;
                 foreach (var wait in waiting.Count == 0 ? [] : Hashed(RowFlow.Paced(waiting.Read(row), run))) yield return wait;
                 last.CopyTo(row, 0);
             }

@@ -54,7 +54,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
 
     public IEnumerable<Task?> Rows()
     {
-        var rows = StatementPart.OfGroups(plan) is { } part ? OnHolders(part) : Here();
+        var rows = StatementPart.OfGroups(plan) is { } part ? OnHolders(part) : plan.OnReplicas is { } join ? OnHolders(join, _row) : Here();
         if (plan.AfterGroups is { } afterGroups) rows = Through(afterGroups, rows);
         rows = Projected(rows);
         if (plan.Distinct) rows = Noted(new GroupedRows([.. plan.Names.Select((_, column) => KeyOf(column))], [], Answer, run).Of(rows), "distinct");
@@ -103,6 +103,16 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
 
         IEnumerable<Task?> Merged(PartialGroups groups) =>
             groups.Rows(row, [.. plan.Groups!.Aggregates.Select(aggregate => aggregate.Slot)], state => state.Result(), run);
+    }
+
+    /// <summary>The groups of joined rows as the holders make them, or else as this node does.</summary>
+    private IEnumerable<Task?> OnHolders(ReplicaJoin join, Cell[] row)
+    {
+        var asking = join.AskAsync();
+        yield return asking;
+        run.Notes?.Of(plan, "group").IsOfHolders = asking.Result is not null;
+        var groups = asking.Result?.Rows(row, [.. plan.Groups!.Aggregates.Select(aggregate => aggregate.Slot)], state => state.Result(), run);
+        foreach (var wait in groups is null ? Here(row) : Noted(groups.Where(plan.Groups!.Having, row), "group")) yield return wait;
     }
 
     /// <summary>The same steps, when those that follow them have been put together already and have moved on to a row of their own.</summary>

@@ -11,6 +11,9 @@ internal sealed class StepNote
 
     /// <summary>A join has read its table once, whether it began by searching or not.</summary>
     public bool IsHashed { get; set; }
+
+    /// <summary>The holders have joined and grouped the rows, as the plan had hoped.</summary>
+    public bool IsOfHolders { get; set; }
 }
 
 /// <summary>The figures of EXPLAIN ANALYZE. A step is named by a part of its plan, or by the plan and a word.</summary>

@@ -18,6 +18,12 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
 
     public int Holders => nodes.Count;
 
+    public RoutedReader Reader => reader;
+
+    public Layout Layout => layout;
+
+    public List<NodeName> Nodes => nodes;
+
     private Metrics.TableCounts? Counts { get; init; }
 
     /// <summary>Null: the table is not calm, or the reader needs more of each record than its values.</summary>
@@ -53,6 +59,23 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
             ? ShareWalk.Answer(question, store, routed.Self, (rows, attributes) => scans.Open(store, rows, attributes, counts: null)) : null;
     }
 
+    /// <summary>The same for a reader on this node, without writing the page.</summary>
+    public static async Task<(RoutedHeader Header, SharePage? Page)> AnswerHereAsync(
+        RoutedTable routed, RoutedQuestion asked, ShareQuestion question, CancellationToken cancellation)
+    {
+        SharePage? page = null;
+        var answer = await RoutedAnswers.AnswerAsync(routed, asked, () =>
+        {
+            page = routed.Parted is null ? Answer(routed, asked.LayoutId, question) : null;
+            return Task.FromResult(ReadOnlyMemory<byte>.Empty);
+        }, cancellation).ConfigureAwait(false);
+        return (answer.Header, page);
+    }
+
+    /// <summary>Only when all have answered can each tell that no record has moved meanwhile.</summary>
+    public async Task<bool> AreAtRestAsync() =>
+        !layout.IsScattered || !(await Task.WhenAll(nodes.Select(IsAtRestAsync)).ConfigureAwait(false)).Contains(false);
+
     public async Task<SharePage?[]?> AskAsync(ShareQuestion?[] questions)
     {
         tick();
@@ -63,9 +86,7 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
             asking[holder] = questions[holder] is { } question ? AskAsync(nodes[holder], question with { Among = _among }) : Task.FromResult<SharePage?>(null);
         var pages = await Task.WhenAll(asking).ConfigureAwait(false);
         if (pages.Where((page, holder) => page is null && questions[holder] is not null).Any()) return null;
-
-        // Only when all have answered can each tell that no record has moved meanwhile.
-        if (layout.IsScattered && (await Task.WhenAll(nodes.Select(IsAtRestAsync)).ConfigureAwait(false)).Contains(false)) return null;
+        if (!await AreAtRestAsync().ConfigureAwait(false)) return null;
         foreach (var (page, question) in pages.Zip(questions))
             if (page is not null) Note(page, question!);
         return pages;
@@ -73,15 +94,12 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
 
     private async Task<SharePage?> AskAsync(NodeName node, ShareQuestion question)
     {
-        var (atLeast, page) = (reader.WithOwnWrites(node) ?? ImmutableDictionary<NodeName, double>.Empty, default(SharePage));
+        var atLeast = reader.WithOwnWrites(node) ?? ImmutableDictionary<NodeName, double>.Empty;
         if (node == _routed.Self)
         {
-            var own = await RoutedAnswers.AnswerAsync(_routed, new RoutedQuestion(ReadAnswers.Blocks, node, layout.Id, atLeast, default), () =>
-            {
-                page = _routed.Parted is null ? Answer(_routed, layout.Id, question) : null;
-                return Task.FromResult(ReadOnlyMemory<byte>.Empty);
-            }, cancellation).ConfigureAwait(false);
-            return IsCalm(own.Header) ? page : null;
+            var (header, page) = await AnswerHereAsync(_routed, new(ReadAnswers.Blocks, node, layout.Id, atLeast, default), question, cancellation)
+                .ConfigureAwait(false);
+            return IsCalm(header) ? page : null;
         }
 
         var (answer, _) = await _routed.AskAsync(node, ReadAnswers.Blocks, question.Write(), RowBorrowing.Patience, cancellation, atLeast, layout)

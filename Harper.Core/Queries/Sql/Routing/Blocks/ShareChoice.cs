@@ -8,7 +8,7 @@ namespace Harper.Core.Sql.Sharing;
 /// <summary>Decides when the holders of a routed table read it in blocks, and puts the first question together.</summary>
 internal static class ShareChoice
 {
-    /// <summary>Seeking one key, or sending a record that an index finds, in the units of <see cref="KeptColumns.CostOfRow"/>.</summary>
+    /// <summary>Sending a record that an index finds, in the units of <see cref="KeptColumns.CostOfRow"/>.</summary>
     private const int FetchCost = 75;
 
     /// <summary>The holders of one record all pass its row.</summary>
@@ -26,45 +26,46 @@ internal static class ShareChoice
     public static (IShareReader Reader, ShareQuestion Question)? Of(TablePlan table, KeySieve[] sieves, bool inOrder, Func<StatementPart?> statement)
     {
         if (table.Table is not { Rows: null, Definition.IsRouted: true, Slots.Count: <= MostColumns, Source: var source }) return null;
-        if (RangeOf(table, sieves, inOrder) is not { } range || statement() is not { } part) return null;
+        if (RangeOf(table, sieves, inOrder) is not var (range, sought) || statement() is not { } part) return null;
         if (table.Run.Host.SharesOf(source.Database, source.Table, table.Query) is not { } reader) return null;
         var (rows, room) = (Stretch.OfRows(0, range), MostSieveBytes);
         return (reader, new ShareQuestion(part)
         {
             From = rows.From[StoreKeys.TablePrefix..],
             To = range.To is null ? null : rows.To[StoreKeys.TablePrefix..],
+            Sought = sought,
             Sieves = [.. sieves.OrderBy(sieve => sieve.Keys.Count).Where(Fits).Select(sieve => (sieve.Field.Slot, sieve.Keys))],
         });
 
         bool Fits(KeySieve sieve) => part.Reads(sieve.Field.Slot) && sieve.Keys.Written is { } bytes && (room -= bytes.Length) >= 0;
     }
 
-    private static IndexRange? RangeOf(TablePlan table, KeySieve[] sieves, bool inOrder)
+    private static (IndexRange Range, SoughtKeys? Sought)? RangeOf(TablePlan table, KeySieve[] sieves, bool inOrder)
     {
         var (query, (source, definition)) = (table.Query, table.Table);
         if (query is not { Limit: null, Offset: 0, Near: null, Reverse: false, Preferred: null, Sort: [] or [{ IsKey: true, Descending: false }] }) return null;
         var path = SearchPlanner.Plan(definition, query).Path;
-        if (path is AccessPath.ByKey || (inOrder && !query.AnyOrder && query.Sort.IsEmpty && !RuleOrder.IsByKey(path))) return null;
+        var mustScan = table.Run.ReadsOwnShares;
+        if ((path is AccessPath.ByKey && !mustScan) || (inOrder && !query.AnyOrder && query.Sort.IsEmpty && !RuleOrder.IsByKey(path))) return null;
 
         // Blocks would have to find the words of every record.
         var view = table.Run.Host.Scope.View(source.Database);
         if (Costs.Folding(query.Condition) > 0 || view.StoreOf(definition) is not { } store) return null;
         var (records, range) = ((double)view.Count(definition, exact: false), path is AccessPath.KeyScan scan ? scan.Range : default);
-        if (!ColumnScan.Pays(records)) return null;
+        if (!ColumnScan.Pays(records) && !mustScan) return null;
         var isWhole = query.Condition is null || (path is AccessPath.KeyScan && range is { From: null, To: null } && definition.Indexes.IsEmpty);
         var found = isWhole ? records : SearchEstimates.Of(view, definition, query.Condition);
         var scanned = range is { From: null, To: null } ? records : found;
-        if (!ColumnScan.Pays(4 * scanned)) return null;
-        var cost = FetchCost * sieves.Where(sieve => TableSizes.IsIndexed(table.Table, sieve.Field))
-            .Select(sieve => sieve.Keys.Count * (1 + RecordsOfValue(store, sieve.Field.Name, records))).Append(found).Min();
+        var sought = SoughtKeys.Cheapest(table, sieves, found);
+        var cost = sought?.Cost ?? (mustScan ? double.PositiveInfinity : FetchCost * found);
         string[] columns = [.. table.Attributes.Select(attribute => attribute.Key), HoldersColumn.NameOf(definition.Routing!.Layout)];
-        if (PassedRows * scanned * store.State.Columns.CostOfRow(columns, store.Rows) <= cost || Threshold.JoinsPassedOver.Detours(1) > 0) return range;
+        if (sought is null && !mustScan && !ColumnScan.Pays(4 * scanned)) return null;
+        var passing = PassedRows * scanned * store.State.Columns.CostOfRow(columns, store.Rows);
+        var isDearer = sought is var (count, _, _) ? Threshold.SoughtKeys.IsExceeded(count, count * passing / cost) : passing <= cost;
+        if (isDearer || Threshold.JoinsPassedOver.Detours(1) > 0) return (range, null);
 
         // The columns that are kept here stand for those of all holders.
         store.State.Columns.Spend(cost * store.Rows / records / PassedRows, store.Rows);
-        return null;
+        return sought?.Keys() is { } keys ? (range, keys) : sought is not null || mustScan ? (range, null) : null;
     }
-
-    private static double RecordsOfValue(TableStore store, string attribute, double records) => attribute == store.Table.PrimaryKey ? 1
-        : TableSample.Of(store).Values(store, attribute) is > 0 and var values ? records / values : 1;
 }

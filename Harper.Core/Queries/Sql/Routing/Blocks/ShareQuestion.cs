@@ -29,6 +29,9 @@ internal sealed record ShareQuestion(StatementPart Statement)
     /// <summary>The keys of the partners that a row needs.</summary>
     public (int Slot, KeyFilter Keys)[] Sieves { get; init; } = [];
 
+    /// <summary>Null: the holder passes all its rows.</summary>
+    public SoughtKeys? Sought { get; init; }
+
     /// <exception cref="InvalidDataException">The bytes are no such question.</exception>
     public static ShareQuestion Read(ReadOnlyMemory<byte> bytes)
     {
@@ -39,7 +42,8 @@ internal sealed record ShareQuestion(StatementPart Statement)
         for (var i = 0; i < sieves.Length; i++) sieves[i] = (from.Number(), KeyFilter.Read(from.Counted()));
         if (among.Length == 0 || limit == 0 || !sent.Concat(sieves.Select(sieve => sieve.Slot)).All(statement.Reads))
             throw new InvalidDataException("The question is none that this node can answer.");
-        return new ShareQuestion(statement) { From = first, To = end, IsTally = isTally, Limit = limit, Among = [.. among], Sent = sent, Sieves = sieves };
+        var question = new ShareQuestion(statement) { From = first, To = end, IsTally = isTally, Limit = limit, Among = [.. among], Sent = sent };
+        return question with { Sieves = sieves, Sought = from.AtEnd ? null : SoughtKeys.Read(ref from) };
     }
 
     public ReadOnlyMemory<byte> Write()
@@ -61,6 +65,7 @@ internal sealed record ShareQuestion(StatementPart Statement)
             to.Counted(keys.Written);
         }
 
+        Sought?.Write(to);
         return bytes.WrittenMemory;
     }
 

@@ -34,7 +34,8 @@ internal sealed class ShareWalk
     {
         var (layout, run) = (store.Table.Routing!.Layout, HolderHost.RunOf(question.Statement));
         var range = new IndexRange(question.From, true, question.To is { } to ? to : (ReadOnlyMemory<byte>?)null, false);
-        using var cursor = open(Stretch.OfRows(store.Table.Id, range), ShareBlocks.Attributes(question.Statement, layout));
+        var (rows, attributes) = (Stretch.OfRows(store.Table.Id, range), ShareBlocks.Attributes(question.Statement, layout));
+        using var cursor = SoughtBlocks.Open(store, question.Sought, rows, attributes) ?? open(rows, attributes);
         var blocks = new ShareBlocks(question, cursor, layout, layout.IndexOf(self), run);
         try
         {

@@ -1,0 +1,26 @@
+using Harper.Core.Sql.Planning;
+
+namespace Harper.Core.Sql.Sharing;
+
+/// <summary>The words by which EXPLAIN says what runs on the replicas of a routed table, and what on this node.</summary>
+internal static class PlacedSteps
+{
+    /// <summary>Empty: the table is not routed.</summary>
+    public static string OfReading(SelectPlan plan, TablePlan table)
+    {
+        if (!table.Table.Definition.IsRouted) return "";
+        var isFiltered = table.Filter is not null && (TableReads.IsExact(table) || StatementPart.OfFilter(table) is not null);
+        var done = table.OnHolders is not null || table.IsCounted || StatementPart.OfGroups(plan) is not null ? "grouped"
+            : StatementPart.OfPage(plan) is not null ? "cut to the first rows" : null;
+        return done is not null ? $", {(isFiltered ? "filtered and " : "")}{done} on the replicas"
+            : isFiltered ? ", filtered on the replicas" : $", sent by the replicas{(table.Filter is null ? "" : " and filtered here")}";
+    }
+
+    /// <summary>What becomes of the keys of the left rows.</summary>
+    public static string OfKeys(TablePlan table) =>
+        !table.Table.Definition.IsRouted ? "" : table.SeeksKeys ? ", which the replicas seek in batches" : ", which go to the replicas";
+
+    /// <summary>Each replica plans such a join by itself.</summary>
+    public static string OfJoined(ReplicaJoin join, TablePlan table) => !table.Table.Definition.IsRouted ? "on the replicas, each with its own copy"
+        : table.Number == join.Part.Leader ? "on the replicas, each with its share" : "on the replicas, placed alike";
+}

@@ -1,0 +1,92 @@
+using Harper.Core.Identity;
+using Harper.Core.Records;
+using Harper.Core.Sql.Cells;
+using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Running;
+using Harper.Core.Sql.Syntax;
+using Harper.Core.Storage.Layout;
+
+namespace Harper.Core.Sql.Sharing;
+
+/// <summary>Plans and runs a <see cref="JoinedPart"/> on a holder, and writes the groups as <see cref="PartialGroups"/> reads them.</summary>
+internal static class ShareJoin
+{
+    private const int MostBytes = 4 << 20;
+
+    /// <summary>The statement puts the groups in order by itself, so none needs the key of its first record.</summary>
+    private static readonly byte[] AnyKey = [0];
+
+    /// <summary>Null: this node has another copy of some table than the asker, or the groups are too many.</summary>
+    /// <param name="host">Gives this node's shares in blocks.</param>
+    /// <exception cref="Operations.OperationError">Only the asker can judge some row, or name the statement that fails.</exception>
+    public static async Task<ReadOnlyMemory<byte>?> RunAsync(JoinedPart part, DatabaseName database, ISqlHost host)
+    {
+        var (run, statement) = (new SqlRun(host, new SqlText(""), 0) { ReadsOwnShares = true }, part.Statement);
+        var owners = part.Tables.Index().SelectMany(table => table.Item.Slots.Select(slot => (slot, table.Index))).ToDictionary();
+        var tables = Array.ConvertAll(part.Tables, Bind);
+        foreach (var (table, sent) in tables.Zip(part.Tables))
+        {
+            if ((table.Definition.Residency is null ? 0 : table.Definition.IsRouted ? table.Definition.Routing!.Layout.Id : default(ulong?)) != sent.Layout
+                || (sent.Layout == 0 && await ColumnDigest.OfAsync(table, run).ConfigureAwait(false) != sent.Digest)) return null;
+        }
+
+        var (formulas, width) = (new Formulas(run), owners.Keys.DefaultIfEmpty().Max() + 1);
+        var aggregates = Array.ConvertAll(statement.Aggregates, call => (Call)Bound(call)!);
+        var groups = new GroupPlan(RowFormula.Of(statement.Keys.Select(key => Bound(key)!), formulas), [.. aggregates.Select((call, place) =>
+            new AggregatePlan(width + place, RowFormula.Of(call.Arguments[0], formulas), Aggregates.Of(call, run)) { Call = call })], Having: null);
+        var planner = new JoinPlanner(tables, Bound(statement.Filter), formulas, []);
+        int[] shown = [.. part.Groups.Fields.Select(field => field.Slot).Union(groups.Key.SelectMany(key => key.Slots))];
+        var joined = Trimmed(planner.Join(default), [.. shown, .. groups.Aggregates.SelectMany(each => each.Value.Slots)], part.Leader);
+        var plan = new SelectPlan(joined, null, groups, [], [], false, [], 0, null, width + aggregates.Length);
+        return planner.Filter is not null ? null : await GroupsAsync(plan, shown, part, run).ConfigureAwait(false);
+
+        BoundTable Bind(JoinedTable sent)
+        {
+            var table = new BoundTable(new TableSource(0, database, sent.Name, Join: sent.Kind), host.Scope.View(database).Catalog.Find(sent.Name)
+                ?? throw HolderHost.Refusal()) { On = Bound(sent.On.Filter) };
+            foreach (var (name, slot) in statement.Fields.Where(field => sent.Slots.Contains(field.Slot))) table.Slots[name] = slot;
+            return table;
+        }
+
+        Expression? Bound(Expression? sent) => sent?.Replace(each => each is not Field field ? null
+            : owners.TryGetValue(field.Slot, out var table) ? field with { Table = table } : throw HolderHost.Refusal());
+    }
+
+    private static TablePlan[] Trimmed(TablePlan[] tables, HashSet<int> used, int leader)
+    {
+        foreach (var table in tables) used.UnionWith([.. table.On?.Slots ?? [], .. table.After?.Slots ?? []]);
+        return Array.ConvertAll(tables, table => table with
+        {
+            Query = table.Query with { AnyOrder = true, TakesAllHeld = table.Number != leader },
+            Carried = [.. table.Table.Slots.Values.Where(used.Contains)],
+            TakesAnyOrder = true,
+
+            // A search for each row would ask other nodes.
+            Lookup = table.Table.Definition.IsRouted ? null : table.Lookup,
+        });
+    }
+
+    private static async Task<ReadOnlyMemory<byte>?> GroupsAsync(SelectPlan plan, int[] shown, JoinedPart part, SqlRun run)
+    {
+        var (row, groups, fields, written) = (new Cell[plan.Width + 1], plan.Groups!, part.Groups.Fields, new ByteBuilder(1024));
+        var key = RowFormula.CellsOf(groups.Key);
+        var grouped = new GroupedRows(key, groups.Aggregates, row, run) { AnyOrder = true, Shown = shown, GivesStates = true };
+        foreach (var wait in grouped.Of(new JoinChain(plan, row, run).Rows(blocks => grouped.Taking(blocks, groups))))
+        {
+            if (wait is not null) await wait.ConfigureAwait(false);
+            else if (Add() > MostBytes) return null;
+        }
+
+        return written.WrittenMemory;
+
+        int Add()
+        {
+            new StoredWriter(written).Counted(AnyKey);
+            PartialGroups.Write(
+                new StoredWriter(written), key.Select(each => each.Of(row).AsStored()).Concat(fields.Select(field => row[field.Slot])),
+                groups.Aggregates.Select(aggregate => ((object? Value, long Count))row[aggregate.Slot].Box()!));
+            return written.Length;
+        }
+    }
+}

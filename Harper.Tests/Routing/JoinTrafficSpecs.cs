@@ -1,0 +1,163 @@
+using System.Text.Json;
+using Harper.Actors.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
+using Harper.Tests.RowRules;
+using Harper.Tests.Support;
+using Xunit;
+
+namespace Harper.Tests.Routing;
+
+/// <summary>What a join of spread tables asks of the other nodes, in questions and in bytes.</summary>
+public sealed class JoinTrafficSpecs(JoinTrafficSpecs.Trade trade) : IClassFixture<JoinTrafficSpecs.Trade>
+{
+    private const int Bills = 2100, Lines = 2 * Bills, Kinds = 20;
+    private const string ByKind = "SELECT k.shelf, SUM(l.n * k.price) AS worth FROM line l JOIN kind k ON k.id = l.kind GROUP BY 1 ORDER BY 1";
+    private const string ByBill = "SELECT b.town, SUM(l.n) AS n FROM bill b JOIN line l ON l.bill = b.id GROUP BY 1";
+
+    private RoutedCluster Cluster => trade.Cluster;
+
+    [Theory]
+    [InlineData("SELECT SUM(b.town) AS n FROM kind k JOIN bill b ON b.id = k.price * 7 + 1 WHERE k.id < 10", 10)]
+    [InlineData("SELECT SUM(b.town) AS n FROM kind k JOIN bill b ON b.buyer = k.id WHERE k.id < 10", 10)]
+    [InlineData("SELECT SUM((SELECT MAX(b.town) FROM bill b WHERE b.buyer = k.id)) AS n FROM kind k", 20)]
+    [InlineData("SELECT SUM(town) AS n FROM bill WHERE buyer IN (1, 2, 3, 4, 5, 6, 7, 8, 9, 0)", 10)]
+    public async Task Keys_should_travel_in_one_question_and_only_their_rows_should_come_back(string sql, int keys)
+    {
+        var (answer, questions, bytes) = await trade.CountAsync(sql);
+        Assert.True(answer[0].GetProperty("n").GetInt32() > 0);
+        Assert.InRange(questions, 1, 2);
+        Assert.InRange(bytes, 1, 1000 + (100 * keys));
+    }
+
+    [Fact]
+    public async Task A_spread_table_should_be_joined_on_its_replicas_with_one_that_every_node_has()
+    {
+        var (answer, questions, bytes) = await trade.CountAsync(ByKind);
+        Assert.Equal(Worth(), answer.GetRawText());
+        Assert.Equal(2, questions);
+        Assert.InRange(bytes, 1, 1000);
+        Assert.Contains("on the replicas, each with its own copy", await PlanAsync(ByKind));
+    }
+
+    [Fact]
+    public async Task Tables_that_are_placed_alike_should_be_joined_where_they_lie()
+    {
+        var (answer, _, bytes) = await trade.CountAsync(ByBill);
+        Assert.Equal(ByTown(), answer.GetRawText());
+        Assert.InRange(bytes, 1, 4000);
+        Assert.Contains("on the replicas, placed alike", await PlanAsync(ByBill));
+    }
+
+    [Fact]
+    public async Task A_replica_whose_copy_lags_should_not_join_it()
+    {
+        trade.StallOthers(() => true);
+        await SetPriceAsync(1000, confirmed: 0);
+        var (answer, _, _) = await trade.CountAsync(ByKind);
+        trade.StallOthers(null);
+        await Wait.UntilAsync(async () => await SetPriceAsync(3, confirmed: 2) == 200, "all have the former price");
+        await Task.WhenAll(Cluster.UntilProvenAsync("bill"), Cluster.UntilProvenAsync("line"), RoutedKennel.UntilCalmAsync(Cluster));
+        Assert.Equal(Worth(price: kind => kind == 3 ? 1000 : kind), answer.GetRawText());
+
+        async Task<int> SetPriceAsync(int price, int confirmed) => (await Cluster[0].TryCallAsync(
+            new { operation = "update", table = "kind", records = new[] { new { id = 3, price } }, replicatedConfirmation = confirmed })).Status;
+    }
+
+    [Fact]
+    public async Task A_replica_that_cannot_join_should_send_its_rows()
+    {
+        var joiners = Cluster.Nodes.ConvertAll(node => node.Spread.Joiner);
+        try
+        {
+            foreach (var node in Cluster.Nodes.Skip(1)) node.Spread.Joiner = null;
+            Assert.Equal(ByTown(), (await trade.CountAsync(ByBill)).Answer.GetRawText());
+        }
+        finally
+        {
+            foreach (var (node, joiner) in Cluster.Nodes.Zip(joiners)) node.Spread.Joiner = joiner;
+        }
+    }
+
+    [Fact]
+    public async Task A_value_that_places_no_record_should_still_find_its_partners()
+    {
+        const string sql = "SELECT COUNT(*) AS n FROM line one JOIN line other ON other.bill = one.bill";
+        var ids = Enumerable.Range(Lines, 6).ToList();
+        await Cluster[0].CallAsync(new { operation = "insert", table = "line", records = ids.Select(id => new { id, bill = new { lost = true } }) });
+        await RoutedKennel.UntilCalmAsync(Cluster);
+        var (answer, _, _) = await trade.CountAsync(sql);
+        await Cluster[0].CallAsync(new { operation = "delete", table = "line", ids });
+        await RoutedKennel.UntilCalmAsync(Cluster);
+        Assert.Equal((4 * Bills) + 36, answer[0].GetProperty("n").GetInt32());
+    }
+
+    [Theory]
+    [InlineData("line", "n < 3")]
+    [InlineData("kind", "shelf = 1")]
+    public async Task A_rule_by_row_should_hold_for_each_table_of_the_join(string ruled, string rule)
+    {
+        var tables = ((string[])["line", "kind"]).ToDictionary(table => table, table => RuledShop.Rights(table == ruled ? new { read = rule } : null));
+        var clerk = new Caller("sue", SuperUser: false) { Role = RolePermissionReader.Read(JsonSerializer.SerializeToElement(new { data = new { tables } })) };
+        var (_, answer) = await Cluster[0].TryCallAsync(RoutedKennel.Statement(ByKind), clerk);
+        Assert.Equal(Worth(shows: line => ruled == "line" ? line % 5 < 3 : line % Kinds % 2 == 1), answer.GetRawText());
+    }
+
+    private static string Worth(Func<int, int>? price = null, Func<int, bool>? shows = null) => JsonSerializer.Serialize(
+        Enumerable.Range(0, Lines).Where(shows ?? (_ => true)).GroupBy(line => line % Kinds % 2)
+            .Select(lines => new { shelf = lines.Key, worth = lines.Sum(line => line % 5 * (price?.Invoke(line % Kinds) ?? (line % Kinds))) }));
+
+    private static string ByTown() => JsonSerializer.Serialize(
+        Enumerable.Range(0, Lines).GroupBy(line => line / 2 % 3).Select(lines => new { town = lines.Key, n = lines.Sum(line => line % 5) }));
+
+    private async Task<string> PlanAsync(string sql) => (await Cluster[0].CallAsync(RoutedKennel.Statement($"EXPLAIN ANALYZE {sql}"))).GetRawText();
+
+    /// <summary>Bills are spread by their keys, and their lines lie with them. Every node has the kinds.</summary>
+    public sealed class Trade : IAsyncLifetime
+    {
+        private readonly Dictionary<string, TransportFaults> _faults = [];
+
+        internal RoutedCluster Cluster { get; private set; } = null!;
+
+        public async ValueTask InitializeAsync()
+        {
+            Cluster = await RoutedCluster.StartAsync(3, null, options: given => given with { Faults = _faults[given.Name] = new() });
+            await Cluster.CreateAsync("bill", new { copies = 2 });
+            await Cluster.CreateAsync("line", new { copies = 2, by = "bill" });
+            await Cluster[0].CallAsync(new { operation = "create_table", table = "kind", primary_key = "id" });
+            await InsertAsync("bill", Bills, id => new { id, town = id % 3, buyer = id / 2 });
+            await InsertAsync("line", Lines, id => new { id, bill = id / 2, kind = id % Kinds, n = id % 5 });
+            await InsertAsync("kind", Kinds, id => new { id, shelf = id % 2, price = id });
+            await RoutedKennel.UntilCalmAsync(Cluster);
+            await Wait.UntilAsync(
+                () => RoutedCluster.Routed(Cluster[0], "bill").Reports.Values.Sum(report => report.Records) > Bills
+                    && RoutedCluster.Routed(Cluster[0], "line").Reports.Values.Sum(report => report.Records) > Lines, "the first node knows the sizes");
+
+            Task InsertAsync(string table, int count, Func<int, object> record) => Cluster[0].CallAsync(
+                new { operation = "insert", table, records = Enumerable.Range(0, count).Select(record), replicatedConfirmation = table == "kind" ? 2 : 1 });
+        }
+
+        public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+
+        /// <inheritdoc cref="TransportFaults.Stalls"/>
+        internal void StallOthers(Func<bool>? stalls) => Cluster.Nodes[1..].ForEach(node => _faults[node.Name].Stalls = stalls);
+
+        /// <summary>The questions of readers that the first node has sent to others, and the bytes of these with their answers.</summary>
+        internal async Task<(JsonElement Answer, int Questions, int Bytes)> CountAsync(string sql)
+        {
+            var (faults, questions, bytes) = (_faults[Cluster[0].Name], 0, 0);
+            faults.Answered = (question, length) =>
+            {
+                if (question.Topic is not (HolderTopic.Joined or HolderTopic.Watched)
+                    && (question.Topic != HolderTopic.Routed || RoutedQuestion.Read(question.Body).Topic is < 40 or > 49)) return;
+                Interlocked.Add(ref bytes, length);
+                if (question.Topic != HolderTopic.Routed || RoutedQuestion.Read(question.Body).Topic != Harper.Actors.Routing.ReadAnswers.Rest)
+                    Interlocked.Increment(ref questions);
+            };
+            var answer = await Cluster[0].CallAsync(RoutedKennel.Statement(sql));
+            faults.Answered = null;
+            return (answer, questions, bytes);
+        }
+    }
+}
