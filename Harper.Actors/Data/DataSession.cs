@@ -117,6 +117,7 @@ public sealed class DataSession : IDisposable, IQueryScope
         {
             Watch = new ScanWatch(((IQueryScope)this).Tick),
         };
+        if (plan.HasBegunSurvey) table.Database.Surveys?.Ask(table.Definition.Name);
         var walk = SearchWalk.Of(this, table, view, plan, query, related, cancellation);
         return LastSearch = new RecordStream(view, walk, plan, query, _settings, cancellation, _access.Scans)
         {

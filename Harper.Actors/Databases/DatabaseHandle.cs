@@ -38,6 +38,8 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public Borders.PassedVersions Passed { get; } = new();
 
+    public Tables.SurveysAside Surveys => LazyInitializer.EnsureInitialized(ref field, () => new Tables.SurveysAside(this));
+
     public CommitBell Commits { get; } = new();
 
     public Task NextCommit => Commits.Next;

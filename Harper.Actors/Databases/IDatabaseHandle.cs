@@ -43,6 +43,9 @@ public interface IDatabaseHandle
     /// <summary>Null: the database passes no writes on.</summary>
     internal Borders.PassedVersions? Passed => null;
 
+    /// <summary>Null: nothing runs beside the requests.</summary>
+    internal Tables.SurveysAside? Surveys => null;
+
     /// <inheritdoc cref="CommitBell.Next"/>
     internal Task NextCommit => Task.Delay(10);
 

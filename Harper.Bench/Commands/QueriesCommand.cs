@@ -52,13 +52,14 @@ internal static class QueriesCommand
     /// <returns>How many answers differed.</returns>
     private static int Print(QueryRun run, int rows, IEnumerable<QueryFigures> measured)
     {
-        Console.WriteLine($"\n| ms of CPU, {rows:n0} rows | first time | this system | PostgreSQL | ratio |\n|---|---|---|---|---|");
+        Console.WriteLine($"\n| ms of CPU, {rows:n0} rows | first time | PostgreSQL's first | this system | PostgreSQL | ratio |");
+        Console.WriteLine("|---|---|---|---|---|---|");
         List<QueryFigures> all = [];
         foreach (var one in measured)
         {
             all.Add(one);
             var remark = one.IsRight ? "" : ", ANOTHER ANSWER";
-            Console.WriteLine($"| {one.Name} | {one.First:0.0} | {one.Ours:0.00} | {one.Postgres:0.00} | {one.Ratio:0.00}{remark} |");
+            Console.WriteLine($"| {one.Name} | {one.First:0.0} | {one.FirstOfPostgres:0.0} | {one.Ours:0.00} | {one.Postgres:0.00} | {one.Ratio:0.00}{remark} |");
         }
 
         var (worst, wrong) = (all.MaxBy(one => one.Ratio)!, all.Count(one => !one.IsRight));

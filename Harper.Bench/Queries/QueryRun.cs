@@ -7,7 +7,8 @@ using Harper.Bench.Systems;
 namespace Harper.Bench.Queries;
 
 /// <param name="First">The first time that our node was asked, with whatever it had to compile and to read from its files.</param>
-internal sealed record QueryFigures(string Name, double First, double Ours, double Postgres, bool IsRight)
+/// <param name="FirstOfPostgres">The same of PostgreSQL.</param>
+internal sealed record QueryFigures(string Name, double First, double FirstOfPostgres, double Ours, double Postgres, bool IsRight)
 {
     public double Ratio => Ours / Postgres;
 }
@@ -55,6 +56,7 @@ internal sealed class QueryRun : IDisposable
         });
         QueryCost.AwaitRest(_node.ProcessId);
         var first = Array.ConvertAll(asks, Once);
+        var firstOfPostgres = Array.ConvertAll(queries, query => QueryCost.Used(_postgres.Connection.ProcessID, () => _postgres.Rows(query.Postgres)));
         var quick = warmUp ? asks.Where((ask, place) => first[place] < 1000 && Once(ask) < QuickMilliseconds).ToArray() : [];
         for (var request = 0; quick.Length > 0 && request < WarmUpRequests; request++) quick[request % quick.Length]();
         QueryCost.AwaitRest(_node.ProcessId);
@@ -63,7 +65,7 @@ internal sealed class QueryRun : IDisposable
             var isRight = Lines(query, RowsOf(http, query)).SequenceEqual(Lines(query, _postgres.Rows(query.Postgres)));
             var ours = first[place] > 2000 ? first[place] : QueryCost.Milliseconds(_node.ProcessId, asks[place]);
             var postgres = QueryCost.Milliseconds(_postgres.Connection.ProcessID, () => _postgres.Rows(query.Postgres));
-            yield return new QueryFigures(query.Name, first[place], ours, postgres, isRight);
+            yield return new QueryFigures(query.Name, first[place], firstOfPostgres[place], ours, postgres, isRight);
         }
     }
 

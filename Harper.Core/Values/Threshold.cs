@@ -18,6 +18,8 @@ internal enum Threshold
     SavingForSurvey,
     SurveyedRows,
     OddKeys,
+    RowsForKeptSurveys,
+    RowsForSurveysAside,
 
     // Running a search.
     RecordsBeforeWayOut,

@@ -2,7 +2,7 @@ using Xunit;
 
 namespace Harper.Tests.Queries;
 
-/// <summary>The first search of a large table surveys it and plans again. It must answer as all later ones do.</summary>
+/// <summary>The first search of a table of a few thousand rows surveys it and plans again. It must answer as all later ones do.</summary>
 public sealed class FirstAnswerSpecs
 {
     private const int Rows = 5000;

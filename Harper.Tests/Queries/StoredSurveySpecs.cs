@@ -1,10 +1,8 @@
-using Harper.Actors.Operations;
 using Harper.Core.Commit;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
-using Harper.Host.Schema;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -70,9 +68,14 @@ public sealed class StoredSurveySpecs : IDisposable
     public void A_table_that_is_spread_should_leave_no_key_in_a_survey()
     {
         _database.Commit(new CommitRequest.Schema([new SchemaEdit.Spread(TestDatabase.Dogs, null)]));
-        using var entries = _database.Store.Cursor(Family.Meta);
-        entries.Seek([(byte)MetaKind.Survey]);
-        Assert.False(entries.Valid && MetaKeys.Kind(entries.Key) == MetaKind.Survey);
+        using (var entries = _database.Store.Cursor(Family.Meta))
+        {
+            entries.Seek([(byte)MetaKind.Survey]);
+            entries.Next();
+            Assert.False(entries.Valid && MetaKeys.Kind(entries.Key) == MetaKind.Survey);
+        }
+
+        Assert.Equal((ValueKinds.Numbers | ValueKinds.Missing, null), Reopened());
     }
 
     private void Survey(string attribute)

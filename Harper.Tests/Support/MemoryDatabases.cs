@@ -57,6 +57,8 @@ internal sealed class MemoryDatabase(DatabaseName name, NodeName self) : IDataba
     /// <summary>When set, every local commit is answered with this instead: to force what a busy or failing node says.</summary>
     public CommitResult? Refuse { get; set; }
 
+    public Harper.Actors.Tables.SurveysAside Surveys => field ??= new(this);
+
     public event Action<IDatabaseHandle>? SchemaChanged;
 
     private static double Now => (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds;

@@ -94,6 +94,9 @@ public sealed record SearchPlan(
     /// <summary>Learns what a better plan needs to know. The search runs it and plans anew.</summary>
     internal IEnumerable<bool>? Survey { get; init; }
 
+    /// <summary>A survey was begun for later searches, which this one does not wait for.</summary>
+    internal bool HasBegunSurvey { get; init; }
+
     /// <summary>How many records are expected to match; null: the plan needed no estimate.</summary>
     internal double? Estimate { get; init; }
 

@@ -43,6 +43,7 @@ internal sealed class GroupSealing
         if (group.Unindexed is { } unindexed) IndexBuilding.Remove(group.Batch, unindexed);
         foreach (var table in group.ChangedTables)
             if (!table.IsDropped) table.FormerValues?.Follow(group.State.Store);
+        foreach (var table in group.ChangedTables) table.Surveying.Follow();
         WriteRows(group);
         foreach (var table in group.ChangedTables)
             if (table.IsDropped) group.State.Blobs.References.DropTable(table.Id);
@@ -102,6 +103,7 @@ internal sealed class GroupSealing
                 _rows.Add(row);
         var mayHaveBlobs = group.State.Blobs.Any;
         if (!RowsAreInOrder()) _rows.Sort(Compare);
+        PrepareSurveys(group.State);
         foreach (var row in _rows)
         {
             StoreKeys.Row(_key.Clear(), row.Table.Id, row.Key.Span);
@@ -132,6 +134,15 @@ internal sealed class GroupSealing
         }
 
         _rows.Clear();
+    }
+
+    private void PrepareSurveys(DatabaseState state)
+    {
+        for (int from = 0, to = 0; from < _rows.Count; from = to)
+        {
+            while (to < _rows.Count && _rows[to].Table == _rows[from].Table) to++;
+            _rows[from].Table.Surveying.Prepare(state, to - from);
+        }
     }
 
     private static Row? Kept(Row? row) => row is { IsPassing: true } ? null : row;

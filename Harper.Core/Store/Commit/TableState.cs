@@ -76,6 +76,8 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     public Reading.TableSurveys Surveys { get; } = new();
 
+    public SurveyKeeping Surveying => field ??= new SurveyKeeping(this);
+
     /// <summary>Null: the table is one of the system, whose values the node itself writes.</summary>
     public FormerValueWatch? FormerValues { get; private set; }
 

@@ -12,9 +12,6 @@ internal static class CostPlanner
     /// <summary>A survey is not worth its trouble for a search that would save fewer microseconds.</summary>
     private const double LeastSaving = 150;
 
-    /// <summary>One search spends about two seconds on a survey at most. Later ones go on with it.</summary>
-    private const long MostSurveyedRows = 4_000_000;
-
     /// <summary>A survey that speaks against an index is made anew when searches have lost the time of so many scans to it.</summary>
     private const int ScansBeforeNewSurvey = 20;
 
@@ -47,7 +44,8 @@ internal static class CostPlanner
 
         if (Threshold.PlansPassedOver.Detours(choices.All.Count - 1) is > 0 and var passed)
             best = choices.All.Where(choice => choice.Assumed.IsEmpty).OrderBy(choice => choice.Cost).Take(passed + 1).Last();
-        return WithWaysOut(best, choices.All) with { Estimate = choices.Matches, Survey = maySurvey ? SurveyFor(store, best, choices, sources) : null };
+        var plan = WithWaysOut(best, choices.All) with { Estimate = choices.Matches };
+        return maySurvey && Threshold.SavingForSurvey.IsReached(best.Cost, LeastSaving) ? Surveying(plan, store, best, choices, sources) : plan;
     }
 
     /// <summary>No plan can be much cheaper than that of the rules, so the search needs no estimate.</summary>
@@ -84,20 +82,24 @@ internal static class CostPlanner
     private static SearchPlan WhenFull(PlanChoice choice, List<PlanChoice> all) => choice.Streams && choice.Plan.Order?.SortsTies != true ? choice.Plan
         : choice.Plan with { WhenFull = Cheapest(all, other => other is { Streams: true, Assumed.IsEmpty: true } && !ReferenceEquals(other, choice))?.Plan };
 
-    /// <summary>A search spends at most twice as much on a survey as the survey would have saved it.</summary>
-    private static IEnumerable<bool>? SurveyFor(TableStore store, PlanChoice best, PlanChoices choices, KeySources sources)
+    /// <summary>A search of a small table spends at most twice as much on a survey as it would have saved. One of a large table spends nothing.</summary>
+    private static SearchPlan Surveying(SearchPlan plan, TableStore store, PlanChoice best, PlanChoices choices, KeySources sources)
     {
-        if (!Threshold.SavingForSurvey.IsReached(best.Cost, LeastSaving)) return null;
+        var (surveys, isAside) = (store.State.Surveys, TableSurveys.AreMadeAside(store.Rows));
         foreach (var survey in choices.Surveys.Distinct())
         {
             var isAgainst = !survey.IsReadable || survey.Has(ValueKinds.Missing | ValueKinds.Others);
-            if (isAgainst && survey.HasChanged && (survey.Lost += best.Cost) > ScansBeforeNewSurvey * store.Rows * Costs.Row)
-                store.State.Surveys.Forget(survey);
+            if (!isAgainst || !survey.HasChanged || (survey.Lost += best.Cost) <= ScansBeforeNewSurvey * store.Rows * Costs.Row) continue;
+            if (isAside) surveys.Renew(survey, store.Table);
+            else surveys.Forget(survey);
+            plan = plan with { HasBegunSurvey = isAside };
         }
 
         var hoped = Cheapest(choices.All, choice => !choice.Assumed.IsEmpty);
         var (attributes, saving) = sources.Unsurveyed is { } prefixed ? ([prefixed], best.Cost) : (hoped?.Assumed ?? [], best.Cost - hoped?.Cost ?? 0);
-        return attributes.IsEmpty || !Threshold.SavingForSurvey.IsReached(saving, Math.Max(LeastSaving, best.Cost / 3)) ? null
-            : store.State.Surveys.Advance(store, attributes, Math.Min(MostSurveyedRows, (long)(2 * saving / Costs.Row)));
+        if (attributes.IsEmpty || !Threshold.SavingForSurvey.IsReached(saving, Math.Max(LeastSaving, best.Cost / 3))) return plan;
+        if (!isAside) return plan with { Survey = surveys.Advance(store, attributes, (long)(2 * saving / Costs.Row)) };
+        foreach (var attribute in attributes) surveys.Begin(attribute, store.Table);
+        return plan with { HasBegunSurvey = true };
     }
 }

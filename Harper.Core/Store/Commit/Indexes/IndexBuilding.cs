@@ -1,3 +1,4 @@
+using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
@@ -14,8 +15,9 @@ internal static class IndexBuilding
 {
     private const int BatchBytes = 4 << 20;
 
-    public static void Build(IOrderedStore store, TableState table, AttributeDefinition attribute)
+    public static void Build(CommitGroup group, TableState table, AttributeDefinition attribute)
     {
+        var (store, survey) = (group.State.Store, table.Surveying.Make(group, attribute));
         using var batch = store.CreateBatch();
         var range = StoreKeys.Attribute(table.Id, attribute.Id);
         batch.DeleteRange(Family.Index, range, StoreKeys.After(range));
@@ -25,11 +27,12 @@ internal static class IndexBuilding
         var prefix = StoreKeys.Table(table.Id);
         using var cursor = store.Cursor(Family.Rows);
         cursor.Seek(prefix);
-        var entries = new IndexWriting();
+        var (entries, surveyor) = (new IndexWriting(), new RowSurveyor([survey]));
         var bytes = 0;
         for (; cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             var row = RowCodec.Read(cursor.Value.ToArray(), table.Shapes);
+            surveyor.Note(cursor.Key[StoreKeys.TablePrefix..], row);
             if (IndexWriting.Visible(row) is not { } record || !RecordReader.TryFind(record, attribute.Name, out var value)) continue;
             entries.Add(table.Id, attribute.Id, cursor.Key[StoreKeys.TablePrefix..], value);
             if (!Threshold.IndexBytesOfBuild.IsReached(bytes += value.Length + cursor.Key.Length, BatchBytes)) continue;
@@ -38,6 +41,7 @@ internal static class IndexBuilding
         }
 
         Flush(store, entries, batch);
+        survey.Complete();
     }
 
     /// <summary>Removes the entries of those of the attributes that have no index now.</summary>

@@ -1,6 +1,5 @@
 using Harper.Core.Keys;
 using Harper.Core.Reading;
-using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 
@@ -14,7 +13,7 @@ internal sealed class StoredSurveys
 {
     private const int HeadBytes = 9;
 
-    private readonly List<Stored> _stored = [];
+    private readonly Dictionary<TableState, List<Stored>> _stored = [];
 
     /// <summary>The store has entries that do not count.</summary>
     private bool _hasLeftovers;
@@ -24,14 +23,15 @@ internal sealed class StoredSurveys
 
     public bool IsEmpty => _stored.Count == 0;
 
-    /// <summary>Takes all surveys, or none if anything is doubtful. Searches then make them anew.</summary>
+    /// <summary>Takes all surveys, or none if anything is doubtful. They are made anew then.</summary>
     public void Load(DatabaseState state)
     {
         using var cursor = state.Store.Cursor(Family.Meta);
         for (cursor.Seek([(byte)MetaKind.Survey]); !_hasLeftovers && cursor.Valid && MetaKeys.Kind(cursor.Key) == MetaKind.Survey;)
             _hasLeftovers = Mark != state.Positions.Incarnation || !TryRead(state, cursor);
         if (_hasLeftovers) _stored.Clear();
-        foreach (var stored in _stored) stored.Table.Surveys.Add(stored.Survey);
+        foreach (var (table, all) in _stored)
+            foreach (var stored in all) table.Surveys.Add(stored.Survey);
     }
 
     /// <summary>Follows the rows of a group. A table that is no longer whole on this node keeps no keys here, since these may have to leave it.</summary>
@@ -44,15 +44,17 @@ internal sealed class StoredSurveys
 
     private void Write(IStoreBatch batch, TableState table)
     {
-        var wanted = table.IsDropped || !table.Definition.Allows(TableFeature.IndexAlone) ? [] : table.Surveys.Complete(table.Definition);
-        foreach (var gone in _stored.FindAll(stored => stored.Table == table && !wanted.Remove(stored.Survey)))
+        var wanted = table.IsDropped ? [] : table.Surveys.Complete(table.Definition);
+        if (!_stored.Remove(table, out var kept) && wanted.Count == 0) return;
+        foreach (var gone in (kept ??= []).FindAll(stored => !wanted.Remove(stored.Survey)))
         {
             batch.DeleteRange(Family.Meta, gone.Key, StoreKeys.After(gone.Key));
-            _stored.Remove(gone);
+            kept.Remove(gone);
         }
 
-        _stored.AddRange(wanted.Select(survey => new Stored(table, survey)));
-        foreach (var stored in _stored.Where(stored => stored.Table == table)) stored.Write(batch);
+        kept.AddRange(wanted.Select(survey => new Stored(table, survey)));
+        foreach (var stored in kept) stored.Write(batch);
+        if (kept.Count > 0) _stored.Add(table, kept);
     }
 
     /// <summary>Reads the head of a survey and the odd keys that follow it.</summary>
@@ -66,14 +68,13 @@ internal sealed class StoredSurveys
         var (kinds, count, odd) = ((ValueKinds)parser.Number(), (int)parser.Number() - 1, new List<RecordKey>());
         for (cursor.Next(); cursor.Valid && cursor.Key.StartsWith(head); cursor.Next())
             if (MetaKeys.TryOpen(cursor.Key, cursor.Value, out _)) odd.Add(new RecordKey(cursor.Key[HeadBytes..].ToArray()));
-        _stored.Add(new Stored(table, AttributeSurvey.Restored(attribute, kinds, count < 0 ? null : odd)) { Written = (kinds, count) });
+        _stored.TryAdd(table, []);
+        _stored[table].Add(new Stored(table, AttributeSurvey.Restored(attribute, kinds, count < 0 ? null : odd)) { Written = (kinds, count) });
         return count < 0 || odd.Count == count;
     }
 
     private sealed class Stored(TableState table, AttributeSurvey survey)
     {
-        public TableState Table => table;
-
         public AttributeSurvey Survey => survey;
 
         public byte[] Key { get; } =
@@ -84,6 +85,7 @@ internal sealed class StoredSurveys
 
         public void Write(IStoreBatch batch)
         {
+            if (!AttributeSurvey.NeedsKeys(survey.Attribute, table.Definition)) survey.DropKeys();
             var (known, value) = (Math.Max(0, Written?.Odd ?? 0), new ByteBuilder(16));
             var added = survey.OddKeys(from: known);
             var now = (survey.Kinds, Odd: known + added?.Length ?? -1);

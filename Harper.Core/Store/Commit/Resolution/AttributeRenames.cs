@@ -31,10 +31,10 @@ internal static class AttributeRenames
             NestedTypes = FormerNames.AddTo(before.NestedTypes, former),
             Indexes = [.. before.Indexes.Select(index => index.IsOwn ? index with { Attributes = [.. index.Attributes.Select(Present)] } : index)],
         };
+        table.Surveying.Forget(group, attribute => former.ContainsKey(attribute) || former.ContainsValue(attribute));
         Revise(group, table, after, last);
         Relabel(group, table, renaming);
         table.Columns.ForgetUpTo(long.MaxValue);
-        table.Surveys.ForgetAll(attribute => former.ContainsKey(attribute) || former.ContainsValue(attribute));
 
         string Present(string name) => renaming.Present(name) ?? name;
     }
@@ -53,7 +53,7 @@ internal static class AttributeRenames
         }
 
         foreach (var added in after.Attributes.Where(now => now is { Indexed: true, IsPrimaryKey: false } && now.Id > formerLast))
-            IndexBuilding.Build(group.State.Store, table, added);
+            IndexBuilding.Build(group, table, added);
     }
 
     /// <summary>The rows that the group holds were read under the earlier names.</summary>

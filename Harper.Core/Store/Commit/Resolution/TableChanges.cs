@@ -132,6 +132,7 @@ internal static class TableChanges
                 || ((stored.Declared || definition.Ruled > 0) && table.StoredShapes.MayName(attribute.Name));
             all.Add(added);
             if (added is { Indexed: true, IsPrimaryKey: false } && (mayHaveValues || hasLeftovers)) toIndex.Add(added);
+            else if (!mayHaveValues) table.Surveying.NoteAbsent(group, added);
         }
 
         Become(group, table, stored with
@@ -140,14 +141,14 @@ internal static class TableChanges
             LastAttributeId = last,
             DroppedAttributes = stored.DroppedAttributes.IsEmpty ? [] : stored.DroppedAttributes.RemoveAll(dropped => attributes.Any(attribute => attribute.Name == dropped.Name)),
         });
-        foreach (var added in toIndex) IndexBuilding.Build(group.State.Store, table, added);
+        foreach (var added in toIndex) IndexBuilding.Build(group, table, added);
     }
 
     public static void ReplaceAttribute(CommitGroup group, TableState table, AttributeDefinition before, AttributeDefinition after)
     {
         var definition = table.Definition;
         Become(group, table, table.Stored with { Definition = definition with { Attributes = definition.Attributes.Replace(before, after) } });
-        if (after is { Indexed: true, IsPrimaryKey: false } && !before.Indexed) IndexBuilding.Build(group.State.Store, table, after);
+        if (after is { Indexed: true, IsPrimaryKey: false } && !before.Indexed) IndexBuilding.Build(group, table, after);
     }
 
     public static void DropAttribute(CommitGroup group, TableState table, AttributeDefinition attribute)

@@ -1,8 +1,7 @@
+using System.Buffers.Binary;
 using Harper.Core.Keys;
-using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Search;
-using Harper.Core.Storage.Layout;
 using Harper.Core.Values;
 
 namespace Harper.Core.Reading;
@@ -29,11 +28,12 @@ internal enum ValueKinds
 }
 
 /// <summary>
-/// What an index does not say of its attribute: which kinds of values it has, and which records have no single value. Searches learn that from the rows, and
+/// What an index does not say of its attribute: which kinds of values it has, and which records have no single value. A scan learns that from the rows, and
 /// the committer adds the old and the new form of each row before it writes them. So it covers every snapshot from <see cref="Since"/> on, and may say too much
 /// but never too little. A complete one is stored with the next commit. Safe for any thread.
 /// </summary>
-internal sealed class AttributeSurvey(AttributeDefinition attribute)
+/// <param name="keepsKeys">False: it learns only the kinds.</param>
+internal sealed class AttributeSurvey(AttributeDefinition attribute, bool keepsKeys = true)
 {
     public const int MaxOddKeys = 4096;
 
@@ -43,7 +43,7 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
     private const int MaxOddBytes = 256 << 10;
 
     private readonly Lock _lock = new();
-    private OrderedDictionary<RecordKey, bool>? _odd = [];
+    private OrderedDictionary<RecordKey, bool>? _odd = keepsKeys ? [] : null;
     private int _oddBytes;
     private int _kinds;
     private int _isTaken;
@@ -56,9 +56,10 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
 
     public bool IsComplete => _isComplete;
 
-    /// <summary>The least key after the last row that a search has looked at. Only the search that has taken the survey uses it.</summary>
-    public byte[]? Reached { get; set; }
+    /// <summary>The least key after the last row that a scan has looked at. Only the scan that has taken the survey uses it.</summary>
+    public byte[]? Reached { get; private set; }
 
+    /// <summary>A row was changed or deleted since, so it may say too much.</summary>
     public bool HasChanged { get; set; }
 
     /// <summary>The microseconds that searches have lost since, because of what it says.</summary>
@@ -74,6 +75,14 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
 
     public bool Has(ValueKinds kinds) => (Kinds & kinds) != 0;
 
+    public bool IsOf(AttributeDefinition other) => attribute.Id == other.Id && attribute.Name == other.Name;
+
+    public bool IsOf(TableDefinition table) => table.Find(attribute.Name)?.Id == attribute.Id;
+
+    /// <summary>Only plans over an index use the keys. Those of a table that is not whole on this node may have to leave it.</summary>
+    public static bool NeedsKeys(AttributeDefinition attribute, TableDefinition table) =>
+        (attribute.Indexed || attribute.IsPrimaryKey) && table.Allows(TableFeature.IndexAlone);
+
     /// <summary>A stored survey may be old, so it counts as changed, and is made anew if it costs searches much.</summary>
     public static AttributeSurvey Restored(AttributeDefinition attribute, ValueKinds kinds, List<RecordKey>? odd) => new(attribute)
     {
@@ -85,9 +94,20 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
         _oddBytes = odd?.Sum(key => key.Length) ?? 0,
     };
 
-    public static ValueKinds KindOf(ReadOnlySpan<byte> value)
+    /// <summary>The writer asks this of nearly every value, and most need no reader.</summary>
+    public static ValueKinds KindOf(ReadOnlySpan<byte> value) => value.IsEmpty ? ValueKinds.Missing : value[0] switch
     {
-        if (value.IsEmpty) return ValueKinds.Missing;
+        < Token.FirstInlineRecord or Token.UInt8 or Token.UInt16 or Token.UInt32 => ValueKinds.Numbers,
+        >= Token.FixText and < Token.Null when value.Length == 1 + (value[0] & 0x1F) && IsSure(value[1..]) => ValueKinds.Texts,
+        Token.Text8 when value.Length > 1 && value.Length == 2 + value[1] => IsSure(value[2..]) ? ValueKinds.Texts : ValueKinds.Texts | ValueKinds.Unsure,
+        Token.Float64 when value.Length == 9 && double.IsNormal(BinaryPrimitives.ReadDoubleBigEndian(value[1..])) => ValueKinds.Numbers,
+        Token.False or Token.True => ValueKinds.Booleans,
+        Token.Null => ValueKinds.Missing,
+        _ => KindByReader(value),
+    };
+
+    private static ValueKinds KindByReader(ReadOnlySpan<byte> value)
+    {
         var reader = new ValueReader(value);
         return (SortPlaces.Of(value), reader.Kind) switch
         {
@@ -111,39 +131,38 @@ internal sealed class AttributeSurvey(AttributeDefinition attribute)
         lock (_lock) return _odd?.Keys.Skip(from).ToArray();
     }
 
+    public void DropKeys()
+    {
+        lock (_lock) _odd = null;
+    }
+
     public bool TryTake() => Interlocked.Exchange(ref _isTaken, 1) == 0;
 
-    public void GiveBack(bool isComplete)
+    public void GiveBack(ReadOnlySpan<byte> reached, bool isComplete)
     {
+        if (reached.SequenceCompareTo(Reached) > 0) Reached = reached.ToArray();
         _isComplete |= isComplete;
         Volatile.Write(ref _isTaken, 0);
     }
 
-    /// <returns>Whether the row has told it anything new.</returns>
-    public bool Note(ReadOnlySpan<byte> key, Row? row, ByteBuilder scratch)
+    public void Complete() => _isComplete = true;
+
+    /// <summary>More records than it could name lack the attribute, and no other has it.</summary>
+    public void CompleteAsAbsent() => (_odd, _kinds, _isComplete) = (null, (int)ValueKinds.Missing, true);
+
+    /// <returns>Whether the record has told it anything new.</returns>
+    public bool Note(ReadOnlySpan<byte> key, ValueKinds kinds)
     {
-        if (row is not { IsListed: true }) return false;
-        var kinds = row.ExpiresAt is null ? ValueKinds.None : ValueKinds.Expiring;
-        try
-        {
-            var value = RecordReader.TryFind(Counter.Visible(row), attribute.Name, out var found) ? found : default;
-
-            // The replicas survey a value that lies on them.
-            if (!Residency.PartialRow.IsElsewhere(value)) kinds |= KindOf(value);
-            if (attribute.IsPrimaryKey && (value.IsEmpty || !KeyCodec.FromValue(value, scratch.Clear()) || !scratch.Written.SequenceEqual(key)))
-                kinds |= ValueKinds.Unsure;
-        }
-        catch (ValueFormatException)
-        {
-            kinds |= ValueKinds.Others | ValueKinds.Unsure;
-        }
-
         var isNew = (kinds & ~Kinds) != 0;
         if (isNew) Interlocked.Or(ref _kinds, (int)kinds);
-        if ((kinds & (ValueKinds.Missing | ValueKinds.Others)) == 0 || _odd is null) return isNew;
+        return (kinds & (ValueKinds.Missing | ValueKinds.Others)) == 0 || _odd is null ? isNew : NoteOdd(key) || isNew;
+    }
+
+    private bool NoteOdd(ReadOnlySpan<byte> key)
+    {
         lock (_lock)
         {
-            if (_odd?.TryAdd(new RecordKey(key.ToArray()), true) != true) return isNew;
+            if (_odd?.TryAdd(new RecordKey(key.ToArray()), true) != true) return false;
             if ((_oddBytes += key.Length) > MaxOddBytes || Threshold.OddKeys.IsExceeded(_odd.Count, MaxOddKeys)) _odd = null;
             return true;
         }

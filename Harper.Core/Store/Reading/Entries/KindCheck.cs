@@ -16,7 +16,7 @@ internal enum KindVerdict : byte
 }
 
 /// <summary>
-/// Asks whether an attribute is free of some kinds of values. Its survey answers, which the writer keeps up to date, so only the first check reads rows.
+/// Asks whether an attribute is free of some kinds of values. Its survey answers, which the writer keeps up to date, so a check seldom reads rows.
 /// </summary>
 internal readonly record struct KindCheck(string Attribute, ValueKinds Foreign)
 {

@@ -1,4 +1,5 @@
 using Harper.Core.Commit;
+using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
@@ -6,38 +7,49 @@ using Harper.Core.Storage.Layout;
 
 namespace Harper.Core.Reading;
 
-/// <summary>The surveys of a table's attributes. There are none until a search would gain from one, so writes pay nothing until then.</summary>
+/// <summary>
+/// The surveys of a table's attributes. A small table has only those that its searches have made. The writer begins the usual ones while the table grows
+/// (<see cref="SurveyKeeping"/>), and what a large table still lacks is learnt aside.
+/// </summary>
 internal sealed class TableSurveys
 {
-    public const int MaxSurveys = 32;
+    /// <summary>So many attributes with an index, and as many without, are surveyed unasked. Searches may ask for as many more.</summary>
+    public const int UsualSurveys = 32;
+
+    /// <summary>A table with fewer rows is not worth the memory and the entries of surveys that no search has asked for.</summary>
+    public const int LeastRows = 8192;
 
     private readonly Lock _lock = new();
     private AttributeSurvey[] _all = [];
-    private AttributeSurvey[] _told = [];
-    private ByteBuilder? _scratch;
-    private long _commit = -1;
+    private RowSurveyor? _told;
+    private bool _tellsStored;
+    private long _commit = -1, _renamedIn = -1;
     private volatile bool _hasNews;
 
     /// <summary>A survey was completed, changed or dropped since the last commit.</summary>
     public bool HasNews => _hasNews;
 
+    public bool HasUnfinished => Array.Exists(Volatile.Read(ref _all), static survey => !survey.IsComplete);
+
+    public static bool AreKept(long rows) => Threshold.RowsForKeptSurveys.IsReached(rows, LeastRows);
+
+    /// <summary>Neither a search nor a commit waits for the survey of a table with so many rows.</summary>
+    public static bool AreMadeAside(long rows) => Threshold.RowsForSurveysAside.IsExceeded(rows, 2 * LeastRows);
+
     /// <summary>Called by the committer for each row, before the batch is written.</summary>
     public void Note(PendingRow row, long commit)
     {
-        if (commit != _commit)
+        if (commit != _commit) TurnTo(commit);
+        if (_told is not { } told) return;
+        if (row.Stored is { IsListed: true })
         {
-            lock (_lock) (_commit, _told) = (commit, _all);
-        }
-
-        foreach (var survey in _told)
-        {
-            survey.HasChanged = true;
-            _scratch ??= new ByteBuilder(64);
+            foreach (var survey in told.Surveys) survey.HasChanged = true;
 
             // A complete survey knows the stored form already.
-            if (!survey.IsComplete) survey.Note(row.Key.Span, row.Stored, _scratch);
-            if (survey.Note(row.Key.Span, row.Current, _scratch)) _hasNews = true;
+            if (_tellsStored && told.Note(row.Key.Span, row.Stored)) _hasNews = true;
         }
+
+        if (told.Note(row.Key.Span, row.Current)) _hasNews = true;
     }
 
     /// <summary>Called by the committer before it asks for the <see cref="Complete"/> ones.</summary>
@@ -50,54 +62,47 @@ internal sealed class TableSurveys
 
     public List<AttributeSurvey> Complete(TableDefinition table)
     {
-        lock (_lock) return [.. _all.Where(survey => survey.IsComplete && table.Find(survey.Attribute.Name)?.Id == survey.Attribute.Id)];
+        lock (_lock) return [.. _all.Where(survey => survey.IsComplete && survey.IsOf(table))];
     }
 
     public void Add(AttributeSurvey restored) => _all = [.. _all, restored];
+
+    /// <summary>Takes a complete survey in place of those that its attribute has, if there is room.</summary>
+    public void Take(AttributeSurvey made)
+    {
+        lock (_lock)
+        {
+            var had = _all.Length;
+            Keep(survey => !survey.IsOf(made.Attribute));
+            if (_all.Length < had || Beside(made.Attribute) < UsualSurveys) _all = [.. _all, made];
+        }
+    }
 
     /// <summary>Null: no complete survey covers the snapshot.</summary>
     public AttributeSurvey? Known(AttributeDefinition attribute, long commits) =>
         Find(attribute) is { IsComplete: true } survey && survey.Since <= commits ? survey : null;
 
     /// <summary>Drops a survey, because what it holds against its attribute may be true no longer.</summary>
-    public void Forget(AttributeSurvey survey)
-    {
-        lock (_lock) (_all, _hasNews) = ([.. _all.Where(other => other != survey)], true);
-    }
+    public void Forget(AttributeSurvey survey) => Keep(other => other != survey);
 
-    /// <summary>Drops the surveys of the attributes with some names.</summary>
-    public void ForgetAll(Func<string, bool> isNamed)
+    /// <summary>Drops the surveys of the attributes with some names. Snapshots before the commit may read other values under these.</summary>
+    public void ForgetAll(Func<string, bool> isNamed, long commit)
     {
-        lock (_lock) (_all, _hasNews) = ([.. _all.Where(survey => !isNamed(survey.Attribute.Name))], true);
-    }
-
-    /// <summary>Goes on with the surveys of some attributes for at most so many rows each. It yields after each row, so that its caller can pause.</summary>
-    public IEnumerable<bool> Advance(TableStore store, IEnumerable<AttributeDefinition> attributes, long rows)
-    {
-        var (stretch, scratch, stored) = (store.AllRows, new ByteBuilder(64), new ByteBuilder(256));
-        foreach (var attribute in attributes)
+        lock (_lock)
         {
-            if (Begin(attribute, store.Table) is not { IsComplete: false } survey || survey.Since > store.Commits || !survey.TryTake()) continue;
-            var isComplete = false;
-            try
-            {
-                using var cursor = store.Snapshot.Cursor(Family.Rows);
-                var walk = new EntryWalk(cursor, stretch with { From = survey.Reached ?? stretch.From });
-                for (var read = 1L; !(isComplete = !walk.MoveNext()); read++)
-                {
-                    survey.Note(walk.Key, RowCodec.Read(stored.Clear().Bytes(cursor.Value).WrittenMemory, store.Names), scratch);
-                    var isLast = Threshold.SurveyedRows.IsReached(read, rows);
-                    if (read % 1024 == 0 || isLast) survey.Reached = [.. cursor.Key, 0];
-                    yield return true;
-                    if (isLast) break;
-                }
-            }
-            finally
-            {
-                survey.GiveBack(isComplete);
-                if (isComplete) _hasNews = true;
-            }
+            _renamedIn = commit;
+            Keep(survey => !isNamed(survey.Attribute.Name));
         }
+    }
+
+    /// <summary>Only the committer has the newest definition.</summary>
+    public void ForgetOthersThanOf(TableDefinition table) => Keep(survey => survey.IsOf(table));
+
+    /// <summary>Begins a survey that takes the place of a complete one at its end.</summary>
+    public void Renew(AttributeSurvey old, TableDefinition table)
+    {
+        lock (_lock)
+            if (Array.FindLast(_all, survey => survey.IsOf(old.Attribute)) == old && table.Find(old.Attribute.Name) is { } attribute) Append(attribute, table);
     }
 
     /// <summary>Null: there is no room. Attributes without an index have room of their own, so that they displace none that a plan needs.</summary>
@@ -106,22 +111,98 @@ internal sealed class TableSurveys
         lock (_lock)
         {
             if (Find(attribute) is { } begun) return begun;
-            if (IsFull())
-                (_all, _hasNews) = ([.. _all.Where(survey => table.Find(survey.Attribute.Name)?.Id == survey.Attribute.Id)], true);
-            if (IsFull()) return null;
-            _all = [.. _all, new AttributeSurvey(attribute) { Since = _commit }];
-            return _all[^1];
+            if (Beside(attribute) >= 2 * UsualSurveys) Keep(survey => survey.IsOf(table));
+            return Beside(attribute) < 2 * UsualSurveys ? Append(attribute, table) : null;
         }
-
-        bool IsFull() => _all.Count(survey => HasOrder(survey.Attribute) == HasOrder(attribute)) >= MaxSurveys;
-
-        static bool HasOrder(AttributeDefinition one) => one.Indexed || one.IsPrimaryKey;
     }
 
+    /// <summary>Begins those that a first search may need. Of a column that keeps its type, only the index raises questions.</summary>
+    public void BeginUsual(TableDefinition table)
+    {
+        var ordered = table.Attributes.Where(HasOrder).OrderBy(attribute => !attribute.IsPrimaryKey).Take(UsualSurveys);
+        var others = table.Attributes.Where(attribute => !HasOrder(attribute) && !(table.KeepsItsTypes && attribute.Column is not null)).Take(UsualSurveys);
+        lock (_lock)
+        {
+            // Such a survey remembers all that the table went through before anybody asked, so the first search that loses by it has it renewed.
+            foreach (var attribute in ordered.Concat(others))
+                if (Find(attribute) is null && Beside(attribute) < UsualSurveys) Append(attribute, table).Lost = double.PositiveInfinity;
+        }
+    }
+
+    /// <summary>Goes on with the surveys of some attributes for at most so many rows. It yields after each row, so that its caller can pause.</summary>
+    public IEnumerable<bool> Advance(TableStore store, IEnumerable<AttributeDefinition> attributes, long rows) =>
+        Read(store, attributes.Select(attribute => Begin(attribute, store.Table)).OfType<AttributeSurvey>(), rows);
+
+    /// <summary>Goes on with all that are unfinished, for at most so many rows.</summary>
+    /// <returns>How many rows it has read; null: none is unfinished now.</returns>
+    public int? GoOn(TableStore store, long rows)
+    {
+        var open = Array.FindAll(Volatile.Read(ref _all), survey => !survey.IsComplete && survey.IsOf(store.Table));
+        var read = Read(store, open, rows).Count();
+        return Array.TrueForAll(open, survey => survey.IsComplete) ? null : read;
+    }
+
+    private static bool HasOrder(AttributeDefinition attribute) => attribute.Indexed || attribute.IsPrimaryKey;
+
+    /// <summary>One pass serves all surveys, from the place of the one that is farthest behind. A long row counts as several.</summary>
+    private IEnumerable<bool> Read(TableStore store, IEnumerable<AttributeSurvey> wanted, long rows)
+    {
+        AttributeSurvey[] taken = [.. wanted.Where(survey => !survey.IsComplete && survey.Since <= store.Commits && survey.TryTake())];
+        if (taken.Length == 0) yield break;
+        var (names, reached, isComplete) = (store.Names, new ByteBuilder(64), false);
+        try
+        {
+            var (surveyor, plain, stretch) = (new RowSurveyor(taken), new PlainRows(store.Table, names), store.AllRows);
+            var from = taken.Select(survey => survey.Reached ?? stretch.From).MinBy(key => new RecordKey(key))!;
+            using var cursor = store.Snapshot.SweepingCursor(Family.Rows);
+            var (walk, read) = (new EntryWalk(cursor, stretch with { From = from }), 0L);
+            while (!(isComplete = !walk.MoveNext()))
+            {
+                var stored = cursor.Value;
+                if (plain.ShapeOf(stored, out var head) is { } shape) surveyor.Note(walk.Key, shape, stored[head.Length..], head.ExpiresAt is not null);
+                else surveyor.Note(walk.Key, RowCodec.Read(stored.ToArray(), names));
+                reached.Clear().Bytes(cursor.Key).Byte(0);
+                read += 1 + (stored.Length / 1024);
+                yield return true;
+                if (Threshold.SurveyedRows.IsReached(read, rows)) break;
+            }
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                foreach (var survey in taken) survey.GiveBack(reached.Written, isComplete);
+                if (isComplete) Keep(survey => !Array.Exists(taken, done => done != survey && done.IsOf(survey.Attribute) && _all.Contains(done)));
+            }
+        }
+    }
+
+    private void TurnTo(long commit)
+    {
+        AttributeSurvey[] all;
+        lock (_lock) (_commit, all) = (commit, _all);
+        if (all != _told?.Surveys) _told = all.Length == 0 ? null : new RowSurveyor(all);
+        _tellsStored = Array.Exists(all, static survey => !survey.IsComplete);
+    }
+
+    private AttributeSurvey Append(AttributeDefinition attribute, TableDefinition table)
+    {
+        _all = [.. _all, new AttributeSurvey(attribute, AttributeSurvey.NeedsKeys(attribute, table)) { Since = Math.Max(_commit, _renamedIn) }];
+        return _all[^1];
+    }
+
+    private void Keep(Predicate<AttributeSurvey> stays)
+    {
+        lock (_lock) (_all, _hasNews) = (Array.FindAll(_all, stays), true);
+    }
+
+    private int Beside(AttributeDefinition attribute) => _all.Count(survey => HasOrder(survey.Attribute) == HasOrder(attribute));
+
+    /// <summary>One that is being renewed comes before its successor.</summary>
     private AttributeSurvey? Find(AttributeDefinition attribute)
     {
         foreach (var survey in Volatile.Read(ref _all))
-            if (survey.Attribute.Id == attribute.Id && survey.Attribute.Name == attribute.Name) return survey;
+            if (survey.IsOf(attribute)) return survey;
         return null;
     }
 }
