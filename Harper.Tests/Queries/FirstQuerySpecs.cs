@@ -28,6 +28,19 @@ public sealed class FirstQuerySpecs(FirstQuerySpecs.Items items) : IClassFixture
     }
 
     [Fact]
+    public async Task A_count_should_pass_entries_until_columns_in_memory_are_worth_their_scan()
+    {
+        const string sql = "SELECT COUNT(*) FROM Item WHERE state = 'open'";
+        for (var asked = 0; asked < 12; asked++)
+        {
+            Assert.Equal($"{Rows - (Rows / 4)}", await items.Node.Sql.RunAsync(sql));
+            using var view = Database.OpenView();
+            var isKept = view.StoreOf(view.Catalog.Find(Item)!)!.State.Columns.CostOfRow(["state"], Rows) == KeptColumns.KeptCost;
+            if (asked is 0 or 11) Assert.Equal(asked == 11, isKept);
+        }
+    }
+
+    [Fact]
     public async Task The_build_of_an_index_should_leave_its_survey()
     {
         await Database.CommitAsync(new CommitRequest.Schema([new SchemaEdit.AddIndex(Item, "late")]));
@@ -90,6 +103,7 @@ public sealed class FirstQuerySpecs(FirstQuerySpecs.Items items) : IClassFixture
             await Node.Sql.DeclareAsync("""
                 type Item @table {
                   id: Int @primaryKey email: String @indexed score: Int @indexed rare: Int @indexed lost: Int @indexed mended: Any @indexed late: Int
+                  state: String @indexed
                 }
                 """);
             foreach (var ids in Enumerable.Range(0, Rows).Chunk(700)) await Node.FillAsync("Item", $"[{string.Join(',', ids.Select(Record))}]");
@@ -102,6 +116,6 @@ public sealed class FirstQuerySpecs(FirstQuerySpecs.Items items) : IClassFixture
         }
 
         private static string Record(int id) => $"{{'id':{id},'email':'User{id:00000}','score':{id},'rare':{(id % 9000 == 7 ? "null" : id)},'lost':{id},"
-            + $"'mended':{(id == 3 ? "[3]" : id)},'late':{(id == 5 ? "null" : id)}}}";
+            + $"'mended':{(id == 3 ? "[3]" : id)},'late':{(id == 5 ? "null" : id)},'state':'{(id % 4 == 0 ? "done" : "open")}'}}";
     }
 }

@@ -1,3 +1,4 @@
+using Harper.Core.Schema;
 using Harper.Core.Search;
 
 namespace Harper.Core.Reading;
@@ -5,11 +6,27 @@ namespace Harper.Core.Reading;
 /// <summary>Decides when a reader that needs only some attributes, and tests its conditions itself, takes blocks in place of a search.</summary>
 internal static class BlockChoice
 {
-    /// <summary>Fetching one record, in the units of <see cref="KeptColumns.CostOfRow"/>.</summary>
-    private const int FetchCost = 30;
+    /// <summary>Fetching one record and passing one entry, in the units of <see cref="KeptColumns.CostOfRow"/>.</summary>
+    private const int FetchCost = 30, EntryCost = 1;
 
     /// <summary>A reader that stops after fewer rows would pay more for its one block.</summary>
     private const int LeastWanted = 256;
+
+    /// <summary>
+    /// An index that decides the whole condition counts sooner than a scan of the store. The count is noted as spent, so that a table which is counted often
+    /// gets its columns after all.
+    /// </summary>
+    public static bool CountsByIndex(IReadView view, TableDefinition table, SearchQuery counting)
+    {
+        if (!table.Allows(TableFeature.IndexAlone) || view.StoreOf(table) is not { } store) return false;
+        var each = store.State.Columns.CostOfRow(counting.Condition?.Attributes ?? [], store.Rows);
+        if (each <= KeptColumns.KeptCost || CostPlanner.Plan(view, table, counting, readsOthers: false, maySurvey: false)
+            is not { Path: AccessPath.Entries entries, Filter: null, Estimate: { } found }) return false;
+        var walking = (entries.IsComplement ? store.Rows - found : found) * EntryCost;
+        if (walking >= each * store.Rows) return false;
+        store.State.Columns.Spend(walking, store.Rows);
+        return true;
+    }
 
     /// <summary>Null: the search is quicker, or gives another order.</summary>
     public static (TableStore Store, Stretch Rows)? Of(IReadView view, SearchPlan plan, SearchQuery query)

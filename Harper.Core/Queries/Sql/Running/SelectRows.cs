@@ -82,7 +82,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
         // Blocks would have to find the words of every record.
         if (!ColumnScan.Pays(records) || Costs.Folding(condition) > 0) return false;
         return (definition.Indexes.IsEmpty && SearchPlanner.Plan(definition, table.Query).Path is AccessPath.KeyScan { Range: { From: null, To: null } })
-            || SearchEstimates.Of(view, definition, condition) >= records / 5d;
+            || (SearchEstimates.Of(view, definition, condition) >= records / 5d && !BlockChoice.CountsByIndex(view, definition, table.Query));
     }
 
     /// <summary>The groups of a routed table as its holders add them up, or else as this node does from their records.</summary>
