@@ -59,7 +59,8 @@ internal static class QueriesCommand
         {
             all.Add(one);
             var remark = one.IsRight ? "" : ", ANOTHER ANSWER";
-            Console.WriteLine($"| {one.Name} | {one.First:0.0} | {one.FirstOfPostgres:0.0} | {one.Ours:0.00} | {one.Postgres:0.00} | {one.Ratio:0.00}{remark} |");
+            Console.WriteLine($"| {one.Name} | {one.First:0.0} | {one.FirstOfPostgres:0.0} "
+                + $"| {one.Ours:0.00} | {one.Postgres:0.00} | {one.Ratio:0.00}{remark} |");
         }
 
         var (worst, wrong) = (all.MaxBy(one => one.Ratio)!, all.Count(one => !one.IsRight));
