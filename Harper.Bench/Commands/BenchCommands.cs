@@ -88,7 +88,7 @@ internal static class BenchCommands
     {
         var names = new Argument<string[]>("names") { Description = "Rows and systems to measure, such as single-4 or PostgreSQL; all without any", Arity = ArgumentArity.ZeroOrMore };
         var rounds = new Option<int>("--rounds") { Description = "How often each system is measured, in alternation", DefaultValueFactory = _ => 3 };
-        var command = new Command("rivals", "Single inserts, reads and batches beside the original, PostgreSQL and MariaDB Galera") { names, rounds };
+        var command = new Command("rivals", "Single inserts, reads and batches beside the original and other replicated databases") { names, rounds };
         command.SetAction(parse => Guard(() => RivalsCommand.Execute(Settings(parse), parse.GetValue(names) ?? [], parse.GetValue(rounds))));
         return command;
     }

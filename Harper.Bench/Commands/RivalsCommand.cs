@@ -4,7 +4,7 @@ using Harper.Bench.Systems;
 
 namespace Harper.Bench.Commands;
 
-/// <summary>Measures this system beside the original, PostgreSQL and MariaDB Galera, in alternation.</summary>
+/// <summary>Measures this system beside the original, PostgreSQL, pglogical, MongoDB and MariaDB Galera, in alternation.</summary>
 internal static class RivalsCommand
 {
     /// <summary>The original is several times slower than the others, and gets fewer records.</summary>
@@ -34,6 +34,7 @@ internal static class RivalsCommand
                     using var contender = rival.Start();
                     RunLoads(contender, rows, scale, add, recorder.Say);
                     RunDelays(() => contender.MakeTable(indexed: false), delays, scale, add, recorder.Say);
+                    RunRows(contender, rows.Where(row => row.CatchesUp), scale, add, recorder.Say);
                 });
         }
 
@@ -53,6 +54,11 @@ internal static class RivalsCommand
     {
         DelayRow.WarmUp(() => contender.MakeTable(indexed: false), scale);
         foreach (var row in RivalRow.WarmUp) row.Run(contender, scale);
+        RunRows(contender, rows.Where(row => !row.CatchesUp), scale, add, say);
+    }
+
+    private static void RunRows(IContender contender, IEnumerable<RivalRow> rows, double scale, Action<Result> add, Action<string> say)
+    {
         foreach (var row in rows)
         {
             var figures = row.Run(contender, scale);
@@ -77,6 +83,10 @@ internal static class RivalsCommand
             yield return new Rival(harper, () => new HarperContender(new BenchPair(harper, settings.Folder)));
         if (PostgresPair.Find() is { } postgres) yield return new Rival(postgres, () => new PostgresPair(postgres, settings.Folder).Start());
         else Console.WriteLine("PostgreSQL is left out: install the package postgresql");
+        if (PglogicalPair.Beside(PostgresPair.Find()) is { } both) yield return new Rival(both, () => new PglogicalPair(both, settings.Folder).Start());
+        else Console.WriteLine("pglogical is left out: install the package postgresql-N-pglogical, where N is the version of PostgreSQL");
+        if (MongoPair.Find() is { } mongo) yield return new Rival(mongo, () => new MongoPair(mongo, settings.Folder).Start());
+        else Console.WriteLine("MongoDB is left out: install the package mongodb of conda-forge, and put its mongod on the PATH");
         if (GaleraPair.Find() is { } galera) yield return new Rival(galera, () => new GaleraPair(galera, settings.Folder).Start());
         else Console.WriteLine($"Galera is left out: install {string.Join(", ", GaleraPair.Lacking)}");
     }

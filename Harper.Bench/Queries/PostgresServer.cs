@@ -29,9 +29,7 @@ internal sealed class PostgresServer : IDisposable
             .. asUser, system.Program, "-D", data, $"--listen_addresses={Address}", $"--port={Port}", "--unix_socket_directories=", "--shared_buffers=512MB",
             "--max_parallel_workers_per_gather=0", "--jit=off", "--fsync=off",
         ];
-        var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" >>\"$0\" 2>&1 </dev/null", data + ".log", .. command]) { WorkingDirectory = folder };
-        _server = Process.Start(start)!;
-        RunningNodes.Add(_server);
+        _server = RunningNodes.Start(data + ".log", folder, command);
         Wait.Until("PostgreSQL answers", TimeSpan.FromMinutes(2),
             () => _server.HasExited ? throw new BenchFailure($"PostgreSQL stopped: see {data}.log") : Opens(), pauseMs: 100);
     }

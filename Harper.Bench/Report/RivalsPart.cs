@@ -7,7 +7,7 @@ namespace Harper.Bench.Report;
 /// <summary>Writes the table that sets this system beside other replicated databases.</summary>
 internal static class RivalsPart
 {
-    private static readonly string[] Others = ["original", "Galera", "PostgreSQL"];
+    private static readonly string[] Others = ["original", "Galera", "PostgreSQL", "pglogical", "MongoDB"];
 
     public static void Write(StringBuilder text, Summary summary)
     {
@@ -19,9 +19,10 @@ internal static class RivalsPart
             Replicated records, or reads, per second, after a warm-up; in brackets the microseconds of CPU that both nodes and the load took for each. All tables are
             typed. The first node of each pair syncs before it answers; PostgreSQL's second node, fed by logical replication, does not wait for its disk. SQL servers
             get single rows as prepared statements, through libpq and MySqlConnector. Harper gets `insert` and `search_by_id`.
+            With pglogical both servers take writes. MongoDB's replica set gets `w:1, j:true` through its own driver.
 
-            | Work | Original | MariaDB Galera | PostgreSQL | This system | Factor to the fastest other | Limit of the machine |
-            |---|---|---|---|---|---|---|
+            | Work | Original | MariaDB Galera | PostgreSQL | pglogical | MongoDB | This system | Factor to the fastest other | Limit of the machine |
+            |---|---|---|---|---|---|---|---|---|
 
             """);
         foreach (var row in RivalRow.All)
@@ -43,8 +44,8 @@ internal static class RivalsPart
 
             Delays in milliseconds: p50 / p99 / p99.9. The bare pair only syncs each request and passes it on to a second sync, so it shows the machine's own part.
 
-            | Delay | Original | MariaDB Galera | PostgreSQL | This system | Bare pair |
-            |---|---|---|---|---|---|
+            | Delay | Original | MariaDB Galera | PostgreSQL | pglogical | MongoDB | This system | Bare pair |
+            |---|---|---|---|---|---|---|---|
 
             """);
         foreach (var row in DelayRow.All)

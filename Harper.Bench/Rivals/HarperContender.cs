@@ -10,9 +10,23 @@ internal sealed class HarperContender(BenchPair pair) : IContender
     /// <summary>All attributes of a record but its key.</summary>
     private const int Attributes = 5;
 
-    public double CpuSeconds => pair.A.Usage.CpuSeconds + pair.B.Usage.CpuSeconds;
+    private bool _isAway;
+
+    public double CpuSeconds => pair.A.Usage.CpuSeconds + (_isAway ? 0 : pair.B.Usage.CpuSeconds);
 
     public IContenderTable MakeTable(bool indexed) => new Table(pair, pair.MakeTable(typed: true, indexed ? Attributes : null, wide: false));
+
+    public void StopSecond()
+    {
+        pair.B.Stop();
+        _isAway = true;
+    }
+
+    public void StartSecond()
+    {
+        pair.B.Start(pair.A.Address);
+        _isAway = false;
+    }
 
     public void Dispose() => pair.Dispose();
 

@@ -5,12 +5,17 @@ namespace Harper.Bench.Rivals;
 /// <summary>A running pair of nodes of any database. The first node takes the load, and the second replicates it.</summary>
 internal interface IContender : IDisposable
 {
-    /// <summary>CPU time that the processes of both nodes have used.</summary>
+    /// <summary>CPU time that the running processes of both nodes have used.</summary>
     double CpuSeconds { get; }
 
     /// <summary>Makes an empty table on both nodes.</summary>
     /// <param name="indexed">Whether every attribute has an index, or none.</param>
     IContenderTable MakeTable(bool indexed);
+
+    void StopSecond();
+
+    /// <summary>Starts the second node again, and returns when it answers.</summary>
+    void StartSecond();
 }
 
 /// <summary>A table on two nodes, for the records of <see cref="BenchRecords"/>.</summary>

@@ -7,7 +7,7 @@ using Npgsql;
 namespace Harper.Bench.Rivals;
 
 /// <summary>PostgreSQL with logical replication, one way. As installed, the first node syncs before it answers, and the second does not wait for its disk.</summary>
-internal sealed class PostgresPair(SystemUnderTest system, string parent) : SqlPair(parent, "INT")
+internal class PostgresPair(SystemUnderTest system, string parent) : SqlPair(parent, "INT")
 {
     private const string Versions = "/usr/lib/postgresql";
     private const int Port = 5499;
@@ -39,7 +39,16 @@ internal sealed class PostgresPair(SystemUnderTest system, string parent) : SqlP
         };
     }
 
+    protected static string SourceOf(int node) => $"host={Addresses[node]} port={Port} user=postgres dbname=postgres";
+
     protected override void SetUp()
+    {
+        ServeBoth();
+        Ask(0, "create publication everything for all tables");
+        Ask(1, $"create subscription everything connection '{SourceOf(0)}' publication everything");
+    }
+
+    protected void ServeBoth(params string[] settings)
     {
         // The driver would otherwise parse every batch, on the cores that the servers need.
         AppContext.SetSwitch("Npgsql.EnableSqlRewriting", false);
@@ -50,12 +59,9 @@ internal sealed class PostgresPair(SystemUnderTest system, string parent) : SqlP
             Serve(node,
             [
                 .. AsUser, system.Program, "-D", DataOf(node), $"--listen_addresses={Addresses[node]}", $"--port={Port}", "--unix_socket_directories=",
-                "--wal_level=logical", "--shared_buffers=1GB", "--max_wal_size=4GB", "--wal_retrieve_retry_interval=100ms",
+                "--wal_level=logical", "--shared_buffers=1GB", "--max_wal_size=4GB", "--wal_retrieve_retry_interval=100ms", .. settings,
             ], "select 1");
         }
-
-        Ask(0, "create publication everything for all tables");
-        Ask(1, $"create subscription everything connection 'host={Addresses[0]} port={Port} user=postgres' publication everything");
     }
 
     protected override void Define(string table, IReadOnlyList<string> statements)

@@ -24,7 +24,11 @@ internal sealed record RivalRow(string Name, string Title, int Batch, int Connec
         new("read-64", "reads by key, 64 connections", 0, 64, 60_000),
         new("bulk", "batches of 1,000, no index, 4 connections", 1000, 4, 300_000),
         new("bulk-indexed", "batches of 1,000, every attribute indexed, 4 connections", 1000, 4, 150_000, Indexed: true),
+        new("catch-up", "catching up on batches of 100, from the start of the second node", 100, 4, 500_000) { CatchesUp = true },
     ];
+
+    /// <summary>Such a row comes after all others, because it leaves the second node young.</summary>
+    public bool CatchesUp { get; private init; }
 
     /// <summary>The part of the way that <see cref="Limit"/> measures by itself.</summary>
     public string LimitTitle => Batch switch
@@ -48,6 +52,7 @@ internal sealed record RivalRow(string Name, string Title, int Batch, int Connec
     {
         var table = contender.MakeTable(Indexed);
         var requests = Math.Max(Connections, (int)(Records * scale) / Math.Max(1, Batch));
+        if (CatchesUp) return CatchUpRun.Run(contender, table, requests, Batch, Connections);
         return Batch == 0 ? Read(contender, table, requests) : Insert(contender, table, requests, Batch);
     }
 

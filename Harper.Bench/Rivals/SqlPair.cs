@@ -15,6 +15,7 @@ internal abstract class SqlPair(string parent, string stopSignal) : IContender
 
     private readonly Stack<Process> _servers = new();
     private readonly DbConnection?[] _connections = new DbConnection?[2];
+    private Action? _serveLast;
     private int _tables;
 
     public double CpuSeconds => _servers.Sum(server => ProcessUsage.CpuSecondsWithChildren(server.Id));
@@ -60,6 +61,16 @@ internal abstract class SqlPair(string parent, string stopSignal) : IContender
         return new SqlTable(this, name);
     }
 
+    /// <summary>The second node is the one that was started last.</summary>
+    public void StopSecond()
+    {
+        _connections[1]?.Dispose();
+        _connections[1] = null;
+        RunningNodes.Stop(_servers.Pop(), stopSignal);
+    }
+
+    public void StartSecond() => _serveLast!();
+
     public void Dispose()
     {
         StopServers();
@@ -77,11 +88,11 @@ internal abstract class SqlPair(string parent, string stopSignal) : IContender
     protected void Serve(int node, IEnumerable<string> command, string probe)
     {
         var log = DataOf(node) + ".log";
-        var server = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" >>\"$0\" 2>&1 </dev/null", log, .. command]) { WorkingDirectory = Folder })!;
+        var server = RunningNodes.Start(log, Folder, command);
         _servers.Push(server);
-        RunningNodes.Add(server);
+        _serveLast = () => Serve(node, command, probe);
         Wait.Until($"the server on {Addresses[node]} answers", Deadline, () =>
-            server.HasExited ? throw new BenchFailure($"a server stopped while starting: {CauseIn(log)}") : Answers(node, probe), pauseMs: 100);
+            server.HasExited ? throw new BenchFailure($"a server stopped while starting: {CauseIn(log)}") : Answers(node, probe), pauseMs: 20);
     }
 
     /// <summary>A server logs many lines while it shuts down, so its first errors say more than its last words.</summary>

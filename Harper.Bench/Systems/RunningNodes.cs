@@ -17,6 +17,15 @@ internal static class RunningNodes
         Running[process.Id] = process;
     }
 
+    /// <summary>Starts a server in a folder. All that it prints is added to the log.</summary>
+    public static Process Start(string log, string folder, IEnumerable<string> command)
+    {
+        var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" >>\"$0\" 2>&1 </dev/null", log, .. command]) { WorkingDirectory = folder };
+        var server = Process.Start(start)!;
+        Add(server);
+        return server;
+    }
+
     /// <summary>Ends a process with a signal, and with SIGKILL if it is still there after 30 s.</summary>
     public static void Stop(Process process, string signal)
     {
