@@ -72,6 +72,8 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
         Statement("SELECT id FROM data.TABLE WHERE age = (SELECT MAX(age) FROM data.TABLE) ORDER BY name, id LIMIT 4"),
     ];
 
+    internal static IEnumerable<string> Requests => Narrow.Concat(Others);
+
     private RoutedCluster Cluster => kennel.Cluster;
 
     [Fact]

@@ -9,6 +9,7 @@ using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Search;
 using Harper.Core.Sql;
+using Harper.Core.Sql.Sharing;
 using Harper.Host.Sql;
 using Harper.Tests.Support;
 
@@ -33,17 +34,27 @@ internal sealed class CountingHost(ISqlHost inner) : ISqlHost
 
     public static Task<(string Answer, long Searches)> SearchesAsync(SqlNode node, string sql) => RunAsync(node, sql, host => host._searches);
 
+    /// <summary>Gives the whole answer in place of its first value.</summary>
+    public static Task<(string Answer, long Records)> AnswerAsync(DataAccess data, Caller caller, string sql) =>
+        AnswerAsync(data, caller, sql, Path.GetTempPath(), host => host._records);
+
     private static async Task<(string, long)> RunAsync(SqlNode node, string sql, Func<CountingHost, long> count)
     {
-        var settings = new OperationSettings { ReadDeadline = Wait.Deadline };
-        using var host = new SqlHost(
-            new DataAccess(node.Node.Databases, settings, null).Open(OperationNode.Admin),
-            new SqlSettings(settings, node.Scratch, new PlaneShapes(), TimeProvider.System));
-        var (counting, answer) = (new CountingHost(host), new ArrayBufferWriter<byte>());
-        var statement = SqlStatement.Parse(OperationFields.ParseObject(JsonSerializer.SerializeToUtf8Bytes(new { sql })), settings.Memory);
-        await using (var json = new Utf8JsonWriter(answer)) await statement.Read(counting)(json, () => ValueTask.CompletedTask);
-        return (JsonElement.Parse(answer.WrittenSpan)[0].EnumerateObject().First().Value.ToString(), count(counting));
+        var data = new DataAccess(node.Node.Databases, new OperationSettings { ReadDeadline = Wait.Deadline }, null);
+        var (answer, counted) = await AnswerAsync(data, OperationNode.Admin, sql, node.Scratch, count);
+        return (JsonElement.Parse(answer)[0].EnumerateObject().First().Value.ToString(), counted);
     }
+
+    private static async Task<(string, long)> AnswerAsync(DataAccess data, Caller caller, string sql, string scratch, Func<CountingHost, long> count)
+    {
+        using var host = new SqlHost(data.Open(caller), new SqlSettings(data.Settings, scratch, new PlaneShapes(), TimeProvider.System));
+        var (counting, answer) = (new CountingHost(host), new ArrayBufferWriter<byte>());
+        var statement = SqlStatement.Parse(OperationFields.ParseObject(JsonSerializer.SerializeToUtf8Bytes(new { sql })), data.Memory);
+        await using (var json = new Utf8JsonWriter(answer)) await statement.Read(counting)(json, () => ValueTask.CompletedTask);
+        return (System.Text.Encoding.UTF8.GetString(answer.WrittenSpan), count(counting));
+    }
+
+    IShareReader? ISqlHost.SharesOf(DatabaseName database, TableName table, SearchQuery query) => inner.SharesOf(database, table, query);
 
     public double NextRandom() => inner.NextRandom();
 

@@ -104,7 +104,7 @@ internal static class Exclusions
         Differs(OfflineWrite, "a write without other nodes", Agreed, "Every write needs a quorum"),
         Differs(Snapshot, "a search as of one moment", Spread, "A search can show a part of a transaction"),
         Differs(IndexAlone, "an answer from an index alone", Spread, "The records are read, and SQL sorts a join by itself"),
-        Differs(BlockScan, "scans in blocks", Spread, "The table is read record by record"),
+        Differs(BlockScan, "scans in blocks", Spread, "Only SQL has them, and only if the table is routed"),
         Differs(ShortWay, "the short way", Spread, "Requests take the usual way, because they may wait for other nodes"),
         Differs(ShortRestWrite, "the short way for writes of REST", Agreed, "They take the usual way"),
         Differs(OverlappingCommits, "overlapping commits of one MQTT client", Spread, "In the whole database each waits for the one before it"),

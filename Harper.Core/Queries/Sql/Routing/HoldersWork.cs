@@ -1,3 +1,4 @@
+using Harper.Core.Reading;
 using Harper.Core.Routing;
 using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Functions;
@@ -14,6 +15,8 @@ namespace Harper.Core.Sql.Sharing;
 /// <param name="Parts">The aggregates that the holders begin, each with the slot that carries its state through the joins.</param>
 internal sealed record HoldersWork(Field[] Keys, AggregatePlan[] Parts)
 {
+    private const int RowsOfGroup = 32;
+
     /// <summary>The plan with such work for the largest table that can take it.</summary>
     public static SelectPlan AddedTo(SelectPlan plan, BoundSelect select)
     {
@@ -49,6 +52,7 @@ internal sealed record HoldersWork(Field[] Keys, AggregatePlan[] Parts)
             .Concat(select.Keys).Concat(conditions).SelectMany(value => value.Parts()).ToList();
         Field[] keys = [.. used.OfType<Field>().Where(field => field.Table == table.Number).DistinctBy(field => field.Slot)];
         if (keys.Length == 0 || Array.Exists(keys, key => key.Name == table.Table.Definition.PrimaryKey) || used.Exists(Formulas.IsRandom)) return null;
+        if (!ThinsOut(table, keys)) return null;
         var parts = aggregates.Where(each => IsPart(each.Call!)).ToDictionary(each => each.Slot, each => each with { Slot = select.Binder.NewSlot() });
         var work = new HoldersWork(keys, [.. parts.Values]);
         if (StatementPart.OfWork(table, work) is null) return null;
@@ -66,6 +70,14 @@ internal sealed record HoldersWork(Field[] Keys, AggregatePlan[] Parts)
         // A row without a partner has no state, which is right only for an aggregate of a bare column.
         bool IsPart(Call call) => PartialGroups.CanMerge(call) && (JoinConditions.TablesOf(call) & ~(1UL << table.Number)) == 0
             && (table.Kind == JoinKind.Inner || call.Arguments is [Field]) && Alternatives.NeverFails(call.Arguments[0]);
+    }
+
+    /// <summary>The rows of a large table come in blocks and its groups one by one, so only few groups pay.</summary>
+    private static bool ThinsOut(TablePlan table, Field[] keys)
+    {
+        var sizes = table.Run.Sizes;
+        return !ColumnScan.Pays(sizes.Records(table.Table)) || Threshold.JoinsPassedOver.Detours(1) > 0
+            || keys.Aggregate((double)RowsOfGroup, (rows, key) => rows * Math.Max(1, sizes.Values(table.Table, key))) <= sizes.Of(table, samples: false).Rows;
     }
 
     private static object StateOf(MergingAggregate state) => new[] { state.Partial.Value, (double)state.Partial.Count };

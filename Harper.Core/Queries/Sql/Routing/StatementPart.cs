@@ -1,6 +1,7 @@
 using System.Buffers;
 using Harper.Core.Records;
 using Harper.Core.Routing;
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Planning;
@@ -20,6 +21,9 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
     private const int MostBytes = 64 << 10, MostDepth = 64, MostSlots = 10_000;
     private const byte OfNothing = 0, OfLiteral = 1, OfField = 2, OfCall = 3;
 
+    /// <summary>PostgreSQL's LIKE on a holder, which leaves the values to the asker that a <see cref="PlainPattern"/> cannot judge.</summary>
+    private static readonly SqlFunction OnlyPlain = new("LIKE", 2, 2, (_, _) => throw HolderHost.Refusal());
+
     public Expression[] Keys { get; init; } = [];
 
     public Call[] Aggregates { get; init; } = [];
@@ -36,19 +40,26 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
 
     public ReadOnlyMemory<byte> Bytes { get; private init; }
 
+    /// <summary>It goes only into a <see cref="ShareQuestion"/>, which holders of an earlier release refuse.</summary>
+    private bool IsInBlocks { get; init; }
+
     /// <summary>Null: the table is not routed, or has no filter that its holders can test better than its search does.</summary>
     public static StatementPart? OfFilter(TablePlan table) => TableReads.IsExact(table) ? null : Of(table)?.Written();
 
-    /// <summary>The reading of a table in blocks, with those of its conditions that can travel. Null: its search would leave out more records.</summary>
+    /// <summary>The reading of a table in blocks, with those of its conditions that can travel. Null: an index would leave out more records.</summary>
     /// <param name="isWhole">No condition is left to the asker.</param>
     public static StatementPart? OfScan(TablePlan table, out bool isWhole)
     {
-        var part = Of(table) is { } all ? all with { Fields = [.. table.Attributes.Select(attribute => (attribute.Key, attribute.Value))] } : null;
+        var part = Of(table) is { } all ? all with { Fields = [.. table.Attributes.Select(each => (each.Key, each.Value))], IsInBlocks = true } : null;
         isWhole = part?.Filter is null || part.Travels(part.Filter);
         if (isWhole) return part?.Written();
         var filter = Conditions.All(Conditions.Split(part!.Filter).Where(part.Travels));
         var tested = filter?.Parts().OfType<Field>().Select(field => field.Name) ?? [];
-        return table.Query.Condition?.Attributes.Except(tested).Any() == true ? null : (part with { Filter = filter }).Written();
+        var definition = table.Table.Definition;
+        return table.Query.Condition?.Attributes.Except(tested).Any(IsSought) == true ? null : (part with { Filter = filter }).Written();
+
+        bool IsSought(string name) =>
+            definition.Find(name) is { IsPrimaryKey: true } or { Indexed: true } || definition.Indexes.Any(index => index.Attributes.Contains(name));
     }
 
     /// <summary>Null: the holders cannot sort for the statement.</summary>
@@ -110,12 +121,16 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
     /// <summary>Sub-selects, chance and shapes need what only the asker has. A holder of an older release lacks some functions.</summary>
     private bool Travels(Expression expression) => DepthOf(expression) <= MostDepth && expression.Parts().All(part => part switch
     {
+        Call { Detail: null, Arguments: [Field, Literal { Value: string pattern }] } like when IsInBlocks && IsTypedLike(like.Name) =>
+            !pattern.Contains('\\') && PlainPattern.Of(pattern, heedsCase: true) is not null,
         Call call => call is { Detail: null, Function: null } && !Formulas.IsRandom(call) && !call.Name.StartsWith("GEO", StringComparison.Ordinal)
             && !KindFunctions.Has(call.Name) && !WordFunctions.Has(call.Name),
         Field field => field.Slot < MostSlots && Array.IndexOf(Fields, (field.Name, field.Slot)) >= 0,
         _ => part is Literal { Value: null or double or bool or string or SqlDate } literal
             && Equals(SqlCodec.Decode(SqlCodec.Encode(literal.Value)), literal.Value),
     });
+
+    private static bool IsTypedLike(string name) => name is CellFormulas.CasedLike or CellFormulas.CasedUnlike or CellFormulas.CaselessLike;
 
     /// <summary>A call knows only the depth with which it was written, and binding may have added to that.</summary>
     private static int DepthOf(Expression bound) => 1 + (bound is Call { Arguments: [_, ..] arguments } ? arguments.Max(DepthOf) : 0);
@@ -191,7 +206,9 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
                 return new Literal(0, SqlCodec.Decode(value));
             case OfField:
                 return new Field(0, 0, Slot(from.Number()), from.Text(), from.Text() is { Length: > 0 } type ? type : null) { Time = (TimeKind)from.Byte() };
-            case OfCall: return new Call(0, from.Text(), ReadAll(ref from, depth + 1));
+            case OfCall:
+                var call = new Call(0, from.Text(), ReadAll(ref from, depth + 1));
+                return IsTypedLike(call.Name) ? call with { Function = OnlyPlain } : call;
             default: throw Malformed();
         }
     }

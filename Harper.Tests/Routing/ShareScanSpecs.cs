@@ -1,0 +1,182 @@
+using System.Text.Json;
+using Harper.Actors.Callers;
+using Harper.Actors.Operations;
+using Harper.Actors.Peers;
+using Harper.Core;
+using Harper.Core.Callers;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Permissions;
+using Harper.Core.Transactions;
+using Harper.Tests.Sql;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Routing.RoutedKennel;
+
+namespace Harper.Tests.Routing;
+
+/// <summary>Holders give a routed table in blocks, and a search of its records takes over where they cannot.</summary>
+[Collection(typeof(Alone))]
+public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTrial, IDisposable
+{
+    private const string All = "SELECT id, name, age, tags FROM data.TABLE WHERE weight > 2";
+
+    private static readonly string[] Tables = ["dog", "cat"];
+
+    private static readonly string[] Scans =
+    [
+        All,
+        "SELECT id, about FROM data.TABLE WHERE id BETWEEN 17 AND 190 AND LENGTH(name) > 7",
+        "SELECT COUNT(*) AS n FROM data.TABLE",
+        "SELECT region, COUNT(age) AS n, SUM(weight) AS s, AVG(age) AS a, MIN(name) AS l, MAX(weight) AS h FROM data.TABLE GROUP BY region",
+        "SELECT id, weight FROM data.TABLE ORDER BY weight * -1, name DESC LIMIT 3 OFFSET 1",
+        "SELECT DISTINCT ON (region) id, name FROM data.TABLE ORDER BY region, weight DESC",
+        "SELECT MEDIAN(age) AS m, GROUP_CONCAT(name) AS g FROM data.TABLE WHERE RANDOM() < 2",
+    ];
+
+    private readonly RoutedKennel _kennel;
+    private Action? _beforePage;
+
+    public ShareScanSpecs(RoutedKennel kennel) => (_kennel, Thresholds.Trial) = (kennel, this);
+
+    private RoutedCluster Cluster => _kennel.Cluster;
+
+    public void Dispose() => Thresholds.Trial = null;
+
+    int? IThresholdTrial.ValueOf(Threshold threshold)
+    {
+        if (threshold == Threshold.RowsOfHolder) _beforePage?.Invoke();
+        return threshold switch { Threshold.RowsForBlocks => 0, Threshold.BlockWeight => 24, Threshold.RowsOfHolder => 40, _ => null };
+    }
+
+    void IThresholdTrial.Crossed(Threshold threshold)
+    {
+    }
+
+    [Fact]
+    public async Task A_scan_should_fetch_no_record_and_answer_as_on_a_whole_table()
+    {
+        foreach (var table in Tables)
+            foreach (var sql in Scans) await UntilInBlocksAsync(sql, table);
+    }
+
+    [Fact]
+    public async Task Every_statement_should_answer_as_on_a_whole_table()
+    {
+        foreach (var request in RoutedReadSpecs.Requests.Where(request => request.Contains("\"sql\"", StringComparison.Ordinal)))
+        {
+            var expected = await AnswerAsync(Cluster[0], request, "whole");
+            foreach (var table in Tables) Assert.Equal((request, expected), (request, await AnswerAsync(Cluster[3], request, table)));
+        }
+    }
+
+    [Fact]
+    public async Task The_records_should_take_over_when_a_holder_falls_behind_during_a_scan()
+    {
+        foreach (var (sql, table) in Scans[..5].Select((sql, place) => (sql, Tables[place % 2])))
+        {
+            var (expected, looks) = (await UntilInBlocksAsync(sql, table), 0);
+            _beforePage = () => Interlocked.Increment(ref looks);
+            await RunAsync(sql, table);
+            looks /= 2;
+            _beforePage = () =>
+            {
+                if (Interlocked.Decrement(ref looks) == 0) RoutedCluster.Routed(Cluster[1], table).IsBehind = true;
+            };
+            try
+            {
+                var (answer, records) = await RunAsync(sql, table);
+                Assert.Equal(expected, answer);
+                Assert.True(records > 0, sql);
+            }
+            finally
+            {
+                (_beforePage, RoutedCluster.Routed(Cluster[1], table).IsBehind) = (null, false);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Records_that_move_during_scans_should_come_once()
+    {
+        var expected = await UntilInBlocksAsync(All, "cat");
+        foreach (var region in new[] { "south", "north" })
+        {
+            var records = Enumerable.Range(0, Size / 6).Select(id => new { id = id * 6, region });
+            var moving = Cluster[0].CallAsync(new { operation = "update", table = "cat", records });
+            do Assert.Equal(expected, (await RunAsync(All, "cat")).Answer);
+            while (!moving.IsCompleted);
+            await moving;
+            Assert.Equal(expected, (await RunAsync(All, "cat")).Answer);
+        }
+
+        await _kennel.UntilCalmAsync();
+        Assert.Equal(expected, await UntilInBlocksAsync(All, "cat"));
+    }
+
+    [Fact]
+    public async Task A_node_should_find_its_own_writes_in_kept_columns_and_no_record_that_has_expired()
+    {
+        const string Sum = "SELECT COUNT(*) AS c, SUM(n) AS s FROM data.TABLE";
+        await Cluster.CreateAsync("fox", new { copies = 2 });
+        foreach (var n in new[] { 1, 2 })
+        {
+            await Cluster[1].CallAsync(new { operation = "upsert", table = "fox", records = Enumerable.Range(0, 50).Select(id => new { id, n }) });
+            Assert.Equal($$"""[{"c":50,"s":{{50 * n}}}]""", (await RunAsync(Sum, "fox")).Answer);
+        }
+
+        using (var session = Cluster[1].Data.Open(OperationNode.Admin))
+        {
+            var table = session.Table(DatabaseName.Data, new TableName("fox"), Grants.Insert);
+            session.Write(table, WriteMode.Upsert, """[{"id":3},{"id":4},{"id":5}]"""u8.ToArray(), expiresAt: 1);
+            await session.CommitAsync(cancellation: TestContext.Current.CancellationToken);
+        }
+
+        Assert.Equal("""[{"c":47,"s":94}]""", (await RunAsync(Sum, "fox")).Answer);
+    }
+
+    [Fact]
+    public async Task A_formula_that_fails_on_a_holder_should_fail_the_statement()
+    {
+        const string Sql = "SELECT id FROM data.TABLE WHERE DECIMAL_OF(POWER(10, id / 10), '+', 1) > 0";
+        var expected = await Assert.ThrowsAsync<OperationError>(() => RunAsync(Sql, "whole"));
+        Assert.Equal(expected.Message, (await Assert.ThrowsAsync<OperationError>(() => RunAsync(Sql, "dog"))).Message);
+    }
+
+    [Fact]
+    public async Task A_caller_with_a_rule_should_get_only_its_rows()
+    {
+        const string Grant = """{"read":true,"attribute_permissions":[],"rows":{"read":"region = 'west'"}}""";
+        var role = RolePermissionReader.Read(JsonElement.Parse("""{"data":{"tables":{"dog":""" + Grant + "}}}"));
+        var expected = (await RunAsync($"{All} AND region = 'west'", "whole")).Answer;
+        Assert.Equal(expected, (await RunAsync(All, "dog", new Caller("bob", SuperUser: false) { Role = role })).Answer);
+    }
+
+    [Fact]
+    public async Task A_session_should_learn_what_the_blocks_have_shown()
+    {
+        await UntilInBlocksAsync(All, "dog");
+        var (seen, origin) = (new SessionReads(null), new NodeName(Cluster[0].Name));
+        await RunAsync(All, "dog", OperationNode.Admin with { Seen = seen });
+        var latest = Cluster.Nodes.Max(node => RoutedCluster.Stored(node, 3)?.Latest.Version ?? 0);
+        Assert.Equal([new SessionMark(SessionMark.KeyOf(DatabaseName.Data, origin), latest)], seen.Marks((_, _) => true));
+    }
+
+    private Task<(string Answer, long Records)> RunAsync(string sql, string table, Caller? caller = null) =>
+        CountingHost.AnswerAsync(Cluster[1].Data, caller ?? OperationNode.Admin, sql.Replace("TABLE", table, StringComparison.Ordinal));
+
+    /// <summary>A node that is busy for a moment makes the others send records.</summary>
+    private async Task<string> UntilInBlocksAsync(string sql, string table)
+    {
+        var expected = (await RunAsync(sql, "whole")).Answer;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                var (answer, records) = await RunAsync(sql, table);
+                Assert.Equal(expected, answer);
+                return records == 0;
+            },
+            $"{table} is read in blocks for {sql}");
+        return expected;
+    }
+}
