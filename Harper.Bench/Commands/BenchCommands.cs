@@ -88,8 +88,10 @@ internal static class BenchCommands
     {
         var names = new Argument<string[]>("names") { Description = "Rows and systems to measure, such as single-4 or PostgreSQL; all without any", Arity = ArgumentArity.ZeroOrMore };
         var rounds = new Option<int>("--rounds") { Description = "How often each system is measured, in alternation", DefaultValueFactory = _ => 3 };
-        var command = new Command("rivals", "Single inserts, reads and batches beside the original and other replicated databases") { names, rounds };
-        command.SetAction(parse => Guard(() => RivalsCommand.Execute(Settings(parse), parse.GetValue(names) ?? [], parse.GetValue(rounds))));
+        var rate = new Option<double?>("--rate") { Description = "Inserts per second that stand for PostgreSQL's highest rate in visible-10 to visible-60" };
+        var command = new Command("rivals", "Single inserts, reads and batches beside the original and other replicated databases") { names, rounds, rate };
+        command.SetAction(parse => Guard(() =>
+            RivalsCommand.Execute(Settings(parse), parse.GetValue(names) ?? [], parse.GetValue(rounds), parse.GetValue(rate))));
         return command;
     }
 

@@ -11,30 +11,35 @@ internal static class RivalsCommand
     private const double ShareOfOriginal = 0.15;
 
     /// <param name="names">Rows and systems by name; where none of a kind is named, all of that kind.</param>
-    public static int Execute(BenchSettings settings, IReadOnlyList<string> names, int rounds)
+    /// <param name="perSecond">Stands in for PostgreSQL's highest rate; null: that is measured, or without PostgreSQL the first system's.</param>
+    public static int Execute(BenchSettings settings, IReadOnlyList<string> names, int rounds, double? perSecond = null)
     {
-        var rivals = Installed(settings).ToList();
+        var (rivals, rate) = (Installed(settings).OrderBy(rival => rival.System.Id != "PostgreSQL").ToList(), new CommonRate(perSecond));
         List<string> rowNames = [.. RivalRow.All.Select(row => row.Name), .. DelayRow.All.Select(row => row.Name)];
-        var known = rivals.Select(rival => rival.System.Id).Concat(rowNames).ToList();
+        var known = rivals.Select(rival => rival.System.Id).Append(BarePair.System.Id).Concat(rowNames).ToList();
         if (names.Except(known).FirstOrDefault() is { } unknown) throw new BenchFailure($"'{unknown}' is neither a row nor an installed system: there are {string.Join(", ", known)}");
         var (chosen, wanted) = (Named(rivals, rival => rival.System.Id), Named(rowNames, name => name));
         var (rows, delays) = (Array.FindAll(RivalRow.All, row => wanted.Contains(row.Name)), Array.FindAll(DelayRow.All, row => wanted.Contains(row.Name)));
-        var recorder = Recording.Begin(settings, "rivals", $"{rounds} rounds{settings}", [.. chosen.Select(rival => rival.System)], [], rows.Length + (rounds * (chosen.Count + 1)));
+        var hasBare = names.Contains(BarePair.System.Id) || !rivals.Exists(rival => names.Contains(rival.System.Id));
+        var steps = rows.Length + (rounds * (chosen.Count + (hasBare ? 1 : 0)));
+        var recorder = Recording.Begin(settings, "rivals", $"{rounds} rounds{settings}", [.. chosen.Select(rival => rival.System)], [], steps);
         foreach (var row in rows) recorder.Limit(row.LimitName, () => row.Limit(settings.Folder));
         for (var round = 1; round <= rounds; round++, chosen.Reverse())
         {
-            Step(BarePair.System, round, (scale, add) =>
-            {
-                using var pair = new BarePair(settings.Folder);
-                RunDelays(pair.MakeTable, delays, scale, add, recorder.Say);
-            });
             foreach (var rival in chosen)
                 Step(rival.System, round, (scale, add) =>
                 {
                     using var contender = rival.Start();
-                    RunLoads(contender, rows, scale, add, recorder.Say);
-                    RunDelays(() => contender.MakeTable(indexed: false), delays, scale, add, recorder.Say);
+                    DelayRow.WarmUp(() => contender.MakeTable(indexed: false), scale);
+                    if (rows.Length > 0) RunLoads(contender, rows, scale, add, recorder.Say);
+                    RunDelays(() => contender.MakeTable(indexed: false), delays, scale, rate, add, recorder.Say);
                     RunRows(contender, rows.Where(row => row.CatchesUp), scale, add, recorder.Say);
+                });
+            if (hasBare)
+                Step(BarePair.System, round, (scale, add) =>
+                {
+                    using var pair = new BarePair(settings.Folder);
+                    RunDelays(pair.MakeTable, delays, scale, rate, add, recorder.Say);
                 });
         }
 
@@ -52,7 +57,6 @@ internal static class RivalsCommand
 
     private static void RunLoads(IContender contender, RivalRow[] rows, double scale, Action<Result> add, Action<string> say)
     {
-        DelayRow.WarmUp(() => contender.MakeTable(indexed: false), scale);
         foreach (var row in RivalRow.WarmUp) row.Run(contender, scale);
         RunRows(contender, rows.Where(row => !row.CatchesUp), scale, add, say);
     }
@@ -67,13 +71,20 @@ internal static class RivalsCommand
         }
     }
 
-    private static void RunDelays(Func<IReplicatedTable> makeTable, DelayRow[] rows, double scale, Action<Result> add, Action<string> say)
+    private static void RunDelays(Func<IReplicatedTable> makeTable, DelayRow[] rows, double scale, CommonRate rate, Action<Result> add, Action<string> say)
     {
+        rate.BeginTurn(() => DelayRow.Highest(makeTable, scale));
         foreach (var row in rows)
         {
-            var delay = row.Run(makeTable, scale);
+            if (row.Run(makeTable, scale, rate) is not { } delay)
+            {
+                say($"  {row.Name}: left out, because it takes only {rate.OwnHighest:n0} per second");
+                continue;
+            }
+
             add(new Result("", "", row.Name, "", 0) { Delay = delay });
-            say($"  {row.Name}: p50 {delay.Times.P50:n2} ms, p99 {delay.Times.P99:n2} ms, p99.9 {delay.Times.P999:n2} ms of {delay.Times.Count:n0}");
+            say($"  {row.Name}: p50 {delay.Times.P50:n2} ms, p99 {delay.Times.P99:n2} ms, p99.9 {delay.Times.P999:n2} ms of {delay.Times.Count:n0}"
+                + (delay.PerSecond is { } perSecond ? $" at {perSecond:n0} per second" : ""));
         }
     }
 

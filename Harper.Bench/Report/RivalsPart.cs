@@ -11,7 +11,7 @@ internal static class RivalsPart
 
     public static void Write(StringBuilder text, Summary summary)
     {
-        if (summary.All.All(result => result.Rival is null)) return;
+        if (summary.All.All(result => result is { Rival: null, Delay: null })) return;
         text.Append("""
 
             ## Beside other databases

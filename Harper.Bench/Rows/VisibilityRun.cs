@@ -34,13 +34,7 @@ internal static class VisibilityRun
             var started = Stopwatch.GetTimestamp();
             writer.Send(i);
             var answered = Stopwatch.GetElapsedTime(started);
-            while (!watcher.Finds(i))
-            {
-                if (Stopwatch.GetElapsedTime(started) > TimeSpan.FromSeconds(30)) throw new BenchFailure("a record was not seen on the other node within 30 s");
-                // Asking without a pause would take the cores that the nodes need.
-                ShortSleep.For(0.1);
-            }
-
+            AskUntilFound(watcher, i);
             var seen = Stopwatch.GetElapsedTime(started);
             if (i < WarmUp) continue;
             acknowledged.Add(answered.TotalMilliseconds);
@@ -50,6 +44,17 @@ internal static class VisibilityRun
         }
 
         return (Percentiles.Of(acknowledged), Percentiles.Of(visible));
+    }
+
+    public static void AskUntilFound(RowClient watcher, int number)
+    {
+        var started = Stopwatch.GetTimestamp();
+        while (!watcher.Finds(number))
+        {
+            if (Stopwatch.GetElapsedTime(started) > TimeSpan.FromSeconds(30)) throw new BenchFailure("a record was not seen on the other node within 30 s");
+            // Asking without a pause would take the cores that the nodes need.
+            ShortSleep.For(0.1);
+        }
     }
 
     /// <summary>Counts how often each node syncs per acknowledged single insert.</summary>
