@@ -139,7 +139,7 @@ public sealed unsafe class RocksStore : IOrderedStore
 
     public IStoreBatch CreateBatch() => Interlocked.Exchange(ref _spare, null) ?? new RocksBatch(this, _families);
 
-    public void Write(IStoreBatch batch, bool sync) => Write(batch, sync, showsEarly: false);
+    public void Write(IStoreBatch batch, bool sync) => Write(batch, sync, showsEarly: !sync && _padding.IsAhead && batch.Bytes < SmallBatchBytes);
 
     void IOrderedStore.WriteShowingEarly(IStoreBatch batch) => Write(batch, sync: true, showsEarly: batch.Bytes < SmallBatchBytes);
 
@@ -152,7 +152,7 @@ public sealed unsafe class RocksStore : IOrderedStore
             var durable = sync || _padding.IsAhead;
             var rocks = (RocksBatch)batch;
             if (!durable) rocks.MarkUnsynced();
-            var options = showsEarly ? _unsyncedSmall : !durable ? _unsynced : rocks.Bytes < SmallBatchBytes ? _syncedSmall : _synced;
+            var options = rocks.Bytes >= SmallBatchBytes ? (durable ? _synced : _unsynced) : durable && !showsEarly ? _syncedSmall : _unsyncedSmall;
             Native.Instance.rocksdb_write(Database.Handle, options.Handle, rocks.Handle);
             if (showsEarly) Native.Instance.rocksdb_flush_wal(Database.Handle, 1);
             _mark.Set(Last, durable);

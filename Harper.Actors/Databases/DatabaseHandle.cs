@@ -50,6 +50,8 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public double LogEnd => tail.Last;
 
+    public Core.Sessions.WriterLoad? LoadWithRoom => tail.LoadWithRoom;
+
     public string? RefusesWrites => refusal.Reason;
 
     public Task<CommitResult> CommitAsync(CommitRequest request) => queue.Enqueue(request, Meter.Traces?.Begin(Name, request));

@@ -30,6 +30,8 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     ReplicationPositions IDatabaseEngine.Readable => engine.Readable;
 
+    ReplicationPositions? IDatabaseEngine.Unsynced => engine.Unsynced;
+
     public EngineStatistics Counts => engine.Counts;
 
     public EngineStatistics Statistics

@@ -40,6 +40,9 @@ public interface IDatabaseHandle
         }
     }
 
+    /// <inheritdoc cref="TransactionLog.LogTail.LoadWithRoom"/>
+    internal Core.Sessions.WriterLoad? LoadWithRoom => null;
+
     /// <summary>Null: the database passes no writes on.</summary>
     internal Borders.PassedVersions? Passed => null;
 

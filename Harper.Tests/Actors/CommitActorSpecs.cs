@@ -4,6 +4,8 @@ using Harper.Actors.Dispatch;
 using Harper.Actors.Node;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Schema;
+using Harper.Core.Storage.Memory;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -72,6 +74,25 @@ public sealed class CommitActorSpecs : HarperTestKit
             Assert.Equal((1, false), (readable, wasRung));
             return true;
         }, "a client's thread commits");
+    }
+
+    [Fact]
+    public async Task Changes_whose_sync_was_put_off_should_be_answered_and_logged_although_nothing_follows_them()
+    {
+        var node = await RunningNode.StartAsync(Sys, RealServices(new MemoryStoreFactory()), NodeChildren.None, TestContext.Current.CancellationToken);
+        var (database, _) = await node.Databases.CreateAsync(DatabaseName.Data);
+        var table = new TableSpec(TestDatabase.Dogs, "id", [new AttributeDefinition(0, "id", IsPrimaryKey: true)]);
+        await database.CommitAsync(new CommitRequest.Schema([new SchemaEdit.CreateTable(table)]));
+        var (peer, version) = (new NodeName("peer"), 0);
+        await Wait.UntilAsync(async () =>
+        {
+            await database.CommitAsync(new CommitRequest.Sync());
+            var change = TestDatabase.Remote(peer, ++version, version - 1, Records.Put("a", ("x", version))) with { IsPatient = true };
+            var (commits, answer) = (database.Engine.Counts.Commits, database.CommitAsync(change));
+            Assert.IsType<CommitResult.Applied>(await answer.WaitAsync(Wait.Deadline, TestContext.Current.CancellationToken));
+            Assert.Equal((version, database.Engine.Positions.Head), (database.Engine.Positions.Through[peer], database.LogEnd));
+            return database.Engine.Counts.Commits > commits + 1;
+        }, "a later commit syncs a change");
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using Harper.Actors.TransactionLog;
 using Harper.Core.Agreement;
 using Harper.Core.Edges;
 using Harper.Core.Routing;
+using Harper.Core.Schema;
 using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
 
@@ -180,6 +181,7 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
         _sendsShares = selected.Send is [.., { Changes: [{ Recipients.IsDefault: false }, ..] }];
         _pace = !gathers ? default
             : _sendsShares ? _pace.AfterShares(selected.Send.Length, records, read.IsDrained, source.IsSettled())
+            : LoadWithRoom() is { } load ? SendingPace.Under(load, records, read.IsDrained)
             : _pace.After(selected.Send.Length, records, read.IsDrained, source.IsSettled());
         source.Changes.TellPatience(_pace, _output.Messages);
 
@@ -198,6 +200,10 @@ internal sealed class LogReader(SubscriptionSource source, SendPlan plan, Stream
 
         return new SubscriptionBatch([.. _output.Messages], After, selected.Send.Length, records);
     }
+
+    /// <summary>Null: a message for each commit is too dear, here or for the peer, which could not put off its syncs.</summary>
+    private WriterLoad? LoadWithRoom() =>
+        source.Changes.CarriesPatience && _database.Engine.Catalog.Policy.Allows(TableFeature.EarlyReads) ? _database.LoadWithRoom : null;
 
     private void State(double position)
     {

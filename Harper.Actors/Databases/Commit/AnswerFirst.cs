@@ -27,6 +27,6 @@ internal static class AnswerFirst
     public static void End()
     {
         (var readers, _readers, _isOwed) = (_readers, default, false);
-        readers.Wake();
+        readers.WakeAndSend();
     }
 }

@@ -78,8 +78,13 @@ internal sealed class CommitActor : DescribedActor, IWithTimers
     {
         _draining = true;
         _queue.Close(GroupWriter.Stopping);
-        while (!_queue.IsEmpty)
+
+        // Also with an empty queue, since groups may wait for their sync.
+        do
+        {
             if (_writer.Write() is { } failure) OnFailed(failure);
+        }
+        while (!_queue.IsEmpty);
         Context.Stop(Self);
     }
 

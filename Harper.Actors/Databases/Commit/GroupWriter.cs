@@ -6,6 +6,7 @@ using Harper.Actors.Node;
 using Harper.Actors.TransactionLog;
 using Harper.Core.Commit;
 using Harper.Core.Positions;
+using Harper.Core.Sessions;
 using Harper.Core.Storage;
 
 namespace Harper.Actors.Commit;
@@ -27,7 +28,9 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
     private readonly Lock _turn = new();
     private readonly List<PendingCommit> _group = [];
     private readonly List<CommitRequest> _requests = [];
+    private readonly UnsyncedGroups _unsynced = new(queue);
     private GroupCounts _counts;
+    private WriterLoad _load;
 
     /// <summary>Waits for the group that is being written, so that a writer that hangs does not look idle.</summary>
     public GroupCounts Counts
@@ -40,10 +43,14 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
     {
         using var turn = _turn.EnterScope();
         queue.Close(reason);
+        List<PendingCommit> unsynced = [];
+        _unsynced.GiveBack(unsynced);
+        foreach (var pending in unsynced) WritersTurn.Answer(pending, reason);
+        queue.Release(unsynced);
         queue.RejectAll(reason);
     }
 
-    /// <summary>Commits one group, and answers its requests in any case.</summary>
+    /// <summary>Commits one group, and answers its requests in any case: now, or with a later group (<see cref="UnsyncedGroups"/>).</summary>
     /// <returns>Null; a <see cref="StoreException"/> if the store may recover; or a <see cref="StoreLostException"/>.</returns>
     public Exception? Write()
     {
@@ -55,21 +62,30 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         // The time is read first, so that a pause after the look for late writes cannot give one of them a later version.
         var now = services.Clock.NowMs;
         if (_group.Exists(IsLate)) Refuse(IsLate, Late);
-        if (_group.Count == 0) return null;
+        if (_group.Count == 0 && _unsynced.IsEmpty) return null;
         foreach (var pending in _group) _requests.Add(pending.Request);
         var started = Stopwatch.GetTimestamp();
         var missed = PeerMarks.MissesOwn(engine.Positions, services.Self);
         DueReaders readers = default;
         try
         {
-            var outcome = engine.Commit(_requests, now);
+            var outcome = _unsynced.Admits(started) && !queue.IsClosed ? engine.CommitOrShow(_requests, now) : engine.Commit(_requests, now);
             System.Diagnostics.Debug.Assert(outcome.Results.Length == _group.Count, "One result per request.");
             if (!missed && PeerMarks.MissesOwn(engine.Positions, services.Self)) handle.LocalWrites?.Hold(services.Clock.NowMs, "own writes that a peer has are fetched back");
             queue.Synced(_group, started);
             handle.Meter.Committed(_group, outcome, started);
-            readers = tail.Append(outcome.Logged);
-            for (var i = 0; i < _requests.Count; i++)
-                if (_requests[i] is CommitRequest.TrimLog trim && outcome.Results[i] is CommitResult.Maintained { Count: > 0 }) tail.DropBefore(Math.BitIncrement(trim.UpTo));
+            Count(outcome, started);
+            if (engine.Unsynced is not null)
+            {
+                _unsynced.Add(_group, outcome);
+                return null;
+            }
+
+            outcome = _unsynced.Synced(_group, outcome, started);
+            readers = tail.Append(outcome.Logged, _load);
+            for (var i = 0; i < _group.Count; i++)
+                if (_group[i].Request is CommitRequest.TrimLog trim && outcome.Results[i] is CommitResult.Maintained { Count: > 0 })
+                    tail.DropBefore(Math.BitIncrement(trim.UpTo));
             handle.Unlogged.Committed(engine);
             handle.Commits.Ring();
             if (outcome.SchemaChanged) handle.RaiseSchemaChanged();
@@ -77,7 +93,6 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
             // Nodes without a share of a write must learn its new attributes too, since they read the record from its holders.
             if (outcome.SchemaChanged) tail.Hurry(null);
             for (var i = 0; i < _group.Count; i++) WritersTurn.Answer(_group[i], outcome.Results[i]);
-            Count(Stopwatch.GetElapsedTime(started));
             return null;
         }
         catch (StoreException failure) when (engine.Recovers)
@@ -115,6 +130,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
     {
         log.Error(failure, "Database [{0}] takes no writes: a commit group of {1} requests could not be written", engine.Name, _group.Count);
         handle.Refusal.Failure = failure.Message.TrimEnd('.');
+        _unsynced.GiveBack(_group);
         var rejected = new CommitResult.Rejected(
             CommitRejection.NoRoom, $"Database '{engine.Name}' takes no writes: {failure.Message.TrimEnd('.')}. It is not known yet whether this one is kept; reads go on.")
         { Case = Core.Operations.WriteCase.Unknown };
@@ -135,11 +151,17 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         return true;
     }
 
-    private void Count(TimeSpan elapsed)
+    private void Count(CommitOutcome outcome, long started)
     {
-        var records = _counts.Records;
+        var (elapsed, records, own) = (Stopwatch.GetElapsedTime(started), 0, 0);
         foreach (var pending in _group) records += pending.Records;
-        _counts = new GroupCounts(_counts.Groups + 1, _counts.Transactions + _group.Count, records, elapsed, elapsed > _counts.Longest ? elapsed : _counts.Longest);
+        _counts = new GroupCounts(
+            _counts.Groups + 1, _counts.Transactions + _group.Count, _counts.Records + records, elapsed, elapsed > _counts.Longest ? elapsed : _counts.Longest);
+        if (outcome.Logged.IsEmpty) return;
+        foreach (var entry in outcome.Logged)
+            if (entry.Stamp.Origin == services.Self) own++;
+        var now = Stopwatch.GetElapsedTime(0).TotalMilliseconds;
+        _load = _load.After(now, elapsed.TotalMilliseconds, own, outcome.Logged.Length - own, records + queue.WaitingLocal);
     }
 
     private StoreLostException Lost(Exception failure)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core;
 using Harper.Core.Identity;
+using Harper.Core.Sessions;
 using Harper.Core.TransactionLog;
 
 namespace Harper.Actors.TransactionLog;
@@ -36,6 +37,7 @@ internal sealed class LogTail
     /// <summary>The ears that have waited here. <see cref="DropBefore"/> forgets those that it leaves behind, since a reader does not say when it ends.</summary>
     private readonly HashSet<LogEar> _readers = [];
     private TaskCompletionSource? _bell;
+    private WriterLoad _load;
     private bool _closed;
     private double _lowestVersion = double.PositiveInfinity;
 
@@ -54,6 +56,12 @@ internal sealed class LogTail
         get { lock (_budget.Gate) return _last; }
     }
 
+    /// <summary>The load of the writer; null: it has no room for a message to each peer with each commit.</summary>
+    public WriterLoad? LoadWithRoom
+    {
+        get { lock (_budget.Gate) return _load.HasRoom(_readers.Count) ? _load : null; }
+    }
+
     public (int Count, long Bytes, double CoveredFrom) Held
     {
         get { lock (_budget.Gate) return (_count, _bytes, _coveredFrom); }
@@ -63,7 +71,7 @@ internal sealed class LogTail
     internal double OldestHeld => _count == 0 ? double.PositiveInfinity : _array[_first].Position;
 
     /// <summary>Adds the entries that a commit logged, in order. They can be read at once, and the caller must wake the readers that waited for them.</summary>
-    public DueReaders Append(ImmutableArray<LoggedTransaction> logged)
+    public DueReaders Append(ImmutableArray<LoggedTransaction> logged, WriterLoad load = default)
     {
         if (logged.IsEmpty) return default;
         TaskCompletionSource? bell;
@@ -71,6 +79,7 @@ internal sealed class LogTail
         lock (_budget.Gate)
         {
             if (_closed) return default;
+            _load = load;
             var needed = _last - RecentMs;
             foreach (var ear in _readers) needed = Math.Min(needed, ear.After);
             DropOlder(needed);

@@ -9,6 +9,12 @@ namespace Harper.Actors.Dispatch;
 /// </summary>
 internal sealed class WaitingThreads : ExecutorService
 {
+    [ThreadStatic]
+    private static bool _takesTurn;
+
+    [ThreadStatic]
+    private static IRunnable? _turn;
+
     private readonly Queue<IRunnable> _waiting = new();
     private bool _ended;
 
@@ -18,8 +24,25 @@ internal sealed class WaitingThreads : ExecutorService
             new Thread(Work) { Name = id, IsBackground = true }.Start();
     }
 
+    /// <summary>
+    /// Completes a task that wakes one actor of such threads, and runs one turn of that actor on the current thread, which must be free to wait for the disk.
+    /// </summary>
+    public static void RunHere(TaskCompletionSource wakes)
+    {
+        _takesTurn = true;
+        wakes.TrySetResult();
+        (var turn, _turn, _takesTurn) = (_turn, null, false);
+        turn?.Run();
+    }
+
     public override void Execute(IRunnable run)
     {
+        if (_takesTurn)
+        {
+            (_turn, _takesTurn) = (run, false);
+            return;
+        }
+
         lock (_waiting)
         {
             if (_ended) throw new RejectedExecutionException($"The threads of {Id} have ended");

@@ -85,6 +85,9 @@ public abstract record CommitRequest
         /// <summary>This node's log of the consensus has the transaction on the disk, and brings it again after a loss of power (rule 39).</summary>
         internal bool IsInAgreedLog { get; init; }
 
+        /// <summary>The sender has said that nothing waits for the confirmation, so the sync may come with a later group.</summary>
+        internal bool IsPatient { get; init; }
+
         /// <summary>The filter on rows with <see cref="Via"/>; null: there is none.</summary>
         internal Edges.RowFilter? Rows { get; init; }
 

@@ -14,6 +14,9 @@ internal sealed class CommitStep(IReadOnlyList<CommitRequest> requests, int coun
 
     public int Done => _results.Count;
 
+    /// <summary>See <see cref="IDatabaseEngine.CommitOrShow"/>.</summary>
+    public bool MayOweSync { get; init; }
+
     public bool IsDurable { get; set; }
 
     public bool IsOutOfMemory { get; set; }

@@ -16,6 +16,9 @@ namespace Harper.Core.Commit;
 /// </summary>
 public sealed class DatabaseEngine : IDatabaseEngine
 {
+    /// <summary>Beside a larger batch a sync costs little.</summary>
+    private const int MostUnsyncedBytes = 64 << 10;
+
     private volatile DatabaseState _state;
     private GroupSealing _sealing = new();
     private CommitScratch _scratch = new();
@@ -29,6 +32,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
     private volatile Storage.Layout.StoredTable[] _tables = [];
     private volatile ReplicationPositions _positions;
     private volatile ReplicationPositions? _writing;
+    private volatile ReplicationPositions? _shown;
     private volatile EngineStatistics _statistics;
     private volatile StoreException? _failed;
 
@@ -49,7 +53,9 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     public ReplicationPositions Positions => _positions;
 
-    ReplicationPositions IDatabaseEngine.Readable => (_failed is null ? _writing : null) ?? _positions;
+    ReplicationPositions IDatabaseEngine.Readable => (_failed is null ? _writing : _shown) ?? _positions;
+
+    ReplicationPositions? IDatabaseEngine.Unsynced => _shown;
 
     public EngineStatistics Counts => _statistics;
 
@@ -74,7 +80,11 @@ public sealed class DatabaseEngine : IDatabaseEngine
         return engine;
     }
 
-    public CommitOutcome Commit(IReadOnlyList<CommitRequest> group, double now)
+    public CommitOutcome Commit(IReadOnlyList<CommitRequest> group, double now) => Commit(group, now, mayOweSync: false);
+
+    CommitOutcome IDatabaseEngine.CommitOrShow(IReadOnlyList<CommitRequest> group, double now) => Commit(group, now, mayOweSync: true);
+
+    private CommitOutcome Commit(IReadOnlyList<CommitRequest> group, double now, bool mayOweSync)
     {
         if (_failed is { } failed) throw new StoreException(failed.Fault, $"the database stopped when its store failed: {failed.Message}", failed);
         try
@@ -82,7 +92,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
             // No batch may be open while the store is replaced.
             _state.IsReopened = _state.HasBorders && group.Any(static request => request is CommitRequest.Scrub { Step: ScrubStep.Reopen })
                 && (!_state.Store.Recovers || _state.Store.TryRecover());
-            return Write(group, now);
+            return Write(group, now, mayOweSync);
         }
         catch (StoreException exception)
         {
@@ -216,7 +226,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
             _state = state;
             _log = new LogScan(state);
             _catalog = state.Catalog();
-            (_positions, _writing) = (state.Positions, null);
+            (_positions, _writing, _shown) = (state.Positions, null, null);
         }
 
         _statistics = Measure(allTables: true);
@@ -226,9 +236,9 @@ public sealed class DatabaseEngine : IDatabaseEngine
     /// Commits all requests with one batch. If there is no memory for that, commits the first ones together and the others one by one. A request that is too
     /// large even by itself is refused or, if it comes from a peer, committed in pieces.
     /// </summary>
-    private CommitOutcome Write(IReadOnlyList<CommitRequest> requests, double now)
+    private CommitOutcome Write(IReadOnlyList<CommitRequest> requests, double now, bool mayOweSync)
     {
-        var step = new CommitStep(requests, requests.Count);
+        var step = new CommitStep(requests, requests.Count) { MayOweSync = mayOweSync };
         if (TryWrite(step, now) && step.Done == requests.Count) return step.Outcome();
         var outcome = step.Outcome();
         while (outcome.Results.Length < requests.Count)
@@ -281,11 +291,19 @@ public sealed class DatabaseEngine : IDatabaseEngine
         catch (OutOfMemoryException)
         {
             step.IsOutOfMemory = true;
+            if (_shown is not null) SyncShown();
             BeginAgain(step.IsDurable ? new CopyProgress(_state.LastCopied, _state.TakenSums) : before);
             if (step.IsDurable) return true;
             step.Forget();
             return false;
         }
+    }
+
+    /// <summary>Beginning again publishes the positions that the store has.</summary>
+    private void SyncShown()
+    {
+        using var nothing = _state.Store.CreateBatch();
+        _state.Store.Write(nothing, sync: true);
     }
 
     private void Write(CommitStep step, double now)
@@ -320,15 +338,28 @@ public sealed class DatabaseEngine : IDatabaseEngine
         return true;
     }
 
+    private bool MayOweSync(CommitGroup group, CommitStep step)
+    {
+        if (!step.MayOweSync || !_state.Settings.Sync || group.Removes || group.Batch.Bytes > MostUnsyncedBytes) return false;
+        for (var i = 0; i < step.Requests.Count; i++)
+            if (step.Requests[i] is not CommitRequest.Remote { IsPatient: true }) return false;
+
+        // The end of a copy may name this head, so a stream must come that far.
+        return group.Logged is [.., var last] && last.Position == group.Head;
+    }
+
     private void WriteAndPublish(CommitGroup group, CommitStep step, ReplicationPositions positions, bool sync)
     {
         _writing = positions;
+        var showsEarly = MayShowEarly(group, step.Requests);
+        var owesSync = sync && showsEarly && MayOweSync(group, step);
+        group.MustSync |= _shown is not null && !owesSync;
 
         // A group that changes nothing needs a sync only for the sake of earlier groups.
         if (group.Batch.Bytes > 0 || (group.MustSync && _state.MayBeUnsynced))
         {
-            sync = group.MustSync || (sync && _state.Settings.Sync);
-            if (sync && MayShowEarly(group, step.Requests)) _state.Store.WriteShowingEarly(group.Batch);
+            sync = group.MustSync || (sync && _state.Settings.Sync && !owesSync);
+            if (sync && showsEarly) _state.Store.WriteShowingEarly(group.Batch);
             else _state.Store.Write(group.Batch, sync);
             _state.MayBeUnsynced = !sync;
         }
@@ -338,7 +369,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
         _state.Commits++;
         if (group.HasRoutedChanges) _state.Shares = _state.Shares.After(group.Logged, _state.Self);
         if (group.SchemaChanged) _catalog = _state.Catalog();
-        _positions = positions;
+        if (owesSync) _shown = positions;
+        else (_positions, _shown) = (positions, null);
         _statistics = Measure(group.SchemaChanged);
     }
 

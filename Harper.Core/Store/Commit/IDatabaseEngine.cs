@@ -37,6 +37,15 @@ public interface IDatabaseEngine : IDisposable
     /// <param name="now">Wall clock, milliseconds since 1970.</param>
     CommitOutcome Commit(IReadOnlyList<CommitRequest> group, double now);
 
+    /// <summary>The same, but small changes of patient peers may be left unsynced: see <see cref="Unsynced"/>.</summary>
+    internal CommitOutcome CommitOrShow(IReadOnlyList<CommitRequest> group, double now) => Commit(group, now);
+
+    /// <summary>
+    /// The positions after groups that readers see and that are not durable yet; null: there are none. <see cref="Positions"/> and the log end before them,
+    /// and nobody may learn their outcomes until the next <see cref="Commit"/> has synced them, which may be an empty one.
+    /// </summary>
+    internal ReplicationPositions? Unsynced => null;
+
     /// <summary>As <see cref="Storage.IOrderedStore.SaveTo"/>.</summary>
     void SaveTo(string folder) => throw new NotSupportedException("this database has no files");
 

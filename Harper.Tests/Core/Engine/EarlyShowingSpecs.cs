@@ -34,6 +34,35 @@ public sealed class EarlyShowingSpecs
     }
 
     [Fact]
+    public void What_patient_peers_send_should_be_read_at_once_and_be_in_no_position_or_log_until_any_other_group_has_synced_it()
+    {
+        var store = new WatchedStore();
+        using var database = new TestDatabase(store);
+        IDatabaseEngine engine = database.Engine;
+        database.Write(Insert("a", ("x", 0)));
+        var before = engine.Positions;
+        engine.CommitOrShow([Patient(1)], database.Now);
+        engine.CommitOrShow([Patient(2)], database.Now);
+        Assert.Equal(("unsynced", 2d), (store.LastWay, engine.Readable.Through[Peer]));
+        Assert.NotNull(database.Read("k2"));
+        Assert.Same(before, engine.Positions);
+        Assert.Empty(database.Log(before.Head));
+
+        engine.CommitOrShow([new CommitRequest.Positions([new PositionUpdate.Confirmed(Peer, 2)])], database.Now);
+        Assert.Equal(("synced", 2d, 2), (store.LastWay, engine.Positions.Through[Peer], database.Log(before.Head).Length));
+        Assert.Null(engine.Unsynced);
+
+        engine.CommitOrShow([Patient(3), Patient(4) with { IsPatient = false }], database.Now);
+        Assert.Equal("early", store.LastWay);
+        database.Commit(new CommitRequest.Schema([new SchemaEdit.Spread(TestDatabase.Dogs, ResidencyRule.Parse("""{"copies":2}"""))]));
+        engine.CommitOrShow([Patient(5)], database.Now);
+        Assert.Equal("synced", store.LastWay);
+    }
+
+    private static CommitRequest.Remote Patient(int version) =>
+        TestDatabase.Remote(Peer, version, version - 1, Put($"k{version}", ("x", version))) with { IsPatient = true };
+
+    [Fact]
     public void The_confirmations_of_peers_should_cost_no_sync_of_their_own()
     {
         var store = new WatchedStore();

@@ -9,6 +9,9 @@ internal enum Branch
     CopyTo4,
     CopyTo5,
 
+    /// <summary>A node loses power while it shows changes whose sync it has put off.</summary>
+    KilledBeforeSync,
+
     /// <summary>A copy to v5 goes on after its last stored row.</summary>
     ResumedCopyTo5,
 

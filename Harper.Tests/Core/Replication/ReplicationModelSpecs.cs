@@ -16,6 +16,22 @@ public sealed class ReplicationModelSpecs
     [Fact]
     public void Nodes_that_lose_what_was_not_synced_should_converge_after_any_history() => Check(LongRun.Scale(40, 4000), sync: false);
 
+    /// <summary>Invariant 2 and rule 12: what a node only shows is in no position, no confirmation and no stream, so a power cut needs no comparison.</summary>
+    [Fact]
+    public void Nodes_that_put_off_syncs_should_converge_after_any_power_cut()
+    {
+        var cuts = 0;
+        for (var seed = 0; seed < SampledAttribute.Share(LongRun.Scale(20, 3000)) || cuts == 0; seed++)
+        {
+            Assert.True(cuts > 0 || seed < 20, "no power cut came before a sync");
+            var world = new ReplicationWorld(seed, sync: true, flows: seed % 3 == 2);
+            world.PutOffSyncs();
+            world.Run(new Random(seed).Next(200, 600));
+            Assert.True(world.Converges(out var why) && world.KeepsDrainedWriteThroughPowerCut(), $"seed {seed}: {why}");
+            if (world.Reached.ContainsKey(Branch.KilledBeforeSync)) cuts++;
+        }
+    }
+
     /// <summary>Rule 20: which tables pass changes at both ends, each in its own time, while they are copied and while they are not.</summary>
     [Fact]
     public void Flows_that_change_at_any_time_should_leave_nothing_out_once_they_are_open() => Check(LongRun.Scale(60, 20000), sync: true, flows: true);

@@ -118,6 +118,9 @@ internal sealed class ReplicationWorld : SimulatedNetwork
     /// <param name="restores">Nodes are put back to their backups too.</param>
     public SimulatedSchemas Declare(bool restores) => Schemas = new SimulatedSchemas(Chance, _nodes, NextGuid) { WritesOrdinary = !restores };
 
+    /// <summary>From now on nodes show the changes of patient peers before they sync them.</summary>
+    public void PutOffSyncs() => _nodes.ForEach(node => node.PutsOffSyncs = true);
+
     /// <summary>It took a comparison to make the nodes equal.</summary>
     public bool Compared { get; private set; }
 
@@ -328,6 +331,10 @@ internal sealed class ReplicationWorld : SimulatedNetwork
 
         // Copies must come far enough to meet the changes of schema.
         for (var i = Schemas is null ? 0 : Chance.Next(2 * _nodes.Count * _nodes.Count); i > 0; i--) Move();
+
+        // Only a stream that has run for a while is patient, and the wait for a sync is short.
+        for (var i = node.PutsOffSyncs ? Chance.Next(3 * _nodes.Count * _nodes.Count) : 0; i > 0; i--) Move();
+        if (_nodes.Find(each => ((IDatabaseEngine)each.Engine).Unsynced is not null) is { } showing && Chance.Next(4) == 0) Kill(showing);
         switch (Chance.Next(1000))
         {
             case < 6 when Schemas is { WritesOrdinary: false }: BackUpOrRestore(node); break;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Harper.Actors.Databases;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
@@ -15,6 +16,8 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
 {
     private readonly SimulatedNetwork _world;
     private readonly Queue<(CommitRequest Request, Action<CommitResult> Answer)> _commits = new();
+    private readonly List<(CommitRequest Request, Action<CommitResult> Answer, CommitResult Result)> _unanswered = [];
+    private readonly List<LoggedTransaction> _unlogged = [];
     private readonly List<double> _holds = [];
     private readonly EngineSettings _settings;
     private MemoryStore _store = new();
@@ -34,11 +37,17 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
     /// <summary>False: as version 0.1.0, it gets no messages and so passes none on.</summary>
     public bool KnowsMessages { get; set; } = true;
 
+    /// <summary>Its streams are brisk now and then, and it puts off the syncs for those of its peers. Each kill is a power cut.</summary>
+    public bool PutsOffSyncs { get; set; }
+
+    WriterLoad? IDatabaseHandle.LoadWithRoom =>
+        PutsOffSyncs ? default(WriterLoad).After(now: 100, tookMs: 0, own: (int)(Commits % 8) * 100, others: 0, records: 0) : null;
+
     /// <summary>Grows with each commit group, so that a stream knows when there may be news.</summary>
     public long Commits { get; private set; }
 
     /// <summary>Up to which of <see cref="Commits"/> a power cut takes nothing.</summary>
-    public long SafeCommits => _settings.Sync || _store.Unsynced == 0 ? Commits : _synced;
+    public long SafeCommits => (_settings.Sync && _unanswered.Count == 0) || _store.Unsynced == 0 ? Commits : _synced;
 
     public Dictionary<NodeName, V5Handover> Handovers { get; } = [];
 
@@ -57,7 +66,7 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
 
     DirectStreams IDatabaseHandle.Streams => Streams;
 
-    public bool HasCommits => _commits.Count > 0;
+    public bool HasCommits => _commits.Count > 0 || _unanswered.Count > 0;
 
     public event Action<IDatabaseHandle>? SchemaChanged;
 
@@ -89,16 +98,23 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
     {
         var group = new List<(CommitRequest Request, Action<CommitResult> Answer)>();
         while (group.Count < most && _commits.TryDequeue(out var next)) group.Add(next);
-        if (group.Count == 0) return;
+        if (group.Count == 0 && _unanswered.Count == 0) return;
         _synced = SafeCommits;
-        var outcome = Engine.Commit([.. group.Select(each => each.Request)], Now);
+        var (engine, requests) = ((IDatabaseEngine)Engine, group.ConvertAll(each => each.Request));
+        var outcome = PutsOffSyncs ? engine.CommitOrShow(requests, Now) : engine.Commit(requests, Now);
         Commits++;
         if (_store.Unsynced == 0) _synced = Commits;
-        _world.Logged(this, outcome.Logged);
-        for (var i = 0; i < group.Count; i++)
+        _unanswered.AddRange(group.Select((each, place) => (each.Request, each.Answer, outcome.Results[place])));
+        _unlogged.AddRange(outcome.Logged);
+        if (engine.Unsynced is not null) return;
+        var (answered, logged) = (_unanswered.ToArray(), _unlogged.ToImmutableArray());
+        _unanswered.Clear();
+        _unlogged.Clear();
+        _world.Logged(this, logged);
+        foreach (var (request, answer, result) in answered)
         {
-            if (ReplicationTrace.IsOn) ReplicationTrace.Write(_world.Time, Self, group[i].Request, outcome.Results[i]);
-            group[i].Answer(outcome.Results[i]);
+            if (ReplicationTrace.IsOn) ReplicationTrace.Write(_world.Time, Self, request, result);
+            answer(result);
         }
 
         if (!outcome.SchemaChanged) return;
@@ -109,14 +125,20 @@ internal sealed class SimulatedNode : SimulatedMember, IDatabaseHandle
     /// <summary>Killed: what waits is gone; without syncing also the newest of what was written.</summary>
     public void Kill(int surviving)
     {
+        var published = Engine.Positions;
+        if (_unanswered.Count > 0) _world.Reach(Branch.KilledBeforeSync);
         _commits.Clear();
+        _unlogged.Clear();
         _holds.Clear();
         Handovers.Clear();
         SchemaChanged = null;
         Streams = new();
         Coordination = CopyCoordination.Empty;
-        if (!_settings.Sync) _store.LosePower(surviving);
+        if (!_settings.Sync || PutsOffSyncs) _store.LosePower(surviving);
         Engine = Open();
+        if (_unanswered.Count > 0 && published.Copy is null)
+            Assert.All(published.Through, each => Assert.InRange(each.Value, 0, Engine.Positions.Through.GetValueOrDefault(each.Key)));
+        _unanswered.Clear();
     }
 
     public MemoryStore Backup() => _store.Copy();

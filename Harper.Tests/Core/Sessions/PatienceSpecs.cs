@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Sessions;
 using Harper.Core.Wire;
@@ -35,6 +36,16 @@ public sealed class PatienceSpecs
         Assert.Empty(Stores(23));
         Assert.Equal([23], Confirmed(_drive.Frame(new ControlFrame.Patience(0))));
         Assert.Equal([24, 25], Stores(24, 25));
+    }
+
+    [Fact]
+    public void The_end_of_patience_should_make_the_writer_sync_what_it_may_have_put_off()
+    {
+        Assert.True(Assert.IsType<CommitRequest.Remote>(Assert.Single(Requests(_drive.Data(Transaction(Peer, 21, 20, position: 21))))).IsPatient);
+        Assert.IsType<CommitRequest.Positions>(Assert.Single(Requests(_drive.Frame(new ControlFrame.Patience(0)))));
+        Assert.False(Assert.IsType<CommitRequest.Remote>(Assert.Single(Requests(_drive.Data(Transaction(Peer, 22, 21, position: 22))))).IsPatient);
+
+        static IEnumerable<CommitRequest?> Requests(ReceivingDrive drive) => drive.Last.OfType<ReceivingEffect.Apply>().Select(apply => apply.Request);
     }
 
     [Fact]

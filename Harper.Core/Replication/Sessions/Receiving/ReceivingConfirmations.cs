@@ -52,6 +52,8 @@ internal static class ReceivingConfirmations
 
     public static void OnPatience(ReceivingSteps step, ControlFrame.Patience patience)
     {
+        // The writer may have put off the sync of what came before, and now a write waits for its confirmation.
+        if (patience.Milliseconds <= 0 && step.Confirming.PatienceMs > 0 && step.State.Pending > 0) step.Apply(new CommitRequest.Positions([]), null);
         step.Confirming = step.Confirming with { PatienceMs = patience.Milliseconds };
         TellOwed(step);
     }

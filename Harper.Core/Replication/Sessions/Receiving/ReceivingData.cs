@@ -106,6 +106,7 @@ internal static class ReceivingData
             Under = under,
             HasBlobs = files is not null,
             IsPiece = transaction.IsPiece,
+            IsPatient = step.Confirming.PatienceMs > 0,
             Run = run,
             Rows = context.Rows,
         };

@@ -88,7 +88,9 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
     /// <summary>The end says how far the log has come meanwhile, which the receiver must reach before it holds whole transactions only (rule 23).</summary>
     public override void EndCopy(CopyPlan plan)
     {
-        var end = _database.Engine.Positions;
+        // The rows may show changes that are not in the log yet.
+        var unsynced = _database.Engine.Unsynced;
+        var end = unsynced ?? _database.Engine.Positions;
         AnnounceDeclared(_database.Engine.Catalog);
 
         // A table that was dropped during the copy did not come whole: a new map says so.
@@ -99,7 +101,7 @@ internal sealed class StreamToOurs(SubscriptionSource source, SubscriptionWork w
 
         // A copy to this node may have moved its clock beyond the last entry meanwhile, and no stream would come that far.
         var reachable = Math.Max(plan.StartPosition, _database.LogEnd);
-        var head = reachable < end.Head && _database.Engine.ReadLog(reachable, 1).Transactions.IsEmpty ? reachable : end.Head;
+        var head = unsynced is null && reachable < end.Head && _database.Engine.ReadLog(reachable, 1).Transactions.IsEmpty ? reachable : end.Head;
         Output.Add(new ControlFrame.CopyComplete(head, vector));
     }
 

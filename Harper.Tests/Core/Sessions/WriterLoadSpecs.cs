@@ -1,0 +1,46 @@
+using Harper.Core.Sessions;
+using Xunit;
+
+namespace Harper.Tests.Core.Sessions;
+
+/// <summary>Proves that streams send at once while the writer has room, and gather only while writes queue up or messages are too many.</summary>
+public sealed class WriterLoadSpecs
+{
+    private const double CommitMs = 0.3;
+
+    private WriterLoad _load;
+    private double _now = 1000;
+
+    [Theory]
+    [InlineData(5, 1, 0, false)]
+    [InlineData(50, 20, 0, false)]
+    [InlineData(1, 1, 0, true)]
+    [InlineData(0.35, 2, 0, true)]
+    [InlineData(0.6, 4, SendingPace.LongestPauseMs, true)]
+    public void Only_writes_that_queue_up_should_pause_a_stream_and_brisk_ones_bring_patience(double everyMs, int writes, int pauseMs, bool isPatient)
+    {
+        var pace = SendingPace.Under(Commits(1000, everyMs, writes), records: 1, drained: true);
+        Assert.Equal((pauseMs, isPatient), (pace.PauseMs, pace.IsPatient(was: false)));
+    }
+
+    [Fact]
+    public void A_burst_should_be_delayed_little_and_the_first_write_after_a_rest_not_at_all()
+    {
+        Commits(1000, everyMs: 0.5, writes: 1);
+        Assert.InRange(Commits(40, everyMs: 0.4, writes: 4).PauseMs, 1, SendingPace.LongestPauseMs / 2);
+        Assert.Equal(0, Commits(45, everyMs: 0.5, writes: 1).PauseMs);
+        Commits(1000, everyMs: 0.4, writes: 4);
+        Assert.Equal(default, SendingPace.Under(Commits(1000, everyMs: 1000, writes: 1), records: 1, drained: true));
+    }
+
+    [Theory]
+    [InlineData(1, 0.3, 0, true), InlineData(2, 1, 0, true), InlineData(2, 0.4, 0, false), InlineData(8, 1, 0, false), InlineData(1, 1, 1, false)]
+    public void Many_streams_and_writes_of_other_nodes_should_leave_no_room(int streams, double everyMs, int others, bool hasRoom) =>
+        Assert.Equal(hasRoom, Commits(1000, everyMs, writes: 1, others).HasRoom(streams));
+
+    private WriterLoad Commits(double forMs, double everyMs, int writes, int others = 0)
+    {
+        for (var end = _now + forMs; _now < end;) _load = _load.After(_now += everyMs, CommitMs, writes, others, writes + others);
+        return _load;
+    }
+}
