@@ -65,5 +65,5 @@ internal readonly record struct DecimalText(BigInteger Digits, int Scale)
         return (Digits.Sign < 0 ? "-" : "") + (Scale == 0 ? text : text.Insert(text.Length - Scale, "."));
     }
 
-    private static BigInteger Ten(int power) => BigInteger.Pow(10, power);
+    public static BigInteger Ten(int power) => BigInteger.Pow(10, power);
 }

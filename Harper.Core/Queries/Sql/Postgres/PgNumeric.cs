@@ -2,13 +2,14 @@ using System.Globalization;
 using System.Numerics;
 using System.Text.RegularExpressions;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>A decimal number with as many digits after the point as its scale says.</summary>
 internal sealed partial class PgNumeric(BigInteger digits, int scale) : PgValue
 {
-    public const int MaxDigits = 1000;
+    public const int MaxDigits = DecimalText.MaxDigits;
 
     /// <summary>A quotient or a root has at least so many digits.</summary>
     private const int LeastDigits = 16;
@@ -31,7 +32,7 @@ internal sealed partial class PgNumeric(BigInteger digits, int scale) : PgValue
     }
 
     /// <param name="places">Negative: zeros follow the digits.</param>
-    public static PgNumeric Shifted(BigInteger digits, int places) => places >= 0 ? new(digits, places) : new(digits * Ten(-places), 0);
+    public static PgNumeric Shifted(BigInteger digits, int places) => places >= 0 ? new(digits, places) : new(digits * DecimalText.Ten(-places), 0);
 
     public static OperationError TooLong() => PgError.NotServed($"a numeric of more than {MaxDigits} digits");
 
@@ -49,13 +50,13 @@ internal sealed partial class PgNumeric(BigInteger digits, int scale) : PgValue
     }
 
     public PgNumeric Over(PgNumeric other, int places, MidpointRounding way = MidpointRounding.AwayFromZero) =>
-        new(Quotient(Digits * Ten(places + other.Scale), other.Digits * Ten(scale), way), places);
+        new(Quotient(Digits * DecimalText.Ten(places + other.Scale), other.Digits * DecimalText.Ten(scale), way), places);
 
     public PgNumeric Remainder(PgNumeric other) => Plus(Over(other, 0, MidpointRounding.ToZero).Times(other).Negated());
 
     public PgNumeric Rounded(long places, MidpointRounding way = MidpointRounding.AwayFromZero) =>
         Math.Abs(places) > MaxDigits ? throw TooLong()
-        : Shifted(places >= scale ? At((int)places) : Quotient(Digits, Ten(scale - (int)places), way), (int)places);
+        : Shifted(places >= scale ? At((int)places) : Quotient(Digits, DecimalText.Ten(scale - (int)places), way), (int)places);
 
     public PgNumeric Power(PgNumeric exponent)
     {
@@ -87,7 +88,7 @@ internal sealed partial class PgNumeric(BigInteger digits, int scale) : PgValue
     }
 
     /// <summary>The digits at a scale that is no less than its own.</summary>
-    public BigInteger At(int places) => places == scale ? Digits : Digits * Ten(places - scale);
+    public BigInteger At(int places) => places == scale ? Digits : Digits * DecimalText.Ten(places - scale);
 
     public double ToDouble() => double.Parse(ToString(), CultureInfo.InvariantCulture);
 
@@ -98,13 +99,7 @@ internal sealed partial class PgNumeric(BigInteger digits, int scale) : PgValue
 
     public override int GetHashCode() => Trimmed().Digits.GetHashCode();
 
-    public override string ToString()
-    {
-        var text = BigInteger.Abs(Digits).ToString().PadLeft(scale + 1, '0');
-        return (Digits.Sign < 0 ? "-" : "") + (scale == 0 ? text : text.Insert(text.Length - scale, "."));
-    }
-
-    private static BigInteger Ten(int power) => BigInteger.Pow(10, power);
+    public override string ToString() => new DecimalText(Digits, scale).ToString();
 
     private static BigInteger Quotient(BigInteger top, BigInteger bottom, MidpointRounding way)
     {
