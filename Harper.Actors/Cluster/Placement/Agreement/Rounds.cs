@@ -143,6 +143,13 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         if (result is CommitResult.Rejected { Reason: CommitRejection.TooLarge } large)
             throw new OperationError(round.Count == 1 ? 413 : 503, large.Message).Unwritten();
 
+        // The first copy of a new database has begun since the round did, and the next round waits for its end.
+        if (result is CommitResult.Rejected { Reason: CommitRejection.Gap } && database.VersionOf(basis.Origin) == basis.Version)
+        {
+            PutBack(round, from: 0);
+            return;
+        }
+
         // The database has moved on by itself if another node leads by now, and that one can judge the writes.
         if (result is CommitResult.Rejected { Reason: CommitRejection.Gap }) await lead.ConfirmAsync().ConfigureAwait(false);
         if (result is not CommitResult.Drafted drafted) throw Resign(lead, parts, $"cannot judge writes now: {((CommitResult.Rejected)result).Message}");

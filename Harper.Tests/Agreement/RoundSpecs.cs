@@ -1,0 +1,79 @@
+using Harper.Actors.Agreement;
+using Harper.Actors.Consensus;
+using Harper.Core.Agreement;
+using Harper.Core.Commit;
+using Harper.Core.Identity;
+using Harper.Core.Positions;
+using Harper.Core.Records;
+using Harper.Core.Time;
+using Harper.Tests.Support;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+using static Harper.Tests.Support.Declaring;
+
+namespace Harper.Tests.Agreement;
+
+/// <summary>The rounds of a leader that is the only voter.</summary>
+public sealed class RoundSpecs
+{
+    [Fact]
+    public async Task The_first_write_to_a_new_database_should_wait_for_a_copy_that_begins_during_its_round()
+    {
+        using var databases = new MemoryDatabases(TestDatabase.Self);
+        var database = databases.Open(DatabaseName.Data);
+        var decided = new DecidedChanges(database.Name, databases, () => { }, () => true);
+        var lead = new Lead(decided);
+        decided.Take(new Decision(database.Name, default, new Stamp(0, AgreedOrigin.Of(Guid.NewGuid())), lead.Group.ToString("N"), 0).With([]));
+        var copy = new CopyCursor(new NodeName("peer"), Guid.NewGuid(), [], 0, null, default, 0, 0, false);
+
+        // A round asks for the time after it has found its database ready.
+        var clock = new AskedClock(() => database.CommitAsync(new CommitRequest.CopyChunk([], copy)));
+        var rounds = new Rounds(lead, decided, new ClusterTime(null!, clock, () => []), new AgreementParts(databases, null!, clock, NullLogger.Instance));
+        var request = new CommitRequest.Local([.. Changing(database.Engine.Catalog, schema => schema.With(Table("pets"))).Writes], null);
+        var deciding = rounds.DecideAsync(Proposal.Of(database.Engine.Catalog, request), TestContext.Current.CancellationToken);
+        Assert.False(deciding.IsCompleted || lead.HasResigned);
+
+        await database.CommitAsync(new CommitRequest.CopyComplete(copy, null));
+        await rounds.RunAsync();
+        Assert.IsType<CommitResult.Written>((await deciding).Result);
+        Assert.NotNull(database.Engine.Catalog.Schema.Table("pets"));
+    }
+
+    private sealed class AskedClock(Action first) : IClock
+    {
+        private Action? _first = first;
+
+        public double NowMs
+        {
+            get
+            {
+                Interlocked.Exchange(ref _first, null)?.Invoke();
+                return (DateTime.UtcNow - DateTime.UnixEpoch).TotalMilliseconds;
+            }
+        }
+    }
+
+    private sealed class Lead(DecidedChanges decided) : ILeadership
+    {
+        public bool HasResigned { get; private set; }
+
+        public Guid Group { get; } = Guid.NewGuid();
+
+        public long Term => 1;
+
+        public long EarlierTerm => 0;
+
+        public CancellationToken Lost => default;
+
+        public Task<long> AppendAsync(AgreedTopic topic, ReadOnlyMemory<byte> entry)
+        {
+            decided.Take(Decision.Read(entry));
+            decided.Apply();
+            return Task.FromResult(1L);
+        }
+
+        public Task ConfirmAsync() => Task.CompletedTask;
+
+        public void Resign() => HasResigned = true;
+    }
+}
