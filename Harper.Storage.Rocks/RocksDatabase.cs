@@ -78,16 +78,20 @@ internal sealed unsafe class RocksDatabase : IDisposable
         }
     }
 
-    public void CompactBefore(IntPtr family, ReadOnlySpan<byte> key)
+    public void Compact(IntPtr family, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
     {
+        // What a snapshot has kept in an earlier run lies in the last level already.
+        const byte unlessJustWritten = 3;
         lock (_compacting) _compactions++;
         var options = Native.Instance.rocksdb_compactoptions_create();
-        fixed (byte* end = key) Native.Instance.rocksdb_compact_range_cf_opt(Handle, family, options, (byte*)null, 0, end, (nuint)key.Length);
+        Native.Instance.rocksdb_compactoptions_set_bottommost_level_compaction(options, unlessJustWritten);
+        fixed (byte* start = from, end = to)
+            Native.Instance.rocksdb_compact_range_cf_opt(Handle, family, options, start, (nuint)from.Length, end, (nuint)to.Length);
         Native.Instance.rocksdb_compactoptions_destroy(options);
         lock (_compacting) _compactions--;
     }
 
-    /// <summary>Ends <see cref="Compact"/> early, so that closing need not wait for it.</summary>
+    /// <summary>Ends compactions early, so that closing need not wait for it.</summary>
     public void EndCompaction()
     {
         lock (_compacting)

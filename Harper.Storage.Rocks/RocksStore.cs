@@ -269,11 +269,15 @@ public sealed unsafe class RocksStore : IOrderedStore
             first = cursor.Valid ? cursor.Key.ToArray() : [byte.MaxValue];
         }
 
-        if (((IOrderedStore)this).ApproximateBytes(family, [0], first) < worthIt) return;
+        if (((IOrderedStore)this).ApproximateBytes(family, [0], first) >= worthIt) ((IOrderedStore)this).Reclaim(family, [0], first);
+    }
+
+    void IOrderedStore.Reclaim(Family family, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
         _users.Enter();
         try
         {
-            Database.CompactBefore(_families[(int)family], first);
+            Database.Compact(_families[(int)family], from, to);
         }
         finally
         {

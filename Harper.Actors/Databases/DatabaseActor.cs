@@ -40,6 +40,7 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
     private string _folder = "";
     private EngineGuard? _engine;
     private (long Commits, int Looks) _idle;
+    private DroppedRows? _dropped;
     private LogTail? _tail;
     private DatabaseHandle? _handle;
     private IActorRef _commit = ActorRefs.Nobody;
@@ -59,6 +60,10 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         Receive<EngineClosed>(OnEngineClosed);
         Receive<QuarantineDue>(_ => OnQuarantineDue());
         Receive<CommitResult>(_ => { });
+        Receive<Freed>(freed =>
+        {
+            if (freed.Failure is { } why && _state == "open") _log.Warning("Database [{0}] could not free the files of a dropped table: {1}", _name, why);
+        });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -148,7 +153,7 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
 
         if (_left is { } left) TakeOver(left, engine);
         if (_name.IsSystem) MakeSystemTables(engine);
-        _engine = new EngineGuard(engine);
+        (_engine, _dropped) = (new EngineGuard(engine), new DroppedRows(engine, store));
         if (engine.Statistics.UnreadablePositions is var unreadable and > 0)
             _log.Warning("Database [{0}]: {1} entries of what it knew of its position were damaged; what they spoke of is fetched again", _name, unreadable);
         _tail = new LogTail(_tails, engine.Positions.Head);
@@ -176,6 +181,7 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         if (_state == "open" && _engine!.Statistics.QuarantinedTransactions > 0)
             _handle!.CommitAsync(new CommitRequest.ReleaseQuarantine()).PipeTo(Self);
         if (_state == "open") RestWhenIdle(_engine!.Statistics.Commits);
+        if (_state == "open") _dropped!.Look()?.PipeTo(Self, success: () => new Freed(null), failure: error => new Freed(error.GetBaseException().Message));
     }
 
     /// <summary>
@@ -273,6 +279,8 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
     }
 
     private sealed record EngineClosed(bool Closed, Exception? Error);
+
+    private sealed record Freed(string? Failure) : IDeadLetterSuppression;
 
     private sealed record QuarantineDue : INotInfluenceReceiveTimeout, IDeadLetterSuppression
     {

@@ -51,6 +51,11 @@ public interface IOrderedStore : IDisposable
     {
     }
 
+    /// <summary>The same for the deleted keys from one up to another.</summary>
+    internal void Reclaim(Family family, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+    }
+
     /// <summary>Saves the store as it is now to a new folder, as files that can be opened as a store. Reads and writes go on.</summary>
     void SaveTo(string folder) => throw new NotSupportedException("this store has no files");
 
