@@ -3,14 +3,17 @@ using Harper.Tests.Model.Expected;
 using Harper.Tests.Model.Real;
 using Harper.Tests.Model.Roads;
 using Harper.Tests.Postgres;
-using Harper.Tests.Support;
 
 namespace Harper.Tests.Model.Steps;
 
 /// <summary>A row of <see cref="Family"/>. A parent has only a key and a code.</summary>
-internal sealed record Kin(int Id, int? Code, int? Parent = null, int? Age = null);
+internal sealed record Kin(int Id, int? Code, int? Parent = null, int? Age = null)
+{
+    /// <summary>As they are stored.</summary>
+    public TypedValues Typed { get; init; } = TypedValues.None;
+}
 
-/// <summary>Two tables that SQL declares with every kind of constraint, and the rows that they should have.</summary>
+/// <summary>Two tables that SQL declares with every kind of constraint and the types of many spellings, and the rows that they should have.</summary>
 internal sealed class Family
 {
     public const string Parents = "parents", Children = "children";
@@ -20,7 +23,7 @@ internal sealed class Family
         CREATE TABLE {Parents} (id int PRIMARY KEY, code int UNIQUE) WITH (export = true);
         CREATE TABLE {Children} (
             id int PRIMARY KEY, code int REFERENCES {Parents} (code) ON UPDATE CASCADE ON DELETE SET NULL, parent int REFERENCES {Parents} ON DELETE CASCADE,
-            age int NOT NULL DEFAULT 1 CHECK (age > 0), UNIQUE (parent, age)) WITH (export = true);
+            age int NOT NULL DEFAULT 1 CHECK (age > 0), {TypedValues.Columns}, UNIQUE (parent, age)) WITH (export = true);
         INSERT INTO {Parents} VALUES (1, 1), (2, 2);
         INSERT INTO {Children} VALUES (1, 1, 1), (2, 1, 2)
         """;
@@ -56,6 +59,8 @@ internal sealed class Family
             children = children.ConvertAll(child => child.Code == code ? child with { Code = isDeleted ? null : row.Code } : child);
         var holds = AreDistinct(parents.Select(parent => parent.Code).OfType<int>())
             && AreDistinct(children.Where(child => child.Parent is not null).Select(child => (child.Parent, child.Age)))
+            && AreDistinct(children.Select(child => TypedValues.NumberOf(child.Typed.Amount)).OfType<decimal>())
+            && !children.Exists(child => TypedValues.NumberOf(child.Typed.Price) >= 100)
             && children.TrueForAll(child => child.Age > 0 && (child.Parent is null || parents.Exists(parent => parent.Id == child.Parent))
                 && (child.Code is null || parents.Exists(parent => parent.Code == child.Code)));
         if (holds) (_parents, _children) = (parents, children);
@@ -69,9 +74,11 @@ internal sealed class Family
     {
         foreach (var (table, expected) in new[] { (Parents, _parents), (Children, _children) })
         {
-            var answer = await node.DoAsync(new { operation = "sql", sql = $"SELECT * FROM data.{table} ORDER BY id" });
-            var seen = answer.Deserialize<Kin[]>(JsonSerializerOptions.Web)!;
-            if (!seen.SequenceEqual(expected.OrderBy(row => row.Id)))
+            var order = table == Children ? "amount NULLS FIRST, id" : "id";
+            var answer = await node.DoAsync(new { operation = "sql", sql = $"SELECT * FROM data.{table} ORDER BY {order}" });
+            var seen = answer.EnumerateArray().Select(row =>
+                row.Deserialize<Kin>(JsonSerializerOptions.Web)! with { Typed = row.Deserialize<TypedValues>(JsonSerializerOptions.Web)! });
+            if (!seen.SequenceEqual(expected.OrderBy(row => TypedValues.NumberOf(row.Typed.Amount)).ThenBy(row => row.Id)))
                 return $"{table} on {node.Name}: expected {string.Join(", ", expected)}, but saw {answer}";
         }
 
@@ -101,6 +108,7 @@ internal sealed record WriteKin(char Node, Via Road, string Table, Kin Row, bool
     {
         var (table, key) = (dice.Pick(Family.Parents, Family.Children), dice.Pick(1, 2, 3));
         var row = table == Family.Parents ? new Kin(key, Value()) : new Kin(key, Value(), Value(), dice.Pick<int?>(null, null, 0, 1, 2));
+        if (table == Family.Children) row = row with { Typed = dice.Pick(TypedValues.All).Stored };
         return new(dice.Node(), dice.Pick(Via.Operations, Via.Rest, Via.Sql, Via.Postgres), table, row, dice.OneIn(5));
 
         int? Value() => dice.Pick<int?>(null, 1, 1, 2, 3);
@@ -122,8 +130,13 @@ internal sealed record WriteKin(char Node, Via Road, string Table, Kin Row, bool
 
     private Task SendAsync(RealNode node, bool exists)
     {
-        Dictionary<string, int?> values = new() { ["id"] = Row.Id, ["code"] = Row.Code };
-        if (Table == Family.Children) values["parent"] = Row.Parent;
+        Dictionary<string, object?> values = new() { ["id"] = Row.Id, ["code"] = Row.Code };
+        if (Table == Family.Children)
+        {
+            values["parent"] = Row.Parent;
+            foreach (var (column, value) in Array.Find(TypedValues.All, one => one.Stored == Row.Typed).Sent.ByColumn()) values[column] = value;
+        }
+
         if (Row.Age is not null) values["age"] = Row.Age;
         return Road switch
         {
@@ -135,9 +148,9 @@ internal sealed record WriteKin(char Node, Via Road, string Table, Kin Row, bool
         };
     }
 
-    private string StatementOf(Dictionary<string, int?> values, bool exists)
+    private string StatementOf(Dictionary<string, object?> values, bool exists)
     {
-        var texts = values.ToDictionary(value => value.Key, value => JsonSerializer.Serialize(value.Value));
+        var texts = values.ToDictionary(value => value.Key, value => value.Value is string text ? $"'{text}'" : JsonSerializer.Serialize(value.Value));
         return IsDeleted ? $"DELETE FROM data.{Table} WHERE id = {Row.Id}"
             : exists ? $"UPDATE data.{Table} SET {string.Join(", ", texts.Skip(1).Select(one => $"{one.Key} = {one.Value}"))} WHERE id = {Row.Id}"
             : $"INSERT INTO data.{Table} ({string.Join(", ", texts.Keys)}) VALUES ({string.Join(", ", texts.Values)})";
