@@ -53,7 +53,7 @@ internal sealed class TableStage
         {
             if (_table.Key != TableDeclaration.HiddenKey) throw OperationError.Bad(AttributeCheck.RequiredProblem(_table.Key));
             var (key, record) = (new RecordBuffer(32), new RecordBuilder(_shapes));
-            KeyCodec.ToValue(HiddenKeys.Instance.Next().Span, key);
+            KeyCodec.ToValue(_writes.Keys.Hidden(_database).Next().Span, key);
             record.Set(_table.Key, key.Written);
             record.AddAll(row);
             return AddAsync(record.Build(), expiresAt);

@@ -81,6 +81,8 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     Core.Routing.KeeperNotes? IDatabaseEngine.NotesOf(TableDefinition table) => engine.NotesOf(table);
 
+    Guid IDatabaseEngine.NewGuid() => engine.NewGuid();
+
     IEnumerable<Core.Storage.Layout.StoredTable> IDatabaseEngine.StoredTables => engine.StoredTables;
 
     double IDatabaseEngine.GeneratedTo(TableDefinition table, double first) => engine.GeneratedTo(table, first);

@@ -204,6 +204,10 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         {
             return await Locks.CommitAsync(caller, database, writes, isLast: true, cancellation).ConfigureAwait(false);
         }
+        catch (OperationError broken) when (broken is { Status: 412, Violation: { Kind: ViolationKind.HasChildren } unseen } && LacksRowsOf(unseen.Table))
+        {
+            throw Violations.Unfollowed(unseen.Table, unseen.Constraint!);
+        }
         catch (OperationError broken) when (broken.Violation is { } violation && (broken.Status != 412 || pending.Deferred.Awaits(violation.Constraint)))
         {
             using var host = SqlHost.Of("COMMIT", null, parts.Data, caller, parts.Sql);
@@ -222,6 +226,9 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         {
             throw PgError.Of("40003", $"the transaction may have been committed, so read before you repeat it: {failure.Message}");
         }
+
+        bool LacksRowsOf(string table) =>
+            database.Engine.Catalog.Find(new TableName(table)) is null || database.Engine.Positions.HasOnlySomeRows(new TableName(table));
     }
 
     /// <summary>Tries again while another write has come between the reading and the commit.</summary>

@@ -189,6 +189,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
 
     double? IDatabaseEngine.CleanSince(TableDefinition table) => Scrubbing.CleanSince(_state, table);
 
+    Guid IDatabaseEngine.NewGuid() => _state.NewGuid();
+
     int? IDatabaseEngine.Shard => _state.Settings.Shard;
 
     void IDatabaseEngine.Compact() => _state.Store.Compact();

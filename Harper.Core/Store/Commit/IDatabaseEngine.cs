@@ -116,6 +116,9 @@ public interface IDatabaseEngine : IDisposable
     /// <inheritdoc cref="EngineSettings.Shard"/>
     internal int? Shard => null;
 
+    /// <summary>Draws from the chance that the engine was given.</summary>
+    internal Guid NewGuid() => throw new NotSupportedException("this engine has no chance");
+
     /// <summary>Every table that the database ever had, with the dropped ones.</summary>
     internal IEnumerable<Storage.Layout.StoredTable> StoredTables => [];
 

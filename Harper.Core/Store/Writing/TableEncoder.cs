@@ -28,6 +28,9 @@ public sealed class TableEncoder
     private readonly JsonRecordReader _reader;
     private readonly ShapeCache _shapes = new();
 
+    /// <summary>The forms of a write whose key was given, and of one whose key depends on the default of its column.</summary>
+    private readonly (int Given, int Generated) _forms;
+
     /// <summary>The size of the last request's records relative to their JSON, as an estimate for the next request. Requests set it without a lock.</summary>
     private float _share = 1;
 
@@ -36,6 +39,8 @@ public sealed class TableEncoder
         _table = table;
         _policy = new TablePolicy(table);
         Defaults = DefaultValues.Of(table);
+        if (table.Declaration is { Life.Form: not 0 and var form } declared)
+            _forms = (form, table.PrimaryKey == TableDeclaration.HiddenKey ? form : declared.FormWithDefaults());
         _reader = new JsonRecordReader(_shapes, new JsonRecordOptions
         {
             PrimaryKey = table.PrimaryKey,
@@ -166,7 +171,7 @@ public sealed class TableEncoder
             throw OperationError.Bad(error.Message);
         }
         var (record, slots) = (read.Record, read.Slots);
-        var (origin, isRandom) = (KeyOrigin.Given, false);
+        var (origin, isRandom, form) = (KeyOrigin.Given, false, _forms.Given);
         RecordKey key;
         if (known is { } given) (key, record) = WithKey(record, given);
         else if (!read.Key.IsEmpty && read.Key.Span[0] != 0xC0)
@@ -189,7 +194,7 @@ public sealed class TableEncoder
                 if (writes.TellsKey) counted.LookAgain();
             }
             (key, record) = WithKey(record, keys.Next());
-            isRandom = keys is IRandomKeys;
+            (isRandom, form) = (keys is IRandomKeys, _forms.Generated);
         }
         if (known is not null || isRandom) _policy.CheckKey(record);
         if (!_table.Derived.Items.IsEmpty) record = WithoutDerived(record, key, writes.Derived);
@@ -199,7 +204,7 @@ public sealed class TableEncoder
         {
             HasAdds = read.HasAdds,
             KeyOrigin = origin,
-            Form = _table.Declaration?.Life.Form ?? 0,
+            Form = form,
             HasRandomKey = isRandom,
             IsPartial = mode == WriteMode.Upsert && _policy.HasRequired && _policy.IsPartial(record.Shape),
             MayDescribeBlobs = JsonBlob.MayBeDescribedIn(record.Values.Span) && !_table.IsUnchecked,

@@ -1,5 +1,4 @@
 using Harper.Actors.Operations;
-using Harper.Actors.Operations.Data;
 using Harper.Core.Constraints;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -39,7 +38,7 @@ internal sealed class DeclaredRecords
     {
         var record = new RecordBuilder(_constraints.Judge.Shapes);
         var isHidden = _table.PrimaryKey == TableDeclaration.HiddenKey;
-        if (isHidden) record.Set(_table.PrimaryKey, RowSpace.ValueOf(_table, HiddenKeys.Instance.Next()));
+        if (isHidden) record.Set(_table.PrimaryKey, RowSpace.ValueOf(_table, Rows.HiddenKeys.Next()));
         return Insertion(_constraints.Completed(_declared, With(record, _plan.Inserted!, values))) with { HasRandomKey = isHidden };
     }
 

@@ -68,6 +68,7 @@ internal sealed class PgConstraints
     public void EndStatement(bool isAlone)
     {
         new ReferentialActions(Judge).Take(_changes);
+        if (Rows.IsFiltered) RefuseHeirs();
         foreach (var change in _changes)
         {
             _context.Host.CheckDeadline();
@@ -112,6 +113,32 @@ internal sealed class PgConstraints
 
     public OperationError KeyTaken(TableDefinition table, RecordKey key) =>
         Judge.Breaches.Taken(table.Declaration!, table.Declaration!.PrimaryKey!, [RowSpace.ValueOf(table, key)]);
+
+    /// <summary>The leader finds the children that an edge has missed only if they have no parent, so no row may take over a value that was left.</summary>
+    private void RefuseHeirs()
+    {
+        var deferred = Rows.Pending.Deferred;
+        var left = deferred.Left.Union(
+            from change in _changes
+            from reference in Judge.Of(change.Table).Children
+            where !Rows.HasAll(reference.Child) && (change.After is null ? reference.Key.OnDelete : reference.Key.OnUpdate) != ReferentialAction.NoAction
+            let values = Judge.LeftBy(change, reference)
+            where values is not null
+            select Named(reference, values));
+        Rows.Pending = Rows.Pending with { Deferred = deferred with { Left = left } };
+        foreach (var change in left.IsEmpty ? [] : _changes)
+        {
+            if (change.After is not { } after) continue;
+            foreach (var reference in Judge.Of(change.Table).Children)
+            {
+                if (left.Contains(Named(reference, reference.InParent.ValuesOf(after, Rows.Expressions))))
+                    throw Violations.Unfollowed(reference.Child.Name.Value, reference.Key.Name);
+            }
+        }
+
+        static (TableName, string, RecordKey) Named(Reference reference, ReadOnlyMemory<byte>[] values) =>
+            (reference.Child.Name, reference.Key.Name, reference.InParent.IdentityOf(values));
+    }
 
     private void Need(WantedLock wanted)
     {

@@ -1,6 +1,8 @@
+using Harper.Actors.Data;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
@@ -17,7 +19,7 @@ namespace Harper.Actors.Postgres;
 /// from the caller too, and actions change them.
 /// </summary>
 /// <param name="sequences">Null: the statement draws no values.</param>
-internal sealed class SessionRows(DatabaseName database, PgContext context, Data.DataSession data, SequenceCalls? sequences, int mostWrites) : RowSpace
+internal sealed class SessionRows(DatabaseName database, PgContext context, DataSession data, SequenceCalls? sequences, int mostWrites) : RowSpace
 {
     private readonly Dictionary<TableDefinition, PgTable> _tables = new(ReferenceEqualityComparer.Instance);
 
@@ -32,6 +34,11 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
     public override IExpressions Defaults => field ??= PgExpressionDialect.Open(database, Schema, context.Settings, context.Began);
 
     public override int MostWrites => mostWrites - context.Pending.Count;
+
+    /// <summary>False: this node has all rows of all its tables.</summary>
+    public bool IsFiltered => data.Access.Databases.Find(database)?.Engine.Positions.RowFilters.IsEmpty == false;
+
+    public IKeySource HiddenKeys => field ??= data.Access.Writes.Keys.Hidden(data.Access.Databases.Require(database, 404));
 
     private IReadView View => field ??= context.Host.Scope.ViewWithHiddenRows(database);
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Harper.Actors.Databases;
 using Harper.Actors.Routing;
@@ -26,11 +27,12 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
     private static readonly TimeSpan BetweenTries = TimeSpan.FromMilliseconds(200);
     private static readonly TableName Nodes = new("hdb_nodes");
     private readonly ConcurrentDictionary<(Guid Table, bool IsNarrow), Counter> _counters = new();
+    private readonly ConditionalWeakTable<IDatabaseHandle, HiddenKeys> _hidden = [];
     private readonly ClusterNames _names = new(databases);
 
     public IKeySource For(IDatabaseHandle database, TableDefinition table)
     {
-        if (table is { Declaration: not null, PrimaryKey: TableDeclaration.HiddenKey }) return HiddenKeys.Instance;
+        if (table is { Declaration: not null, PrimaryKey: TableDeclaration.HiddenKey }) return Hidden(database);
         if (table.Declaration?.Find(table.PrimaryKey) is { NeedsComputedKey: true } column) return new ComputedKeys(database, table, column);
         var type = table.Find(table.PrimaryKey)?.Type;
         if (type is "String" or "ID") return GuidKeys.Instance;
@@ -38,6 +40,8 @@ public sealed class GeneratedKeys(IDatabaseDirectory databases, NodeName self)
         counter.Database = database;
         return counter;
     }
+
+    internal HiddenKeys Hidden(IDatabaseHandle database) => _hidden.GetValue(database, static its => new HiddenKeys(its));
 
     /// <summary>Replaces the counted keys that a stored row has, or that another write of the list names. False: there were none.</summary>
     internal bool ReplaceTaken(IDatabaseHandle database, WriteList writes)

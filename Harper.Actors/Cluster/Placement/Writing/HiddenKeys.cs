@@ -1,4 +1,5 @@
 using System.Globalization;
+using Harper.Actors.Databases;
 using Harper.Core.Keys;
 using Harper.Core.Operations.Writes;
 
@@ -7,12 +8,10 @@ namespace Harper.Actors.Operations.Data;
 /// <summary>
 /// Draws the keys of tables that declare none. They rise with the time, so a table is read in the order of its inserts, as PostgreSQL's users are used to.
 /// </summary>
-internal sealed class HiddenKeys : IRandomKeys
+internal sealed class HiddenKeys(IDatabaseHandle database) : IRandomKeys
 {
-    public static readonly HiddenKeys Instance = new();
-
-    /// <summary>Tells the keys of this process from those that another draws in the same tick.</summary>
-    private readonly long _own = Random.Shared.NextInt64(1L << 48);
+    /// <summary>Tells these keys from those that another node, or another run of this one, draws in the same tick.</summary>
+    private readonly string _own = database.Engine.NewGuid().ToString("N")[^12..];
     private readonly Lock _gate = new();
     private long _last;
 
@@ -20,8 +19,8 @@ internal sealed class HiddenKeys : IRandomKeys
     {
         lock (_gate)
         {
-            _last = Math.Max(_last + 1, DateTime.UtcNow.Ticks);
-            return KeyCodec.FromText(string.Create(CultureInfo.InvariantCulture, $"{_last:x16}{_own:x12}"));
+            _last = Math.Max(_last + 1, DateTime.UnixEpoch.Ticks + (long)(database.Now * TimeSpan.TicksPerMillisecond));
+            return KeyCodec.FromText(string.Create(CultureInfo.InvariantCulture, $"{_last:x16}{_own}"));
         }
     }
 }

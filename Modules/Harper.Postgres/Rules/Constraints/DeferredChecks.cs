@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Schema;
 
 namespace Harper.Core.Sql.Postgres;
@@ -11,6 +13,9 @@ internal sealed record DeferredCheck(string Constraint, RowChange Change);
 internal sealed record DeferredChecks(ImmutableList<DeferredCheck> Waiting)
 {
     public static readonly DeferredChecks None = new(ImmutableList<DeferredCheck>.Empty);
+
+    /// <summary>The values that parents have given up at an edge that may lack their children, each with its foreign key.</summary>
+    public ImmutableHashSet<(TableName Child, string Constraint, RecordKey Values)> Left { get; init; } = [];
 
     /// <summary>Whether all that can be are deferred; null: each is as it was declared.</summary>
     private bool? All { get; init; }

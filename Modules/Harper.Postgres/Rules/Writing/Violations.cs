@@ -29,6 +29,10 @@ internal static class Violations
         return Duplicate(400, new Violation(table.Schema, table.Name) { Constraint = constraint, Detail = detail });
     }
 
+    /// <summary>The action of a foreign key may concern rows that this node does not get, so no repeat would find them.</summary>
+    public static OperationError Unfollowed(string child, string constraint) => PgError.NotServed(
+        $"the action of the foreign key \"{constraint}\" on rows of \"{child}\" that this node does not get", "send the transaction to a hub");
+
     /// <summary>Adds to the breach of a declared constraint the sentence with its values.</summary>
     /// <param name="status">409 has the statement run again.</param>
     /// <param name="future">The table as a statement would have declared it; null: as the context has it.</param>
