@@ -1,4 +1,10 @@
+using System.Net.Http.Json;
+using Harper.Core.Agreement;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Records;
+using Harper.Core.Transactions;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -76,6 +82,88 @@ public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
             await UntilAsync(node, "SELECT id FROM data.note WHERE years = 3", "1");
             await UntilAsync(node, "SELECT count(*) FROM data.kept", "0");
         }
+    }
+
+    [Fact]
+    public async Task A_comparison_should_cover_the_declarations_and_heal_a_declared_table()
+    {
+        await RunAsync(Nodes[0], "CREATE DATABASE checked");
+        await RunAsync(Nodes[0], "CREATE TABLE checked.pet (id serial PRIMARY KEY, n int); INSERT INTO checked.pet (n) VALUES (1); "
+            + "ALTER TABLE checked.pet ALTER n TYPE text");
+        foreach (var node in Nodes) await UntilAsync(node, "SELECT n FROM checked.pet", "1");
+        var database = Nodes[1].Databases.Find(new DatabaseName("checked"))!;
+        var stamp = new Stamp(database.Now, database.Engine.Positions.Through.Keys.First(AgreedOrigin.Is));
+        var row = new Change(new("pet"), KeyCodec.FromNumber(2), ChangeKind.Put, Records.Record(("id", 2), ("n", "2")));
+        await database.CommitAsync(new CommitRequest.MergeRows([new CopiedChange(row, stamp)], new NodeName(Nodes[0].Address)));
+
+        var verified = await Nodes[1].CallAsync(new { operation = "verify_database", database = "checked" });
+        Assert.Equal(
+            ["/schema equal", "/sequences equal", "pet healed"],
+            verified.GetProperty("tables").EnumerateArray().Select(each => $"{each.GetProperty("table")} {each.GetProperty("state")}").Distinct());
+        foreach (var node in Nodes) await UntilAsync(node, "SELECT n FROM checked.pet", "1 2");
+    }
+
+    [Fact]
+    public async Task The_types_of_columns_should_keep_their_values_and_their_order_in_a_spread_table_on_every_road()
+    {
+        const string Key = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a1", Long = "12345678901234567890.123456789";
+        await RunAsync(Nodes[0], """
+            CREATE TABLE typed (id uuid PRIMARY KEY, n int, exact numeric, wide numeric(18,2), day date, at timestamptz, clock time)
+            WITH (residency = '{"replicateTo": 1}', export = true); CREATE INDEX ON typed (exact); CREATE INDEX ON typed (at)
+            """);
+        foreach (var node in Nodes)
+            await Wait.UntilAsync(() => node.Databases.Find(DatabaseName.Data)!.Engine.Catalog.Find(new("typed")) is { IsRouted: true }, "it is routed");
+        await RunAsync(Nodes[0], $"INSERT INTO typed VALUES ('{Key}1', 1, {Long}, 10, '2024-01-31', '2024-01-31 10:00:00.123456Z', '10:00:00.000001')");
+        await RunAsync(Nodes[1], $"INSERT INTO typed VALUES ('{Key}2', 2, 9.50, 9.5, '0999-12-31', '2024-01-31 10:00:00.123455Z', '10:00')");
+        await RunAsync(Nodes[2], $"INSERT INTO typed VALUES ('{Key}3', 3, 9.5, -100, '2024-02-01', '2024-01-31 10:00:00Z', '09:00'), "
+            + $"('{Key}4', 4, 100, -9, NULL, NULL, NULL)");
+        (string Sql, string GraphQl, string Found)[] questions =
+        [
+            ("true ORDER BY exact DESC, n LIMIT 3", "sort: [{exact: DESC}, {n: ASC}], limit: 3", "1 4 2"),
+            ("true ORDER BY wide LIMIT 2", "sort: {wide: ASC}, limit: 2", "3 4"),
+            ("exact = '9.500' ORDER BY n", "exact: \"9.500\", sort: {n: ASC}", "2 3"),
+            ("exact > '12345678901234567890.123456788'", "where: {exact: {gt: \"12345678901234567890.123456788\"}}", "1"),
+            ("wide > 9.6", "where: {wide: {gt: 9.6}}", "1"),
+            ($"exact = {Long}", $"exact: {Long}", "1"),
+            ($"id = '{Key.ToUpperInvariant()}2'", $"id: \"{Key.ToUpperInvariant()}2\"", "2"),
+            ("at = '2024-01-31T12:00:00.123456+02:00'", "at: \"2024-01-31T12:00:00.123456+02:00\"", "1"),
+            ("at < '2024-01-31T10:00:00.123456Z' ORDER BY at", "where: {at: {lt: \"2024-01-31T10:00:00.123456Z\"}}, sort: {at: ASC}", "3 2"),
+            ("day <= '2024-01-31' ORDER BY day", "where: {day: {le: \"2024-01-31\"}}, sort: {day: ASC}", "2 1"),
+            ("clock > '10:00'", "where: {clock: {gt: \"10:00\"}}", "1"),
+        ];
+        await UntilAsync(Nodes[1], "SELECT count(*) FROM data.typed", "4");
+        using var probe = await PgProbe.LogInAsync(Nodes[1].Address);
+        List<string> wrong = [];
+        foreach (var (condition, arguments, found) in questions)
+        {
+            var (overHttp, graph) = (await SqlAsync($"SELECT n FROM data.typed WHERE {condition}"), await GraphQlAsync($"typed({arguments}) {{ n }}"));
+            foreach (var answer in (string[])[await probe.RowsAsync($"SELECT n FROM typed WHERE {condition}"), overHttp, graph])
+                if (string.Join(' ', answer.Where(char.IsAsciiDigit)) != found) wrong.Add($"{condition}: {answer}");
+        }
+
+        Assert.True(wrong is [], string.Join('\n', wrong));
+        Assert.Equal(
+            $$"""{"data":{"typed":[{"id":"{{Key}}1","exact":"{{Long}}","wide":"10.00","day":"2024-01-31","at":"2024-01-31T10:00:00.123456Z"}]""" + "}}",
+            await GraphQlAsync("typed(n: 1) { id exact wide day at }"));
+        Assert.Equal(
+            "12345678901234568009.123456789|-100.00|3|2024-01-31 10:00:00.123456+00",
+            await probe.RowsAsync("SELECT sum(exact), min(wide), count(DISTINCT exact), max(at) FROM typed"));
+        Assert.Equal("2; 1; 1", await probe.RowsAsync("SELECT count(*) FROM typed GROUP BY exact ORDER BY exact"));
+        Assert.Equal(
+            $$"""[{"most":"{{Long}}","least":"-100.00","kinds":3}]""",
+            await SqlAsync("SELECT MAX(exact) AS most, MIN(wide) AS least, COUNT(DISTINCT exact) AS kinds FROM data.typed"));
+        Assert.Equal("""[{"n":2},{"n":1},{"n":1}]""", await SqlAsync("SELECT COUNT(*) AS n FROM data.typed GROUP BY exact ORDER BY exact"));
+
+        async Task<string> SqlAsync(string sql) => $"{(await Nodes[1].RunAsync(new { operation = "sql", sql })).Body}";
+    }
+
+    private async Task<string> GraphQlAsync(string field)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{Nodes[1].Address}:9926/graphql");
+        request.Headers.Authorization = TestNode.Basic("admin", SecuredNode.Password);
+        request.Content = JsonContent.Create(new { query = $"{{ {field} }}" });
+        using var answer = await Nodes[1].Client.SendAsync(request, TestContext.Current.CancellationToken);
+        return await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
     }
 
     private static async Task RunAsync(LocalNode node, string sql)
