@@ -195,6 +195,7 @@ public sealed class ClusterFeature
             _parts.Loggers.CreateLogger<NodeIntroduction>())
         {
             People = new OwnPeople(databases, () => View.Settings.Databases.Includes(DatabaseName.Access)),
+            Declarations = new OwnDeclarations(databases, name => View.Settings.Databases.Includes(name)),
             RuledTables = () => databases.All.Where(database => View.Settings.Databases.Includes(database.Name))
                 .SelectMany(database => Core.Permissions.TableRule.ReplicatedIn(database.Engine.Catalog)),
         };

@@ -5,6 +5,7 @@ using Harper.Core.Backups;
 using Harper.Core.Commit;
 using Harper.Core.Edges;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Membership;
 using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
@@ -164,12 +165,16 @@ public sealed class DeclaredSchemaSpecs : IDisposable
         using var other = new TestDatabase(self: new NodeName("other"), withTable: false);
         other.CreateTable(Pets);
         other.Write(Put("pets", "own"));
-        foreach (var request in _leader.Decision!.CommitsFor(other.Engine.Catalog, 0)!) other.Commit<CommitResult.Applied>(request);
+        _node.Now = 1_800_000_000_000;
+        Declare(schema => schema.With(schema.Table("pets")!.Emptied()), Put("pets", "a", ("age", 3)), Put("pets", "b", ("age", 1)));
+        foreach (var request in _leader.Decision!.CommitsFor(other.Engine.Catalog, 0)!)
+            other.Commit<CommitResult.Applied>(request with { Previous = RemoteResolution.Unordered });
         other.Reopen();
 
         using var view = other.Engine.OpenView(other.Now);
         Assert.Equal(["age=3 id=a", "age=1 id=b"], Rows(view, view.Catalog.Find(Pets)!));
         Assert.Equal(["id=own"], Rows(view, view.Catalog.Tables.Values.Single(table => table.Name.Value.StartsWith("pets_before_", StringComparison.Ordinal))));
+        Assert.Contains("pets_before_", Assert.Single(DisplacedTables.Alarms(view.Catalog)));
     }
 
     [Fact]
@@ -250,12 +255,24 @@ public sealed class DeclaredSchemaSpecs : IDisposable
         Assert.Equal("Written", Decide([write with { Form = Catalog.Schema.Table("pets")!.FormWithDefaults() }]));
     }
 
+    [Theory]
+    [InlineData("{}", "ConditionFailed")]
+    [InlineData("""{"id": "given"}""", "Written")]
+    public void A_key_that_was_generated_under_a_former_default_should_be_refused(string record, string outcome)
+    {
+        var (pets, writes) = (Catalog.Schema.Table("pets")!, new WriteList(10, 1000));
+        TableEncoder.Of(Catalog.Find(Pets)!).Read(System.Text.Encoding.UTF8.GetBytes(record), key: null, WriteMode.Insert, new OneKey(), writes);
+        Assert.Equal("Written", Declare(schema => schema.With(pets.WithChanged(pets.Find("id")! with { Default = "'new'" }))));
+
+        Assert.Equal(outcome, Decide([writes[0]]));
+    }
+
     [Fact]
     public void A_key_from_a_sequence_should_not_be_told_before_the_commit()
     {
         var pets = Catalog.Schema.Table("pets")!;
         var encoder = TableEncoder.Of(DeclaredTables.Pending(pets.WithChanged(pets.Find("id")! with { Sequence = "numbers" }), null));
-        var (keys, writes) = (Harper.Actors.Operations.Data.HiddenKeys.Instance, new WriteList(10, 1000) { TellsKey = true });
+        var (keys, writes) = (new OneKey(), new WriteList(10, 1000) { TellsKey = true });
 
         var refusal = Assert.Throws<OperationError>(() => encoder.Read("{}"u8.ToArray(), key: null, WriteMode.Insert, keys, writes));
         Assert.Contains("the sequence 'numbers'", refusal.Message, StringComparison.Ordinal);
@@ -300,22 +317,26 @@ public sealed class DeclaredSchemaSpecs : IDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_cluster_that_is_joined_should_keep_the_rows_of_a_table_whose_name_the_other_has_declared_later(bool isDropped)
+    [InlineData("pets", 10)]
+    [InlineData("pets", -15)]
+    [InlineData("dropped", 10)]
+    [InlineData("mood", 10)]
+    public void What_another_cluster_has_declared_under_the_same_name_should_be_refused_in_a_stream_and_in_a_copy(string name, int later)
     {
+        Declare(schema => schema.With(new EnumDeclaration("mood", ["calm"])));
         using var other = new TestDatabase(self: new NodeName("other"), withTable: false);
-        var leader = new Declaring(Guid.NewGuid());
-        other.Now = _node.Now = 1_800_000_000_000;
-        leader.Decide(other.Engine, other.Commit, _node.Now += 10, Changing(other.Engine.Catalog, schema => schema.With(Table("pets"))).Writes);
-        if (isDropped) leader.Decide(other.Engine, other.Commit, _node.Now += 10, Changing(other.Engine.Catalog, schema => schema.DropTable("pets")).Writes);
-        foreach (var request in leader.Decision!.CommitsFor(Catalog, 0)!) _node.Commit(request with { Previous = RemoteResolution.Unordered });
-        _node.Reopen();
+        var (leader, before) = (new Declaring(Guid.NewGuid()), Catalog.Schema);
+        DeclareThere(schema => schema.With(name == "mood" ? new EnumDeclaration(name, ["wild"]) : Table("pets")), later);
+        if (name == "dropped") DeclareThere(schema => schema.DropTable("pets"), 20);
+        var streamed = leader.Decision!.CommitsFor(Catalog, 0)![0] with { Previous = RemoteResolution.Unordered };
+        var copied = new CommitRequest.MergeRows([new CopiedChange(streamed.Transaction.Changes[0], streamed.Transaction.Stamp)], other.Name);
 
-        var kept = Catalog.Tables.Values.Single(table => table.Name != Pets);
-        Assert.Equal(["age=3 id=a", "age=1 id=b"], Read(kept.Name.Value));
-        Assert.True(kept is { Declaration: null, Replicate: false });
-        Assert.Contains(kept.Name.Value, Assert.Single(DisplacedTables.Alarms(Catalog)));
+        Assert.All<CommitRequest>([streamed, copied], request => Assert.Contains("Two clusters", _node.Commit<CommitResult.Rejected>(request).Message));
+        Assert.Same(before, Catalog.Schema);
+        Assert.Equal(["age=3 id=a", "age=1 id=b"], Read("pets"));
+
+        void DeclareThere(Func<DatabaseSchema, DatabaseSchema> change, int after) =>
+            leader.Decide(other.Engine, other.Commit, other.Now = _node.Now + after, Changing(other.Engine.Catalog, change).Writes);
     }
 
     [Fact]
@@ -368,5 +389,10 @@ public sealed class DeclaredSchemaSpecs : IDisposable
         using var view = _node.Engine.OpenView(_node.Now);
         var definition = view.Catalog.Find(new TableName(table))!;
         return Rows(view, definition, byIndexOf is null ? null : definition.Find(byIndexOf));
+    }
+
+    private sealed class OneKey : IKeySource
+    {
+        public RecordKey Next() => KeyCodec.FromText("former");
     }
 }

@@ -133,7 +133,8 @@ internal sealed record NodeChange(
     /// <param name="ownAuthority">The authority of this node's certificate; null: not sent.</param>
     /// <param name="ownName">The name that the other node gives itself; null: not known yet.</param>
     public ReadOnlyMemory<byte> ToAddNodeBack(
-        MembershipSettings self, string? csr, string? ownAuthority, bool removed, bool emptied, NodeName? ownName = null, string? firstPerson = null)
+        MembershipSettings self, string? csr, string? ownAuthority, bool removed, bool emptied, NodeName? ownName = null, string? firstPerson = null,
+        Dictionary<string, double>? declared = null)
     {
         var buffer = new ArrayBufferWriter<byte>(256);
         using var writer = new Utf8JsonWriter(buffer);
@@ -151,6 +152,11 @@ internal sealed record NodeChange(
         writer.WriteBoolean("emptied", emptied);
         writer.WriteBoolean(NodeIntroduction.KeepsRules, true);
         if (firstPerson is not null) writer.WriteString(OwnPeople.Field, firstPerson);
+        if (declared is { Count: > 0 })
+        {
+            writer.WritePropertyName(OwnDeclarations.Field);
+            JsonSerializer.Serialize(writer, declared);
+        }
         writer.WritePropertyName("subscriptions");
         if (Subscriptions is { } subscriptions) ExplicitSubscription.WriteList(writer, [.. subscriptions.Select(item => item.Mirror())]);
         else writer.WriteNullValue();

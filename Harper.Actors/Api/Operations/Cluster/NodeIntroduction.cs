@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
@@ -63,6 +62,8 @@ internal sealed partial class NodeIntroduction(
 
     public required OwnPeople People { get; init; }
 
+    public required OwnDeclarations Declarations { get; init; }
+
     /// <summary>Adds the node and returns the original's text.</summary>
     public async Task<Introduced> AddAsync(JsonElement body, CancellationToken cancellation)
     {
@@ -121,7 +122,9 @@ internal sealed partial class NodeIntroduction(
         if (caller.Joins is not null && FlagOf(body, "removed") == true)
             throw new OperationError(403, $"{change.Target.Name} has removed {Settings.Self} from its cluster, and cannot join it with a token");
         if (!IsTaken(change.Target.Name, records) && UnkeptBy(change.Target.Name, body) is { } unkept) throw new OperationError(409, unkept);
-        if (BringsOtherPeople(change.Target.Name, body, records)) throw new OperationError(409, OwnPeople.Refusal);
+        if (BringsOwnRows(change.Target.Name, body, records)
+            && (People.DifferFrom(TextOf(body, OwnPeople.Field)) ? OwnPeople.Refusal : Declarations.Refusal(body)) is { } twice)
+            throw new OperationError(409, twice);
         if (caller.JoinsFrom is { } source && !IsTaken(change.Target.Name, records))
             await RefuseRoutedNameAsync(change.Target.Name, source, cancellation).ConfigureAwait(false);
         caller.Joins?.Use(change.Target.Name, TextOf(body, "csr"), isMember: IsTaken(change.Target.Name, records));
@@ -164,10 +167,9 @@ internal sealed partial class NodeIntroduction(
     private string? UnkeptBy(NodeName node, JsonElement said) =>
         FlagOf(said, KeepsRules) == true ? null : RuledTables().Select(table => TableRule.Unkept(node.Value, table)).FirstOrDefault();
 
-    /// <summary>A node that was removed rejoins with empty databases, so its people do not count.</summary>
-    private bool BringsOtherPeople(NodeName node, JsonElement said, NodeRecords records) =>
-        !IsTaken(node, records) && !records.IsRemoved(node) && !records.IsRemoved(Settings.Self) && FlagOf(said, "removed") != true
-        && People.DifferFrom(TextOf(said, OwnPeople.Field));
+    /// <summary>A node that was removed rejoins with empty databases, so its people and declarations do not count.</summary>
+    private bool BringsOwnRows(NodeName node, JsonElement said, NodeRecords records) =>
+        !IsTaken(node, records) && !records.IsRemoved(node) && !records.IsRemoved(Settings.Self) && FlagOf(said, "removed") != true;
 
     /// <summary>A certificate for another spelling of a member's name or address would pass for that member's.</summary>
     private bool IsTaken(NodeName name, NodeRecords records) =>
@@ -333,7 +335,8 @@ internal sealed partial class NodeIntroduction(
 
         ReadOnlyMemory<byte> Request(bool emptied, NodeName? ownName) => change.ToAddNodeBack(
             Settings, joining?.Csr, joining?.OwnAuthority, wasRemoved, emptied, ownName,
-            membership.View.Current.Records.IsRemoved(Settings.Self) ? null : People.First());
+            membership.View.Current.Records.IsRemoved(Settings.Self) ? null : People.First(),
+            membership.View.Current.Records.IsRemoved(Settings.Self) ? null : Declarations.Lines());
 
         // An answer without "emptied" comes from an original. If it could not be reached when it was removed, it still has this node's row, with a link that
         // has ended for good, and adding it again would change nothing. So it is told now what the removal would have told it.

@@ -7,6 +7,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Harper.Core.Verification;
 
 namespace Harper.Actors.Operations.Verification;
@@ -116,6 +117,8 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
         var theirs = await CallAsync("table_digest", null, null, default, cancellation, form).ConfigureAwait(false);
         _heldThere = theirs.TryGetProperty("held", out var held) ? held.GetString() : null;
         using var view = database.OpenView();
+        if (theirs.TryGetProperty("line", out var line) && view.Catalog.Find(table)?.Declaration is { } own && own.Life.Line != line.GetDouble())
+            throw new OperationError(409, SchemaRow.DeclaredTwice(database.Name, own.RowKey));
         _isSpreadThere = theirs.TryGetProperty("spread", out _);
         _isPartial |= theirs.TryGetProperty("since", out _) || theirs.TryGetProperty("thinned", out _) || view.Catalog.Find(table) is { IsThinned: true };
         return view.Catalog.FindStored(table) is { } definition

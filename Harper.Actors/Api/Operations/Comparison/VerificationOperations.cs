@@ -61,6 +61,7 @@ public sealed class VerificationOperations(IDatabaseDirectory databases) : IOper
         if (arguments.WithTimes) writer.WriteString("times", whole.Times);
         if (database.Engine.Positions.Since is { } since) writer.WriteNumber("since", since);
         ComparisonRules.Of(table).Announce(writer);
+        if (table.Declaration is { } declared) writer.WriteNumber("line", declared.Life.Line);
         if (table.IsThinned) writer.WriteBoolean("thinned", true);
         var held = HeldChanges.Of(database.Engine).Where(changes => changes.Tables.Contains(table.Name)).Select(changes => changes.Describe(database.Name)).ToList();
         if (held.Count > 0) writer.WriteString("held", string.Join("; ", held));

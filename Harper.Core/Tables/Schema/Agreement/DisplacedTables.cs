@@ -16,7 +16,7 @@ internal static partial class DisplacedTables
         let former = Aside().Match(table.Name.Value)
         where former.Success
         select $"Another node has declared '{catalog.Database}.{former.Groups[1]}' by SQL, so the records that this node had under that name are now in "
-            + $"'{table.Name}': copy what you need, and drop that table here. If two clusters were joined, check the declared table for records of this one";
+            + $"'{table.Name}': copy what you need, and drop that table here";
 
     [GeneratedRegex("^(.+)_before_[0-9]{10,}$")]
     private static partial Regex Aside();

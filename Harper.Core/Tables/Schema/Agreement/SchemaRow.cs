@@ -37,7 +37,14 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
         KeyOf(key),
         RecordReader.TryFind(record, Declared, out var text) ? Schema.Declaration.Parse(Encoding.UTF8.GetString(new ValueReader(text).ReadText())) : null,
         RecordReader.TryFind(record, SeenAt, out var seen) ? new ValueReader(seen).ReadNumber() : 0)
-    { Line = RecordReader.TryFind(record, LineAt, out var line) ? new ValueReader(line).ReadNumber() : 0 };
+    { Line = LineOf(record) };
+
+    public static double LineOf(in EncodedRecord record) => RecordReader.TryFind(record, LineAt, out var line) ? new ValueReader(line).ReadNumber() : 0;
+
+    /// <summary>The refusal of a row that has two lines.</summary>
+    public static string DeclaredTwice(DatabaseName database, string key) =>
+        $"Two clusters have declared '{database}{(key.Split('/', 2) is [_, var name] ? $".{name}" : "")}' by SQL, so they exchange nothing of '{database}': "
+        + "save one's rows with pg_dump, and let its nodes join empty";
 
     /// <summary>The rows with which a transaction begins.</summary>
     public static IEnumerable<SchemaRow> Leading(IEnumerable<LocalWrite> writes) =>

@@ -1,0 +1,40 @@
+using Harper.Core.Schema;
+using Harper.Core.Transactions;
+
+namespace Harper.Core.Commit;
+
+/// <summary>
+/// Refuses what another cluster has declared under a name that this one has used too. A declaration comes before its rows, so none of them gets past it, and
+/// each side keeps what it has (rule 54).
+/// </summary>
+internal static class OtherLines
+{
+    public static CommitResult.Rejected? Refuse(CommitGroup group, CommitRequest request)
+    {
+        if (group.State.Schema.Versions.IsEmpty) return null;
+        return request switch
+        {
+            CommitRequest.Remote { Transaction: { Changes: [var first, ..] } sent } when first.Table == HiddenTables.Schema =>
+                Refuse(group, sent.Changes.TakeWhile(change => change.Table == HiddenTables.Schema).Select(change => new CopiedChange(change, sent.Stamp))),
+            CommitRequest.CopyChunk chunk => Refuse(group, chunk.Changes),
+            CommitRequest.MergeRows rows => Refuse(group, rows.Changes),
+            _ => null,
+        };
+    }
+
+    private static CommitResult.Rejected? Refuse(CommitGroup group, IEnumerable<CopiedChange> changes)
+    {
+        if (!group.State.Tables.TryGetValue(HiddenTables.Schema, out var table)) return null;
+        foreach (var copied in changes)
+        {
+            // The declarations of a database that was dropped have ended with it.
+            if (copied.Change.Table != HiddenTables.Schema || copied.Change.Kind != ChangeKind.Put || copied.Stamp.Version <= table.Definition.DroppedUpTo)
+                continue;
+            var key = copied.Change.Key;
+            if (group.Find(table, key).Current is { Alive: true } own && SchemaRow.LineOf(own.Value) != SchemaRow.LineOf(copied.Change.Value))
+                return new(CommitRejection.InvalidSchema, SchemaRow.DeclaredTwice(group.State.Name, SchemaRow.KeyOf(key)));
+        }
+
+        return null;
+    }
+}
