@@ -123,14 +123,15 @@ public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
             ("true ORDER BY wide LIMIT 2", "sort: {wide: ASC}, limit: 2", "3 4"),
             ("exact = '9.500' ORDER BY n", "exact: \"9.500\", sort: {n: ASC}", "2 3"),
             ("exact > '12345678901234567890.123456788'", "where: {exact: {gt: \"12345678901234567890.123456788\"}}", "1"),
-            ("wide > 9.6", "where: {wide: {gt: 9.6}}", "1"),
-            ($"exact = {Long}", $"exact: {Long}", "1"),
+            ("wide > 9.6", "where: {wide: {gt: \"9.6\"}}", "1"),
+            ($"exact = {Long}", $"exact: \"{Long}\"", "1"),
             ($"id = '{Key.ToUpperInvariant()}2'", $"id: \"{Key.ToUpperInvariant()}2\"", "2"),
             ("at = '2024-01-31T12:00:00.123456+02:00'", "at: \"2024-01-31T12:00:00.123456+02:00\"", "1"),
             ("at < '2024-01-31T10:00:00.123456Z' ORDER BY at", "where: {at: {lt: \"2024-01-31T10:00:00.123456Z\"}}, sort: {at: ASC}", "3 2"),
             ("day <= '2024-01-31' ORDER BY day", "where: {day: {le: \"2024-01-31\"}}, sort: {day: ASC}", "2 1"),
             ("clock > '10:00'", "where: {clock: {gt: \"10:00\"}}", "1"),
         ];
+        await Nodes[1].CallAsync(new Components.Application { ["config.yaml"] = "rest: true\ngraphql: true" }.Deployment("graph"));
         await UntilAsync(Nodes[1], "SELECT count(*) FROM data.typed", "4");
         using var probe = await PgProbe.LogInAsync(Nodes[1].Address);
         List<string> wrong = [];

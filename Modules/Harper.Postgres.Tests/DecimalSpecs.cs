@@ -30,6 +30,7 @@ public sealed class DecimalSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("exact", "=", "12345678901234567890.12345679", "")]
     [InlineData("exact", ">", "12345678901234567890.123456788", "1")]
     [InlineData("exact", "<", "2", "3,2,4")]
+    [InlineData("exact", "<", "-9.99999999999999999999", "3")]
     [InlineData("exact", "<>", "1.500", "3,1")]
     [InlineData("wide", "=", "10", "1")]
     [InlineData("wide", "=", "9.505", "")]
@@ -45,6 +46,7 @@ public sealed class DecimalSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Equal(expected, IdsOf(await _node.CallAsync(search)));
         var query = $"SELECT id FROM data.sought WHERE {attribute} {sign} '{value}' ORDER BY {attribute}, id";
         Assert.Equal(expected, IdsOf(JsonElement.Parse(await SqlAsync(query))));
+        Assert.Equal(expected, IdsOf(JsonElement.Parse(await SqlAsync(query.Replace("'", "", StringComparison.Ordinal)))));
         using var probe = await PgProbe.LogInAsync(_node.Address);
         Assert.Equal(expected, (await probe.RowsAsync(query)).Replace("; ", ",", StringComparison.Ordinal));
     }
@@ -71,12 +73,13 @@ public sealed class DecimalSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("INSERT INTO data.rounded (id, exact) VALUES (10, 1), (11, 0.1 + 0.2)")]
     [InlineData("INSERT INTO data.rounded (id, exact) VALUES (10, -1234567890.123456789012)")]
     [InlineData("INSERT INTO data.rounded (id, exact) VALUES (10, ?)")]
-    public async Task The_released_dialect_should_refuse_to_store_what_a_float_has_rounded(string sql)
+    [InlineData("DELETE FROM data.rounded WHERE exact > ?")]
+    public async Task The_released_dialect_should_refuse_what_a_float_has_rounded(string sql)
     {
         await FillAsync(_node, "rounded");
         var (status, refusal) = await _node.RunAsync(
             $$"""{"operation": "sql", "sql": {{JsonSerializer.Serialize(sql)}}, "parameters": [0.10000000000000000001]}""");
-        Assert.True(status == 400 && $"{refusal}".Contains("exact is an exact decimal", StringComparison.Ordinal), $"{status} {refusal}");
+        Assert.True(status == 400 && $"{refusal}".Contains("an exact decimal", StringComparison.Ordinal), $"{status} {refusal}");
     }
 
     [Fact]

@@ -24,13 +24,12 @@ public sealed class SqlStatement
     private readonly object? _parameters;
     private readonly long _bytes;
     private readonly bool _isAnalyzed;
-    private readonly HashSet<double> _roundedParameters;
     private Statement _statement;
 
     private SqlStatement(string text, ReadOnlySpan<byte> json, long bytes)
     {
         var parameters = json.IsEmpty ? null : SqlCodec.FromJson(json);
-        (_text, _parameters, _bytes) = (new SqlText(text), parameters, bytes);
+        (_text, _parameters, _bytes) = (new SqlText(text) { RoundedParameters = Kinds.RoundedNumbers.In(json) }, parameters, bytes);
         var tokens = new SqlTokens(_text);
         Named = tokens.Tables;
         IsExplained = tokens.Take("EXPLAIN");
@@ -46,7 +45,6 @@ public sealed class SqlStatement
             _statement = other;
         }
         if (_isAnalyzed && Target is not null) throw _text.Invalid(at, "EXPLAIN ANALYZE runs its statement, so it takes only a SELECT");
-        _roundedParameters = WrittenDecimals.RoundedIn(_statement is WriteStatement ? json : default);
     }
 
     public bool IsExplained { get; }
@@ -98,7 +96,7 @@ public sealed class SqlStatement
         var run = new SqlRun(host, _text, _bytes) { Writes = true };
         var plan = Planned(run);
         var write = (WriteStatement)_statement;
-        var decimals = new WrittenDecimals(write, host.Scope.View(write.Table.Database).Catalog.Find(write.Table.Table), _text, _roundedParameters);
+        var decimals = new WrittenDecimals(write, host.Scope.View(write.Table.Database).Catalog.Find(write.Table.Table), _text);
         return write is InsertStatement insert ? WriteRows.InsertsAsync(insert, plan, decimals, run)
             : WriteRows.ChangesAsync((ChangeStatement)write, plan!, decimals, run);
     }

@@ -16,6 +16,7 @@ internal static class RankedValues
         var (sides, isEquality) = (comparison.Arguments, comparison.Name is "=" or "<>" or "IN");
         if (Array.Find(sides, side => side.Declared?.Ranking is not null) is not { Declared.Ranking: { } type } subject) return null;
         if (isEquality && type.Family == TypeFamily.Enum) return null;
+        if (type.Family == TypeFamily.Numeric) comparison = comparison with { Arguments = sides = Array.ConvertAll(sides, side => AsWritten(side, text)) };
         if (!isEquality && Array.Find(sides, side => side is Literal { Value: string given } && type.RankOf(given) is null) is Literal wrong)
             throw text.Invalid(wrong.At, $"'{SqlText.Short((string)wrong.Value!)}' is not {type.Wanted()}");
         var exact = comparison with { Arguments = Array.ConvertAll(sides, side => Ranked(side, type)) };
@@ -30,6 +31,12 @@ internal static class RankedValues
     /// <summary>The value behind its rank, for MIN and MAX to choose from.</summary>
     public static Call Paired(Expression value, ColumnType type) =>
         Applied($"(ranked {type.Family} {type.EnumName})", value, given => new[] { RankOf(given, type), given });
+
+    /// <summary>A constant counts with all its digits. Those of a parameter are gone.</summary>
+    private static Expression AsWritten(Expression side, SqlText text) => RoundedNumbers.DigitsOf(side, text) is { } digits ? new Literal(side.At, digits)
+        : side is Literal given && RoundedNumbers.IsParameter(given.Value, text)
+            ? throw text.Invalid(side.At, "this dialect would round so long a number to a float before it meets an exact decimal: send it as a text")
+            : side;
 
     private static Call Applied(string name, Expression value, Func<object, object> apply) =>
         new(value.At, name, [value]) { Function = new SqlFunction(name, 1, 1, (values, _) => apply(values[0]!)) };

@@ -1,8 +1,5 @@
 using System.Globalization;
 using System.Numerics;
-using System.Text;
-using System.Text.Json;
-using System.Text.RegularExpressions;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Syntax;
@@ -11,17 +8,15 @@ using Harper.Core.Values;
 namespace Harper.Core.Sql.Running;
 
 /// <summary>Keeps what this dialect's floats have rounded out of the exact decimals that one statement writes.</summary>
-internal sealed partial class WrittenDecimals
+internal sealed class WrittenDecimals
 {
     private readonly WriteStatement _statement;
     private readonly SqlText _text;
-    private readonly HashSet<double> _roundedParameters;
     private readonly (int Place, ColumnType Type, Origin Origin)[] _columns;
 
-    /// <param name="roundedParameters">What <see cref="RoundedIn"/> has found.</param>
-    public WrittenDecimals(WriteStatement statement, TableDefinition? table, SqlText text, HashSet<double> roundedParameters)
+    public WrittenDecimals(WriteStatement statement, TableDefinition? table, SqlText text)
     {
-        (_statement, _text, _roundedParameters) = (statement, text, roundedParameters);
+        (_statement, _text) = (statement, text);
         _columns =
         [
             .. from place in Enumerable.Range(0, statement.Columns.Count)
@@ -29,20 +24,6 @@ internal sealed partial class WrittenDecimals
                where type?.Family == TypeFamily.Numeric
                select (place, type, OriginOf(ValueOrigins.Of(statement, place))),
         ];
-    }
-
-    /// <summary>The floats, without their signs, that stand for numbers of a JSON text with more digits.</summary>
-    public static HashSet<double> RoundedIn(ReadOnlySpan<byte> json)
-    {
-        HashSet<double> rounded = [];
-        for (var reader = new Utf8JsonReader(json); !json.IsEmpty && reader.Read();)
-        {
-            if (reader.TokenType == JsonTokenType.Number && reader.ValueSpan.Length > ColumnType.FloatDigits && reader.TryGetDouble(out var number)
-                && IsRounded(number, Encoding.UTF8.GetString(reader.ValueSpan)))
-                rounded.Add(Math.Abs(number));
-        }
-
-        return rounded;
     }
 
     /// <param name="written">The row of VALUES that has given them; null: the statement has none.</param>
@@ -59,8 +40,6 @@ internal sealed partial class WrittenDecimals
         return values;
     }
 
-    private static bool IsRounded(double number, string digits) => DecimalText.Parse(digits)?.Rank != DecimalText.Parse(SqlValue.Text(number))?.Rank;
-
     private static bool LacksDigits(object computed, ColumnType type) =>
         type.IsRanked || (type.PlainType == "BigInt" && computed is double number && LargeNumbers.IsLarge(number));
 
@@ -69,13 +48,8 @@ internal sealed partial class WrittenDecimals
         number.ToString("G15", CultureInfo.InvariantCulture) is var digits && DecimalText.Parse(digits)?.Scale > type.Scale
             ? double.Parse(digits, CultureInfo.InvariantCulture) : number;
 
-    [GeneratedRegex(@"\G[0-9.]+([eE][+-]?[0-9]+)?")]
-    private static partial Regex Digits();
-
-    private Origin OriginOf(ValueOrigins origins) => new(origins.IsComputed, [
-        .. from constant in origins.Constants
-           where constant.Value is double number && Digits().Match(_text.Value, constant.At) is { Success: true } digits && IsRounded(number, digits.Value)
-           select (double)constant.Value!]);
+    private Origin OriginOf(ValueOrigins origins) =>
+        new(origins.IsComputed, [.. origins.Constants.Where(one => RoundedNumbers.DigitsOf(one, _text) is not null).Select(one => (double)one.Value!)]);
 
     private object? Settled(object? value, ColumnType type, Origin origin, string column, int at) => value switch
     {
@@ -83,7 +57,7 @@ internal sealed partial class WrittenDecimals
         double or BigInteger when origin.IsComputed && LacksDigits(value, type) => throw _text.Invalid(
             at, $"{column} is an exact decimal, and this dialect would compute it as a float: send the new value, or use PostgreSQL's port"),
         double number when origin.IsComputed => WithoutNoise(number, type),
-        double number when type.PlainType != "Float" && (origin.Rounded.Contains(Math.Abs(number)) || _roundedParameters.Contains(Math.Abs(number))) =>
+        double number when type.PlainType != "Float" && (origin.Rounded.Contains(Math.Abs(number)) || RoundedNumbers.IsParameter(value, _text)) =>
             throw _text.Invalid(at, $"{column} is an exact decimal, and this dialect would round so long a number to a float: send it as a text"),
         _ => value,
     };

@@ -5,6 +5,9 @@ namespace Harper.Core.Sql.Syntax;
 /// <summary>The text of a statement. It turns an offset into the line and column of an error.</summary>
 internal sealed record SqlText(string Value)
 {
+    /// <inheritdoc cref="Kinds.RoundedNumbers.In"/>
+    public HashSet<double>? RoundedParameters { get; init; }
+
     public OperationError Invalid(int at, string reason)
     {
         var (line, column) = PlaceOf(at);
