@@ -25,9 +25,6 @@ namespace Harper.Actors.Agreement;
 internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory databases, MembershipView view, OtherNodes others, AgreedDatabases actors)
     : WritePolicy
 {
-    /// <summary>How long the alarm of a write that nobody agreed on stays after the last one.</summary>
-    private const double AlarmMs = 86_400_000;
-
     private static readonly TimeSpan ArrivalDeadline = TimeSpan.FromSeconds(5);
 
     /// <summary>A change of schema has arrived only when its indexes are built.</summary>
@@ -124,7 +121,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     private IEnumerable<string> UndecidedWrites(double now) =>
         from database in databases.All
         from write in database.Engine.Counts.Undecided.OrderBy(write => write.Value.At)
-        where now - write.Value.At < AlarmMs && database.Engine.Catalog.Find(write.Key.Table) is { IsAgreed: true }
+        where now - write.Value.At < write.Value.AlarmMs && database.Engine.Catalog.FindStored(write.Key.Table) is { IsAgreed: true }
         select write.Value.Describe(database.Name, write.Key.Table, write.Key.Origin);
 
     private void Watch(IDatabaseHandle? database)

@@ -32,7 +32,10 @@ internal static class OtherLines
                 continue;
             var key = copied.Change.Key;
             if (group.Find(table, key).Current is { Alive: true } own && SchemaRow.LineOf(own.Value) != SchemaRow.LineOf(copied.Change.Value))
+            {
+                UndecidedWrite.NoteOtherLine(group, SchemaRow.KeyOf(key), copied.Stamp);
                 return new(CommitRejection.InvalidSchema, SchemaRow.DeclaredTwice(group.State.Name, SchemaRow.KeyOf(key)));
+            }
         }
 
         return null;

@@ -1,6 +1,7 @@
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Records;
+using Harper.Core.Schema;
 
 namespace Harper.Core.Commit;
 
@@ -13,7 +14,18 @@ namespace Harper.Core.Commit;
 /// <param name="IsTwin">It was made while the table was an ordinary one, and has brought a unique value that is taken.</param>
 internal sealed record UndecidedWrite(string Key, double At, bool IsTwin)
 {
+    private const double DayMs = 86_400_000, RepeatedMs = 600_000;
+
+    /// <summary>How long its alarm stays. A declaration of another cluster is sent again for as long as that is there.</summary>
+    public double AlarmMs => IsOtherLine ? RepeatedMs : DayMs;
+
     private bool IsLeftOut { get; init; }
+
+    private bool IsOtherLine { get; init; }
+
+    /// <summary>Notes a declaration that <see cref="OtherLines"/> has refused.</summary>
+    public static void NoteOtherLine(CommitGroup group, string key, Stamp stamp) => group.State.Undecided =
+        group.State.Undecided.SetItem((HiddenTables.Schema, stamp.Origin), new UndecidedWrite(key, group.Now, IsTwin: false) { IsOtherLine = true });
 
     /// <summary>Whether a change was made to another table of this name, by a node that had not heard of the declaration. If so, it is noted.</summary>
     public static bool LeavesOut(CommitGroup group, PendingRow row, Stamp stamp)
@@ -51,7 +63,8 @@ internal sealed record UndecidedWrite(string Key, double At, bool IsTwin)
             if (!AgreedOrigin.Is(stamp.Origin) && unique.HasTwin(row)) Note(group, row, stamp, isTwin: stamp.Version <= row.Table.Definition.AgreedSince);
     }
 
-    public string Describe(DatabaseName database, TableName table, NodeName origin) => IsLeftOut
+    public string Describe(DatabaseName database, TableName table, NodeName origin) => IsOtherLine ? SchemaRow.DeclaredTwice(database, Key)
+        : IsLeftOut
         ? $"{origin} has written to a table of its own with the name of '{database}.{table}', which SQL has declared, last to the record {Key}. "
         + "The write was not taken: copy what you need from that node"
         : IsTwin
