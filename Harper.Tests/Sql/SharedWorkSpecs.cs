@@ -24,6 +24,7 @@ public sealed class SharedWorkSpecs(Kennel kennel) : IClassFixture<Kennel>
     public async Task A_sub_select_should_fail_only_for_a_row_that_is_asked_for(string name, string index)
     {
         var (a, b) = ($"{name}_a a", $"{name}_b b");
+        var listed = $"SELECT string_agg(txt, ',') FROM {b} WHERE k = a.id";
         await Kennel.CreateAsync(kennel.Node, $"{name}_a", "id:Int n:Int");
         await Kennel.CreateAsync(kennel.Node, $"{name}_b", $"id:Int k:Int{index} v:Int x:Int txt:String");
         await ExpectAsync(
@@ -43,6 +44,10 @@ public sealed class SharedWorkSpecs(Kennel kennel) : IClassFixture<Kennel>
             ($"SELECT id FROM {a} WHERE EXISTS (SELECT 1 FROM {b} WHERE v > a.id AND 100 / v = n)", "3"),
             ($"SELECT count(*) FROM {a} WHERE id < 40 AND (SELECT n < 10 / count(*) FROM {b} WHERE k = a.id)", "10"),
             ($"SELECT count(*) FROM {a} WHERE EXISTS (SELECT 1 FROM {b} WHERE k - a.id = 0) AND 1 / (SELECT count(*) FROM {b} WHERE k = a.id) = 1", "39"),
+            ($"SELECT CASE WHEN id <> 4 THEN ({listed} AND 1 / (k - 4) < 2) END FROM {a} WHERE id BETWEEN 3 AND 5 ORDER BY id", "1; null; 1"),
+            ($"SELECT ({listed} AND 1 / (k - 4) < 2) FROM {a} WHERE id BETWEEN 3 AND 5", "error 22012"),
+            ($"SELECT id FROM {a} WHERE 1 / (id - 4) < 2 AND ({listed}) = '1' LIMIT 2", "1; 2"),
+            ($"SELECT id FROM {a} WHERE 1 / (id - 4) < 2 AND ({listed}) = '1' LIMIT 5", "error 22012"),
             ($"SELECT count(*) FROM {a} WHERE EXISTS (SELECT 1 FROM {b} WHERE k = a.id + 59 AND txt::int > 0)", "error 22P02"));
     }
 

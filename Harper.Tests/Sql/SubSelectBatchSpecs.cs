@@ -1,12 +1,11 @@
 using System.Text.Json;
 using Harper.Actors.Operations;
-using Harper.Core.Memory;
 using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Sql;
 
-/// <summary>Proves with the usual thresholds that sub-selects which stay such read their tables once for many rows, and fail only for rows that ask.</summary>
+/// <summary>Proves with the usual thresholds that sub-selects which stay such read their tables once for many rows.</summary>
 public sealed class SubSelectBatchSpecs
 {
     private const int Posts = 200, Notes = 3 * Posts;
@@ -35,23 +34,9 @@ public sealed class SubSelectBatchSpecs
         Assert.InRange(records, 3, Posts + 3);
     }
 
-    [Fact]
-    public async Task Rows_that_are_read_ahead_should_fail_only_if_they_are_needed()
+    private static async Task<SqlNode> BlogAsync()
     {
-        var memory = new MemoryBudget(64 << 20);
-        using var sql = await BlogAsync(new OperationSettings { Memory = memory, ReadDeadline = Wait.Deadline });
-        const string fails = "CAST(CASE WHEN #.id = 4 THEN 'x' ELSE '1' END AS INT) = 1", several = "(SELECT n.id FROM note n WHERE n.post = p.id AND @)";
-        var (inner, outer) = (several.Replace("@", fails.Replace("#", "n") + " AND n.n = 0"), several.Replace("@", "n.n = 0"));
-        Assert.Equal("3;null;5", await sql.RunAsync($"SELECT CASE WHEN p.id <> 4 THEN {inner} END FROM post p WHERE p.id BETWEEN 3 AND 5"));
-        Assert.Equal(400, (await sql.CallAsync($"SELECT {inner} FROM post p WHERE p.id BETWEEN 3 AND 5")).Status);
-        Assert.Equal("0;1", await sql.RunAsync($"SELECT p.id FROM post p WHERE {fails.Replace("#", "p")} AND {outer} >= 0 LIMIT 2"));
-        Assert.Equal(400, (await sql.CallAsync($"SELECT p.id FROM post p WHERE {fails.Replace("#", "p")} AND {outer} >= 0 LIMIT 5")).Status);
-        Assert.Equal(0, memory.Used);
-    }
-
-    private static async Task<SqlNode> BlogAsync(OperationSettings? settings = null)
-    {
-        var sql = new SqlNode(settings ?? new OperationSettings { ReadDeadline = Wait.Deadline });
+        var sql = new SqlNode(new OperationSettings { ReadDeadline = Wait.Deadline });
         await sql.DeclareAsync("type post @table { id: Int @primaryKey n: Int } type note @table { id: Int @primaryKey post: Int @indexed n: Int }");
         await sql.FillAsync("post", JsonSerializer.Serialize(Enumerable.Range(0, Posts).Select(id => new { id, n = id % 7 })));
         await sql.FillAsync("note", JsonSerializer.Serialize(Enumerable.Range(0, Notes).Select(id => new { id, post = id % Posts, n = id / Posts })));

@@ -12,7 +12,9 @@ internal static class Narrowing
     public static BoundSelect? Of(BoundSelect select, int[] slots, RowWish wish)
     {
         var formulas = new Formulas(select.Binder.Scope.Run);
-        if (select is not { Limit: null, Offset: 0 } || formulas.Run.AsksSubtracted) return null;
+        if (formulas.Run.AsksSubtracted) return null;
+        if (select is not { Limit: null, Offset: 0, UsesOuter: false })
+            return ItemsFor(select, slots) is var read && read.SequenceEqual(select.Items) ? null : select with { Items = read, SkipsAttributes = true };
         var (conditions, ranked) = (new List<Expression>(), default(Windows.RankedRows));
         foreach (var (field, call) in Conditions.Split(wish.Filter).Select(JoinConditions.OfField).OfType<(Field, Call)>())
         {
@@ -21,8 +23,7 @@ internal static class Narrowing
         }
 
         KeySieve[] sieves = [.. from sieve in wish.Sieves let inner = Within(sieve.Field) where inner is not null select sieve with { Field = inner }];
-        List<SelectItem> items = [.. select.Items.Select((item, column) =>
-            slots[column] < 0 && item.Value is Field && !select.Distinct ? item with { Value = new Literal(item.Value.At, null) } : item)];
+        var items = ItemsFor(select, slots);
 
         // Sums of fractions keep their order, so that the same groups give the same digits wherever a statement names them.
         var ignoresOrder = select.IgnoresOrder || (wish.AnyOrder && select is { Order: [], IsGrouped: false });
@@ -40,6 +41,15 @@ internal static class Narrowing
         Expression? ValueOf(Field outer) => Array.IndexOf(slots, outer.Slot) is >= 0 and var column ? select.Items[column].Value : null;
         Field? Within(Field outer) => ValueOf(outer) is Field inner && Divides(select, inner) ? inner : null;
     }
+
+    private static List<SelectItem> ItemsFor(BoundSelect select, int[] slots) =>
+    [
+        .. select.Items.Select((item, column) => slots[column] < 0 && !select.Distinct && item.Value is not Literal && item.Value.Parts().All(IsOfOneRow)
+            ? item with { Value = new Literal(item.Value.At, null) } : item),
+    ];
+
+    private static bool IsOfOneRow(Expression part) =>
+        part is not Call call || (call.Detail is null or OuterValue && !Functions.Aggregates.Is(call) && !Formulas.IsRandom(call));
 
     /// <summary>Whether rows that differ in a column have no effect on each other.</summary>
     private static bool Divides(BoundSelect select, Field column) => Forms.ReaderOf(column.Time) is null

@@ -10,6 +10,9 @@ internal sealed class SelectSource(SelectPlan plan, SourceColumn[] columns, SqlR
     private long? _estimate;
     private double? _records;
 
+    /// <summary>A SELECT that runs for each outer row is narrowed once, and only by the columns that are read.</summary>
+    private (int[] Slots, SelectPlan Plan)? _last;
+
     /// <summary>What the plan was made from; null: it cannot be planned in another way.</summary>
     public BoundSelect? Select { get; init; }
 
@@ -38,9 +41,13 @@ internal sealed class SelectSource(SelectPlan plan, SourceColumn[] columns, SqlR
     public override IEnumerable<Task?> Read(Cell[] row, int[] slots, RowWish? wish)
     {
         if (Checked.Limit == 0) return [];
-        var narrowed = wish is not null && Select is { UsesOuter: false } && TableSizes.IsLarge(Records) ? Narrowing.Of(Select, slots, wish) : null;
-        return SelectRows.Into(narrowed is null ? plan : LatePlan.Of(narrowed), row, slots, run);
+        if (Select is not { UsesOuter: true }) return SelectRows.Into(Narrowed(slots, wish), row, slots, run);
+        if (_last is not var (known, _) || !known.AsSpan().SequenceEqual(slots)) _last = (slots, Narrowed(slots, wish));
+        return SelectRows.Into(_last.Value.Plan, row, slots, run);
     }
+
+    private SelectPlan Narrowed(int[] slots, RowWish? wish) =>
+        wish is not null && Select is not null && TableSizes.IsLarge(Records) && Narrowing.Of(Select, slots, wish) is { } less ? LatePlan.Of(less) : plan;
 
     private long Guess()
     {

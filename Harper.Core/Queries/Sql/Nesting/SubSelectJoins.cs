@@ -50,7 +50,7 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
             where sub is { IsForEachRow: true, Query.Kind: not SubQueryKind.List }
             let joined = JoinedSubSelect.Of(call, isNegated: false, 0, @select.Binder)
             where joined is { Risks.CanBeTried: true } && Pays(joined, sub.Rows.Records)
-            where joined.Searched is null || Math.Min(OuterRows, Wanted ?? OuterRows) * JoinCosts.Run > sub.Rows.Records
+            where joined.Searched is null || Math.Min(OuterRows, Wanted ?? OuterRows) * JoinCosts.MatchedRun > sub.Rows.Records
             select joined.Risks).Take(MostJoins),
     ];
 

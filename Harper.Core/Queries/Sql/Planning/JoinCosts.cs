@@ -22,6 +22,9 @@ internal static class JoinCosts
     /// <summary>Planning and running a sub-select for one outer row.</summary>
     public const double Run = 600;
 
+    /// <summary>The same where a batch has read its rows.</summary>
+    public const double MatchedRun = 100;
+
     /// <summary>Below this cost no other order of the tables is looked for.</summary>
     public const double Slight = 500;
 
