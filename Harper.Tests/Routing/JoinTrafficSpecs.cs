@@ -32,6 +32,14 @@ public sealed class JoinTrafficSpecs(JoinTrafficSpecs.Trade trade) : IClassFixtu
     }
 
     [Fact]
+    public async Task A_partner_that_lies_here_should_cost_no_question()
+    {
+        var own = Enumerable.Range(0, Kinds).First(id => RoutedCluster.Stored(Cluster[0], id, "bill") is not null);
+        var (answer, questions, _) = await trade.CountAsync($"SELECT b.town FROM kind k JOIN bill b ON b.id = k.price WHERE k.id = {own}");
+        Assert.Equal((own % 3, 0), (Assert.Single(answer.EnumerateArray()).GetProperty("town").GetInt32(), questions));
+    }
+
+    [Fact]
     public async Task A_spread_table_should_be_joined_on_its_replicas_with_one_that_every_node_has()
     {
         var (answer, questions, bytes) = await trade.CountAsync(ByKind);

@@ -59,7 +59,7 @@ internal static class ShareChoice
         var sought = SoughtKeys.Cheapest(table, sieves, found);
         var cost = sought?.Cost ?? (mustScan ? double.PositiveInfinity : FetchCost * found);
         string[] columns = [.. table.Attributes.Select(attribute => attribute.Key), HoldersColumn.NameOf(definition.Routing!.Layout)];
-        if (sought is null && !mustScan && !ColumnScan.Pays(4 * scanned)) return null;
+        if (!mustScan && (sought?.GoesByKey ?? !ColumnScan.Pays(4 * scanned))) return null;
         var passing = PassedRows * scanned * store.State.Columns.CostOfRow(columns, store.Rows);
         var isDearer = sought is var (count, _, _) ? Threshold.SoughtKeys.IsExceeded(count, count * passing / cost) : passing <= cost;
         if (isDearer || Threshold.JoinsPassedOver.Detours(1) > 0) return (range, null);

@@ -18,9 +18,11 @@ internal sealed record SoughtKeys(string Attribute, byte[][] Values)
     /// <summary>So many records cost the holders as much as one that a search sends, and as the further rounds of that search.</summary>
     private const int RecordsOfSent = 2, FewRecords = 200;
 
+    private const int FewKeys = 8;
+
     /// <summary>Chooses among the keys of partners and the constants of equalities. Null: no index takes any, or the search finds far less.</summary>
     /// <param name="found">The records that the table's own search finds.</param>
-    public static (int Count, double Cost, Func<SoughtKeys?> Keys)? Cheapest(TablePlan table, KeySieve[] sieves, double found)
+    public static SoughtChoice? Cheapest(TablePlan table, KeySieve[] sieves, double found)
     {
         var ofPartners = sieves.Where(sieve => sieve.Keys.Count <= Cells.KeyFilter.MostListed)
             .Select(sieve => (sieve.Field, sieve.Keys.Count, Values: (Func<IEnumerable<object?>?>)sieve.Keys.Values));
@@ -35,7 +37,10 @@ internal sealed record SoughtKeys(string Attribute, byte[][] Values)
         if (count * sizes.RecordsOfValue(table.Table, field) > FewRecords + (RecordsOfSent * found)) return null;
 
         // The index knows better than a sample whether the constants are common.
-        return (count, isSearched ? Math.Max(cost, found * JoinCosts.Fetch) : cost, () => values() is { } all ? Of(table.Table, field, all) : null);
+        return new(count, isSearched ? Math.Max(cost, found * JoinCosts.Fetch) : cost, () => values() is { } all ? Of(table.Table, field, all) : null)
+        {
+            GoesByKey = field.Name == table.Table.Definition.PrimaryKey && table.Query.AnyOrder && !Threshold.KeysOfHolder.IsExceeded(count, FewKeys),
+        };
 
         Func<IEnumerable<object?>?> Constants(Field own, Call call) =>
             () => call.Arguments.Skip(1).Select(value => new Formulas(table.Run).Constant(value, own));
@@ -69,4 +74,12 @@ internal sealed record SoughtKeys(string Attribute, byte[][] Values)
 
         return new SoughtKeys(field.Name, [.. keys]);
     }
+}
+
+/// <summary>So many keys that could be sought, and what that would cost.</summary>
+/// <param name="Keys">Gives null if an index does not find them all.</param>
+internal sealed record SoughtChoice(int Count, double Cost, Func<SoughtKeys?> Keys)
+{
+    /// <summary>They are a few primary keys. A search asks only the holders of these, and none for a record that lies here.</summary>
+    public bool GoesByKey { get; init; }
 }
