@@ -1,3 +1,6 @@
+using System.Text.RegularExpressions;
+using Harper.Actors.Databases;
+using Harper.Core.Identity;
 using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Postgres.PgProbe;
@@ -5,7 +8,7 @@ using static Harper.Tests.Postgres.PgProbe;
 namespace Harper.Tests.Postgres;
 
 /// <summary>Changes of schema that meet each other, and writes, on three nodes.</summary>
-public sealed class MigrationSpecs(Voters voters) : IClassFixture<Voters>
+public sealed partial class MigrationSpecs(Voters voters) : IClassFixture<Voters>
 {
     [Fact]
     public async Task The_same_migration_should_be_applied_once_if_all_nodes_begin_it_at_once()
@@ -59,6 +62,40 @@ public sealed class MigrationSpecs(Voters voters) : IClassFixture<Voters>
             return count;
         }
     }
+
+    [LongRunFact]
+    public async Task A_definition_should_wait_for_its_outcome_and_keep_its_advisory_lock_while_the_writer_is_busy()
+    {
+        var leader = await Voters.LeaderAsync(voters.Nodes);
+        using var probe = await LogInAsync(leader.Address);
+        await SucceedAsync(probe, "CREATE TABLE slow (id int, n int); SELECT pg_advisory_lock(7)");
+        await SucceedAsync(probe, "BEGIN; CREATE INDEX ON slow (n)");
+
+        // The writer stands still as it does over a large table, until the commit has been sent for the fourth time.
+        using SemaphoreSlim held = new(0), freed = new(0);
+        var database = leader.Databases.Find(DatabaseName.Data)!;
+        database.SchemaChanged += Hold;
+        var other = leader.RunAsync(new { operation = "create_table", table = "other", primary_key = "id" });
+        await held.WaitAsync(TestContext.Current.CancellationToken);
+        var commit = probe.AskAsync("COMMIT");
+        await Wait.UntilAsync(
+            async () => commit.IsCompleted || ThreeWaiting().IsMatch(await leader.AdminAsync("actors")),
+            "three repeats wait");
+        freed.Release();
+        await other;
+        Assert.Equal("COMMIT; ready I", await commit);
+        Assert.Equal("t|slow_n_idx", await probe.RowsAsync("SELECT pg_advisory_unlock(7), indexname FROM pg_indexes WHERE tablename = 'slow'"));
+
+        void Hold(IDatabaseHandle _)
+        {
+            database.SchemaChanged -= Hold;
+            held.Release();
+            freed.Wait(TimeSpan.FromMinutes(1));
+        }
+    }
+
+    [GeneratedRegex(@"waitingWrites\W+3")]
+    private static partial Regex ThreeWaiting();
 
     private static async Task SucceedAsync(PgProbe probe, string sql) =>
         Assert.False((await probe.AskAsync(sql)).Contains("error", StringComparison.Ordinal), $"{sql}: {probe.Complaint}");

@@ -8,6 +8,7 @@ using Harper.Core.Operations;
 using Harper.Core.Operations.Writes;
 using Harper.Core.Postgres;
 using Harper.Core.Records;
+using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Transactions;
 
@@ -165,7 +166,8 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
                 return await _holder.WriteAsync(isLast ? LockStep.Commit : LockStep.Write, request =>
                 {
                     writes.Locks = request;
-                    return SendAsync(caller, database, writes);
+                    return writes[0].Table == HiddenTables.Schema
+                        ? DefineAsync(caller, database, writes, doubt => firstDoubt ??= doubt) : SendAsync(caller, database, writes);
                 }).ConfigureAwait(false);
             }
             catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.Busy)
@@ -177,7 +179,8 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
                 firstDoubt ??= error;
                 MarkAsRepeat(writes);
             }
-            catch (Exception failure) when (firstDoubt is not null && failure is not OperationError { Status: 409 or 412 })
+            catch (Exception failure)
+                when (firstDoubt is not null && failure is not (OperationError { Status: 409 or 412 } or OperationError { Violation: not null }))
             {
                 // Only the judgement of a repeat shows that the first attempt has not counted.
                 throw firstDoubt;
@@ -220,6 +223,26 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     {
         writes.Name = writes.Name! with { IsInDoubt = true };
         for (var place = 0; place < writes.Count; place++) writes.Replace(place, writes[place] with { KeyOrigin = KeyOrigin.Given });
+    }
+
+    /// <summary>An index may take longer to build than any answer is awaited, so the commit is repeated while the leader is at work.</summary>
+    private async Task<Stamp> DefineAsync(Caller caller, IDatabaseHandle database, WriteList writes, Action<OperationError> noteDoubt)
+    {
+        for (var (began, time) = (parts.Sql.Time.GetTimestamp(), parts.Sql.Time); ;)
+        {
+            var sent = time.GetTimestamp();
+            try
+            {
+                return await SendAsync(caller, database, writes).ConfigureAwait(false);
+            }
+            catch (OperationError error)
+                when (error.LacksAgreement && !IsCutOff && time.GetElapsedTime(sent) > ShortPatience && time.GetElapsedTime(began) < parts.Limits.LockWait)
+            {
+                if (error.Case != WriteCase.Unknown) continue;
+                noteDoubt(error);
+                MarkAsRepeat(writes);
+            }
+        }
     }
 
     private async Task<Stamp> SendAsync(Caller caller, IDatabaseHandle database, WriteList writes)

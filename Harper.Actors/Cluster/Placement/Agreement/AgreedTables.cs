@@ -177,8 +177,8 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
             await EndEarlierTablesAsync(database, verdict.Drops, cancellation).ConfigureAwait(false);
         if (proposal.IsDrop || (onlyReads && !database.Engine.Catalog.HasAgreedTables)) return verdict.Result;
 
-        // A refusal waits too, so that a caller who reads again finds what made it fail.
-        var patience = proposal.ChangesSchema && verdict.Result is CommitResult.Written ? SchemaDeadline : ArrivalDeadline;
+        // A refusal waits too, so that a caller who reads again finds what made it fail. A session of SQL asks again instead, to keep its locks.
+        var patience = proposal is { ChangesSchema: true, Request.Locks: null } && verdict.Result is CommitResult.Written ? SchemaDeadline : ArrivalDeadline;
         var hasArrived = await database.WaitForVersionAsync(verdict.Last, patience, cancellation).ConfigureAwait(false);
         if (hasArrived && proposal.Tables.IsEmpty && verdict.Last.Version > 0)
             hasArrived = await database.WaitUntilAsync(() => Covers(database, verdict.Last.Origin), ArrivalDeadline, cancellation).ConfigureAwait(false);

@@ -105,8 +105,12 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
             return await rounds.DecideAsync(proposal, cancellation).ConfigureAwait(false);
 
         // The first attempt of a commit has freed the locks that its repeat names.
-        if (proposal.Request is { Locks: not null, Name: { IsInDoubt: true } name } && Of(proposal.Database).Recall(name, out _) is { } earlier)
+        if (proposal.Request is { Locks: { } locks, Name: { IsInDoubt: true } name } && Of(proposal.Database).Recall(name, out _) is { } earlier)
+        {
+            LocksOf(lead).Hear(locks);
             return earlier;
+        }
+
         var deciding = LeaderSequences.Concerns(proposal) ? CountAsync(lead, proposal, rounds, cancellation)
             : LocksOf(lead).DecideAsync(proposal, rounds, cancellation);
         return await deciding.ConfigureAwait(false);

@@ -43,6 +43,12 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
         return verdict;
     }
 
+    /// <inheritdoc cref="LockSessions.Hear"/>
+    public void Hear(LockRequest request)
+    {
+        lock (_gate) _sessions.Hear(request, NowMs);
+    }
+
     /// <summary>Goes by the time of the sweep before. So sessions can still renew their locks after a stall of this node.</summary>
     public void Sweep()
     {

@@ -93,6 +93,9 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
         if (session.Number == commit.Number) Keep(session, commit with { Depth = 0 });
     }
 
+    /// <summary>Renews what a session still holds, whatever its request says.</summary>
+    public void Hear(LockRequest request, long nowMs) => _sessions.GetValueOrDefault(request.Session)?.HeardAtMs = nowMs;
+
     /// <summary>Forgets the sessions that have fallen silent.</summary>
     public void Sweep(long nowMs)
     {
