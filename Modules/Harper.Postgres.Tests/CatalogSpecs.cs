@@ -57,6 +57,24 @@ public sealed partial class CatalogSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task A_dump_should_carry_the_options_of_tables_and_a_load_should_name_those_that_it_cannot_take()
+    {
+        using var folder = new TemporaryFolder();
+        var (pair, copy) = (await DatabasePair.CreateAsync(kennel, "placed"), await DatabasePair.CreateAsync(kennel, "placed_again"));
+        await pair.RunAsync(pair.Ours, "psql", "-Xc", """
+            CREATE TABLE served (id int PRIMARY KEY) WITH (export = true); COMMENT ON TABLE served IS 'own words';
+            CREATE TABLE loose (id int PRIMARY KEY) WITH (consistency = eventual); CREATE TABLE spread (id int) WITH (residency = '{"replicateTo": 1}')
+            """);
+        Assert.Equal("", await pair.RunAsync(pair.Ours, "pg_dump", "--schema-only", "--file", folder.Below("dump.sql")));
+        Assert.DoesNotContain("ERROR", await copy.LoadAsync(copy.Real, folder.Below("dump.sql"), "--quiet"));
+        var said = await copy.LoadAsync(copy.Ours, folder.Below("dump.sql"), "--quiet");
+        Assert.Contains("WARNING:  \"loose\" had another consistency", said);
+        Assert.Contains("ERROR:  taking the residency of \"spread\" from a dump", said);
+        var served = kennel.Node.Databases.Find(new(copy.Name))!.Engine.Catalog.Find(new("served"))!;
+        Assert.Equal((true, "own words"), (served.Exported, served.Declaration!.Comment));
+    }
+
+    [Fact]
     public async Task A_foreign_server_should_import_read_and_write()
     {
         var pair = await DatabasePair.CreateAsync(kennel, "remote");

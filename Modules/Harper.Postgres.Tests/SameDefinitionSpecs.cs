@@ -7,11 +7,11 @@ namespace Harper.Tests.Postgres;
 [StartsProcesses]
 public sealed class SameDefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
 {
-    private const string Relations = "SELECT table_name FROM information_schema.tables WHERE table_schema = 'public' ORDER BY 1";
+    private const string Relations = "SELECT table_name FROM information_schema.tables WHERE table_schema = current_schema() ORDER BY 1";
 
     private const string Parts = """
-        SELECT relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE nspname = 'public'
-        UNION ALL SELECT conname FROM pg_constraint c JOIN pg_namespace n ON n.oid = connamespace WHERE nspname = 'public'
+        SELECT relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE nspname = current_schema()
+        UNION ALL SELECT conname FROM pg_constraint c JOIN pg_namespace n ON n.oid = connamespace WHERE nspname = current_schema()
         """;
 
     [Theory]
@@ -39,19 +39,25 @@ public sealed class SameDefinitionSpecs(Kennel kennel) : IClassFixture<Kennel>
         var pair = await DatabasePair.CreateAsync(kennel, "histories");
         using PgProbe real = await PgProbe.LogInToAsync(pair.Real, pair.Name), ours = await PgProbe.LogInToAsync(pair.Ours, pair.Name);
         List<string> differences = [];
+        foreach (var probe in (PgProbe[])[real, ours]) await probe.AskAsync("CREATE SCHEMA annex");
         for (var seed = 0; seed < LongRun.Scale(10, 400) && differences.Count < 5; seed++)
-            if (await PlayAsync(new HistoryDice(seed), real, ours) is { } difference) differences.Add($"History {seed}:\n{difference}");
+        {
+            if (await PlayAsync(new HistoryDice(seed), seed % 2 == 0 ? "public" : "annex", real, ours) is { } difference)
+                differences.Add($"History {seed}:\n{difference}");
+        }
+
         Assert.True(differences.Count == 0, string.Join("\n\n", differences));
     }
 
     private static bool HasFailed(string answer) => answer.Contains("error ", StringComparison.Ordinal);
 
     /// <returns>The history up to its first difference, without what has failed; null: it has none.</returns>
-    private static async Task<string?> PlayAsync(HistoryDice dice, PgProbe real, PgProbe ours)
+    private static async Task<string?> PlayAsync(HistoryDice dice, string schema, PgProbe real, PgProbe ours)
     {
         const int Steps = 60, MostRefused = 4;
         var (history, state, refused) = (new List<string>(), 'I', 0);
-        var script = HistoryDice.Beginning.Prepend("ROLLBACK").Concat(Enumerable.Range(0, Steps).Select(_ => dice.Next(state))).Append("COMMIT");
+        var script = HistoryDice.Beginning.Select(sql => sql.Replace("public", schema, StringComparison.Ordinal))
+            .Prepend($"ROLLBACK; SET search_path = {schema}").Concat(Enumerable.Range(0, Steps).Select(_ => dice.Next(state))).Append("COMMIT");
         foreach (var (turn, sql) in script.Index())
         {
             // What the node refuses by name must fail in PostgreSQL too, or the two would part.

@@ -13,7 +13,7 @@ CREATE SCHEMA "Far"; CREATE TYPE "Far".mood AS ENUM ('c'); CREATE TABLE "Far".ch
 CREATE INDEX many ON "Far".child (o); CREATE VIEW "Far".seen AS SELECT a.id, 'c'::"Far".mood AS m FROM "Far".child a JOIN child USING (id)
 SELECT nextval('s'), nextval('s'), setval('child_id_seq', 7, false)
 SELECT current_schema(), pg_get_serial_sequence('child', 'id'), pg_get_serial_sequence('"Parent"', 'a'), pg_get_serial_sequence('public.child', 'x')
-SELECT relname, relkind, relnatts, relchecks, relhasindex, relhastriggers, obj_description(oid, 'pg_class') FROM pg_class WHERE relnamespace = 'public'::regnamespace ORDER BY 1
+SELECT relname, relkind, reltype > 0, relnatts, relchecks, relhasindex, relhastriggers, obj_description(oid, 'pg_class') FROM pg_class WHERE relnamespace = 'public'::regnamespace ORDER BY 1
 SELECT attname, attnum, format_type(atttypid, atttypmod), atttypmod, attndims, attnotnull, atthasdef, attidentity, attgenerated, col_description(attrelid, attnum) FROM pg_attribute WHERE attrelid IN ('e'::regclass, 'child'::regclass, '"Parent"'::regclass) AND attnum > 0 ORDER BY attrelid::regclass::text, attnum
 SELECT adnum, pg_get_expr(adbin, adrelid), pg_get_expr(adbin, adrelid, true) FROM pg_attrdef ORDER BY adrelid::regclass::text, adnum
 SELECT conname, pg_get_constraintdef(oid), pg_get_constraintdef(oid, true), pg_get_expr(conbin, conrelid) FROM pg_constraint WHERE connamespace = 'public'::regnamespace ORDER BY 1

@@ -224,6 +224,8 @@ COMMENT ON CONSTRAINT twin_pkey ON twin IS 'The key'
 SELECT obj_description('twin'::regclass, 'pg_class')
 ALTER TABLE twin OWNER TO admin
 ALTER SCHEMA public OWNER TO admin
+DROP FUNCTION IF EXISTS touch(int, text) CASCADE; DROP TRIGGER IF EXISTS touch ON shop; DROP MATERIALIZED VIEW IF EXISTS totals; DROP EXTENSION IF EXISTS hstore
+SELECT has_schema_privilege('public', 'CREATE'), has_database_privilege(current_database(), 'CREATE')
 DO 'BEGIN CREATE TYPE state AS ENUM (''x''); EXCEPTION WHEN duplicate_object THEN null; END'
 DO $$ BEGIN CREATE TABLE made (a int); CREATE TABLE twin (a int); EXCEPTION WHEN duplicate_object THEN null; END $$
 DO $$ BEGIN CREATE TABLE made (a int); CREATE TABLE twin (a int); EXCEPTION WHEN duplicate_table THEN CREATE TABLE made (b int); END $$

@@ -9,8 +9,9 @@ exec 9>"$folder.lock"
 flock 9
 
 [ -x "$folder/bin/python" ] || micromamba create -y -q -p "$folder" -c conda-forge psycopg psycopg2 asyncpg sqlalchemy alembic pandas django >&2
-[ -d "$folder/js/node_modules/drizzle-kit" ] ||
-  npm install --ignore-scripts --prefix "$folder/js" pg@8 knex@3 sequelize@6 typeorm@0.3 reflect-metadata drizzle-orm drizzle-kit playwright-core >&2
+[ -d "$folder/js/node_modules/@prisma/adapter-pg" ] ||
+  npm install --ignore-scripts --prefix "$folder/js" pg@8 knex@3 sequelize@6 typeorm@0.3 reflect-metadata drizzle-orm drizzle-kit playwright-core \
+    @prisma/{adapter-pg,driver-adapter-utils}@6.19.0 @prisma/schema-engine-wasm@6.19.0-26.2ba551f319ab1df4bc874a89965d8b3641056773 >&2
 
 # Entity Framework writes the migrations itself, as it does for its users.
 if ! cmp -s "$here/identity.csx" "$folder/identity/built"; then

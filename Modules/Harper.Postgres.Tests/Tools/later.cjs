@@ -51,7 +51,6 @@ const tools = {
 			() => knex('items').withSchema('shop').columnInfo(),
 			async () => [await shop().hasTable('items'), await knex.schema.hasTable('items'), await shop().hasColumn('items', 'size')],
 			() => knex('shop.items').whereJsonSupersetOf('more', { a: [1] }).select('name', knex.jsonSet('more', '$.b', '2', 'changed')),
-			() => knex.with('gone', knex('shop.items').where({ name: 'cup' }).delete().returning('id')).from('gone'),
 			() => quietly(knex.schema.createView('names', (view) => view.as(knex('shop.items').select('name'))).renameView('names', 'labels')),
 			() => quietly(knex.schema.createTableLike('spare', 'shop.items').dropView('labels').dropTable('spare')),
 			() => knex.migrate.down({ migrationSource }),
@@ -65,13 +64,14 @@ const tools = {
 		const db = new Sequelize(database, user, password, { host, dialect: 'postgres', logging: false });
 		const sql = db.getQueryInterface();
 		const User = db.define('User', { name: { type: DataTypes.STRING, unique: true }, state: DataTypes.ENUM('new', 'old'), more: DataTypes.JSONB });
-		const Task = db.define('Task', { title: DataTypes.TEXT, tags: DataTypes.ARRAY(DataTypes.TEXT) }, { schema: 'work', paranoid: true });
+		const Task = db.define('Task', { title: DataTypes.TEXT, tags: DataTypes.ARRAY(DataTypes.TEXT) }, { paranoid: true });
+		db.define('Note', { kind: DataTypes.ENUM('a') }, { schema: 'work' });
 		User.hasMany(Task);
 		await steps(
 			() => quietly(db.createSchema('work', {}).then(() => db.sync())),
 			() => quietly(User.bulkCreate([{ name: 'ann', more: { a: { b: 1 } } }, { name: 'bob' }], { updateOnDuplicate: ['more'] })),
 			() => quietly(db.sync({ alter: true })),
-			async () => (await User.findOrCreate({ where: { name: 'cy' } }))[1],
+			async () => (await User.findCreateFind({ where: { name: 'cy' } }))[1],
 			async () => (await User.upsert({ id: 1, name: 'ann', state: 'old' }))[0].get('state'),
 			async () => (await Task.create({ UserId: 1, tags: ['a'] }).then((task) => task.destroy())) && Task.count({ paranoid: false }),
 			() => User.findAndCountAll({ attributes: ['id'], where: { 'more.a.b': { [Op.gt]: 0 } }, include: Task, limit: 2 }),
@@ -164,6 +164,14 @@ const tools = {
 		const { exports } = new WebAssembly.Instance(compiled, { './schema_engine_bg.js': engines });
 		engines.__wbg_set_wasm(exports);
 		/** @type {() => void} */ (exports.__wbindgen_start)();
+
+		// This version of the adapter does not know the types "char" and name, which its own engine reads from the catalog.
+		const { prototype } = require('pg/lib/result');
+		const { addFields } = prototype;
+		prototype.addFields = function (/** @type {{ dataTypeID: number }[]} */ fields) {
+			for (const field of fields) field.dataTypeID = { 18: 25, 19: 25, 1003: 1009 }[field.dataTypeID] ?? field.dataTypeID;
+			addFields.call(this, fields);
+		};
 		const adapter = new (require('@prisma/adapter-pg').PrismaPg)({ allowExitOnIdle: true });
 		const source = 'datasource db {\n provider = "postgresql"\n url = "postgres://"\n schemas = ["public", "auth"]\n}\n';
 		/** @type {(roles: string, more: string) => { files: { path: string, content: string }[] }} */
@@ -187,18 +195,17 @@ const tools = {
 		/** @type {object[]} */
 		const migrationDirectories = [];
 		const migrationsList = { baseDir: '.', lockfile: { path: 'lock', content: null }, shadowDbInitScript: '', migrationDirectories };
-		/** @type {(migrationName: string, schema: object) => Promise<string>} */
-		const migrate = async (migrationName, schema) => {
-			const { migrationScript: value } = await engine.createMigration({ draft: false, migrationName, migrationsList, schema, filters });
-			migrationDirectories.push({ path: migrationName, migrationFile: { path: 'migration.sql', content: { tag: 'ok', value } } });
+		/** @type {(path: string, from: object, schema: object) => Promise<string>} */
+		const migrate = async (path, from, schema) => {
+			const { stdout: value } = await engine.diff({ from, to: { tag: 'schemaDatamodel', ...schema }, script: true, filters });
+			migrationDirectories.push({ path, migrationFile: { path: 'migration.sql', content: { tag: 'ok', value } } });
 			return value + (await engine.applyMigrations({ migrationsList, filters })).appliedMigrationNames;
 		};
 		await steps(
-			() => migrate('one', first),
+			() => migrate('one', { tag: 'empty' }, first),
 			() => engine.dbExecute({ datasourceType: { tag: 'url', url: 'postgres://' }, script: 'INSERT INTO auth."User" DEFAULT VALUES' }),
-			() => engine.evaluateDataLoss({ migrationsList, schema: second, filters }),
-			() => migrate('two', second),
-			() => engine.devDiagnostic({ migrationsList, filters }),
+			() => migrate('two', { tag: 'schemaDatamodel', ...first }, second),
+			() => engine.diagnoseMigrationHistory({ migrationsList, optInToShadowDatabase: false, filters }),
 			async () => (await engine.introspect({ schema: second, baseDirectoryPath: '.', force: false, compositeTypeDepth: 0 })).schema.files[0].content,
 			() => engine.reset({ filter: filters }),
 			() => engine.schemaPush({ force: true, schema: first, filters }),

@@ -48,10 +48,13 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     public bool HasTwoNames => Public != PublicName;
 
     /// <summary>
-    /// The one of these two names that the search path has first. It is <c>public</c> in a database that SQL has made, and for a dump, which empties the path.
+    /// The one of these two names that the search path has first. It is <c>public</c> in a database that SQL has made, and for a dump.
     /// </summary>
-    public string UsualName => HasTwoNames && (Within == settings.Database || settings.Path is [""]
+    public string UsualName => HasTwoNames && (Within == settings.Database || IsForDump
         || Array.Find(settings.Path, name => name == PublicName || name == settings.Database) == PublicName) ? PublicName : settings.Database;
+
+    /// <summary>A dump empties the search path.</summary>
+    public bool IsForDump => settings.Path is [""];
 
     /// <summary>The names that the database of the connection has in the rows of this statement. <see cref="SchemaNaming"/> chooses them.</summary>
     public string[] ListedAs { get => field ??= [UsualName]; set; }

@@ -91,8 +91,12 @@ internal static class PgCatalogFunctions
         Strict("has_table_privilege has_any_column_privilege", $"{user} {key} text > bool", a => Allows(a, Own(a, a.Count - 2), column: null)),
         Strict("has_column_privilege", $"{user} {key} any text > bool", a => Allows(a, Own(a, a.Count - 3), a[a.Count - 2])),
         Strict("has_schema_privilege has_database_privilege", $"{user} {key} text > bool", a =>
-            Wanted(a).Any(word => word is "usage" or "connect") && a.Context.Catalog.Schemas.Any(schema => Names(a, Own(a, a.Count - 2), schema))),
+            a.Context.Catalog.Schemas.Any(schema => Names(a, Own(a, a.Count - 2), schema)
+                && Wanted(a).Any(word => word is "usage" or "connect" || (word == "create" && MayCreateIn(schema, a.Context.Catalog))))),
     ]);
+
+    private static bool MayCreateIn(string schema, PgCatalog catalog) => catalog.SchemasOf([new(schema), default]).Any(home =>
+        home.Database is not (PgCatalog.Own or PgCatalog.Standard) && (catalog.Sight.SuperUser || catalog.Sight.MayStructure(new(home.Database))));
 
     private static int Own(PgArguments a, int place) =>
         place == 0 || a.Text(0) == a.Context.Settings.User ? place : throw PgError.NotServed("asking for the privileges of another user");

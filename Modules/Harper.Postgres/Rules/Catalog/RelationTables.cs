@@ -23,10 +23,11 @@ internal static class RelationTables
         new("pg_namespace", "*oid *nspname:name nspowner:oid=10 *nspacl:_text", all => all.Catalog.Schemas.Select(schema => Row(
             OidOf(schema), schema, all.Catalog.ListedName(schema) == PublicName ? RightsOnPublic(all.Settings.User) : null)))
         { Oid = Dependencies.Schemas },
-        new("pg_class", "*oid *relname:name *relnamespace reltype reloftype relowner:oid=10 *relam relfilenode reltablespace relpages:int4 *reltuples:float4 "
-            + "relallvisible:int4 reltoastrelid *relhasindex:bool relisshared:bool relpersistence:char=p *relkind:char *relnatts:int2 *relchecks:int2 "
-            + "*relhasrules:bool *relhastriggers:bool relhassubclass:bool relrowsecurity:bool relforcerowsecurity:bool relispopulated:bool=t "
-            + "*relreplident:char relispartition:bool relrewrite relfrozenxid relminmxid relacl:_text reloptions:_text relpartbound:text",
+        new("pg_class", "*oid *relname:name *relnamespace *reltype reloftype relowner:oid=10 *relam relfilenode reltablespace relpages:int4 "
+            + "*reltuples:float4 relallvisible:int4 reltoastrelid *relhasindex:bool relisshared:bool relpersistence:char=p *relkind:char "
+            + "*relnatts:int2 *relchecks:int2 *relhasrules:bool *relhastriggers:bool relhassubclass:bool relrowsecurity:bool relforcerowsecurity:bool "
+            + "relispopulated:bool=t *relreplident:char relispartition:bool relrewrite relfrozenxid relminmxid relacl:_text reloptions:_text "
+            + "relpartbound:text",
             all => Classes(all.Catalog))
         { Oid = Dependencies.Relations },
         new("pg_attribute", "*attrelid *attname:name *atttypid attstattarget:int4=-1 *attlen:int2 *attnum:int2 *attndims:int4 attcacheoff:int4=-1 "
@@ -135,10 +136,13 @@ internal static class RelationTables
         // PostgreSQL keeps foreign keys by triggers, so tools look for them only in tables that have some.
         var related = catalog.Constraints.OfType<PgConstraint.ForeignKey>().SelectMany(key => new PgRelation[] { key.Table, key.Parent }).ToHashSet();
         return catalog.Relations.Select(one => Row(
-            one.Oid, one.Name, OidOf(one.Schema), one is PgIndex index ? MethodOf(index.Declared.Method) : one.Kind == "r" ? Heap : 0,
+            one.Oid, one.Name, OidOf(one.Schema), RowTypeOf(one), one is PgIndex index ? MethodOf(index.Declared.Method) : one.Kind == "r" ? Heap : 0,
             (one as PgTable)?.Records ?? -1, one is PgTable { Indexes.Count: > 0 }, one.Kind,
             (one as PgTable)?.Columns.Count ?? (one as PgIndex)?.Parts.Length ?? one.Shape.Count(), checks[one].Count(), one is PgView, related.Contains(one),
             one.Kind == "r" ? "d" : "n"));
+
+        // Tools tell tables and views from indexes by this.
+        static long RowTypeOf(PgRelation one) => one is PgIndex or PgSequence ? 0 : OidOf($"{one.Home.Database}/type/{one.StoredName}");
     }
 
     private static object?[] RowOf(PgConstraint one)
@@ -166,7 +170,8 @@ internal static class RelationTables
     private static IEnumerable<object?[]> Comments(PgCatalog catalog) =>
     [
         .. catalog.Schemas.Select(schema => Row(OidOf(schema), Dependencies.Schemas, 0, catalog.CommentOf(schema))),
-        .. catalog.Objects.Select(one => Row(one.Oid, Dependencies.ClassOf(one), 0, one.Comment)),
+        .. catalog.Objects.Select(one => Row(
+            one.Oid, Dependencies.ClassOf(one), 0, one is PgTable table && catalog.IsForDump ? DumpedOptions.Comment(table.Definition) : one.Comment)),
         .. catalog.Relations.SelectMany(one => one.DeclaredColumns.Select(its => Row(one.Oid, Dependencies.Relations, its.Number, its.Column.Comment))),
     ];
 }

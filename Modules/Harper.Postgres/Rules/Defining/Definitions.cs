@@ -25,6 +25,7 @@ internal static class Definitions
         Drop { Kind: PgKind.Database or PgKind.Schema } => ["drop_database"],
         Drop or Truncate => ["drop_table"],
         Alter => ["create_table", "drop_table"],
+        Comment comment when DumpedOptions.AreIn(comment.Words) => ["create_table", "drop_table"],
         _ => ["create_table"],
     };
 
@@ -158,9 +159,12 @@ internal static class Definitions
                 draft.Require(PgKind.Index, comment.Name);
                 new IndexEdits(draft, draft.TableOfIndex(name).Name).Change(draft.Short(name), index => index with { Comment = words });
                 break;
+            case PgKind.Table:
+                draft.Put(DumpedOptions.Applied(draft, draft.Table(comment.Name), words));
+                break;
             default:
                 draft.Require(comment.Kind, comment.Name);
-                draft.Put((draft.Schema.View(name) ?? draft.Schema.Sequence(name) ?? (Declaration)draft.Table(name)) with { Comment = words });
+                draft.Put((draft.Schema.View(name) ?? (Declaration)draft.Schema.Sequence(name)!) with { Comment = words });
                 break;
         }
     }

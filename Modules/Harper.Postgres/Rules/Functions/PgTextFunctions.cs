@@ -52,7 +52,7 @@ internal static partial class PgTextFunctions
         Lax("quote_nullable", "any > text", a => a[0] is null ? "NULL" : AsLiteral(Cast(a, 0))),
         Strict("quote_literal", "any > text", a => AsLiteral(Cast(a, 0))),
         Strict("parse_ident", "text > _text", a => PgNames.Split(a.Text(0), '.')),
-        Strict("gen_random_uuid", "> uuid", a => a.Run.Host.Node.NewId().ToString()) with { IsVolatile = true },
+        Strict("gen_random_uuid uuid_generate_v4", "> uuid", a => a.Run.Host.Node.NewId().ToString()) with { IsVolatile = true },
     ];
 
     /// <summary>The code points from one place up to another, counted from 0.</summary>

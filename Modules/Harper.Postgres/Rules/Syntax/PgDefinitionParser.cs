@@ -14,6 +14,8 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         "constraint", "text", "search", "access", "large", "trusted", "procedural",
     ];
 
+    private static readonly string[] Absent = ["function", "procedure", "trigger", "extension", "materialized view", "domain"];
+
     private readonly PgTableParser _tables = new(tokens, queries.Terms);
     private readonly PgSequenceParser _sequences = new(tokens);
     private readonly int _start = tokens.Place;
@@ -25,7 +27,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     {
         "create" => Creation(),
         "alter" => Alteration(),
-        "drop" => Dropping(),
+        "drop" => DroppingOfAbsent() ?? (PgDefinition)Dropping(),
         "truncate" => Truncation(),
         "comment" => Commenting(),
         "vacuum" => Maintenance("VACUUM"),
@@ -204,6 +206,14 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         if (tokens.Take("rename", "value")) return new PgAlteration.RenameLabel(tokens.Before("to", tokens.Text()), tokens.Text());
         var (isConditional, label, side) = (tokens.Expect("add", "value").Take("if", "not", "exists"), tokens.Text(), tokens.TakeAny("before", "after"));
         return new PgAlteration.AddLabel(label, side is null ? null : tokens.Text(), side == "before") { IsConditional = isConditional };
+    }
+
+    /// <summary>A node has no objects of these kinds, so under IF EXISTS there is nothing to do.</summary>
+    private Maintain? DroppingOfAbsent()
+    {
+        if (Array.Find(Absent, kind => tokens.Take([.. kind.Split(' '), "if", "exists"])) is not { } absent) return null;
+        while (!tokens.IsAtEnd) tokens.Take();
+        return new Maintain($"DROP {absent.ToUpperInvariant()}", []);
     }
 
     private Drop Dropping()
