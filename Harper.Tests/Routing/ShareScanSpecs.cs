@@ -5,6 +5,7 @@ using Harper.Actors.Peers;
 using Harper.Core;
 using Harper.Core.Callers;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
 using Harper.Core.Transactions;
@@ -36,6 +37,7 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
 
     private readonly RoutedKennel _kennel;
     private Action? _beforePage;
+    private int _blockWeight = 24;
 
     public ShareScanSpecs(RoutedKennel kennel) => (_kennel, Thresholds.Trial) = (kennel, this);
 
@@ -46,7 +48,7 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
     int? IThresholdTrial.ValueOf(Threshold threshold)
     {
         if (threshold == Threshold.RowsOfHolder) _beforePage?.Invoke();
-        return threshold switch { Threshold.RowsForBlocks => 0, Threshold.BlockWeight => 24, Threshold.RowsOfHolder => 40, _ => null };
+        return threshold switch { Threshold.RowsForBlocks => 0, Threshold.BlockWeight => _blockWeight, Threshold.RowsOfHolder => 40, _ => null };
     }
 
     void IThresholdTrial.Crossed(Threshold threshold)
@@ -133,6 +135,25 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
         }
 
         Assert.Equal("""[{"c":47,"s":94}]""", (await RunAsync(Sum, "fox")).Answer);
+    }
+
+    /// <summary>The next page then begins with several blocks that lie before its first key.</summary>
+    [Fact]
+    public async Task A_run_that_outgrows_its_block_between_two_pages_should_give_no_row_twice()
+    {
+        await Cluster.CreateAsync("hen", new { copies = 4 });
+        await Cluster[1].CallAsync(new { operation = "insert", table = "hen", records = Enumerable.Range(0, 100).Select(id => new { id }) });
+        _blockWeight = 1000;
+        var (expected, looks) = ((await RunAsync("SELECT id FROM data.TABLE", "hen")).Answer, 0);
+        using var view = Cluster[1].Databases.Find(DatabaseName.Data)!.OpenView();
+        var store = view.StoreOf(view.Catalog.Find(new TableName("hen"))!)!;
+        _beforePage = () =>
+        {
+            if (++looks != 3) return;
+            _blockWeight = 4;
+            store.State.Columns.Note(KeyCodec.FromNumber(0), store.Commits);
+        };
+        Assert.Equal((expected, 0), await RunAsync("SELECT id FROM data.TABLE", "hen"));
     }
 
     [Fact]

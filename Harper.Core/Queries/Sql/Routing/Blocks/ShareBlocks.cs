@@ -45,7 +45,8 @@ internal sealed class ShareBlocks(ShareQuestion question, IBlockCursor cursor, L
     public bool IsFull { get; set; }
 
     /// <inheritdoc cref="SharePage.Horizon"/>
-    public byte[]? Horizon => cursor.Place is { } place && (question.To is null || place.AsSpan().SequenceCompareTo(question.To) < 0) ? place : null;
+    public byte[]? Horizon => cursor.Place is not { } place || (question.To is { } to && place.AsSpan().SequenceCompareTo(to) >= 0) ? null
+        : place.AsSpan().SequenceCompareTo(question.From) < 0 ? question.From : place;
 
     public static string[] Attributes(StatementPart part, Layout layout) =>
         [.. part.Fields.Select(field => field.Name), ColumnScan.Keys, HoldersColumn.NameOf(layout)];
@@ -85,11 +86,11 @@ internal sealed class ShareBlocks(ShareQuestion question, IBlockCursor cursor, L
         return (this, block.Rows);
     }
 
-    /// <summary>The first and the last block may reach beyond the keys of the question.</summary>
+    /// <summary>The blocks of the first run and the last block may reach beyond the keys of the question.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private IEnumerable<RowBlock?> Own(RowBlock block)
     {
-        var (first, end) = (_blocks > StoredBlock ? 0 : PlaceOf(question.From), question.To is { } to ? PlaceOf(to) : block.Count);
+        var (first, end) = (PlaceOf(question.From), question.To is { } to ? PlaceOf(to) : block.Count);
         var (verdicts, places, truths) = (Array.ConvertAll(Holders.Lists, Judge), Holders.Places, block.NewLane(CellKind.Truth));
         var values = truths.Values.AsSpan(0, block.Count);
         values.Clear();
