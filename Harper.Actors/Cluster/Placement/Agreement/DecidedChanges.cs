@@ -3,6 +3,7 @@ using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
+using Harper.Core.Values;
 
 namespace Harper.Actors.Agreement;
 
@@ -23,6 +24,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
     private readonly Lock _gate = new();
     private readonly Queue<Decision> _waiting = new();
     private readonly DecidedNames _names = new();
+    private readonly ShapeCache _shapes = new();
     private Decision? _last;
     private (DatabaseCatalog? In, ImmutableArray<TableDrop> Of, ImmutableArray<TableDrop> Drops) _due;
     private long _waitingBytes;
@@ -132,7 +134,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
             var through = database.VersionOf(first.Last.Origin);
             foreach (var decision in _waiting)
             {
-                if (decision.Previous > through || decision.CommitsFor(database.Engine.Catalog, through) is not { } requests) break;
+                if (decision.Previous > through || decision.CommitsFor(database.Engine.Catalog, through, _shapes) is not { } requests) break;
 
                 // The last commit ends last.
                 foreach (var request in requests) _applying = database.CommitAsync(request);

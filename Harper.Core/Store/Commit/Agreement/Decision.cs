@@ -6,6 +6,7 @@ using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Transactions;
+using Harper.Core.Values;
 
 namespace Harper.Core.Agreement;
 
@@ -58,7 +59,7 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
     }
 
     /// <summary>The commits that bring a database from its version of the origin to the end of this decision; null: it lacks one of the tables.</summary>
-    public List<CommitRequest.Remote>? CommitsFor(DatabaseCatalog catalog, double through)
+    public List<CommitRequest.Remote>? CommitsFor(DatabaseCatalog catalog, double through, ShapeCache? shapes = null)
     {
         var (commits, previous) = (new List<CommitRequest.Remote>(), Previous);
         HashSet<TableName>? declared = null;
@@ -67,7 +68,7 @@ internal sealed record Decision(DatabaseName Database, Stamp Basis, Stamp Last, 
         while (parser.Left > 0)
         {
             var start = parser.Position;
-            var transaction = QuarantineCodec.ReadTransaction(ref parser);
+            var transaction = QuarantineCodec.ReadTransaction(ref parser, shapes);
             if (transaction.Stamp.Version > through)
             {
                 if (transaction.Changes is [var first, ..] && first.Table == HiddenTables.Schema)

@@ -138,9 +138,10 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
         while (tables.Count < tables.Capacity) tables.Add((new TableName(parser.Name()), ReadTexts(ref parser) ?? []));
         var writes = ImmutableArray.CreateBuilder<LocalWrite>(parser.Count());
         Dictionary<int, RecordKey>? sentKeys = null;
+        var named = new NamedShapes(shapes);
         while (writes.Count < writes.Capacity)
         {
-            var write = ReadWrite(ref parser, shapes, out var sentKey);
+            var write = ReadWrite(ref parser, named, out var sentKey);
             if (sentKey.Length > 0) (sentKeys ??= [])[writes.Count] = sentKey;
             writes.Add(write);
         }
@@ -193,13 +194,13 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
         WriteTexts(to, condition.Seen);
     }
 
-    private static LocalWrite ReadWrite(ref ByteParser parser, ShapeCache shapes, out RecordKey sentKey)
+    private static LocalWrite ReadWrite(ref ByteParser parser, NamedShapes shapes, out RecordKey sentKey)
     {
         var (table, key) = (new TableName(parser.Name()), new RecordKey(parser.Bytes(parser.Number()).ToArray()));
         var (mode, slots, origin, flags) = ((WriteMode)parser.Byte(), (TimeSlots)parser.Byte(), (KeyOrigin)parser.Byte(), parser.Byte());
         var form = (flags & HasForm) == 0 ? 0 : (int)parser.Number();
         var expires = ReadTime(ref parser);
-        var value = new EncodedRecord(shapes.Intern(LogEntryCodec.ReadShape(ref parser, null)), parser.Bytes(parser.Number()).ToArray());
+        var value = new EncodedRecord(shapes.Read(ref parser), parser.Bytes(parser.Number()).ToArray());
         sentKey = (flags & HasSentKey) == 0 ? default : new RecordKey(parser.Bytes(parser.Number()).ToArray());
         return new LocalWrite(table, key, mode, value, slots, expires)
         {

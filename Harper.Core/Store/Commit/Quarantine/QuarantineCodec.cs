@@ -97,19 +97,20 @@ internal static class QuarantineCodec
             new QuarantinedTransaction(transaction, via, reason, at, double.IsPositiveInfinity(releaseAt) ? null : releaseAt), previous, copied);
     }
 
-    public static Transaction ReadTransaction(ref ByteParser parser)
+    public static Transaction ReadTransaction(ref ByteParser parser, Values.ShapeCache? known = null)
     {
+        var shapes = new NamedShapes(known);
         var origin = new NodeName(parser.Name());
         var version = parser.Double();
         var user = parser.Text();
         var count = parser.Count();
         var changes = ImmutableArray.CreateBuilder<Change>(count);
-        for (var i = 0; i < count; i++) changes.Add(ReadChange(ref parser));
+        for (var i = 0; i < count; i++) changes.Add(ReadChange(ref parser, shapes));
         for (var i = 0; i < count && parser.Left > 0; i++) changes[i] = ExpiryMark.On(changes[i], parser.Byte());
         return new Transaction(new Stamp(version, origin), user, changes.MoveToImmutable());
     }
 
-    private static Change ReadChange(ref ByteParser parser)
+    private static Change ReadChange(ref ByteParser parser, NamedShapes shapes)
     {
         var table = new TableName(parser.Name());
         var kind = (ChangeKind)parser.Byte();
@@ -117,7 +118,7 @@ internal static class QuarantineCodec
         var operation = (OriginatingOperation)parser.Byte();
         var expires = parser.Double();
         var key = new RecordKey(parser.Bytes(parser.Number()).ToArray());
-        var shape = LogEntryCodec.ReadShape(ref parser, null);
+        var shape = shapes.Read(ref parser);
         var values = parser.Bytes(parser.Number()).ToArray();
         return new Change(table, key, kind, new Values.EncodedRecord(shape, values), double.IsNaN(expires) ? null : expires, operation);
     }

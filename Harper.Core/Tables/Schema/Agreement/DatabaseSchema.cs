@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 
 namespace Harper.Core.Schema;
 
@@ -8,6 +9,9 @@ namespace Harper.Core.Schema;
 internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declaration> Declared, ImmutableDictionary<string, double> Versions)
 {
     public static readonly DatabaseSchema None = new(ImmutableSortedDictionary.Create<string, Declaration>(StringComparer.Ordinal), []);
+
+    /// <summary>Every update and delete asks, and a schema may have thousands of tables.</summary>
+    private static readonly ConditionalWeakTable<DatabaseSchema, ILookup<string, (TableDeclaration, ForeignKeyDeclaration)>> References = [];
 
     public DatabaseDeclaration Database => Declared.GetValueOrDefault("database") as DatabaseDeclaration ?? new();
 
@@ -41,11 +45,8 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
     }
 
     /// <summary>The foreign keys that point at a table, each with the table that has it.</summary>
-    public IEnumerable<(TableDeclaration Child, ForeignKeyDeclaration Key)> ReferencesTo(string table) =>
-        from child in Tables
-        from key in child.ForeignKeys
-        where key.Table == table
-        select (child, key);
+    public IEnumerable<(TableDeclaration Child, ForeignKeyDeclaration Key)> ReferencesTo(string table) => References.GetOrAdd(
+        this, static schema => (from child in schema.Tables from key in child.ForeignKeys select (child, key)).ToLookup(one => one.key.Table))[table];
 
     /// <summary>Adds a declaration, or replaces the one of its kind and name.</summary>
     public DatabaseSchema With(Declaration declaration) => this with { Declared = Declared.SetItem(declaration.RowKey, declaration) };
