@@ -11,6 +11,8 @@ public sealed class LockSessionSpecs
 {
     private const long Term = 5, Opening = 2000;
 
+    private static readonly WantedLock Row = new(new(DatabaseName.Data, "t", LockKind.Row, 1), LockMode.ForUpdate);
+
     private readonly LockSessions _leader = new(Term, earlierTerm: 3, Opening);
     private readonly Guid[] _sessions = [Guid.NewGuid(), Guid.NewGuid(), Guid.NewGuid()];
     private long _now = Opening, _number;
@@ -84,6 +86,15 @@ public sealed class LockSessionSpecs
         Assert.False(_leader.TryGiveCredit(session, next));
         Assert.Equal(isUsed ? LockRefusal.Busy : null, Ask(stopping));
         Assert.Equal(isUsed, _leader.TryGiveCredit(session, next));
+    }
+
+    [Fact]
+    public void A_session_that_has_skipped_all_should_get_no_credit()
+    {
+        Assert.Null(Ask(Of(1, LockStep.Take) with { Wanted = [Row] }));
+        var skipping = Of(0, LockStep.Take) with { Wanted = [Row], Wait = LockWait.Skip, Groups = (1, 1), WantsCredit = true };
+        Assert.Null(_leader.Ask(skipping, _now, out var session));
+        Assert.False(_leader.TryGiveCredit(session, skipping));
     }
 
     [Fact]

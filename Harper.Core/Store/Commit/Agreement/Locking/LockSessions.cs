@@ -69,6 +69,9 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
     {
         if (request is not { WantsCredit: true, Step: LockStep.Take, Wanted: [var first, ..] } || session.Number != request.Number) return false;
         if (session.Credit is not null) return true;
+
+        // A session that holds nothing renews nothing, so it would not say in time that it has no more use for it.
+        if (session.Batches is []) return false;
         var credit = WantedLock.OfCredit(first.Name.Database, LockMode.RowExclusive);
         if (!Queues.IsFree(session, credit)) return false;
         Queues.Grant(session, credit);
