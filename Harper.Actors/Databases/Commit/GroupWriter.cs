@@ -161,7 +161,8 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
         foreach (var entry in outcome.Logged)
             if (entry.Stamp.Origin == services.Self) own++;
         var now = Stopwatch.GetElapsedTime(0).TotalMilliseconds;
-        _load = _load.After(now, elapsed.TotalMilliseconds, own, outcome.Logged.Length - own, records + queue.WaitingLocal);
+        var usedMs = _load.IsDue(now) ? Environment.CpuUsage.TotalTime.TotalMilliseconds / Environment.ProcessorCount : 0;
+        _load = _load.After(now, elapsed.TotalMilliseconds, own, outcome.Logged.Length - own, records + queue.WaitingLocal, usedMs);
     }
 
     private StoreLostException Lost(Exception failure)

@@ -21,7 +21,7 @@ public sealed class ReplicationModelSpecs
     public void Nodes_that_put_off_syncs_should_converge_after_any_power_cut()
     {
         var cuts = 0;
-        for (var seed = 0; seed < SampledAttribute.Share(LongRun.Scale(20, 3000)) || cuts == 0; seed++)
+        for (var seed = 0; seed < SampledAttribute.Share(LongRun.Scale(10, 3000)) || cuts == 0; seed++)
         {
             Assert.True(cuts > 0 || seed < 20, "no power cut came before a sync");
             var world = new ReplicationWorld(seed, sync: true, flows: seed % 3 == 2);

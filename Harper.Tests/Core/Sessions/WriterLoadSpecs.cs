@@ -9,7 +9,7 @@ public sealed class WriterLoadSpecs
     private const double CommitMs = 0.3;
 
     private WriterLoad _load;
-    private double _now = 1000;
+    private double _now = 1000, _usedMs;
 
     [Theory]
     [InlineData(5, 1, 0, false)]
@@ -38,9 +38,17 @@ public sealed class WriterLoadSpecs
     public void Many_streams_and_writes_of_other_nodes_should_leave_no_room(int streams, double everyMs, int others, bool hasRoom) =>
         Assert.Equal(hasRoom, Commits(1000, everyMs, writes: 1, others).HasRoom(streams));
 
-    private WriterLoad Commits(double forMs, double everyMs, int writes, int others = 0)
+    [Fact]
+    public void A_node_should_have_no_room_while_other_work_fills_its_cores()
     {
-        for (var end = _now + forMs; _now < end;) _load = _load.After(_now += everyMs, CommitMs, writes, others, writes + others);
+        Assert.False(Commits(1000, everyMs: 1, writes: 1, coreShare: 0.9).HasRoom(streams: 1));
+        Assert.True(Commits(100, everyMs: 1, writes: 1, coreShare: 0.5).HasRoom(streams: 1));
+    }
+
+    private WriterLoad Commits(double forMs, double everyMs, int writes, int others = 0, double coreShare = 0)
+    {
+        for (var end = _now + forMs; _now < end;)
+            _load = _load.After(_now += everyMs, CommitMs, writes, others, writes + others, _usedMs += coreShare * everyMs);
         return _load;
     }
 }

@@ -20,6 +20,9 @@ internal readonly record struct WriterLoad
     /// <summary>Above this rate of changes from other origins, peers have clients of their own, or this node is a relay.</summary>
     private const double FewPerMs = 0.02;
 
+    /// <summary>A node that uses more of its cores has better uses for them than small messages.</summary>
+    private const double MostCoreShare = 0.75;
+
     /// <summary>The pause of a stream that <see cref="HasRoom"/>.</summary>
     public int PauseMs { get; private init; }
 
@@ -30,6 +33,10 @@ internal readonly record struct WriterLoad
 
     private double BusyShare { get; init; }
 
+    private double CoreShare { get; init; }
+
+    private double UsedMs { get; init; }
+
     private double OwnPerMs { get; init; }
 
     private double OthersPerMs { get; init; }
@@ -38,18 +45,22 @@ internal readonly record struct WriterLoad
     /// Whether a message for each commit is affordable. One costs about as much as the commit, for each stream. It also costs a sync at a peer that has
     /// clients of its own.
     /// </summary>
-    public bool HasRoom(int streams) => OthersPerMs < FewPerMs && (streams <= 1 || streams * BusyShare <= 1);
+    public bool HasRoom(int streams) => CoreShare < MostCoreShare && OthersPerMs < FewPerMs && (streams <= 1 || streams * BusyShare <= 1);
+
+    /// <summary>Whether a commit at this time ends a span.</summary>
+    public bool IsDue(double now) => now - Present.Began >= SpanMs;
 
     /// <summary>The load after a commit that has logged something.</summary>
     /// <param name="now">Milliseconds of a clock that never goes back.</param>
     /// <param name="own">Transactions of this node, and <paramref name="others"/> those of other origins.</param>
     /// <param name="records">Those of the commit, and one for each client that has come during it.</param>
-    public WriterLoad After(double now, double tookMs, int own, int others, int records)
+    /// <param name="usedMs">The CPU time of the node so far, for each core. Counts only if it <see cref="IsDue"/>.</param>
+    public WriterLoad After(double now, double tookMs, int own, int others, int records, double usedMs = 0)
     {
         var tally = new Tally(
             Present.Began, Present.BusyMs + tookMs, Present.Commits + 1, Present.Own + own, Present.Others + others, Present.Records + records);
+        if (!IsDue(now)) return this with { Present = tally };
         var span = now - tally.Began;
-        if (span < SpanMs) return this with { Present = tally };
         var weight = Math.Min(1, span / MemoryMs);
         var ownPerMs = Blend(OwnPerMs, tally.Own);
         var queues = tally.BusyMs >= QueueingShare * span && tally.Records >= QueueingRecords * tally.Commits;
@@ -57,6 +68,8 @@ internal readonly record struct WriterLoad
         {
             Present = new Tally(now, 0, 0, 0, 0, 0),
             BusyShare = Blend(BusyShare, tally.BusyMs),
+            CoreShare = Blend(CoreShare, usedMs - UsedMs),
+            UsedMs = usedMs,
             OwnPerMs = ownPerMs,
             OthersPerMs = Blend(OthersPerMs, tally.Others),
             IsBrisk = ownPerMs >= (IsBrisk ? BriskPerMs / 2 : BriskPerMs),
