@@ -28,7 +28,7 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
     [
         All,
         "SELECT id, about FROM data.TABLE WHERE id BETWEEN 17 AND 190 AND LENGTH(name) > 7",
-        "SELECT COUNT(*) AS n FROM data.TABLE",
+        "SELECT COUNT(id) AS n FROM data.TABLE",
         "SELECT region, COUNT(age) AS n, SUM(weight) AS s, AVG(age) AS a, MIN(name) AS l, MAX(weight) AS h FROM data.TABLE GROUP BY region",
         "SELECT id, weight FROM data.TABLE ORDER BY weight * -1, name DESC LIMIT 3 OFFSET 1",
         "SELECT DISTINCT ON (region) id, name FROM data.TABLE ORDER BY region, weight DESC",

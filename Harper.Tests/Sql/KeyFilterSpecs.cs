@@ -23,6 +23,22 @@ public sealed class KeyFilterSpecs
         Assert.Equal(0, held);
     }
 
+    [Theory]
+    [InlineData(5, 1000, false)]
+    [InlineData(6000, 3, false)]
+    [InlineData(6000, 1_000_003, false)]
+    [InlineData(6000, 3, true)]
+    public void A_filter_that_has_travelled_should_pass_its_keys_and_few_others(int count, double step, bool areTexts)
+    {
+        var filter = new KeyFilter(Room);
+        for (var key = 0; key < count; key++) filter.Add(Of(key * step));
+        var read = KeyFilter.Read(filter.Close()!.Written);
+        Assert.Equal(count, Enumerable.Range(0, count).Count(key => read.Passes(Of(key * step).AsStored())));
+        Assert.InRange(Enumerable.Range(0, count).Count(key => read.Passes(Of((key * step) + 1))), 0, count / 20);
+
+        Cell Of(double key) => areTexts ? Cell.Unbox($"key {key}") : Cell.Of(key);
+    }
+
     [Fact]
     public void A_filter_that_is_given_up_should_keep_nothing()
     {
