@@ -85,6 +85,17 @@ public sealed class FirstQuerySpecs(FirstQuerySpecs.Items items) : IClassFixture
         Assert.Equal((ValueKinds.Numbers | ValueKinds.Missing, null), Of("young"));
     }
 
+    [Fact]
+    public void The_surveys_of_a_small_table_should_keep_up_with_writes_of_long_rows()
+    {
+        using var database = new TestDatabase();
+        database.Write([.. Enumerable.Range(0, TableSurveys.LeastRows - 1).Select(id => Records.Insert($"k{id}", ("a", id)))]);
+        database.Write([.. Enumerable.Range(0, 110).Select(id => Records.Insert($"long{id}", ("a", new string('x', 10_000))))]);
+        using var view = database.Engine.OpenView(database.Now);
+        var known = view.StoreOf(database.Table)!.State.Surveys.Known(database.Table.Find("a")!, long.MaxValue);
+        Assert.Equal(ValueKinds.Numbers | ValueKinds.Texts | ValueKinds.Unsure, known?.Kinds);
+    }
+
     private async Task<double> ReadAsync(string sql) => (await items.Node.Sql.CallAsync($"EXPLAIN ANALYZE {sql}")).Body![0]!["read"]!.GetValue<double>();
 
     private AttributeSurvey? Known(string attribute)

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Harper.Core.Mending;
 using Harper.Core.Positions;
 using Harper.Core.Records;
@@ -124,10 +125,10 @@ internal sealed class GroupSealing
             row.Table.Touches(row.Key);
             row.Table.ChangedIn = group.State.Commits + 1;
             row.Table.Columns.Note(row.Key, group.State.Commits + 1);
-            row.Table.Surveys.Note(row, group.State.Commits + 1);
             row.Table.FormerValues?.Note(row.Key, row.Current);
             row.Table.Rules.OnSealed(group, row);
-            _index.Add(row);
+            var visible = _index.Add(row);
+            row.Table.Surveys.Note(row, visible, group.State.Commits + 1);
             foreach (var declared in row.Table.Definition.Indexes)
                 (_declared ??= DeclaredIndexing.EntriesOf(group.State)).Add(row.Table, declared, row.Key, row.Stored, row.Current, _index);
             if (Threshold.IndexBytesOfGroup.IsExceeded(_index.Bytes, IndexBytes)) _index.WriteTo(group.Batch);
@@ -141,7 +142,7 @@ internal sealed class GroupSealing
         for (int from = 0, to = 0; from < _rows.Count; from = to)
         {
             while (to < _rows.Count && _rows[to].Table == _rows[from].Table) to++;
-            _rows[from].Table.Surveying.Prepare(state, to - from);
+            _rows[from].Table.Surveying.Prepare(state, CollectionsMarshal.AsSpan(_rows)[from..to]);
         }
     }
 

@@ -25,7 +25,8 @@ internal sealed class IndexWriting
     public long Bytes => _keys.Length + (long)Unsafe.SizeOf<Entry>() * _entries.Count;
 
     /// <summary>Adds the entries that differ between the stored and the new form of a row, either of which may be missing.</summary>
-    public void Add(PendingRow row)
+    /// <returns>The <see cref="Visible"/> record of the new form.</returns>
+    public EncodedRecord? Add(PendingRow row)
     {
         var before = row.Stored is { } stored ? Visible(stored) : default;
         var after = row.Current is { } current ? Visible(current) : default;
@@ -33,6 +34,7 @@ internal sealed class IndexWriting
         else if (after is null) Add(row, before, isDelete: true);
         else AddDifference(row, before.Value, after.Value);
         AddTimed(row);
+        return after;
     }
 
     /// <summary>Adds the entries of one attribute of one record: for building an index.</summary>

@@ -30,7 +30,8 @@ internal sealed class SurveyKeeping(TableState table)
     /// <summary>No stored row has a value of this new attribute.</summary>
     public void NoteAbsent(CommitGroup group, AttributeDefinition attribute)
     {
-        if (table.Rows > AttributeSurvey.MaxOddKeys && _made.Count < 2 * TableSurveys.UsualSurveys) Make(group, attribute).CompleteAsAbsent();
+        if (table.Rows > AttributeSurvey.MaxOddKeys && _made.Count < 2 * TableSurveys.UsualSurveys && !table.StoredShapes.MayName(attribute.Name))
+            Make(group, attribute).CompleteAsAbsent();
     }
 
     /// <summary>Other values will be read under these names.</summary>
@@ -55,16 +56,18 @@ internal sealed class SurveyKeeping(TableState table)
         _made.Clear();
     }
 
-    /// <summary>Called before so many rows of a group are noted.</summary>
-    public void Prepare(DatabaseState state, int written)
+    /// <summary>Called before the table's rows of a group are noted.</summary>
+    public void Prepare(DatabaseState state, ReadOnlySpan<PendingRow> written)
     {
-        if (!TableSurveys.AreKept(table.Rows + written)) return;
+        if (!TableSurveys.AreKept(table.Rows + written.Length)) return;
         if (!ReferenceEquals(_begunFor, table.Definition)) table.Surveys.BeginUsual(_begunFor = table.Definition);
         if (TableSurveys.AreMadeAside(table.Rows) || !table.Surveys.HasUnfinished) return;
+        var weight = 0L;
+        foreach (var row in written) weight += TableSurveys.WeightOf(row.Current?.Value.Values.Length ?? 0);
         try
         {
             var stored = new TableStore(state.Store, new LatestOfStore(state.Store), table, table.Definition, table.Rows, state.Commits + 1, Now: 0);
-            table.Surveys.GoOn(stored, Math.Max(LeastRead, (long)ReadForWritten * written));
+            table.Surveys.GoOn(stored, Math.Max(LeastRead, ReadForWritten * weight));
         }
         catch (Exception damage) when (damage is StoreException or InvalidDataException)
         {

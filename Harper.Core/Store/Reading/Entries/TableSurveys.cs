@@ -4,6 +4,7 @@ using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
+using Harper.Core.Values;
 
 namespace Harper.Core.Reading;
 
@@ -36,8 +37,12 @@ internal sealed class TableSurveys
     /// <summary>Neither a search nor a commit waits for the survey of a table with so many rows.</summary>
     public static bool AreMadeAside(long rows) => Threshold.RowsForSurveysAside.IsExceeded(rows, 2 * LeastRows);
 
+    /// <summary>A long row counts as several.</summary>
+    public static int WeightOf(int bytes) => 1 + (bytes / 1024);
+
     /// <summary>Called by the committer for each row, before the batch is written.</summary>
-    public void Note(PendingRow row, long commit)
+    /// <param name="visible">The new record with its counters added up; null: there is none.</param>
+    public void Note(PendingRow row, in EncodedRecord? visible, long commit)
     {
         if (commit != _commit) TurnTo(commit);
         if (_told is not { } told) return;
@@ -49,7 +54,7 @@ internal sealed class TableSurveys
             if (_tellsStored && told.Note(row.Key.Span, row.Stored)) _hasNews = true;
         }
 
-        if (told.Note(row.Key.Span, row.Current)) _hasNews = true;
+        if (visible is { } record && told.Note(row.Key.Span, record.Shape, record.Values.Span, row.Current!.ExpiresAt is not null)) _hasNews = true;
     }
 
     /// <summary>Called by the committer before it asks for the <see cref="Complete"/> ones.</summary>
@@ -144,7 +149,7 @@ internal sealed class TableSurveys
 
     private static bool HasOrder(AttributeDefinition attribute) => attribute.Indexed || attribute.IsPrimaryKey;
 
-    /// <summary>One pass serves all surveys, from the place of the one that is farthest behind. A long row counts as several.</summary>
+    /// <summary>One pass serves all surveys, from the place of the one that is farthest behind.</summary>
     private IEnumerable<bool> Read(TableStore store, IEnumerable<AttributeSurvey> wanted, long rows)
     {
         AttributeSurvey[] taken = [.. wanted.Where(survey => !survey.IsComplete && survey.Since <= store.Commits && survey.TryTake())];
@@ -162,7 +167,7 @@ internal sealed class TableSurveys
                 if (plain.ShapeOf(stored, out var head) is { } shape) surveyor.Note(walk.Key, shape, stored[head.Length..], head.ExpiresAt is not null);
                 else surveyor.Note(walk.Key, RowCodec.Read(stored.ToArray(), names));
                 reached.Clear().Bytes(cursor.Key).Byte(0);
-                read += 1 + (stored.Length / 1024);
+                read += WeightOf(stored.Length);
                 yield return true;
                 if (Threshold.SurveyedRows.IsReached(read, rows)) break;
             }
