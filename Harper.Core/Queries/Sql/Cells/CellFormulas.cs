@@ -54,6 +54,7 @@ internal readonly struct CellFormulas(Formulas formulas)
     {
         (_, [var left, var right]) when call.Function is { OfNumbers: { } compute, TakesNull: false } =>
             new CellFormula.Checked(compute, Of(left), Of(right), OfBoxes(call)),
+        (_, [Field field]) when call.Function?.Accepts is { } accepted => accepted.Of(field.Slot, Boxing(call, formulas.Of(call))),
         ("SUBSTRING" or "SUBSTR" or TypedSubstring, [Field text, var from, var length]) => TextPart(call, text, CountOf(from) - 1, CountOf(length)),
         ("LEFT", [Field text, var length]) => TextPart(call, text, 0, CountOf(length)),
         ("AND" or "OR", var parts) => new CellCondition.Junction(Array.ConvertAll(parts, Of), decisive: call.Name == "OR"),

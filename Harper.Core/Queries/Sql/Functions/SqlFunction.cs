@@ -19,6 +19,9 @@ internal sealed record SqlFunction(string Names, int Least, int Most, Func<objec
     /// <summary>No value makes it fail. The planner knows that of the functions of the engine by their names.</summary>
     public bool NeverFails { get; init; }
 
+    /// <summary>Lets a condition on one column be tested in blocks; null: only <see cref="Apply"/> can tell.</summary>
+    public Cells.AcceptedValues? Accepts { get; init; }
+
     public string Arity => ArityOf(Least, Most);
 
     public static string ArityOf(int least, int most) => least != most ? $"{least} to {most} arguments" : least == 1 ? "1 argument" : $"{least} arguments";

@@ -54,7 +54,8 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
 
             var mayFit = found?.Sorts is not { } sorts || column.Fits(sorts);
             column.IsDoubted = !mayFit || !(isCertain || isTested);
-            column.Guard = column.IsDoubted || isCertain ? null : new ColumnGuard(value => Check(column, value), summary);
+            column.Guard = column.IsDoubted || isCertain ? null : new ColumnGuard(
+                value => Check(column, value), new(column.Fits(Sorts.Text), column.Fits(Sorts.Whole), column.Fits(Sorts.Fraction)), summary);
             if (column.Guard is not null && (found?.Sorts is null || found.Commits != _commits)) unproven.Add(column);
         }
 

@@ -10,8 +10,9 @@ using Harper.Core.Values;
 namespace Harper.Core.Sql.Postgres;
 
 /// <param name="Check">Throws for a value that does not fit.</param>
+/// <param name="Accepts">The values that need no check.</param>
 /// <param name="Summary">The SELECT that sums up the whole table; null: the statement is none such.</param>
-internal sealed record ColumnGuard(Action<object> Check, PgQuery.Select? Summary);
+internal sealed record ColumnGuard(Action<object> Check, Cells.AcceptedValues Accepts, PgQuery.Select? Summary);
 
 /// <summary>An attribute as a column, with the ways between its stored values and those of its type.</summary>
 /// <param name="sample">Is asked only when the type is.</param>

@@ -70,7 +70,8 @@ internal sealed class GuardLowering(PgLowering statement)
 
     private Expression Fits(Guarded column, Expression value)
     {
-        return statement.Compute(0, "fits", PgType.Bool, Check, new Typed(value, column.Type)).Value;
+        var fits = statement.Compute(0, "fits", PgType.Bool, Check, new Typed(value, column.Type)).Value;
+        return fits is Call { Function: { } check } call ? call with { Function = check with { Accepts = column.Guard.Accepts } } : fits;
 
         object? Check(object?[] given)
         {
