@@ -12,7 +12,7 @@ internal static class PortRows
     public static NpgsqlConnection Open(BenchNode node)
     {
         var connection = new NpgsqlConnection($"Host={node.Address};Port={Port};Database=data;Username={BenchNode.User};Password={BenchNode.Password};"
-            + "Pooling=false;SSL Mode=Disable;GSS Encryption Mode=Disable;Command Timeout=3600");
+            + "Pooling=false;SSL Mode=Disable;GSS Encryption Mode=Disable;Timeout=120;Command Timeout=3600");
         connection.Open();
         return connection;
     }

@@ -13,6 +13,8 @@ internal sealed record ReplicaJoin(BoundTable[] Tables, JoinedPart Part, SqlRun 
     /// <summary>So many joined rows must come on each group, and on each record that all holders read.</summary>
     private const int RowsOfGroup = 8, RowsOfCopy = 2;
 
+    private const int MostPartners = 4;
+
     /// <summary>The <see cref="JoinedPart.Leader"/>. Null: the rows are better sent, or the holders lack some.</summary>
     /// <param name="rows">How many the joins are expected to give.</param>
     public static int? LeaderOf(BoundSelect select, JoinConditions conditions, double rows, SqlRun run)
@@ -24,7 +26,11 @@ internal sealed record ReplicaJoin(BoundTable[] Tables, JoinedPart Part, SqlRun 
         var groups = select.Keys.SelectMany(key => key.Parts()).OfType<Field>().DistinctBy(field => field.Slot).GroupBy(field => tables[field.Table])
             .Aggregate(1d, (product, fields) => product * ValuesOf(fields.Key, fields));
         var copied = tables.Where(table => !table.Definition.IsRouted).Sum(run.Sizes.Records);
-        var pays = Threshold.RowsForKeyFilters.IsReached(rows, Math.Max(LeastRows, Math.Max(RowsOfGroup * groups, RowsOfCopy * copied)));
+        var routed = tables.Where(table => table.Definition.IsRouted).Select(run.Sizes.Records).ToList();
+
+        // Where each record has many partners, its holders save more by grouping before the join (HoldersWork).
+        var spared = routed is [var only] && rows > MostPartners * only ? 0 : Math.Min(rows, routed.Sum());
+        var pays = Threshold.RowsForKeyFilters.IsReached(spared, Math.Max(LeastRows, Math.Max(RowsOfGroup * groups, RowsOfCopy * copied)));
         return pays && Threshold.JoinsPassedOver.Detours(1) == 0 ? leader : null;
 
         bool IsOnHolders(BoundTable table) => table is { Rows: null, Definition: { IsRouted: true } or { Residency: null } }
