@@ -27,6 +27,7 @@ public sealed class LargeJoinSpecs
             ("sale s WHERE EXISTS (SELECT * FROM shop p WHERE p.id = s.shop AND p.town = 7)", 60),
             ("shop p WHERE NOT EXISTS (SELECT * FROM sale s WHERE s.shop = p.id AND s.id < 90)", 10),
             ("shop p WHERE NOT EXISTS (SELECT * FROM sale s WHERE s.shop = p.id AND CAST(s.id AS INT) < 90)", 10),
+            ("shop p WHERE EXISTS (SELECT * FROM sale s WHERE s.shop = p.id AND s.id < 90 AND EXISTS (SELECT * FROM shop q WHERE q.id = s.n + 98))", 60),
             ("shop p WHERE (SELECT COUNT(*) FROM sale s WHERE s.shop = p.id AND s.id < 90) = 0", 10),
             ("shop p WHERE (SELECT COUNT(*) FROM sale s WHERE s.shop = p.id AND s.id < 90 GROUP BY s.shop) IS NULL", 10),
             ("shop p WHERE (SELECT MAX(s.id) - s.shop FROM sale s WHERE s.shop = p.id AND s.id < 230 GROUP BY s.shop HAVING COUNT(*) = 2) = 100", 70),

@@ -44,6 +44,7 @@ public sealed class SharedWorkSpecs(Kennel kennel) : IClassFixture<Kennel>
             ($"SELECT id FROM {a} WHERE EXISTS (SELECT 1 FROM {b} WHERE v > a.id AND 100 / v = n)", "3"),
             ($"SELECT count(*) FROM {a} WHERE id < 40 AND (SELECT n < 10 / count(*) FROM {b} WHERE k = a.id)", "10"),
             ($"SELECT count(*) FROM {a} WHERE EXISTS (SELECT 1 FROM {b} WHERE k - a.id = 0) AND 1 / (SELECT count(*) FROM {b} WHERE k = a.id) = 1", "39"),
+            ($"SELECT count(*) FROM {a} WHERE EXISTS (SELECT 1 FROM {b} WHERE k = a.id AND EXISTS (SELECT 1 FROM dog WHERE dog.id = 100 / v))", "39"),
             ($"SELECT CASE WHEN id <> 4 THEN ({listed} AND 1 / (k - 4) < 2) END FROM {a} WHERE id BETWEEN 3 AND 5 ORDER BY id", "1; null; 1"),
             ($"SELECT ({listed} AND 1 / (k - 4) < 2) FROM {a} WHERE id BETWEEN 3 AND 5", "error 22012"),
             ($"SELECT id FROM {a} WHERE 1 / (id - 4) < 2 AND ({listed}) = '1' LIMIT 2", "1; 2"),

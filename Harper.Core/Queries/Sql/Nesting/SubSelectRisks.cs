@@ -60,6 +60,17 @@ internal sealed class SubSelectRisks(Call call, BoundSelect inner, Expression[] 
         value.Parts().OfType<Call>().All(part => part.Detail is null && !Aggregates.Is(part) && !Formulas.IsRandom(part));
 
     /// <summary>A sub-select that stands for one value fails where it is read, if it has several rows.</summary>
-    private static bool IsResult(Call part) => Aggregates.Is(part) || part.Detail is SubSelect { IsForEachRow: false }
-        and ({ Query.Kind: not SubQueryKind.Value } or { Rows: SelectSource { Select: { IsGrouped: true, Keys: [] } or { Limit: 1 } } });
+    private static bool IsResult(Call part) => Aggregates.Is(part) || (part.Detail is SubSelect sub
+        && sub is { Query.Kind: not SubQueryKind.Value } or { Rows: SelectSource { Select: { IsGrouped: true, Keys: [] } or { Limit: 1 } } }
+        && (!sub.IsForEachRow || NeverFails(sub)));
+
+    /// <summary>A sub-select within this one would also run for rows that nobody asks for.</summary>
+    private static bool NeverFails(SubSelect sub)
+    {
+        StatementState.CheckStack();
+        return sub is { ComparesPlainly: true, Rows: SelectSource { Select: { HasWindows: false, Binder: var binder } select } }
+            && Array.TrueForAll(binder.Tables, table => table.Rows is null) && binder.SubSelects.TrueForAll(own => own.IsForEachRow)
+            && select.Shown.Concat(select.Keys).Concat(binder.Tables.Select(table => table.On)).Append(select.Where)
+                .All(value => value is null || Alternatives.NeverFails(Doubtful(value, tried: null)));
+    }
 }

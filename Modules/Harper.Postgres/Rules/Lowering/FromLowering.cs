@@ -61,7 +61,8 @@ internal sealed class FromLowering(PgScope outer)
             join.At, "[]", PgType.RecordOf([.. rows.Columns.Select(column => (column.Name, column.Type))]), rows.From(alias).Select(column => column.Value));
         var list = new SubQuery(new SelectStatement(Lowered.ItemsOf([row.Value]), [source], null), SubQueryKind.List).Of(join.At);
         var fields = CalledRows.FieldsOf(row.From(alias, Lowered.NameOf(0), join.At));
-        return Lateral(left, join, [list], PgNamespace.Of(join.Right, null, PgNamespace.ColumnsOf(fields)), alias, where);
+        var isOne = rows.Query.Limit == 1 || (rows.Query.GroupBy is [] && GuardLowering.IsGrouped(rows.Query));
+        return Lateral(left, join, [list], PgNamespace.Of(join.Right, null, PgNamespace.ColumnsOf(fields)), alias, where, isOne);
     }
 
     private static bool BeginsLaterally(PgFrom from) => from is PgFrom.Function or PgFrom.Nested { IsLateral: true }
@@ -158,14 +159,15 @@ internal sealed class FromLowering(PgScope outer)
     }
 
     /// <summary>Each row on the left computes its partners as lists, which are then taken apart.</summary>
-    private Joined Lateral(Joined left, PgFrom.Join join, List<Expression> lists, PgNamespace right, string alias, PgTerm? where)
+    private Joined Lateral(Joined left, PgFrom.Join join, List<Expression> lists, PgNamespace right, string alias, PgTerm? where, bool isOne = false)
     {
         var isPlain = join.On is null or PgTerm.Constant { Value: true };
         if (join.Kind.HasFlag(JoinKind.Right) || join.Using is not null || (join.Kind == JoinKind.Left && !isPlain))
             throw PgError.NotServed("this LATERAL join", "write ON true, and the condition within", join.At);
         var tested = Narrowing(left.Names, where, Whole);
         var inner = new SelectStatement(Lowered.ItemsOf(lists), left.Sources, _statement.Guards.OfRows(left.Sources, Conditions.All(tested)));
-        var rows = new LateralRows(inner, lists.Count, join.Kind == JoinKind.Left, alias) { Tested = tested.Count == PartsOf(where).Count() ? where : null };
+        var rows = new LateralRows(inner, lists.Count, join.Kind == JoinKind.Left, alias)
+        { Tested = tested.Count == PartsOf(where).Count() ? where : null, HasOnePartner = isOne };
         _statement.Laterals[rows.Rows] = rows;
         right = right.Optional(join.Kind == JoinKind.Left);
         var both = new Joined([Lowered.SourceOf(rows.Rows, alias)], left.Names.Through(alias, rows.HandOn).Beside(right));

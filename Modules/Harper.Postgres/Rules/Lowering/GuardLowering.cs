@@ -37,7 +37,7 @@ internal sealed class GuardLowering(PgLowering statement)
         };
     }
 
-    private static bool IsGrouped(SelectStatement query) => query is not { GroupBy: [], Having: null }
+    public static bool IsGrouped(SelectStatement query) => query is not { GroupBy: [], Having: null }
         || query.Items.SelectMany(item => item.Value.Parts()).OfType<Call>()
             .Any(call => call.Detail is not CallClauses { Over: not null } && Aggregates.Is(call));
 

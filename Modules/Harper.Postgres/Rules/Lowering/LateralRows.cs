@@ -14,15 +14,19 @@ internal sealed class LateralRows(SelectStatement left, int lists, bool keepsLef
     /// <summary>The WHERE of the statement, if all of it is tested on the left.</summary>
     public PgTerm? Tested { get; init; }
 
+    /// <summary>No row on the left has more than one partner, so the left can skip rows too.</summary>
+    public bool HasOnePartner { get; init; }
+
     public Provided Rows => field ??= new(scope => MadeRows.Expanded(left, lists, least: keepsLeft ? 1 : 0).Bind(scope));
 
-    /// <summary>Hands the page of a query on to the LATERAL joins with which its FROM begins.</summary>
-    public static void Page(SelectStatement query, PgTerm? where, PgLowering statement)
+    /// <summary>Hands the page of a query on to the LATERAL joins with which its FROM begins, and returns what is left of the query.</summary>
+    public static SelectStatement Page(SelectStatement query, PgTerm? where, PgLowering statement)
     {
-        if (query is not { Limit: > 0, GroupBy: [], Having: null, Distinct: false, DistinctOn: [], From: [{ Rows: { } first }, ..] }) return;
-        if (!statement.Laterals.TryGetValue(first, out var lateral) || query.From.Skip(1).Any(source => source.Join != JoinKind.Left)) return;
-        if (query.Items.SelectMany(item => item.Value.Parts()).OfType<Call>().Any(call => Aggregates.Is(call) || call.Detail is CallClauses)) return;
-        if ((where is null || ReferenceEquals(where, lateral.Tested)) && lateral.Paged(query) is { } paged) Page(paged, where, statement);
+        if (query is not { Limit: > 0, GroupBy: [], Having: null, Distinct: false, DistinctOn: [], From: [{ Rows: { } first }, ..] }) return query;
+        if (!statement.Laterals.TryGetValue(first, out var lateral) || query.From.Skip(1).Any(source => source.Join != JoinKind.Left)) return query;
+        return (where is null || ReferenceEquals(where, lateral.Tested))
+            && !query.Items.SelectMany(item => item.Value.Parts()).OfType<Call>().Any(call => Aggregates.Is(call) || call.Detail is CallClauses)
+            ? lateral.Paged(query, where, statement) : query;
     }
 
     /// <summary>Makes a value of the left a column of these rows, and returns its name.</summary>
@@ -33,16 +37,19 @@ internal sealed class LateralRows(SelectStatement left, int lists, bool keepsLef
         return name;
     }
 
-    private SelectStatement? Paged(SelectStatement query)
+    private SelectStatement Paged(SelectStatement query, PgTerm? where, PgLowering statement)
     {
+        if (!keepsLeft) return query;
         var order = new List<OrderTerm>();
         foreach (var term in query.OrderBy)
         {
-            if (OnLeft(term.Value is Literal { Value: double place } ? query.Items[(int)place - 1].Value : term.Value) is not { } value) return null;
+            if (OnLeft(term.Value is Literal { Value: double place } ? query.Items[(int)place - 1].Value : term.Value) is not { } value) return query;
             order.Add(term with { Value = value });
         }
 
-        return keepsLeft ? left = left with { OrderBy = order, Limit = query.Limit + query.Offset } : null;
+        var skipped = HasOnePartner && query.From.Count == 1 ? query.Offset : 0;
+        left = Page(left with { OrderBy = order, Limit = query.Limit + query.Offset - skipped, Offset = skipped }, where, statement);
+        return query with { Offset = query.Offset - skipped };
     }
 
     /// <summary>Null: the value needs more than the row on the left.</summary>
