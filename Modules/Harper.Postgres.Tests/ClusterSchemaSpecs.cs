@@ -131,7 +131,8 @@ public sealed class ClusterSchemaSpecs(Voters voters) : IClassFixture<Voters>
             ("day <= '2024-01-31' ORDER BY day", "where: {day: {le: \"2024-01-31\"}}, sort: {day: ASC}", "2 1"),
             ("clock > '10:00'", "where: {clock: {gt: \"10:00\"}}", "1"),
         ];
-        await Nodes[1].CallAsync(new Components.Application { ["config.yaml"] = "rest: true\ngraphql: true" }.Deployment("graph"));
+        await Nodes[1].CallAsync(Writing.WritingNode.Declaring("type graph @table @export { id: ID @primaryKey }")
+            .With("config.yaml", "rest: true\ngraphql: true\ngraphqlSchema:\n  files: schema.graphql").Deployment("graph"));
         await UntilAsync(Nodes[1], "SELECT count(*) FROM data.typed", "4");
         using var probe = await PgProbe.LogInAsync(Nodes[1].Address);
         List<string> wrong = [];
