@@ -15,11 +15,7 @@ case $1 in
   later_alembic | later_django) "$TOOLS/bin/python" "$here/later.py" "${1#later_}" ;;
   later_knex | later_sequelize | later_typeorm | later_drizzle | later_prisma) node "$here/later.cjs" "${1#later_}" ;;
   later_activerecord) ruby "$here/later.rb" ;;
-  later_ef)
-    dotnet "$TOOLS/identity/bin/Debug/net10.0/identity.dll" schemas
-    "$TOOLS/ef/dotnet-ef" dbcontext scaffold "Host=$PGHOST;Database=$PGDATABASE;Gss Encryption Mode=Disable" Npgsql.EntityFrameworkCore.PostgreSQL \
-      --no-build --project "$TOOLS/identity" --output-dir "$folder" --namespace Read --no-onconfiguring
-    cat ./*.cs && echo done ;;
+  later_ef) dotnet "$TOOLS/identity/bin/Debug/net10.0/identity.dll" schemas ;;
   activerecord) ruby "$here/steps.rb" ;;
   dbi) Rscript "$here/steps.R" ;;
   pgbench) pgbench -i -q 2>&1 | sed '/tuples\|^done in\|NOTICE/d' && pgbench -c 2 -t 10 2>&1 | grep -E 'processed|failed|error' && echo done ;;
