@@ -73,7 +73,7 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
     }
 
     [Fact]
-    public async Task The_records_should_take_over_when_a_holder_falls_behind_during_a_scan()
+    public async Task The_records_should_take_over_when_the_holders_fall_behind_during_a_scan()
     {
         foreach (var (sql, table) in Scans[..5].Select((sql, place) => (sql, Tables[place % 2])))
         {
@@ -83,7 +83,7 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
             looks /= 2;
             _beforePage = () =>
             {
-                if (Interlocked.Decrement(ref looks) == 0) RoutedCluster.Routed(Cluster[1], table).IsBehind = true;
+                if (Interlocked.Decrement(ref looks) == 0) Cluster.Nodes.ForEach(node => RoutedCluster.Routed(node, table).IsBehind = true);
             };
             try
             {
@@ -93,7 +93,8 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
             }
             finally
             {
-                (_beforePage, RoutedCluster.Routed(Cluster[1], table).IsBehind) = (null, false);
+                _beforePage = null;
+                Cluster.Nodes.ForEach(node => RoutedCluster.Routed(node, table).IsBehind = false);
             }
         }
     }

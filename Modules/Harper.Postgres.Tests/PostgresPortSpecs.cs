@@ -266,6 +266,19 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Equal("error 22000; ready I", await probe.AskAsync("SELECT sum(m) FROM far"));
     }
 
+    [Fact]
+    public async Task A_scan_in_blocks_should_not_pass_a_misfit_of_a_spread_table()
+    {
+        const string Found = "SELECT id FROM scanned WHERE n > 2000 AND s LIKE '%05%' AND s NOT LIKE '%w2_0%' AND s ILIKE '%W2%50' ORDER BY id";
+        await _node.CallAsync(new { operation = "create_table", table = "scanned", primary_key = "id", residency = new { replicateTo = 0 } });
+        var records = Enumerable.Range(1, 2100).Select(id => new { id, n = id, s = $"w{id}" });
+        await _node.CallAsync(new { operation = "insert", table = "scanned", records });
+        using var probe = await LogInAsync(_node.Address);
+        Assert.Equal("2050", await RowsAsync(probe, Found));
+        await OverHttpAsync("UPDATE scanned SET n = @[2050] WHERE id = 2050");
+        Assert.Equal("error 22000; ready I", await probe.AskAsync(Found));
+    }
+
     [Theory]
     [InlineData("grouped", "SELECT count(*) FROM grouped GROUP BY n")]
     [InlineData("kept", "SELECT count(*) FROM kept GROUP BY n HAVING count(*) > 1")]
