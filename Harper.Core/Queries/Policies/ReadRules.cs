@@ -15,6 +15,15 @@ internal class ReadRules
     /// <summary>For so many records a scan costs as much as one run of a sub-select.</summary>
     public virtual int RecordsPerRun => 20;
 
+    /// <summary>What seeking one of many keys costs.</summary>
+    public virtual double KeyCost => SearchCost;
+
+    /// <summary>What bringing a row to this node costs.</summary>
+    public virtual double SendCost => 0;
+
+    /// <summary>Keys must wait for each other, since a search for each would be a question to other nodes.</summary>
+    public virtual bool SeeksInBatches => false;
+
     public static ReadRules Of(TableDefinition table) => table.Residency is null ? Whole : table.IsRouted ? SpreadReadRules.Routed : SpreadReadRules.Partial;
 
     /// <summary>The cheapest plan with the answer of the plan of the rules.</summary>
@@ -32,6 +41,18 @@ internal class ReadRules
 
     /// <summary>How many records of the table match, if so many in this node's store do.</summary>
     public virtual double Estimate(IReadView view, TableStore store, double matches) => matches;
+
+    /// <summary>Whether the rows in this node's store stand for those of the table.</summary>
+    public virtual bool IsSample(TableStore store) => true;
+
+    /// <summary>The same for one attribute of such a store.</summary>
+    public virtual bool IsSample(TableStore store, string attribute) => true;
+
+    /// <summary>How many different values an attribute has in so many records of the table, if it has <paramref name="own"/> in this node's store.</summary>
+    public virtual double Values(TableStore store, string attribute, double own, double records) => own;
+
+    /// <summary>What each record of the table costs in a scan of these attributes.</summary>
+    public virtual double ScanCost(TableStore store, string[] attributes) => store.State.Columns.CostOfRow(attributes, store.Rows);
 
     /// <summary>Lets an index give the page of a statement over this table alone.</summary>
     public virtual SelectPlan Paged(SelectPlan plan, BoundSelect select) =>

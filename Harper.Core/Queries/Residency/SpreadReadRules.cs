@@ -12,6 +12,10 @@ internal class SpreadReadRules : ReadRules
 
     public override int RecordsPerRun => 200;
 
+    public override double SendCost => JoinCosts.Sent;
+
+    public override bool IsSample(TableStore store) => false;
+
     public override SearchPlan Plan(IReadView view, TableStore store, SearchQuery query, SearchPlan rule, StretchSizes sizes, bool readsOthers, bool maySurvey)
     {
         var ordinary = SpreadPlans.Choose(store, query, rule, sizes);
@@ -35,10 +39,41 @@ internal class SpreadReadRules : ReadRules
     /// <summary>The store has only this node's share of the rows.</summary>
     private sealed class OfShare : SpreadReadRules
     {
+        /// <summary>About so many holders look for each key, and pass each row.</summary>
+        private const int Asked = 2;
+
+        private const int Refinements = 16;
+
         /// <summary>A question and its answer for each node that is asked.</summary>
         public override double SearchCost => 4000;
 
         public override int RecordsPerRun => 4000;
+
+        public override double KeyCost => Asked * JoinCosts.Seek;
+
+        /// <summary>Rows come in blocks.</summary>
+        public override double SendCost => 1;
+
+        public override bool SeeksInBatches => true;
+
+        public override bool IsSample(TableStore store) => store.Rows > 0;
+
+        /// <summary>A node has the records of only some places.</summary>
+        public override bool IsSample(TableStore store, string attribute) =>
+            store.Table.Residency?.Rule is not { } rule || attribute != rule.By || !rule.Places.Any();
+
+        /// <summary>A share lacks the values whose few records all lie elsewhere. Of the attribute that places records it has only its part.</summary>
+        public override double Values(TableStore store, string attribute, double own, double records)
+        {
+            var (share, each) = (store.Rows / records, records / own);
+            if (share >= 1) return own;
+            if (attribute == store.Table.Residency?.Rule.By) return own / share;
+            for (var round = 0; round < Refinements; round++) each = records / own * (1 - Math.Pow(1 - share, each));
+            return records / Math.Max(1, each);
+        }
+
+        public override double ScanCost(TableStore store, string[] attributes) =>
+            Asked * base.ScanCost(store, store.Table.Routing is { } routing ? [.. attributes, HoldersColumn.NameOf(routing.Layout)] : attributes);
 
         public override double Estimate(IReadView view, TableStore store, double matches) =>
             view.Count(store.Table, exact: false) * (store.Rows > 0 ? matches / store.Rows : 0.1);

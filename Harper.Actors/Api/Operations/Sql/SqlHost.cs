@@ -74,8 +74,8 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     public double NextRandom() => Random.Shared.NextDouble();
 
     public IAsyncEnumerable<VisibleRecord> SearchAsync(DatabaseName database, TableName table, SearchQuery query) =>
-        Shares is not null && Open(database, table).Definition.Residency is not null ? throw Core.Sql.Sharing.HolderHost.Refusal()
-            : new FoundRecords(session, Open(database, table), query, _cancellation);
+        Shares is not null && !Open(database, table).Definition.Allows(Core.Schema.TableFeature.IndexAlone)
+            ? throw Core.Sql.Sharing.HolderHost.Refusal() : new FoundRecords(session, Open(database, table), query, _cancellation);
 
     ValueTask<VisibleRecord?> ISqlNode.FindAsync(DatabaseName database, TableName table, KeyName key) =>
         session.FindAsync(Open(database, table), key, _cancellation);

@@ -10,12 +10,6 @@ internal static class JoinCosts
     /// <summary>A row that passes a join within a block, one that waits for the other side, and a record that another node sends.</summary>
     public const double InBlock = 0.5, Wait = 3, Sent = 20;
 
-    /// <summary>A row that the holders of a routed table send in a block.</summary>
-    public const double SentInBlock = 1;
-
-    /// <summary>About so many holders look for each key, and pass each row.</summary>
-    public const double Asked = 2;
-
     /// <summary>In a large table a search costs so many times more, since its records lie far apart.</summary>
     public const double Scattered = 3;
 
@@ -32,8 +26,8 @@ internal static class JoinCosts
     public static double Search(BoundTable table) => ReadRules.Of(table.Definition).SearchCost;
 
     /// <summary>Seeking one of many keys. Those for a routed table travel together.</summary>
-    public static double Key(BoundTable table) => table.Definition.IsRouted ? Asked * Seek : Search(table);
+    public static double Key(BoundTable table) => ReadRules.Of(table.Definition).KeyCost;
 
     /// <summary>Bringing a row to this node.</summary>
-    public static double Sending(BoundTable table) => table.Definition.IsRouted ? SentInBlock : table.Definition.Residency is null ? 0 : Sent;
+    public static double Sending(BoundTable table) => ReadRules.Of(table.Definition).SendCost;
 }

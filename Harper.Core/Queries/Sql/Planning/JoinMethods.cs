@@ -1,4 +1,5 @@
 using Harper.Core.Schema;
+using Harper.Core.Search;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
@@ -60,7 +61,7 @@ internal static class JoinMethods
         // Rows that wait are counted, and their keys are then sought only if that still pays.
         var cost = left * each * JoinCosts.Scattered;
         var waits = left is > LeastWaiting and < MostWaiting && !mayEndEarly && table.Definition.Allows(TableFeature.IndexAlone);
-        yield return table.Definition.IsRouted ? Way(JoinMethod.LeftFirst, cost + JoinCosts.Search(table)) with { SeeksKeys = true }
+        yield return ReadRules.Of(table.Definition).SeeksInBatches ? Way(JoinMethod.LeftFirst, cost + JoinCosts.Search(table)) with { SeeksKeys = true }
             : waits ? Way(JoinMethod.LeftFirst, cost) : step with { Cost = cost, Lookup = (field, value) };
 
         JoinStep Way(JoinMethod method, double cost) => step with { Method = method, Cost = cost, Lookup = null };

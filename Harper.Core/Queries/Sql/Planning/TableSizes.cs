@@ -18,7 +18,7 @@ internal readonly record struct TableSize(double Records, double Rows, double Re
 /// <summary>Estimates rows, different values and costs for one statement: by counts and indexes, and for large joins by samples.</summary>
 internal sealed class TableSizes(SqlRun run)
 {
-    private const int LargeRecords = 2048, FewRecords = 64, MostRemembered = 256, Refinements = 16;
+    private const int LargeRecords = 2048, FewRecords = 64, MostRemembered = 256;
 
     /// <summary>The share of the rows that a condition is taken to keep if nothing is known of it.</summary>
     private const double UnknownShare = 1d / 3;
@@ -86,19 +86,11 @@ internal sealed class TableSizes(SqlRun run)
     private IReadView ViewOf(BoundTable table) => run.Host.Scope.View(table.Source.Database);
 
     /// <summary>Of a routed table it has this node's share, which stands for all.</summary>
-    private TableStore? StoreOf(BoundTable table) => IsLocal(table) ? ViewOf(table).StoreOf(table.Definition)
-        : table.Definition.IsRouted && ViewOf(table).StoreOf(table.Definition) is { Rows: > 0 } share ? share : null;
+    private TableStore? StoreOf(BoundTable table) =>
+        table.Rows is null && ViewOf(table).StoreOf(table.Definition) is { } store && ReadRules.Of(table.Definition).IsSample(store) ? store : null;
 
-    /// <summary>A share lacks the values whose few records all lie elsewhere. Of the attribute that places records it has only its part.</summary>
-    private double ValuesOfAll(BoundTable table, TableStore store, string attribute)
-    {
-        var (own, records) = (TableSample.Of(store).Values(store, attribute), Records(table));
-        if (!table.Definition.IsRouted || store.Rows >= records) return own;
-        var (share, each) = (store.Rows / records, records / own);
-        if (attribute == table.Definition.Residency!.Rule.By) return own / share;
-        for (var round = 0; round < Refinements; round++) each = records / own * (1 - Math.Pow(1 - share, each));
-        return records / Math.Max(1, each);
-    }
+    private double ValuesOfAll(BoundTable table, TableStore store, string attribute) =>
+        ReadRules.Of(table.Definition).Values(store, attribute, TableSample.Of(store).Values(store, attribute), Records(table));
 
     /// <summary>A SELECT may be planned several times, and each look into an index costs more than all the rest of a plan.</summary>
     private double Found(TablePlan plan, SearchCondition condition)
@@ -112,10 +104,8 @@ internal sealed class TableSizes(SqlRun run)
     {
         if (StoreOf(table) is not { } store || !ColumnScan.Pays(store.Rows)) return JoinCosts.Scan;
         var attributes = table.Slots.Keys.Where(name => name != table.Definition.PrimaryKey).Order(StringComparer.Ordinal).ToArray();
-        if (table.Definition.Routing is { IsRouted: true, Layout: var layout }) attributes = [.. attributes, HoldersColumn.NameOf(layout)];
         var scan = $"{table.Source.Database}/{table.Source.Table}/{string.Join('/', attributes)}";
-        return _scans.TryGetValue(scan, out var cost) ? cost
-            : _scans[scan] = store.State.Columns.CostOfRow(attributes, store.Rows) * (IsLocal(table) ? 1 : JoinCosts.Asked);
+        return _scans.TryGetValue(scan, out var cost) ? cost : _scans[scan] = ReadRules.Of(table.Definition).ScanCost(store, attributes);
     }
 
     /// <summary>The rows that pass a table's conditions, by its sample. Where hardly any of that pass, the conditions are taken for independent.</summary>
@@ -146,9 +136,7 @@ internal sealed class TableSizes(SqlRun run)
     {
         var fields = condition.Parts().OfType<Field>().DistinctBy(field => field.Slot).ToArray();
         if (fields.Length == 0 || Array.Exists(fields, field => store.Table.Find(field.Name) is null)) return null;
-
-        // A share is no sample for the attribute that places its records.
-        if (store.Table.Residency?.Rule is { By: { } by } rule && rule.Places.Any() && Array.Exists(fields, field => field.Name == by)) return null;
+        if (!Array.TrueForAll(fields, field => ReadRules.Of(store.Table).IsSample(store, field.Name))) return null;
         if (condition.Parts().Any(part => part is Call { Detail: not (null or SubSelect { Answer: not null }) } or Call { Name: KindFunctions.Part }))
             return null;
         var lanes = new ScannedLanes([.. fields.Select(field => sample.Column(store, field.Name))], [.. fields.Select(field => field.Slot)], withTexts: null);
