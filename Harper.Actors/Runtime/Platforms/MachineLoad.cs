@@ -28,10 +28,10 @@ internal static class MachineLoad
 
     private static (long Idle, long All) Ticks()
     {
-        if (!OperatingSystem.IsLinux()) return default;
         try
         {
-            var columns = File.ReadLines("/proc/stat").FirstOrDefault("").Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1).Take(8);
+            var sums = Platform.Current.ReadMachineFile("/proc/stat").FirstOrDefault("");
+            var columns = sums.Split(' ', StringSplitOptions.RemoveEmptyEntries).Skip(1).Take(8);
             long[] ticks = [.. columns.Select(column => long.TryParse(column, CultureInfo.InvariantCulture, out var count) ? count : 0)];
             return ticks is [_, _, _, var idle, var waitingForDisk, ..] ? (idle + waitingForDisk, ticks.Sum()) : default;
         }

@@ -45,6 +45,14 @@ public sealed class WriterLoadSpecs
         Assert.True(Commits(100, everyMs: 1, writes: 1, coreShare: 0.5).HasRoom(streams: 1));
     }
 
+    [Fact]
+    public void A_node_that_is_idle_or_writes_rarely_should_need_no_look_at_its_machine()
+    {
+        Assert.True(_load.IsSlight);
+        Assert.False(Commits(1000, everyMs: 10, writes: 1).IsSlight);
+        Assert.True(Commits(1000, everyMs: 100, writes: 1).IsSlight);
+    }
+
     private WriterLoad Commits(double forMs, double everyMs, int writes, int others = 0, double coreShare = 0)
     {
         for (var end = _now + forMs; _now < end;)

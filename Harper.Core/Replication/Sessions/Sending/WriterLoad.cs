@@ -29,6 +29,9 @@ internal readonly record struct WriterLoad
     /// <summary>Transactions come so fast that a peer should sync several at once.</summary>
     public bool IsBrisk { get; private init; }
 
+    /// <summary>Writes are so few that their messages burden no machine.</summary>
+    public bool IsSlight => OwnPerMs < FewPerMs;
+
     private Tally Present { get; init; }
 
     private double BusyShare { get; init; }
