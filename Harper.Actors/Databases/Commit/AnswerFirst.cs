@@ -27,6 +27,9 @@ internal static class AnswerFirst
     public static void End()
     {
         (var readers, _readers, _isOwed) = (_readers, default, false);
-        readers.WakeAndSend();
+
+        // The answer to another client may end here while this thread writes a group, and a stream would hold up the database.
+        if (WritersTurn.IsCurrent) readers.Wake();
+        else readers.WakeAndSend();
     }
 }
