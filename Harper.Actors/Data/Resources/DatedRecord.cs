@@ -26,7 +26,7 @@ internal static class DatedRecord
         using (var view = table.Database.OpenView())
         {
             if (view.ReadRow(table.Definition, key) is not { } row || row.Latest.Version != version
-                || !RecordDates.ShowsEveryChange(row, table.Definition, table.Database.Engine.Positions)) return true;
+                || !RecordDates.ShowsEveryChange(row, table.Definition, table.Database.Engine.Readable)) return true;
         }
 
         return version >= date && OnlyChange(table, key, date) != version;

@@ -11,8 +11,8 @@ using Harper.Core.TransactionLog;
 namespace Harper.Core.Commit;
 
 /// <summary>
-/// The engine of one database. It owns the store. One thread commits, and readers see a commit only once its batch is durable. When the store fails, the engine
-/// stops; recovering or the next opening reads from the disk what was written.
+/// The engine of one database. It owns the store. One thread commits, and positions and log show a commit only once its batch is durable. When the store fails,
+/// the engine stops; recovering or the next opening reads from the disk what was written.
 /// </summary>
 public sealed class DatabaseEngine : IDatabaseEngine
 {

@@ -59,6 +59,8 @@ public sealed record EventId(ImmutableDictionary<NodeName, double> Seen)
     internal bool HasPart(Stamp transaction, int index) => Parts.TryGetValue(transaction, out var last) && index <= last;
 
     /// <summary>Whether a row has a change that the log has yet to show. One beyond the vector was merged without the log, or came in no order.</summary>
+    /// <param name="row">As a reader has seen it, which may be before its sync.</param>
+    /// <param name="positions">Those that cover whatever a reader has seen.</param>
     internal bool AwaitsMoreOf(Row row, ReplicationPositions positions)
     {
         return !HasAllOf(row) && (IsToCome(row.Base) || row.Patched.Any(patched => IsToCome(patched.Stamp)) || row.Adds.Any(add => IsToCome(add.Stamp)));

@@ -51,8 +51,9 @@ internal sealed class DatabaseFollower(BucketParts parts, bool isInPlace)
     /// <param name="mark">That of the last segment.</param>
     public async Task<Followed> ReadAsync(IDatabaseHandle database, DatabaseHead? before, double mark, int mostBytes)
     {
-        // A write that has its version already must be in this segment.
-        if (database.HasLocalWrites) await database.CommitAsync(new CommitRequest.Positions([])).ConfigureAwait(false);
+        // A write that has its version already must be in this segment, and so must a peer's change that readers have seen.
+        if (database.HasLocalWrites || database.Engine.Unsynced is not null)
+            await database.CommitAsync(new CommitRequest.Positions([])).ConfigureAwait(false);
         if (before is not null && Continues(database, before))
         {
             var read = await ReadOnAsync(database, before, mostBytes).ConfigureAwait(false);

@@ -217,6 +217,6 @@ internal sealed class Publication
         var database = broker.Databases.Find(Table.Database);
         using var view = database?.OpenView();
         if (view?.Catalog.Find(Table.Name) is not { } table || view.ReadRow(table, key) is not { } row) return false;
-        return !IsAlone(row) && !_beforeTransaction!.After(Transaction!).Seen.AwaitsMoreOf(row, database!.Engine.Positions);
+        return !IsAlone(row) && !_beforeTransaction!.After(Transaction!).Seen.AwaitsMoreOf(row, database!.Engine.Readable);
     }
 }

@@ -60,7 +60,7 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
                         var comparing = ComparisonRules.Of(table).CompareAsync(database, table, peer, peers, Spread, inStep, cancellation);
                         if (comparing is null) continue;
                         var verdict = await comparing.ConfigureAwait(false);
-                        Count(database.Name, table.Name, verdict, wasQuiet: database.Engine.Positions.Head == head);
+                        Count(database.Name, table.Name, verdict, wasQuiet: database.Engine.Readable.Head == head);
                         verdicts.Add((database.Name, table.Name, verdict));
                     }
 
@@ -106,7 +106,7 @@ public sealed partial class DatabaseComparison(IDatabaseDirectory databases, IVe
             {
                 var head = database.Engine.Positions.Head;
                 var verdict = await new TableComparison(database, table, peer, peers).WithoutMergingAsync(cancellation).ConfigureAwait(false);
-                Count(database.Name, table, verdict, wasQuiet: database.Engine.Positions.Head == head);
+                Count(database.Name, table, verdict, wasQuiet: database.Engine.Readable.Head == head);
                 verdicts.Add((database.Name, table, verdict));
             }
         }

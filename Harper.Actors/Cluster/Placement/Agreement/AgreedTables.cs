@@ -142,7 +142,7 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     {
         var proposal = Proposal.Of(catalog, split.ByCluster);
         proposal.RefuseBeside(OlderMembers);
-        if (proposal.ChangesSchema) proposal = proposal with { Request = proposal.Request with { After = database.Engine.Positions.Head } };
+        if (proposal.ChangesSchema) proposal = proposal with { Request = proposal.Request with { After = database.Engine.Readable.Head } };
         RefuseUnshared(catalog, proposal);
         if (database.RefusesWrites is { } full) return new CommitResult.Rejected(CommitRejection.NoRoom, $"Database '{database.Name}' takes no writes: {full}");
         if (split is { WritesHere: false, Here: { } checks } && await database.CommitAsync(checks).ConfigureAwait(false) is CommitResult.Rejected unmet)

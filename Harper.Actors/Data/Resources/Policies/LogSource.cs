@@ -113,7 +113,7 @@ internal sealed class LogSource(SubscribedQuery query, Subscriber subscriber) : 
 
     public override Row? RowOf(SubscribedQuery.Reading reading, in FedChange fed) => reading.View.ReadRow(reading.Definition, fed.Change.Key);
 
-    public override bool AwaitsMoreOf(Row row, Stamp change) => _feed!.Seen.AwaitsMoreOf(row, Positions);
+    public override bool AwaitsMoreOf(Row row, Stamp change) => _feed!.Seen.AwaitsMoreOf(row, query.Table.Database.Engine.Readable);
 
     private sealed class Sorter(SubscribedQuery first, ReplicationPositions start)
         : ChangeSorter(first, LogPlace.AtEnd(start) with { Seen = new(start.Through) })
