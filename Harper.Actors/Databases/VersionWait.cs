@@ -7,12 +7,21 @@ namespace Harper.Actors.Databases;
 /// <summary>The one way to wait until a database has something, whether a stream, a copy or a decision of the cluster brings it.</summary>
 internal static class VersionWait
 {
+    /// <summary>A sync takes milliseconds. One that takes longer hangs or has failed, and reads go on without it.</summary>
+    private static readonly TimeSpan SyncPatience = TimeSpan.FromSeconds(1);
+
     /// <summary>The version up to which the database has all changes of an origin.</summary>
     public static double VersionOf(this IDatabaseHandle database, NodeName origin) => database.Engine.Positions.Through.GetValueOrDefault(origin);
 
     /// <returns>False: the patience ended first.</returns>
     public static ValueTask<bool> WaitForVersionAsync(this IDatabaseHandle database, Stamp stamp, TimeSpan patience, CancellationToken cancellation) =>
         database.WaitUntilAsync(() => database.VersionOf(stamp.Origin) >= stamp.Version, patience, cancellation);
+
+    /// <summary>Waits until the positions and the engine's log have the changes of peers that readers have seen before their sync.</summary>
+    public static ValueTask<bool> WaitForShownAsync(this IDatabaseHandle database, CancellationToken cancellation) =>
+        database.Engine.Unsynced is { } shown
+            ? database.WaitUntilAsync(() => database.Engine.Positions.Head >= shown.Head || database.RefusesWrites is not null, SyncPatience, cancellation)
+            : new(true);
 
     /// <param name="isReached">Is asked at once and after each commit, so it must depend on the database alone.</param>
     /// <returns>False: the patience ended first.</returns>

@@ -58,6 +58,7 @@ public sealed class BackupSpecs : IAsyncDisposable
         await Wait.UntilAsync(async () => await VisitsAsync(_peer) == "4", "the peer has both additions");
         await UntilEqualAsync(written - 2);
         var data = _peer.Databases.Find(DatabaseName.Data)!;
+        await data.CommitAsync(new CommitRequest.Sync());
         await data.CommitAsync(new CommitRequest.Settle(data.LogEnd));
         await _node.StopAsync();
         (code, output, error) = await HarperCommand.RunAsync(_node.Root, "restore", file);

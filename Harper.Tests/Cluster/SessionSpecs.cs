@@ -32,7 +32,7 @@ public sealed class SessionSpecs : ClusterSpecBase
         await Wait.UntilAsync(() => again.Has("dog", 59) && !again.Has("dog", 1) && !again.Has("dog", 10), "everything missed arrives, deletes included");
         await SameAsync("dog");
         // What comes by the log is logged; what is copied is not.
-        var entries = again.Databases.Find(DatabaseName.Data)!.Engine.ReadLog(0, int.MaxValue).Transactions;
+        var entries = await LogOfAsync(again);
         Assert.InRange(entries.Count(entry => entry.Stamp.Origin.Value == a.Name), 51, 52);
     }
 
@@ -88,6 +88,15 @@ public sealed class SessionSpecs : ClusterSpecBase
         await SameAsync("dog");
     }
 
+    /// <summary>The log once it has all that can be read.</summary>
+    private static async Task<Harper.Core.TransactionLog.LoggedTransaction[]> LogOfAsync(ClusterNode node)
+    {
+        var engine = node.Databases.Find(DatabaseName.Data)!.Engine;
+        var seen = engine.Readable.Head;
+        await Wait.UntilAsync(() => engine.Positions.Head >= seen, "what can be read is synced");
+        return [.. engine.ReadLog(0, int.MaxValue).Transactions];
+    }
+
     private static Harper.Core.Positions.CopyCursor? CopyOf(ClusterNode node) => node.Databases.Find(DatabaseName.Data)?.Engine.Positions.Copy;
 
     [Fact]
@@ -101,7 +110,7 @@ public sealed class SessionSpecs : ClusterSpecBase
 
         foreach (var node in Nodes)
         {
-            var entries = node.Databases.Find(DatabaseName.Data)!.Engine.ReadLog(0, int.MaxValue).Transactions;
+            var entries = await LogOfAsync(node);
             Assert.Equal(entries.Length, entries.Select(entry => entry.Stamp).Distinct().Count());
             Assert.InRange(entries.Count(entry => entry.Stamp.Origin.Value == a.Name), 28, 29);
         }

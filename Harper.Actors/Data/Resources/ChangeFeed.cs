@@ -17,6 +17,9 @@ internal sealed class ChangeFeed : IChangeFeed
     private readonly SubscribedQuery _query;
     private readonly Queue<WaitingEntry> _waiting = new();
     private readonly long _begun = Environment.TickCount64;
+
+    /// <summary>The reader's records hold the log up to here, although its end was not synced yet.</summary>
+    private readonly double _shownTo;
     private LooseMarks _loose;
     private int _index;
 
@@ -29,6 +32,7 @@ internal sealed class ChangeFeed : IChangeFeed
     public ChangeFeed(SubscribedQuery query, ReplicationPositions positions, EventId? place)
     {
         (var database, _query) = (query.Table.Database, query);
+        _shownTo = (database.Engine.Unsynced ?? database.Engine.Positions).Head;
         Seen = place is null ? new EventId(positions.Through) : place with { Loose = null };
         Position = IsOwn(place, positions) ? place!.Marks!.Position : positions.Head;
         _loose = place is { Loose: { Since: > 0 } loose, Marks: { } marks }
@@ -125,7 +129,7 @@ internal sealed class ChangeFeed : IChangeFeed
                 }
 
                 if (SkipsRecords || !(logged.IsApplied || logged.IsStub) || !_query.Concerns(logged.Change)) continue;
-                if ((isNew && logged.IsApplied ? Seen.HasPart(stamp, _index) : Seen.Has(stamp, _index)) || IsInFirstView(logged, stamp)) continue;
+                if ((isNew && logged.IsApplied ? Seen.HasPart(stamp, _index) : Seen.Has(stamp, _index)) || IsInFirstView(logged, transaction)) continue;
                 found = new FedChange(logged.Change with { Key = new(logged.Change.Key.Span.ToArray()) }, stamp, transaction.Position, logged.IsStub);
             }
 
@@ -157,9 +161,11 @@ internal sealed class ChangeFeed : IChangeFeed
         : transaction.Position > Position ? !Seen.HasPart(transaction.Stamp, _index) : !Seen.Has(transaction.Stamp, _index);
 
     /// <summary>Changes become visible in the order of the log, so the view lacks all that follow the first one it lacks.</summary>
-    private bool IsInFirstView(in LoggedChange logged, Stamp stamp)
+    private bool IsInFirstView(in LoggedChange logged, LoggedTransaction transaction)
     {
         if (_firstView?.Catalog.Find(logged.Change.Table) is not { } table) return false;
+        if (transaction.Position <= _shownTo) return true;
+        var stamp = transaction.Stamp;
         if (_firstView.ReadRow(table, logged.Change.Key) is { } row && (stamp <= row.Base || FedChange.IsIn(row, stamp))) return true;
         if (logged.IsApplied) Dispose();
         return false;

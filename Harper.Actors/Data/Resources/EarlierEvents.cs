@@ -1,3 +1,4 @@
+using Harper.Actors.Databases;
 using Harper.Core.Messages;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
@@ -21,6 +22,7 @@ internal static class EarlierEvents
     public static async Task<LogPlace> PlaceAsync(SubscribedQuery query, int count, bool withChanges, CancellationToken cancellation)
     {
         Check(count);
+        await query.Table.Database.WaitForShownAsync(cancellation).ConfigureAwait(false);
         var (engine, began) = (query.Table.Database.Engine, query.Definition.Began);
         using var session = query.Reader.Beside();
         var table = new Data.TableAccess(query.Table.Database, query.Definition, session.Caller);

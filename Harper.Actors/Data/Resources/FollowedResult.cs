@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Harper.Actors.Databases;
 using Harper.Actors.Subscribers;
 using Harper.Actors.TransactionLog;
 using Harper.Core.Keys;
@@ -208,6 +209,7 @@ internal sealed class FollowedResult : IDisposable
     private async ValueTask<SubscribedQuery.Reading> StartAsync(EventId? place)
     {
         await _source.Ready.WaitAsync(_cancellation).ConfigureAwait(false);
+        await _query.Table.Database.WaitForShownAsync(_cancellation).ConfigureAwait(false);
         if (_watch is not null) await _watch.BeginRunAsync(_cancellation).ConfigureAwait(false);
         _source.Start(place);
         return BeginPass();

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Actors.Data;
+using Harper.Actors.Databases;
 using Harper.Actors.Resources;
 using Harper.Core.Identity;
 using Harper.Core.Messages;
@@ -45,6 +46,7 @@ internal sealed class MessageOperations(DataAccess data) : IOperationFamily
         var query = new SubscribedQuery(session, table, RecordQuery.Everything, PublishedList.KeyOf(call.Fields, table.Definition), asked.Prefix);
         string? warning = null;
         query.Warn = text => warning = text;
+        await table.Database.WaitForShownAsync(cancellation).ConfigureAwait(false);
         var start = asked.After is { } after
             ? PlaceOf(after)
             : await EarlierEvents.PlaceAsync(query, asked.PreviousCount, withChanges: false, cancellation).ConfigureAwait(false);

@@ -23,6 +23,7 @@ internal sealed class LogAnswer(IDatabaseHandle database, LogArguments arguments
 
     public async ValueTask WriteAsync(Utf8JsonWriter json, CancellationToken cancellation)
     {
+        await database.WaitForShownAsync(cancellation).ConfigureAwait(false);
         var all = Routed is null
             ? LogWalk.Of(database, arguments.Table, arguments.From, arguments.To).ToAsyncEnumerable()
             : LogWalk.Of(Routed, arguments.From, arguments.To, cancellation);

@@ -20,7 +20,7 @@ internal static class LogWalk
         var after = Math.BitDecrement(Math.Max(from, double.Epsilon));
         while (true)
         {
-            var stretch = database.ReadLog(after, StretchBytes);
+            var stretch = database.Engine.ReadLog(after, StretchBytes);
             foreach (var transaction in stretch.Transactions)
             {
                 if (transaction.Stamp.Version < from || transaction.Stamp.Version > to) continue;
