@@ -78,6 +78,24 @@ public sealed class StoredSurveySpecs : IDisposable
         Assert.Equal((ValueKinds.Numbers | ValueKinds.Missing, null), Reopened());
     }
 
+    [Fact]
+    public void Searches_should_keep_a_survey_while_a_check_of_kinds_renews_it()
+    {
+        _database.Write(Records.Insert("k2", ("a", "text")));
+        _database.Write(Records.Update("k2", ("a", 2)));
+        using var earlier = _database.Engine.OpenView(_database.Now);
+        _database.Write(Records.Insert("k3", ("a", 3)));
+        Assert.Equal(KindVerdict.TooEarly, Check(earlier));
+        Assert.True(Known("a")?.Has(ValueKinds.Texts));
+
+        using var later = _database.Engine.OpenView(_database.Now);
+        Assert.Equal(KindVerdict.Fits, Check(later));
+        _database.Write(Records.Insert("k4", ("a", true)));
+        Assert.Equal((ValueKinds.Numbers | ValueKinds.Missing | ValueKinds.Booleans, 1), Reopened());
+
+        KindVerdict Check(IReadView view) => KindCheck.Step(view.StoreOf(_database.Table)!, [new KindCheck("a", ValueKinds.Texts)])[0];
+    }
+
     private void Survey(string attribute)
     {
         using var view = _database.Engine.OpenView(_database.Now);

@@ -49,12 +49,13 @@ internal readonly record struct KindCheck(string Attribute, ValueKinds Foreign)
         if (store.Table.Find(Attribute) is not { } attribute) return KindVerdict.Doubted;
         var surveys = store.State.Surveys;
 
-        // A survey forgets no kind, and the value may have been corrected since.
-        if (surveys.Known(attribute, store.Commits) is { HasChanged: true } old && old.Has(Foreign)) surveys.Forget(old);
-        if (surveys.Begin(attribute, store.Table) is not { } survey) return KindVerdict.Doubted;
+        // A survey forgets no kind, and the value may have been corrected since. Searches keep the old one until the new one is complete.
+        var survey = surveys.Known(attribute, store.Commits) is { HasChanged: true } old && old.Has(Foreign)
+            ? surveys.Renew(old, store.Table) : surveys.Begin(attribute, store.Table);
+        if (survey is null) return KindVerdict.Doubted;
         if (survey.Since > store.Commits) return KindVerdict.TooEarly;
         if (!hasRead)
-            foreach (var _ in surveys.Advance(store, [attribute], RowsOfStep)) hasRead = true;
+            foreach (var _ in surveys.Read(store, [survey], RowsOfStep)) hasRead = true;
         var isComplete = survey.IsComplete;
         return survey.Has(Foreign) ? KindVerdict.Doubted : isComplete ? KindVerdict.Fits : KindVerdict.Unfinished;
     }

@@ -103,11 +103,14 @@ internal sealed class TableSurveys
     /// <summary>Only the committer has the newest definition.</summary>
     public void ForgetOthersThanOf(TableDefinition table) => Keep(survey => survey.IsOf(table));
 
-    /// <summary>Begins a survey that takes the place of a complete one at its end.</summary>
-    public void Renew(AttributeSurvey old, TableDefinition table)
+    /// <summary>Begins or finds the survey that takes the place of a complete one at its end. Null: the attribute has none any more.</summary>
+    public AttributeSurvey? Renew(AttributeSurvey old, TableDefinition table)
     {
         lock (_lock)
-            if (Array.FindLast(_all, survey => survey.IsOf(old.Attribute)) == old && table.Find(old.Attribute.Name) is { } attribute) Append(attribute, table);
+        {
+            var last = Array.FindLast(_all, survey => survey.IsOf(old.Attribute));
+            return last == old && table.Find(old.Attribute.Name) is { } attribute ? Append(attribute, table) : last;
+        }
     }
 
     /// <summary>Null: there is no room. Attributes without an index have room of their own, so that they displace none that a plan needs.</summary>
@@ -147,10 +150,8 @@ internal sealed class TableSurveys
         return Array.TrueForAll(open, survey => survey.IsComplete) ? null : read;
     }
 
-    private static bool HasOrder(AttributeDefinition attribute) => attribute.Indexed || attribute.IsPrimaryKey;
-
-    /// <summary>One pass serves all surveys, from the place of the one that is farthest behind.</summary>
-    private IEnumerable<bool> Read(TableStore store, IEnumerable<AttributeSurvey> wanted, long rows)
+    /// <summary>One pass serves all these surveys, from the place of the one that is farthest behind.</summary>
+    public IEnumerable<bool> Read(TableStore store, IEnumerable<AttributeSurvey> wanted, long rows)
     {
         AttributeSurvey[] taken = [.. wanted.Where(survey => !survey.IsComplete && survey.Since <= store.Commits && survey.TryTake())];
         if (taken.Length == 0) yield break;
@@ -181,6 +182,8 @@ internal sealed class TableSurveys
             }
         }
     }
+
+    private static bool HasOrder(AttributeDefinition attribute) => attribute.Indexed || attribute.IsPrimaryKey;
 
     private void TurnTo(long commit)
     {
