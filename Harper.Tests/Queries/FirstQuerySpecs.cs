@@ -2,6 +2,7 @@ using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
+using Harper.Core.Search;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -94,6 +95,17 @@ public sealed class FirstQuerySpecs(FirstQuerySpecs.Items items) : IClassFixture
         using var view = database.Engine.OpenView(database.Now);
         var known = view.StoreOf(database.Table)!.State.Surveys.Known(database.Table.Find("a")!, long.MaxValue);
         Assert.Equal(ValueKinds.Numbers | ValueKinds.Texts | ValueKinds.Unsure, known?.Kinds);
+    }
+
+    [Fact]
+    public void A_plan_that_is_only_looked_at_should_drop_no_survey()
+    {
+        using var database = new TestDatabase();
+        database.Write([.. Enumerable.Range(0, TableSurveys.LeastRows).Select(id => Records.Insert($"k{id}", ("a", id)))]);
+        database.Write(Records.Update("k0", ("a", null)));
+        using var view = database.Engine.OpenView(database.Now);
+        CostPlanner.Plan(view, database.Table, new SearchQuery(null) { Sort = [new SortTerm(["a"], Descending: false)], Offset = 8000 });
+        Assert.NotNull(view.StoreOf(database.Table)!.State.Surveys.Known(database.Table.Find("a")!, long.MaxValue));
     }
 
     private async Task<double> ReadAsync(string sql) => (await items.Node.Sql.CallAsync($"EXPLAIN ANALYZE {sql}")).Body![0]!["read"]!.GetValue<double>();

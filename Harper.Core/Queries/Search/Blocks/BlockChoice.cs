@@ -20,7 +20,7 @@ internal static class BlockChoice
     {
         if (!table.Allows(TableFeature.IndexAlone) || view.StoreOf(table) is not { } store) return false;
         var each = store.State.Columns.CostOfRow(counting.Condition?.Attributes ?? [], store.Rows);
-        if (each <= KeptColumns.KeptCost || CostPlanner.Plan(view, table, counting, readsOthers: false, maySurvey: false)
+        if (each <= KeptColumns.KeptCost || CostPlanner.Plan(view, table, counting)
             is not { Path: AccessPath.Entries entries, Filter: null, Estimate: { } found }) return false;
         var walking = (entries.IsComplement ? store.Rows - found : found) * EntryCost;
         if (walking >= each * store.Rows) return false;

@@ -15,7 +15,8 @@ internal static class CostPlanner
     /// <summary>A survey that speaks against an index is made anew when searches have lost the time of so many scans to it.</summary>
     private const int ScansBeforeNewSurvey = 20;
 
-    public static SearchPlan Plan(IReadView view, TableDefinition table, SearchQuery query) => Plan(view, table, query, readsOthers: false, maySurvey: true);
+    /// <summary>For a caller that only looks at the plan, and would finish no survey.</summary>
+    public static SearchPlan Plan(IReadView view, TableDefinition table, SearchQuery query) => Plan(view, table, query, readsOthers: false, maySurvey: false);
 
     /// <param name="readsOthers">Related records may lie on other nodes.</param>
     public static SearchPlan Plan(IReadView view, TableDefinition table, SearchQuery query, bool readsOthers, bool maySurvey)
