@@ -30,8 +30,8 @@ internal sealed class SurveyKeeping(TableState table)
     /// <summary>No stored row has a value of this new attribute.</summary>
     public void NoteAbsent(CommitGroup group, AttributeDefinition attribute)
     {
-        if (table.Rows > AttributeSurvey.MaxOddKeys && _made.Count < 2 * TableSurveys.UsualSurveys && !table.StoredShapes.MayName(attribute.Name))
-            Make(group, attribute).CompleteAsAbsent();
+        if (!Threshold.OddKeys.IsExceeded(table.Rows, AttributeSurvey.MaxOddKeys) || _made.Count >= 2 * TableSurveys.UsualSurveys) return;
+        if (!table.StoredShapes.MayName(attribute.Name)) Make(group, attribute).CompleteAsAbsent();
     }
 
     /// <summary>Other values will be read under these names.</summary>
