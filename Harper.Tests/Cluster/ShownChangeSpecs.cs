@@ -3,8 +3,10 @@ using System.Text.Json;
 using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
+using Harper.Actors.Operations.Logs;
 using Harper.Actors.Resources;
 using Harper.Core.Identity;
+using Harper.Core.Operations;
 using Harper.Core.Permissions;
 using Harper.Core.Queries;
 using Harper.Tests.Support;
@@ -46,14 +48,18 @@ public sealed class ShownChangeSpecs : ClusterSpecBase
     public async Task The_log_should_have_a_change_that_was_read_before_its_sync()
     {
         var (node, database) = await StartWithTableAsync();
-        var shown = 0;
+        var read = new LogOperations(node.Databases, jobs: null!).Entries.Single(entry => entry.Name == "read_transaction_log");
+        var fields = JsonSerializer.SerializeToUtf8Bytes(new { operation = read.Name, database = "data", table = TestDatabase.Dogs.Value });
+        var call = new OperationCall(read.Name, OperationFields.ParseBody(fields), new Caller(null, SuperUser: true), CallOrigin.Http);
+        var (shown, cancellation) = (0, TestContext.Current.CancellationToken);
         await Wait.UntilAsync(async () =>
         {
             Show(database, ++shown);
             Show(database, ++shown);
             var wasUnsynced = database.Engine.Unsynced is not null;
-            var log = await node.CallAsync(new { operation = "read_transaction_log", database = "data", table = TestDatabase.Dogs.Value });
-            Assert.Equal(shown, log.GetArrayLength());
+            var (answer, bytes) = (await read.Run(call, cancellation), new ArrayBufferWriter<byte>());
+            await using (var json = new Utf8JsonWriter(bytes)) await answer.WriteToAsync(json, cancellation);
+            Assert.Equal(shown, JsonElement.Parse(bytes.WrittenSpan).GetArrayLength());
             return wasUnsynced;
         }, "the log is asked for before a sync");
     }
