@@ -37,6 +37,9 @@ internal static class RoutedAnswers
             IsProven = before.IsProven && after.IsProven && before.LayoutId == after.LayoutId,
             IsBehind = before.IsBehind || after.IsBehind,
             IsReturning = before.IsReturning || isApart,
+
+            // A record may get another first holder while no node drops a row.
+            QuietMs = question.Topic == ReadAnswers.Rest ? Math.Min(after.QuietMs, table.Keeper.RestedMs) : after.QuietMs,
             Relied = isSame ? after.Relied : before.Relied.IsEmpty || after.Relied.IsEmpty ? [] : [.. before.Relied.Except(after.Relied), .. after.Relied],
         };
         return new RoutedAnswer(header, body);

@@ -23,7 +23,7 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     private readonly ListSearch _lists = new(routed);
     private volatile KeeperShift? _shift;
     private double? _disagreeingSince;
-    private double _placedTo;
+    private double _placedTo, _movingAt = double.NegativeInfinity;
     private long _taken, _dropped;
     private int _isStepping;
 
@@ -41,8 +41,10 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     /// <summary>
     /// Whether a record that a change in this log has moved may still lie in its old place, or lack earlier changes in its new one. Safe for any thread.
     /// </summary>
-    public bool IsMoving(TableDefinition table) =>
-        routed.Table.Database.Engine.NotesOf(table) is { MovedAfter: >= 0 and var moved } && moved >= Volatile.Read(ref _placedTo);
+    public bool IsMoving(TableDefinition table) => routed.Table.Database.Engine.NotesOf(table) is { } notes && IsMoving(notes);
+
+    /// <summary>For how long no record has been moving, if none <see cref="IsMoving(TableDefinition)"/>. Safe for any thread.</summary>
+    public double RestedMs => routed.Table.Now - Volatile.Read(ref _movingAt);
 
     /// <summary>Whether a row here may be a former form of a record that has moved away. Safe for any thread.</summary>
     public bool MayHaveFormerRows(TableDefinition table) =>
@@ -107,12 +109,15 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         return hasMore;
     }
 
+    private bool IsMoving(KeeperNotes notes) => notes.MovedAfter is >= 0 and var moved && moved >= Volatile.Read(ref _placedTo);
+
     private static string Disagreement(List<NodeName> others) =>
         $"it places records otherwise than {string.Join(", ", others)}: see whether all nodes reach each other, and have the same 'replicateTo'";
 
     /// <param name="now">A time before the step. Every later write of this node has a version above it.</param>
     private void Settle(KeeperShift shift, KeeperNotes notes, double now)
     {
+        if (IsMoving(notes)) Volatile.Write(ref _movingAt, routed.Table.Now);
         Volatile.Write(ref _placedTo, shift.PlacedTo);
         var placed = shift.PlacedTo >= routed.Table.Database.Engine.Positions.Head ? now : Math.Min(now, shift.PlacedTo);
         routed.PlacedTo = Math.Max(routed.PlacedTo, Math.Floor(placed / PlacedStepMs) * PlacedStepMs);
