@@ -14,7 +14,7 @@ internal sealed class MergedLanes(int holders, int[] slots) : ILaneSource
 
     /// <summary>For each row of the block its source, and its place in the piece of that.</summary>
     private readonly (Source Source, int Place)[] _rows = new (Source, int)[MostRows];
-    private readonly double[] _numbers = new double[MostRows];
+    private readonly double[] _numbers = new double[MostRows + holders];
     private Source[] _used = [];
 
     public int[] Slots => slots;
@@ -34,11 +34,12 @@ internal sealed class MergedLanes(int holders, int[] slots) : ILaneSource
         var (open, count) = (Array.FindAll(_sources, source => source.Begin()), 0);
         for (var goesOn = open.Length > 0; goesOn;)
         {
-            var least = open[0];
+            var (least, hasTwin) = (open[0], false);
             for (var other = 1; other < open.Length; other++)
-                if (open[other].Key.SequenceCompareTo(least.Key) < 0) least = open[other];
+                if (open[other].Key.SequenceCompareTo(least.Key) is <= 0 and var order) (least, hasTwin) = order < 0 ? (open[other], false) : (least, true);
+            if (hasTwin) PassTwins(open, least);
             _rows[count++] = (least, least.End++);
-            goesOn = count < MostRows && !least.IsSpent;
+            goesOn = count < MostRows && !least.IsSpent && !hasTwin;
         }
 
         _used = Array.FindAll(open, source => source.End > source.Start);
@@ -52,6 +53,13 @@ internal sealed class MergedLanes(int holders, int[] slots) : ILaneSource
         if (Array.TrueForAll(_used, source => source.Piece.Columns[column].Codes is not null))
             (lane.Codes, lane.CodeCount) = (() => CodesOf(column, rows, block), _used.Sum(source => source.Piece.Columns[column].CodeCount));
         return lane;
+    }
+
+    /// <summary>The new holder of a record may send it while the old one has yet to hear that it has moved.</summary>
+    private static void PassTwins(Source[] open, Source taken)
+    {
+        foreach (var source in open)
+            if (source != taken && source.Key.SequenceEqual(taken.Key)) source.End++;
     }
 
     /// <summary>Null: the values are not all numbers or all dates.</summary>
