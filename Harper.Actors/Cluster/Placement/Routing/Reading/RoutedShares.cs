@@ -106,7 +106,7 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
             .ConfigureAwait(false);
         try
         {
-            return answer is { Body.IsEmpty: false } && IsCalm(answer.Header) ? SharePage.Read(answer.Body, question.Sent.Length) : null;
+            return answer is { Body.IsEmpty: false } && IsCalm(answer.Header) ? SharePage.Read(answer.Body, question) : null;
         }
         catch (Exception malformed) when (malformed is InvalidDataException or ValueFormatException)
         {

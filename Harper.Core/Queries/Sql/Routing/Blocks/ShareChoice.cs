@@ -17,15 +17,12 @@ internal static class ShareChoice
     /// <summary>A filter of keys goes with the question for each page.</summary>
     private const int MostSieveBytes = 512 << 10;
 
-    /// <summary>A block of more attributes would take megabytes.</summary>
-    private const int MostColumns = 256;
-
     /// <summary>Null: a search is quicker or gives another order, or the holders cannot answer so.</summary>
     /// <param name="inOrder">The reader needs the order of the table's search.</param>
     /// <param name="statement">Is asked only if blocks pay.</param>
     public static (IShareReader Reader, ShareQuestion Question)? Of(TablePlan table, KeySieve[] sieves, bool inOrder, Func<StatementPart?> statement)
     {
-        if (table.Table is not { Rows: null, Definition.IsRouted: true, Slots.Count: <= MostColumns, Source: var source }) return null;
+        if (table.Table is not { Rows: null, Definition.IsRouted: true, Slots.Count: <= ShareQuestion.MostColumns, Source: var source }) return null;
         if (RangeOf(table, sieves, inOrder) is not var (range, sought) || statement() is not { } part) return null;
         if (table.Run.Host.SharesOf(source.Database, source.Table, table.Query) is not { } reader) return null;
         var (rows, room) = (Stretch.OfRows(0, range), MostSieveBytes);

@@ -23,6 +23,9 @@ internal sealed record SharePage(List<SharePiece> Pieces, byte[]? Horizon, Stamp
 {
     private const int RowsOfPiece = 1024;
 
+    /// <summary>A key takes far less room on the wire than here. No holder fills a page with nearly so much.</summary>
+    private const int MostKeyBytes = 32 << 20;
+
     /// <summary>It was made on this node.</summary>
     public bool IsOwn { get; init; }
 
@@ -38,9 +41,9 @@ internal sealed record SharePage(List<SharePiece> Pieces, byte[]? Horizon, Stamp
     /// <summary>The holder has given up, because sending its groups would cost more than sending its rows.</summary>
     public bool HasManyGroups { get; init; }
 
-    /// <exception cref="InvalidDataException">The bytes are no page with so many columns.</exception>
+    /// <exception cref="InvalidDataException">The bytes are no answer to the question.</exception>
     /// <exception cref="ValueFormatException">A value is malformed.</exception>
-    public static SharePage Read(ReadOnlyMemory<byte> bytes, int columns)
+    public static SharePage Read(ReadOnlyMemory<byte> bytes, ShareQuestion question)
     {
         var (from, pieces, keys) = (new StoredReader(bytes), new List<SharePiece>(), new ByteBuilder(4096));
         var (horizon, latest) = (from.Byte() == 0 ? null : from.Counted().ToArray(), new Stamp[from.Count()]);
@@ -52,16 +55,17 @@ internal sealed record SharePage(List<SharePiece> Pieces, byte[]? Horizon, Stamp
             Records = from.Number(),
             Groups = from.Counted(),
         };
-        while (!from.AtEnd)
+        for (var keyBytes = 0; !from.AtEnd;)
         {
-            var (rows, packed) = (from.Count(), new BlockColumn[columns]);
+            var (rows, packed) = (from.Count(), new BlockColumn[question.Sent.Length]);
             if (rows is 0 or > RowsOfPiece) throw Malformed();
             ReadKeys(from.Counted().Span, rows, keys.Clear());
-            for (var column = 0; column < columns; column++) packed[column] = ColumnOf(from.Counted().Span, rows);
+            if ((keyBytes += keys.Length) > MostKeyBytes) throw Malformed();
+            for (var column = 0; column < packed.Length; column++) packed[column] = ColumnOf(from.Counted().Span, rows);
             pieces.Add(new SharePiece(packed, StoredColumn.OfKeys(keys.Written, rows), Running.RowFlow.Slots(rows)));
         }
 
-        return page;
+        return page.IsInOrder(question) && Array.TrueForAll(latest, stamp => double.IsFinite(stamp.Version)) ? page : throw Malformed();
     }
 
     public ReadOnlyMemory<byte> Write()
@@ -106,6 +110,25 @@ internal sealed record SharePage(List<SharePiece> Pieces, byte[]? Horizon, Stamp
     }
 
     private static InvalidDataException Malformed() => new("The rows of the page are malformed.");
+
+    /// <summary>A key out of its place would come twice, or be passed over by a search that takes over.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private bool IsInOrder(ShareQuestion question)
+    {
+        ReadOnlySpan<byte> last = question.From;
+        var least = 0;
+        foreach (var piece in Pieces)
+        {
+            for (var place = 0; place < piece.Rows.Length; place++, least = 1)
+            {
+                var key = piece.KeyAt(place);
+                if (key.SequenceCompareTo(last) < least) return false;
+                last = key;
+            }
+        }
+
+        return (Horizon ?? (Pieces.Count > 0 ? question.To : null)) is not { } end || end.AsSpan().SequenceCompareTo(last) >= least;
+    }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private void WriteRows(StoredWriter to)

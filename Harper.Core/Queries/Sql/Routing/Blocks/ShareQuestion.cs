@@ -8,6 +8,9 @@ namespace Harper.Core.Sql.Sharing;
 /// <summary>Asks a holder for the next page of its share of a routed table, which it reads in blocks. docs/internals/wire-protocol.md has the bytes.</summary>
 internal sealed record ShareQuestion(StatementPart Statement)
 {
+    /// <summary>A block of more attributes would take megabytes.</summary>
+    public const int MostColumns = 256;
+
     /// <summary>The first key of the page.</summary>
     public byte[] From { get; init; } = [];
 
@@ -40,7 +43,8 @@ internal sealed record ShareQuestion(StatementPart Statement)
         var (isTally, limit, among, sent) = (from.Byte() != 0, from.Number(), Numbers(ref from), Numbers(ref from));
         var sieves = new (int Slot, KeyFilter Keys)[from.Count()];
         for (var i = 0; i < sieves.Length; i++) sieves[i] = (from.Number(), KeyFilter.Read(from.Counted()));
-        if (among.Length == 0 || limit == 0 || !sent.Concat(sieves.Select(sieve => sieve.Slot)).All(statement.Reads))
+        if (among.Length == 0 || limit == 0 || !AreAttributes(statement) || sent.Length > statement.Fields.Length
+            || !sent.Concat(sieves.Select(sieve => sieve.Slot)).All(statement.Reads))
             throw new InvalidDataException("The question is none that this node can answer.");
         var question = new ShareQuestion(statement) { From = first, To = end, IsTally = isTally, Limit = limit, Among = [.. among], Sent = sent };
         return question with { Sieves = sieves, Sought = from.AtEnd ? null : SoughtKeys.Read(ref from) };
@@ -68,6 +72,10 @@ internal sealed record ShareQuestion(StatementPart Statement)
         Sought?.Write(to);
         return bytes.WrittenMemory;
     }
+
+    /// <summary>Columns are kept under these names for later scans. One that comes twice would be kept empty, and a slash marks a scan's own columns.</summary>
+    private static bool AreAttributes(StatementPart statement) => statement.Fields is { Length: <= MostColumns } fields
+        && fields.Select(field => field.Name).Where(name => !name.Contains('/')).Distinct().Count() == fields.Length;
 
     private static void Write(StoredWriter to, ReadOnlySpan<int> numbers)
     {
