@@ -8,7 +8,13 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
+using Harper.Core.Search;
+using Harper.Core.Sql;
+using Harper.Core.Sql.Cells;
+using Harper.Core.Sql.Sharing;
+using Harper.Core.Sql.Syntax;
 using Harper.Core.Transactions;
+using Harper.Core.Values;
 using Harper.Tests.Sql;
 using Harper.Tests.Support;
 using Xunit;
@@ -117,6 +123,78 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
         Assert.Equal(expected, await UntilInBlocksAsync(All, "cat"));
     }
 
+    /// <summary>The other holder then sends the record, and the two may pass its key in different rounds.</summary>
+    [Fact]
+    public async Task The_blocks_should_end_when_two_holders_change_places_though_no_row_is_dropped()
+    {
+        await Cluster.CreateAsync("owl", new { by = "flock", copies = 2 });
+        var layout = RoutedCluster.Routed(Cluster[0], "owl").Layout;
+        var lists = Enumerable.Range(0, 100).Select(flock =>
+        {
+            var (holders, record) = (new int[layout.Nodes.Length], new EncodedRecord(new Shape(["flock"]), SqlCodec.Encode((double)flock).ToArray()));
+            return holders[..layout.HoldersOf(KeyCodec.FromNumber(1), record, holders)];
+        }).ToList();
+        var writer = Cluster.Nodes.Find(node => node.Name == layout.Nodes[lists[0][0]].Name.Value)!;
+        await writer.CallAsync(new { operation = "insert", table = "owl", records = new[] { new { id = 1, flock = 0 } }, replicatedConfirmation = 1 });
+        var reader = await ReaderAsync("owl");
+
+        var other = lists.FindIndex(list => list.SequenceEqual([lists[0][1], lists[0][0]]));
+        await writer.CallAsync(new { operation = "update", table = "owl", records = new[] { new { id = 1, flock = other } }, replicatedConfirmation = 1 });
+        await ReaderAsync("owl");
+        Assert.Null(await PagesAsync(reader));
+    }
+
+    [Fact]
+    public async Task The_blocks_should_end_when_the_layout_changes()
+    {
+        await Cluster.CreateAsync("ant", new { copies = 2 });
+        var (reader, layout) = (await ReaderAsync("ant"), RoutedCluster.Routed(Cluster[1], "ant").Layout);
+        await Cluster[1].CallAsync(new { operation = "set_residency", table = "ant", copies = 3 });
+        await Wait.UntilAsync(() => !RoutedCluster.Routed(Cluster[1], "ant").Layout.Equals(layout), "the layout has changed");
+        await ReaderAsync("ant");
+        Assert.Null(await PagesAsync(reader));
+    }
+
+    [Theory]
+    [InlineData(CellFormulas.CasedLike, "Rex%", Size / 5)]
+    [InlineData(CellFormulas.CasedLike, "rex%", 0)]
+    [InlineData(CellFormulas.CaselessLike, "%EX %", Size / 5)]
+    [InlineData(CellFormulas.CasedUnlike, "Rex%", Size - (Size / 5))]
+    public async Task Holders_should_test_a_pattern_of_PostgreSQL_and_leave_other_values_than_texts_to_the_asker(string like, string pattern, int rows)
+    {
+        var (reader, pages) = (await ReaderAsync("dog"), default(SharePage?[]));
+        Assert.True(reader.Holders > 1);
+        await Wait.UntilAsync(async () => (pages = await PagesAsync(reader, "name", Like("name"))) is not null, "the holders answer");
+        Assert.Equal(rows, pages!.Sum(page => page!.Pieces.Sum(piece => piece.Rows.Length)));
+        Assert.Null(await PagesAsync(reader, "tags", Like("tags")));
+
+        Call Like(string name) => new(0, like, [new Field(0, 0, 0, name, null), new Literal(0, pattern)]);
+    }
+
+    [Fact]
+    public async Task A_leaf_should_scan_its_own_writes_and_a_strict_table_in_blocks()
+    {
+        await using var cluster = await RoutedCluster.StartAsync(2, new { copies = 1 });
+        await cluster.CreateAsync(
+            "patient", new { strict = true, by = "region", places = new[] { new { value = "north", shard = 1 }, new { value = "south", shard = 0 } } });
+        var leaf = await cluster.AddAsync(options => options with { Hubs = [cluster[0].Name] });
+        await Wait.UntilAsync(() => leaf.Spread.All.Count(table => table.Routed is { Routing: not null, IsProven: true }) == 2, "the leaf routes the tables");
+        var records = Enumerable.Range(0, 100).Select(id => new { id, region = id % 2 == 0 ? "north" : "south" }).ToList();
+        foreach (var (table, writer) in new[] { ("dog", leaf), ("patient", cluster[0]) })
+        {
+            foreach (var region in records.GroupBy(record => record.region))
+                await writer.CallAsync(new { operation = "insert", table, records = region.ToList() });
+            await Wait.UntilAsync(
+                async () =>
+                {
+                    var (answer, fetched) = await CountingHost.AnswerAsync(leaf.Data, OperationNode.Admin, $"SELECT id, region FROM data.{table}");
+                    Assert.Equal(JsonSerializer.Serialize(records), answer);
+                    return fetched == 0;
+                },
+                $"the leaf reads {table} in blocks");
+        }
+    }
+
     [Fact]
     public async Task A_node_should_find_its_own_writes_in_kept_columns_and_no_record_that_has_expired()
     {
@@ -175,6 +253,17 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
     }
 
     [Fact]
+    public async Task A_role_should_get_only_its_attributes_from_the_blocks()
+    {
+        const string Grant = """{"read":true,"attribute_permissions":[{"attribute_name":"name","read":true,"insert":false,"update":false}]}""";
+        var bob = new Caller("bob", SuperUser: false) { Role = RolePermissionReader.Read(JsonElement.Parse("""{"data":{"tables":{"dog":""" + Grant + "}}}")) };
+        var expected = await UntilInBlocksAsync("SELECT id, name FROM data.TABLE", "dog");
+        Assert.Equal(expected, (await RunAsync("SELECT * FROM data.TABLE", "dog", bob)).Answer);
+        var refused = await Assert.ThrowsAsync<OperationError>(() => RunAsync("SELECT name FROM data.TABLE WHERE weight * 2 > 3", "dog", bob));
+        Assert.Equal(403, refused.Status);
+    }
+
+    [Fact]
     public async Task A_session_should_learn_what_the_blocks_have_shown()
     {
         await UntilInBlocksAsync(All, "dog");
@@ -186,6 +275,29 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
 
     private Task<(string Answer, long Records)> RunAsync(string sql, string table, Caller? caller = null) =>
         CountingHost.AnswerAsync(Cluster[1].Data, caller ?? OperationNode.Admin, sql.Replace("TABLE", table, StringComparison.Ordinal));
+
+    /// <summary>The first page of each holder.</summary>
+    private static Task<SharePage?[]?> PagesAsync(IShareReader reader, string attribute = "id", Call? filter = null)
+    {
+        var statement = StatementPart.Read(new StatementPart([(attribute, 0)], filter, 0).Written()!.Bytes);
+        return reader.AskAsync([.. Enumerable.Repeat(new ShareQuestion(statement), reader.Holders)]);
+    }
+
+    /// <summary>Waits for a scan whose first pages come.</summary>
+    private async Task<IShareReader> ReaderAsync(string table)
+    {
+        IShareReader? reader = null;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                using var session = Cluster[1].Data.Open(OperationNode.Admin);
+                var access = session.Table(DatabaseName.Data, new TableName(table), Grants.Read);
+                reader = session.SharesOf(access, new SearchQuery(null), () => { }, TestContext.Current.CancellationToken);
+                return reader is not null && await PagesAsync(reader) is not null;
+            },
+            $"{table} is read in blocks");
+        return reader!;
+    }
 
     /// <summary>A node that is busy for a moment makes the others send records.</summary>
     private async Task<string> UntilInBlocksAsync(string sql, string table)
