@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Json;
-using Harper.Actors.Data;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Logs;
