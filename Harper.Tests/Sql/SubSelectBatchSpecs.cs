@@ -34,6 +34,15 @@ public sealed class SubSelectBatchSpecs
         Assert.InRange(records, 3, Posts + 3);
     }
 
+    [Fact]
+    public async Task Each_round_of_a_recursion_for_an_outer_row_should_join_the_round_before()
+    {
+        using var sql = await BlogAsync();
+        const string chain = "WITH RECURSIVE r AS (SELECT p.id AS id UNION "
+            + "SELECT n.id FROM r JOIN note n ON n.id = r.id + 200 WHERE n.post = p.id) SELECT COUNT(*) FROM r";
+        Assert.Equal($"{Notes}", await sql.RunAsync($"SELECT SUM(({chain})) FROM post p"));
+    }
+
     private static async Task<SqlNode> BlogAsync()
     {
         var sql = new SqlNode(new OperationSettings { ReadDeadline = Wait.Deadline });

@@ -34,7 +34,10 @@ internal sealed class LatePlan
         (_written, _state, _isChange) = (select, select.Binder.Scope.State, isChange);
         _early = SubSelects.FindAll(sub => !sub.IsForEachRow);
         (_lifted, _windows) = isChange ? (select, []) : InnerSteps.Lift(select);
-        _matching = select is { UsesOuter: true, JoinsUseOuter: false } ? OuterMatching.Of(_lifted) : null;
+
+        // Each round of a recursion joins other rows.
+        _matching = select is { UsesOuter: true, JoinsUseOuter: false, Binder.Scope: not { IsInRound: true, Recurring: not null } }
+            ? OuterMatching.Of(_lifted) : null;
         _first = Plan(_lifted, []);
     }
 
