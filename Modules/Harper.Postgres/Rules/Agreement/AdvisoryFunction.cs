@@ -42,8 +42,10 @@ internal sealed record AdvisoryFunction(string Name, AdvisoryAction Action, bool
         var numbers = Array.ConvertAll(arguments, argument => statement.TryConvert(argument, arguments.Length == 1 ? PgType.Int8 : PgType.Int4));
         if (!isRightCount || numbers.Contains(null)) throw PgLowering.Undefined(at, Name, Array.ConvertAll(arguments, argument => argument.Type));
         var tellsOutcome = Action is AdvisoryAction.Try or AdvisoryAction.Unlock;
+        statement.LockCalls++;
         var call = new Provided(scope =>
         {
+            scope.State.TakesLocks = true;
             var given = ListedRows.Computing([new Literal(at, true), .. numbers.Select(number => number!.Value)], scope);
             return new MadeRows([MadeRows.Ordinal], 1, () => given.ReadAsync().Select(CallAsync));
         });

@@ -146,7 +146,8 @@ internal sealed class FromLowering(PgScope outer)
         {
             try
             {
-                if (alone.Condition(part, "WHERE") is { IsVolatile: false } condition) parts.Add(condition.Value);
+                var lockCalls = _statement.LockCalls;
+                if (alone.Condition(part, "WHERE") is { IsVolatile: false } condition && _statement.LockCalls == lockCalls) parts.Add(condition.Value);
             }
             catch (OperationError error) when (error.Sql is { State: ['4', '2', ..] })
             {

@@ -28,6 +28,9 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
     /// <summary>A name is tried on some tables alone, where it must not pass for a whole row.</summary>
     public bool IsNarrowing { get; set; }
 
+    /// <summary>How many calls of advisory locks have been lowered. A condition with one must not be tested twice, since a session counts its locks.</summary>
+    public int LockCalls { get; set; }
+
     /// <summary>It reads a table without a schema, in which nobody has chosen that numbers are floats and days are texts.</summary>
     public bool ReadsLooseValues { get; set; }
 
