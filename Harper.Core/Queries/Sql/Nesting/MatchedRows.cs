@@ -12,13 +12,14 @@ internal sealed class MatchedRows
     private readonly BoundSelect _select;
     private readonly StatementState _state;
     private readonly OuterTies _ties;
-    private readonly KeyedRows _rows;
 
     /// <summary>A plan serves all batches of about the same size.</summary>
     private readonly Dictionary<int, SelectPlan> _plans = [];
 
     /// <summary>The columns that the later steps read. They follow the key in a kept row.</summary>
     private readonly Field[] _fields;
+
+    private KeyedRows _rows;
 
     public MatchedRows(BoundSelect select, OuterTies ties)
     {
@@ -83,8 +84,9 @@ internal sealed class MatchedRows
 
     private async ValueTask<bool> ReadAsync(SelectPlan plan, Func<object?[], bool> isWanted, long mostRows)
     {
+        // A reading that has failed may have left rows on their way to the scratch file.
         _rows.Clear();
-        Read = 0;
+        (_rows, Read) = (new KeyedRows(_ties.Equal.Count, isSet: false, _state.Kept), 0);
         try
         {
             await _state.ReadAsync(new SelectSource(plan, [], _state.Run), Keep, _rows.CloseAsync).ConfigureAwait(false);
