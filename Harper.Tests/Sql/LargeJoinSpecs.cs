@@ -46,6 +46,26 @@ public sealed class LargeJoinSpecs
     }
 
     [Fact]
+    public async Task A_joined_SELECT_should_make_only_the_rows_that_a_page_has_keys_for()
+    {
+        using var sql = await ShopAsync(new OperationSettings { ReadDeadline = Wait.Deadline });
+        const string query = "SELECT t.id, s.town FROM (SELECT id FROM shop ORDER BY town DESC LIMIT 20) t "
+            + "LEFT JOIN (SELECT s.id, p.town FROM sale s JOIN shop p ON p.id = s.shop) s ON s.id = t.id ORDER BY t.id";
+        Assert.Contains("'left join','s','its rows, matched by hash, for the keys of the rows so far", await sql.RunAsync($"EXPLAIN {query}"));
+        Assert.Equal(string.Join(';', Enumerable.Range(0, 100).Where(id => id % 50 >= 40).Select(id => $"{id},{id % 50}")), await sql.RunAsync(query));
+    }
+
+    [Fact]
+    public async Task Two_readers_of_a_name_that_depends_on_the_outer_row_should_each_keep_their_batches()
+    {
+        using var sql = await ShopAsync(new OperationSettings { ReadDeadline = Wait.Deadline });
+        const string pairs = "WITH c AS (SELECT id, shop, n FROM sale WHERE shop = p.id) SELECT COUNT(*) FROM c a JOIN c b ON a.id = b.shop";
+        var (answer, searches) = await CountingHost.SearchesAsync(sql, $"SELECT SUM(({pairs})) FROM shop p");
+        Assert.Equal($"{Sales}", answer);
+        Assert.InRange(searches, 2, 20);
+    }
+
+    [Fact]
     public async Task Kept_columns_should_show_no_hidden_attribute_and_no_expired_record()
     {
         const string joined = "SELECT COUNT(*) FROM sale a WHERE EXISTS (SELECT * FROM sale b WHERE b.id = a.shop AND b.# >= 0)";

@@ -81,6 +81,8 @@ internal static class FromTables
 
         public override IEnumerable<object?> Coming(int column, int most) => rows.Coming(column, most);
 
+        public override double Values(int column) => rows.Values(column);
+
         public override IAsyncEnumerable<object?[]> ReadAsync() => rows.ReadAsync();
 
         public override IEnumerable<Task?> Read(Cell[] row, int[] slots, RowWish? wish) => rows.Read(row, slots, wish);

@@ -32,6 +32,8 @@ internal sealed class KeptRows(RowSource rows, StatementState state) : RowSource
         }
     }
 
+    public override double Values(int column) => rows.Values(column);
+
     public override IAsyncEnumerable<object?[]> ReadAsync()
     {
         if (IsShared && !Varies) return KeptAsync();

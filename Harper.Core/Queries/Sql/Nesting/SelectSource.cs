@@ -1,17 +1,18 @@
 using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Running;
+using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Nesting;
 
 /// <summary>The rows of a SELECT within a statement.</summary>
 internal sealed class SelectSource(SelectPlan plan, SourceColumn[] columns, SqlRun run) : RowSource
 {
+    /// <summary>A SELECT that runs for each outer row is narrowed once for each reader, and only by the columns that this one reads.</summary>
+    private readonly List<(int[] Slots, SelectPlan Plan)> _narrowed = [];
+
     private long? _estimate;
     private double? _records;
-
-    /// <summary>A SELECT that runs for each outer row is narrowed once, and only by the columns that are read.</summary>
-    private (int[] Slots, SelectPlan Plan)? _last;
 
     /// <summary>What the plan was made from; null: it cannot be planned in another way.</summary>
     public BoundSelect? Select { get; init; }
@@ -36,14 +37,18 @@ internal sealed class SelectSource(SelectPlan plan, SourceColumn[] columns, SqlR
     public override IEnumerable<object?> Coming(int column, int most) =>
         Select is { UsesOuter: true } ? Select.Binder.Coming.Of(Select.Items[column].Value, most) : [];
 
+    public override double Values(int column) =>
+        Select?.Items[column].Value is Field field ? Math.Min(Estimate, run.Sizes.Values(Select.Binder.Tables[field.Table], field)) : 0;
+
     public override IAsyncEnumerable<object?[]> ReadAsync() => plan.Limit == 0 ? AsyncEnumerable.Empty<object?[]>() : SelectRows.Of(Checked, run);
 
     public override IEnumerable<Task?> Read(Cell[] row, int[] slots, RowWish? wish)
     {
         if (Checked.Limit == 0) return [];
         if (Select is not { UsesOuter: true }) return SelectRows.Into(Narrowed(slots, wish), row, slots, run);
-        if (_last is not var (known, _) || !known.AsSpan().SequenceEqual(slots)) _last = (slots, Narrowed(slots, wish));
-        return SelectRows.Into(_last.Value.Plan, row, slots, run);
+        var own = _narrowed.Find(known => known.Slots.AsSpan().SequenceEqual(slots)).Plan;
+        if (own is null) _narrowed.Add((slots, own = Narrowed(slots, wish)));
+        return SelectRows.Into(own, row, slots, run);
     }
 
     private SelectPlan Narrowed(int[] slots, RowWish? wish) =>

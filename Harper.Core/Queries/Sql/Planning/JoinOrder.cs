@@ -165,8 +165,8 @@ internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinCond
     /// <summary>Without samples only the values of a key are known to differ. Where a constant has narrowed both sides, few of them are left.</summary>
     private double ValuesOf(Expression side, TableSizes? samples)
     {
-        if (side is not Field field || tables[field.Table] is not { Rows: null } owner) return 0;
-        var size = sizes[field.Table];
+        if (side is not Field field) return 0;
+        var (owner, size) = (tables[field.Table], sizes[field.Table]);
         var values = owner.Definition.PrimaryKey == field.Name ? size.Records : samples?.Values(owner, field) ?? 0;
         return conditions.Narrowed.Contains(field.Slot) ? values * size.Rows / size.Records : values;
     }

@@ -22,6 +22,9 @@ internal abstract class RowSource
     /// <inheritdoc cref="Nesting.ComingValues.Of"/>
     public virtual IEnumerable<object?> Coming(int column, int most) => [];
 
+    /// <inheritdoc cref="TableSizes.Values"/>
+    public virtual double Values(int column) => 0;
+
     /// <summary>Each row begins with the values of <see cref="Columns"/>. A reader must not change it.</summary>
     public abstract IAsyncEnumerable<object?[]> ReadAsync();
 

@@ -40,7 +40,9 @@ internal sealed class TableSizes(SqlRun run)
     public double Weight(BoundTable table) => table.Rows?.Records ?? Records(table) * (IsLocal(table) ? 1 : JoinCosts.Sent / JoinCosts.Scan);
 
     /// <summary>About how many different values a column has; 0: that is not known.</summary>
-    public double Values(BoundTable table, Field field) => table.Rows is null && table.Definition.PrimaryKey == field.Name ? Records(table)
+    public double Values(BoundTable table, Field field) =>
+        table.Rows is { } rows ? table.Definition.Find(field.Name) is { } column ? rows.Values(column.Id) : 0
+        : table.Definition.PrimaryKey == field.Name ? Records(table)
         : StoreOf(table) is { } store && table.Definition.Find(field.Name) is not null ? ValuesOfAll(table, store, field.Name) : 0;
 
     /// <summary>Of finding the records with so many values of a column by its index; infinite: it has none.</summary>
