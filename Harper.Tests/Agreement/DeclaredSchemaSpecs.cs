@@ -321,12 +321,19 @@ public sealed class DeclaredSchemaSpecs : IDisposable
     [InlineData("pets", -15)]
     [InlineData("dropped", 10)]
     [InlineData("mood", 10)]
+    [InlineData("view", 10)]
+    [InlineData("view", -15)]
     public void What_another_cluster_has_declared_under_the_same_name_should_be_refused_in_a_stream_and_in_a_copy(string name, int later)
     {
         Declare(schema => schema.With(new EnumDeclaration("mood", ["calm"])));
         using var other = new TestDatabase(self: new NodeName("other"), withTable: false);
         var (leader, before) = (new Declaring(Guid.NewGuid()), Catalog.Schema);
-        DeclareThere(schema => schema.With(name == "mood" ? new EnumDeclaration(name, ["wild"]) : Table("pets")), later);
+        DeclareThere(schema => schema.With(name switch
+        {
+            "mood" => new EnumDeclaration(name, ["wild"]),
+            "view" => new ViewDeclaration("pets", "SELECT 1"),
+            _ => Table("pets"),
+        }), later);
         if (name == "dropped") DeclareThere(schema => schema.DropTable("pets"), 20);
         var streamed = leader.Decision!.CommitsFor(Catalog, 0)![0] with { Previous = RemoteResolution.Unordered };
         var copied = new CommitRequest.MergeRows([new CopiedChange(streamed.Transaction.Changes[0], streamed.Transaction.Stamp)], other.Name);
@@ -337,6 +344,20 @@ public sealed class DeclaredSchemaSpecs : IDisposable
 
         void DeclareThere(Func<DatabaseSchema, DatabaseSchema> change, int after) =>
             leader.Decide(other.Engine, other.Commit, other.Now = _node.Now + after, Changing(other.Engine.Catalog, change).Writes);
+    }
+
+    [Fact]
+    public void A_view_that_has_followed_a_table_of_its_name_should_be_taken_before_the_drop_of_that_table()
+    {
+        using var away = new TestDatabase(self: new NodeName("away"), withTable: false);
+        away.Now = _node.Now;
+        away.Commit<CommitResult.Applied>(_leader.Decision!.CommitsFor(away.Engine.Catalog, 0)![0]);
+        Declare(schema => schema.DropTable("pets"));
+        Declare(schema => schema.With(new ViewDeclaration("pets", "SELECT 1")));
+        var view = _leader.Decision!.CommitsFor(Catalog, 0)![0].Transaction;
+
+        away.Commit<CommitResult.Maintained>(new CommitRequest.MergeRows([new CopiedChange(view.Changes[0], view.Stamp)], new NodeName("peer")));
+        Assert.NotNull(away.Engine.Catalog.Schema.View("pets"));
     }
 
     [Fact]

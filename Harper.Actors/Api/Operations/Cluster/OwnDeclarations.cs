@@ -21,10 +21,18 @@ internal sealed class OwnDeclarations(IDatabaseDirectory databases, Func<Databas
 
     /// <param name="request">Has what <see cref="Lines"/> has given at the other node.</param>
     /// <returns>Null: no name has two lines.</returns>
-    public string? Refusal(JsonElement request) => !request.TryGetProperty(Field, out var lines) || lines.ValueKind != JsonValueKind.Object ? null : (
-        from own in All()
-        where lines.TryGetProperty($"{own.Database}/{own.Key}", out var line) && line.ValueKind == JsonValueKind.Number && line.GetDouble() != own.Line
-        select SchemaRow.DeclaredTwice(own.Database, own.Key)).FirstOrDefault();
+    public string? Refusal(JsonElement request)
+    {
+        if (!request.TryGetProperty(Field, out var lines) || lines.ValueKind != JsonValueKind.Object) return null;
+        var all = All().ToList();
+        var known = all.Select(own => $"{own.Database}/{own.Key}").ToHashSet();
+        return all.Where(Clashes).Select(own => SchemaRow.DeclaredTwice(own.Database, own.Key)).FirstOrDefault();
+
+        // Within one cluster, whoever has the later of a table and a view of one name has the row of the earlier too.
+        bool Clashes((DatabaseName Database, string Key, double Line) own) => lines.TryGetProperty($"{own.Database}/{own.Key}", out var line)
+            ? line.ValueKind == JsonValueKind.Number && line.GetDouble() != own.Line
+            : SchemaRow.Namesakes(own.Key).Select(key => $"{own.Database}/{key}").Any(key => !known.Contains(key) && lines.TryGetProperty(key, out _));
+    }
 
     private IEnumerable<(DatabaseName Database, string Key, double Line)> All()
     {

@@ -1,3 +1,4 @@
+using Harper.Core.Keys;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
@@ -31,7 +32,7 @@ internal static class OtherLines
             if (copied.Change.Table != HiddenTables.Schema || copied.Change.Kind != ChangeKind.Put || copied.Stamp.Version <= table.Definition.DroppedUpTo)
                 continue;
             var key = copied.Change.Key;
-            if (group.Find(table, key).Current is { Alive: true } own && SchemaRow.LineOf(own.Value) != SchemaRow.LineOf(copied.Change.Value))
+            if (Clashes(group, table, copied.Change))
             {
                 UndecidedWrite.NoteOtherLine(group, SchemaRow.KeyOf(key), copied.Stamp);
                 return new(CommitRejection.InvalidSchema, SchemaRow.DeclaredTwice(group.State.Name, SchemaRow.KeyOf(key)));
@@ -39,5 +40,15 @@ internal static class OtherLines
         }
 
         return null;
+    }
+
+    /// <summary>Within one cluster a table may follow a view of its name, and a copy may bring it before the drop of that view.</summary>
+    private static bool Clashes(CommitGroup group, TableState table, Change change)
+    {
+        var line = SchemaRow.LineOf(change.Value);
+        if (group.Find(table, change.Key).Current is { Alive: true } own) return SchemaRow.LineOf(own.Value) != line;
+        return SchemaRow.Namesakes(SchemaRow.KeyOf(change.Key)).Where(group.State.Schema.Versions.ContainsKey).Any(key =>
+            group.Find(table, KeyCodec.FromText(key)).Current is { Alive: true } namesake && SchemaRow.LineOf(namesake.Value) is var other && other != line
+            && SchemaRow.IsFirstIn(other > line ? namesake.Value : change.Value));
     }
 }

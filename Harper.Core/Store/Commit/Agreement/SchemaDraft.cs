@@ -72,7 +72,9 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
     private SchemaRow Stored(SchemaRow row, RecordKey key)
     {
         var earlier = group.State.Tables.TryGetValue(HiddenTables.Schema, out var rows) ? group.Find(rows, key).Current : null;
-        row = row with { Seen = 0, Line = earlier is { Alive: true } ? SchemaRow.Read(key, earlier.Value).Line : stamp.Version };
+        var namesakes = SchemaRow.Namesakes(row.Key).ToList();
+        row = earlier is { Alive: true } ? row with { Seen = 0, Line = SchemaRow.LineOf(earlier.Value), IsFirst = SchemaRow.IsFirstIn(earlier.Value) }
+            : row with { Seen = 0, Line = stamp.Version, IsFirst = namesakes is not [] && !namesakes.Exists(group.State.Schema.Versions.ContainsKey) };
         if (row.Declaration is not TableDeclaration { Life: var life } table) return row;
         life = life.Began > 0 ? life : life.Stage is { } stage
             ? life with { Began = group.State.Tables[new TableName(stage)].Definition.Began, SwappedAt = stamp.Version }

@@ -11,12 +11,16 @@ namespace Harper.Core.Schema;
 /// <param name="Seen">In a proposal: the version of the row that its transaction has seen, or 0 if there was none.</param>
 internal sealed record SchemaRow(string Key, Declaration? Declaration, double Seen = 0)
 {
-    private const string Declared = "declaration", SeenAt = "seen", LineAt = "line";
+    private const string Declared = "declaration", SeenAt = "seen", LineAt = "line", First = "first";
 
     private static readonly ShapeCache Shapes = new(8);
+    private static readonly string[] Relations = ["table", "view", "sequence"];
 
     /// <inheritdoc cref="TableLife.Line"/>
     public double Line { get; init; }
+
+    /// <summary>Its cluster had none of its <see cref="Namesakes"/> when its line began, so an earlier one is of another cluster.</summary>
+    public bool IsFirst { get; init; }
 
     /// <summary>The table that a row of this key declares; null: it declares something else.</summary>
     public string? Table => Key.StartsWith("table/", StringComparison.Ordinal) ? Key["table/".Length..] : Key is ['~', .. var stage] ? stage : null;
@@ -37,7 +41,13 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
         KeyOf(key),
         RecordReader.TryFind(record, Declared, out var text) ? Schema.Declaration.Parse(Encoding.UTF8.GetString(new ValueReader(text).ReadText())) : null,
         RecordReader.TryFind(record, SeenAt, out var seen) ? new ValueReader(seen).ReadNumber() : 0)
-    { Line = LineOf(record) };
+    { Line = LineOf(record), IsFirst = IsFirstIn(record) };
+
+    /// <summary>The keys of the other kinds of relation, with which a row shares its name.</summary>
+    public static IEnumerable<string> Namesakes(string key) =>
+        key.Split('/', 2) is [var kind, var name] && Relations.Contains(kind) ? Relations.Where(other => other != kind).Select(other => $"{other}/{name}") : [];
+
+    public static bool IsFirstIn(in EncodedRecord record) => RecordReader.TryFind(record, First, out _);
 
     public static double LineOf(in EncodedRecord record) => RecordReader.TryFind(record, LineAt, out var line) ? new ValueReader(line).ReadNumber() : 0;
 
@@ -64,6 +74,7 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
         if (Declaration is not null) record.SetText(Declared, Declaration.ToText());
         if (Seen > 0) record.SetNumber(SeenAt, Seen);
         if (Line > 0) record.SetNumber(LineAt, Line);
+        if (IsFirst) record.SetNumber(First, 1);
         var mode = Declaration is null && Table is { } table && HiddenTables.IsStage(table) ? WriteMode.Delete : WriteMode.Put;
         return new LocalWrite(HiddenTables.Schema, KeyCodec.FromText(Key), mode, record.Build());
     }
