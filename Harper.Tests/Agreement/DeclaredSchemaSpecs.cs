@@ -361,6 +361,24 @@ public sealed class DeclaredSchemaSpecs : IDisposable
     }
 
     [Fact]
+    public void A_node_that_has_missed_the_drop_of_its_database_should_refuse_a_peer_only_until_it_hears_of_that()
+    {
+        using var other = new TestDatabase(self: new NodeName("other"), withTable: false);
+        var (leader, peer) = (new Declaring(Guid.NewGuid()), new NodeName("peer"));
+        leader.Decide(other.Engine, other.Commit, other.Now = _node.Now + 10, Changing(other.Engine.Catalog, schema => schema.With(Table("pets"))).Writes);
+        var next = leader.Decision!.CommitsFor(Catalog, 0)![0] with { Previous = RemoteResolution.Unordered, Via = peer };
+        _node.Commit<CommitResult.Rejected>(next);
+        Assert.True(OtherLines.ComeFrom(peer, _node.Engine.Counts, _node.Now));
+        Assert.False(OtherLines.ComeFrom(new NodeName("own"), _node.Engine.Counts, _node.Now));
+
+        var drops = Proposal.DroppedBy(Catalog, ProposalPurpose.DropAll).Select(table => new SchemaEdit.EndTable(table.Name, _node.Now + 1, table.Born));
+        _node.Commit<CommitResult.SchemaChanged>(new CommitRequest.Schema([.. drops]));
+        _node.Commit<CommitResult.Applied>(next);
+        Assert.False(OtherLines.ComeFrom(peer, _node.Engine.Counts, _node.Now));
+        Assert.Empty(Read("pets"));
+    }
+
+    [Fact]
     public void The_drop_of_its_database_should_end_the_declarations_on_a_node_that_was_away()
     {
         var drops = Proposal.DroppedBy(Catalog, ProposalPurpose.DropAll).Select(table => new SchemaEdit.EndTable(table.Name, _node.Now + 1, table.Born));

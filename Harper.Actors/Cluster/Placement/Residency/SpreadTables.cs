@@ -210,7 +210,8 @@ public sealed class SpreadTables
             if (asked.IsStrict && question.Topic == HolderTopic.Rows && !Peers.MayRoute(peer)) throw new OperationError(403, "the rule of the table is strict");
             return new ControlFrame.HolderResponse(request.RequestId, await HolderAnswers.AnswerAsync(spread, question, cancellation).ConfigureAwait(false));
 
-            bool MayRead(SpreadTable table) => Peers.Around(table) is var around && (around.FlowOf(peer).Sends || around.HandsOverWith(peer));
+            bool MayRead(SpreadTable table) => Peers.Around(table) is var around && (around.FlowOf(peer).Sends || around.HandsOverWith(peer))
+                && !(table.Definition?.Declaration is not null && OtherLines.ComeFrom(peer, database.Engine.Counts, database.Now));
         }
         catch (Exception failure)
         {

@@ -1,3 +1,4 @@
+using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
@@ -15,15 +16,23 @@ internal static class OtherLines
         if (group.State.Schema.Versions.IsEmpty) return null;
         return request switch
         {
-            CommitRequest.Remote { Transaction: { Changes: [var first, ..] } sent } when first.Table == HiddenTables.Schema =>
-                Refuse(group, sent.Changes.TakeWhile(change => change.Table == HiddenTables.Schema).Select(change => new CopiedChange(change, sent.Stamp))),
-            CommitRequest.CopyChunk chunk => Refuse(group, chunk.Changes),
-            CommitRequest.MergeRows rows => Refuse(group, rows.Changes),
+            CommitRequest.Remote { Transaction: { Changes: [var first, ..] } sent, Via: var via } when first.Table == HiddenTables.Schema => Refuse(
+                group, via, sent.Changes.TakeWhile(change => change.Table == HiddenTables.Schema).Select(change => new CopiedChange(change, sent.Stamp))),
+            CommitRequest.CopyChunk chunk => Refuse(group, chunk.Cursor.Source, chunk.Changes),
+            CommitRequest.MergeRows rows => Refuse(group, rows.From, rows.Changes),
             _ => null,
         };
     }
 
-    private static CommitResult.Rejected? Refuse(CommitGroup group, IEnumerable<CopiedChange> changes)
+    /// <summary>Whether the peer keeps sending such a declaration. Then its declared tables may be others than those of their names here.</summary>
+    public static bool ComeFrom(NodeName peer, EngineStatistics counts, double now) =>
+        counts.Undecided.TryGetValue((HiddenTables.Schema, peer), out var noted) && noted.IsOtherLine && now - noted.At < noted.AlarmMs;
+
+    /// <summary>A node that was away may meet the next declarations before it hears that its own have ended with their database.</summary>
+    public static void Forget(CommitGroup group) =>
+        group.State.Undecided = group.State.Undecided.RemoveRange(group.State.Undecided.Where(noted => noted.Value.IsOtherLine).Select(noted => noted.Key));
+
+    private static CommitResult.Rejected? Refuse(CommitGroup group, NodeName peer, IEnumerable<CopiedChange> changes)
     {
         if (!group.State.Tables.TryGetValue(HiddenTables.Schema, out var table)) return null;
         foreach (var copied in changes)
@@ -34,7 +43,7 @@ internal static class OtherLines
             var key = copied.Change.Key;
             if (Clashes(group, table, copied.Change))
             {
-                UndecidedWrite.NoteOtherLine(group, SchemaRow.KeyOf(key), copied.Stamp);
+                UndecidedWrite.NoteOtherLine(group, SchemaRow.KeyOf(key), peer);
                 return new(CommitRejection.InvalidSchema, SchemaRow.DeclaredTwice(group.State.Name, SchemaRow.KeyOf(key)));
             }
         }

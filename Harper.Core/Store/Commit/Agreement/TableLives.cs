@@ -18,6 +18,7 @@ internal static class TableLives
         if (group.State.Tables.GetValueOrDefault(drop.Table) is not { Definition.IsAgreed: true } table || table.Definition.DroppedUpTo >= drop.Version)
             return null;
         TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { DroppedUpTo = drop.Version } });
+        if (drop.Table == HiddenTables.Schema) OtherLines.Forget(group);
 
         // The rows of the schema go one by one, so that the tables which they declare go too.
         if (!HiddenTables.Has(drop.Table) && table.Definition.Born <= drop.Born && RowsOf(group, table).All(row => row.Version <= drop.Version))

@@ -19,13 +19,13 @@ internal sealed record UndecidedWrite(string Key, double At, bool IsTwin)
     /// <summary>How long its alarm stays. A declaration of another cluster is sent again for as long as that is there.</summary>
     public double AlarmMs => IsOtherLine ? RepeatedMs : DayMs;
 
+    public bool IsOtherLine { get; private init; }
+
     private bool IsLeftOut { get; init; }
 
-    private bool IsOtherLine { get; init; }
-
     /// <summary>Notes a declaration that <see cref="OtherLines"/> has refused.</summary>
-    public static void NoteOtherLine(CommitGroup group, string key, Stamp stamp) => group.State.Undecided =
-        group.State.Undecided.SetItem((HiddenTables.Schema, stamp.Origin), new UndecidedWrite(key, group.Now, IsTwin: false) { IsOtherLine = true });
+    public static void NoteOtherLine(CommitGroup group, string key, NodeName peer) => group.State.Undecided =
+        group.State.Undecided.SetItem((HiddenTables.Schema, peer), new UndecidedWrite(key, group.Now, IsTwin: false) { IsOtherLine = true });
 
     /// <summary>Whether a change was made to another table of this name, by a node that had not heard of the declaration. If so, it is noted.</summary>
     public static bool LeavesOut(CommitGroup group, PendingRow row, Stamp stamp)
