@@ -82,6 +82,22 @@ public sealed class MeetingSpecs : IAsyncLifetime
         Assert.Equal("2; 3; SELECT 2", await AskAsync(hub, "SELECT id FROM sale ORDER BY id"));
     }
 
+    [LongRunFact]
+    public async Task A_node_that_lacks_the_table_of_the_children_should_not_replace_their_parent()
+    {
+        var (hub, narrow) = (await StartAsync(), await StartAsync());
+        Assert.EndsWith("INSERT 0 1", await AskAsync(hub, """
+            CREATE TABLE client (id int PRIMARY KEY, age int); CREATE TABLE sale (id int PRIMARY KEY, client int REFERENCES client ON DELETE CASCADE);
+            INSERT INTO client VALUES (1), (2); INSERT INTO sale VALUES (1, 1)
+            """));
+        object[] own = [new { database = "system" }, new { database = "data", excludeTables = (string[])["sale"] }];
+        await narrow.CallAsync(new { operation = "add_node", hostname = hub.Address, authorization = Credentials, sendsTo = own, receivesFrom = own });
+        await UntilAsync(narrow, new { operation = "sql", sql = "SELECT id FROM data.client", consistency = "cluster" }, """[{"id":1},{"id":2}]""");
+
+        Assert.Matches("error 0A000 .*client_pkey", await AskAsync(narrow, "BEGIN; DELETE FROM client WHERE id = 1; INSERT INTO client VALUES (1); COMMIT"));
+        Assert.Equal("DELETE 1; UPDATE 1", await AskAsync(narrow, "DELETE FROM client WHERE id = 2; UPDATE client SET age = 1"));
+    }
+
     private static async Task<string> AskAsync(LocalNode node, string sql)
     {
         using var probe = await PgProbe.LogInAsync(node.Address);

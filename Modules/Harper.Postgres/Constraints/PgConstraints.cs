@@ -69,6 +69,7 @@ internal sealed class PgConstraints
     {
         new ReferentialActions(Judge).Take(_changes);
         if (Rows.IsFiltered) RefuseHeirs();
+        if (Rows.MayLackTables) RefuseHeirsOfKeys();
         foreach (var change in _changes)
         {
             _context.Host.CheckDeadline();
@@ -138,6 +139,25 @@ internal sealed class PgConstraints
 
         static (TableName, string, RecordKey) Named(Reference reference, ReadOnlyMemory<byte>[] values) =>
             (reference.Child.Name, reference.Key.Name, reference.InParent.IdentityOf(values));
+    }
+
+    /// <summary>The same for the foreign keys that this node does not know, which may point at any unique key.</summary>
+    private void RefuseHeirsOfKeys()
+    {
+        var moves = (
+            from change in _changes
+            from key in Judge.Of(change.Table).Keys
+            let move = (Before: Named(change.Table, key, change.Before), After: Named(change.Table, key, change.After))
+            where move.Before != move.After
+            select move).ToList();
+        var deferred = Rows.Pending.Deferred;
+        var left = deferred.Left.Union(moves.Select(move => move.Before).OfType<(TableName, string, RecordKey)>());
+        Rows.Pending = Rows.Pending with { Deferred = deferred with { Left = left } };
+        foreach (var (_, after) in moves)
+            if (after is { } taken && left.Contains(taken)) throw Violations.TakenOver(taken.Index);
+
+        (TableName Table, string Index, RecordKey Values)? Named(TableDefinition table, UniqueKey key, EncodedRecord? row) =>
+            key.ValuesOf(row, Rows.Expressions) is { } values ? (table.Name, key.Index.Name, key.Lookup.IdentityOf(values)) : null;
     }
 
     private void Need(WantedLock wanted)

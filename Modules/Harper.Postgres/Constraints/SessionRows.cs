@@ -38,6 +38,9 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
     /// <summary>False: this node has all rows of all its tables.</summary>
     public bool IsFiltered => data.Access.Databases.Find(database)?.Engine.Positions.RowFilters.IsEmpty == false;
 
+    /// <summary>A foreign key may point at its tables from one of which this node does not even have the declaration.</summary>
+    public bool MayLackTables => data.Access.Databases.Find(database) is { } found && data.Access.Writes.Agreed!.MayLackTables(found);
+
     public IKeySource HiddenKeys => field ??= data.Access.Writes.Keys.Hidden(data.Access.Databases.Require(database, 404));
 
     private IReadView View => field ??= context.Host.Scope.ViewWithHiddenRows(database);

@@ -113,6 +113,11 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     /// <summary>Whether other nodes may judge writes too.</summary>
     public bool IsShared => others.Deciding.Any();
 
+    /// <summary>Whether directions keep some table from this node, and its declaration with it. A voter gets all agreed tables.</summary>
+    public bool MayLackTables(IDatabaseHandle database) => consensus.OtherVoters is null
+        && view.Current.Plan.Peers.Values.Select(peer => peer.Links.GetValueOrDefault(database.Name)?.SessionReceives ?? TableFilter.None)
+            .Aggregate(TableFilter.None, (all, one) => all.Or(one)) is { IsNone: false } taken && taken != TableFilter.All;
+
     public IEnumerable<string> Alarms(double now) => UndecidedWrites(now).Concat(
         from database in databases.All
         from table in LoneDrops.InDoubt(actors.Parts, database)

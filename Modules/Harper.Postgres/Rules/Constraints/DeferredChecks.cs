@@ -14,7 +14,7 @@ internal sealed record DeferredChecks(ImmutableList<DeferredCheck> Waiting)
 {
     public static readonly DeferredChecks None = new(ImmutableList<DeferredCheck>.Empty);
 
-    /// <summary>The values that parents have given up at an edge that may lack their children, each with its foreign key.</summary>
+    /// <summary>The values that parents have given up at a node that may lack their children, each with its foreign key or its unique one.</summary>
     public ImmutableHashSet<(TableName Child, string Constraint, RecordKey Values)> Left { get; init; } = [];
 
     /// <summary>Whether all that can be are deferred; null: each is as it was declared.</summary>

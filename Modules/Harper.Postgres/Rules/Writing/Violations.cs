@@ -33,6 +33,9 @@ internal static class Violations
     public static OperationError Unfollowed(string child, string constraint) => PgError.NotServed(
         $"the action of the foreign key \"{constraint}\" on rows of \"{child}\" that this node does not get", "send the transaction to a hub");
 
+    public static OperationError TakenOver(string key) => PgError.NotServed(
+        $"giving up a value of \"{key}\" and using it again, on a node that does not get all tables", "commit between the two, or use a node that does");
+
     /// <summary>Adds to the breach of a declared constraint the sentence with its values.</summary>
     /// <param name="status">409 has the statement run again.</param>
     /// <param name="future">The table as a statement would have declared it; null: as the context has it.</param>
