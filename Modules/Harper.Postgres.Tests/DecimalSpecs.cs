@@ -83,6 +83,14 @@ public sealed class DecimalSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task The_released_dialect_should_refuse_a_difference_that_a_float_would_round_the_wrong_way()
+    {
+        await FillAsync(_node, "rounded");
+        var (status, refusal) = await _node.RunAsync(new { operation = "sql", sql = "UPDATE data.rounded SET narrow = narrow - 9.505 WHERE id = 2" });
+        Assert.True(status == 400 && $"{refusal}".Contains("which way it is rounded", StringComparison.Ordinal), $"{status} {refusal}");
+    }
+
+    [Fact]
     public async Task The_released_dialect_should_store_the_decimals_that_it_only_hands_on()
     {
         const string big = "12345678901234567890.123456789";

@@ -14,6 +14,9 @@ internal sealed class ValueOrigins
     /// <summary>Something on the way makes a new value.</summary>
     public bool IsComputed { get; private set; }
 
+    /// <summary>It may be a difference, which keeps the error of the larger numbers that it comes from.</summary>
+    public bool MayCancel { get; private set; }
+
     /// <summary>The constants that it may be, apart from their signs.</summary>
     public List<Literal> Constants { get; } = [];
 
@@ -59,6 +62,7 @@ internal sealed class ValueOrigins
                 break;
             default:
                 IsComputed = true;
+                MayCancel |= value.Parts().Any(part => part is Call { Name: not ("*" or "/") });
                 break;
         }
     }

@@ -10,6 +10,9 @@ namespace Harper.Core.Sql.Running;
 /// <summary>Keeps what this dialect's floats have rounded out of the exact decimals that one statement writes.</summary>
 internal sealed class WrittenDecimals
 {
+    /// <summary>As a share of a column's last digit, this is more than the error of floats that count up to ten billion of them.</summary>
+    private const double Doubt = 1e-5;
+
     private readonly WriteStatement _statement;
     private readonly SqlText _text;
     private readonly (int Place, ColumnType Type, Origin Origin)[] _columns;
@@ -48,14 +51,21 @@ internal sealed class WrittenDecimals
         number.ToString("G15", CultureInfo.InvariantCulture) is var digits && DecimalText.Parse(digits)?.Scale > type.Scale
             ? double.Parse(digits, CultureInfo.InvariantCulture) : number;
 
-    private Origin OriginOf(ValueOrigins origins) =>
-        new(origins.IsComputed, [.. origins.Constants.Where(one => RoundedNumbers.DigitsOf(one, _text) is not null).Select(one => (double)one.Value!)]);
+    private static bool IsNearlyHalf(double number, ColumnType type) =>
+        Math.Abs((Math.Abs(number) * Math.Pow(10, type.Scale) % 1) - 0.5) < Doubt
+        && DecimalText.Parse(number.ToString("G15", CultureInfo.InvariantCulture))?.Scale > type.Scale + 1;
+
+    private Origin OriginOf(ValueOrigins origins) => new(
+        origins.IsComputed, origins.MayCancel,
+        [.. origins.Constants.Where(one => RoundedNumbers.DigitsOf(one, _text) is not null).Select(one => (double)one.Value!)]);
 
     private object? Settled(object? value, ColumnType type, Origin origin, string column, int at) => value switch
     {
         object?[] list => Array.ConvertAll(list, item => Settled(item, type, origin, column, at)),
         double or BigInteger when origin.IsComputed && LacksDigits(value, type) => throw _text.Invalid(
             at, $"{column} is an exact decimal, and this dialect would compute it as a float: send the new value, or use PostgreSQL's port"),
+        double number when origin.MayCancel && IsNearlyHalf(number, type) => throw _text.Invalid(
+            at, $"{column} is an exact decimal, and the error of a float would decide which way it is rounded: send the new value, or use PostgreSQL's port"),
         double number when origin.IsComputed => WithoutNoise(number, type),
         double number when type.PlainType != "Float" && (origin.Rounded.Contains(Math.Abs(number)) || RoundedNumbers.IsParameter(value, _text)) =>
             throw _text.Invalid(at, $"{column} is an exact decimal, and this dialect would round so long a number to a float: send it as a text"),
@@ -63,5 +73,5 @@ internal sealed class WrittenDecimals
     };
 
     /// <param name="Rounded">The floats that stand for constants with more digits.</param>
-    private sealed record Origin(bool IsComputed, HashSet<double> Rounded);
+    private sealed record Origin(bool IsComputed, bool MayCancel, HashSet<double> Rounded);
 }
