@@ -82,6 +82,14 @@ public sealed class JoinTrafficSpecs(JoinTrafficSpecs.Trade trade) : IClassFixtu
     }
 
     [Fact]
+    public async Task An_aggregate_that_cannot_be_merged_should_stay_here_also_beside_a_sub_select()
+    {
+        const string sql = "SELECT k.shelf FROM line l JOIN kind k ON k.id = l.kind GROUP BY 1 "
+            + "HAVING COUNT(DISTINCT l.n) = (SELECT MAX(o.id) FROM kind o WHERE o.shelf = k.shelf AND o.id < 6)";
+        Assert.Equal("""[{"shelf":1}]""", (await trade.CountAsync(sql)).Answer.GetRawText());
+    }
+
+    [Fact]
     public async Task A_value_that_places_no_record_should_still_find_its_partners()
     {
         const string sql = "SELECT COUNT(*) AS n FROM line one JOIN line other ON other.bill = one.bill";

@@ -43,6 +43,8 @@ internal sealed record ReplicaJoin(BoundTable[] Tables, JoinedPart Part, SqlRun 
     /// <summary>Null: some expression cannot travel.</summary>
     public static ReplicaJoin? Of(BoundSelect select, int leader, GroupPlan groups, SqlRun run)
     {
+        // Only the plan has the aggregates that went with a sub-select into a step of its own.
+        if (!Array.TrueForAll(groups.Aggregates, each => PartialGroups.CanMerge(each.Call!))) return null;
         var tables = Array.ConvertAll(select.Binder.Tables, Copy);
         var reading = new StatementPart(
             [.. tables.SelectMany(table => table.Slots).Select(slot => (slot.Key, slot.Value))], null, run.Host.Now.ToUnixTimeMilliseconds());
