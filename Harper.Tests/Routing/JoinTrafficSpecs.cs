@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Actors.Operations;
+using Harper.Actors.Residency;
 using Harper.Core.Permissions;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
@@ -87,6 +88,29 @@ public sealed class JoinTrafficSpecs(JoinTrafficSpecs.Trade trade) : IClassFixtu
         const string sql = "SELECT k.shelf FROM line l JOIN kind k ON k.id = l.kind GROUP BY 1 "
             + "HAVING COUNT(DISTINCT l.n) = (SELECT MAX(o.id) FROM kind o WHERE o.shelf = k.shelf AND o.id < 6)";
         Assert.Equal("""[{"shelf":1}]""", (await trade.CountAsync(sql)).Answer.GetRawText());
+    }
+
+    [Fact]
+    public async Task Long_joins_should_leave_a_replica_room_for_other_questions()
+    {
+        var (joiners, begun, ending) = (Cluster.Nodes.ConvertAll(node => node.Spread.Joiner), new int[Cluster.Nodes.Count], new TaskCompletionSource());
+        foreach (var (place, node) in Cluster.Nodes.Index().Skip(1))
+        {
+            node.Spread.Joiner = async (_, _, _, _) =>
+            {
+                Interlocked.Increment(ref begun[place]);
+                await ending.Task;
+                return null;
+            };
+        }
+
+        var runs = Enumerable.Range(0, SpreadTables.MostJoins + 1).Select(_ => Cluster[0].CallAsync(RoutedKennel.Statement(ByKind))).ToList();
+        await Task.WhenAny(runs);
+        var most = begun.Max();
+        foreach (var (node, joiner) in Cluster.Nodes.Zip(joiners)) node.Spread.Joiner = joiner;
+        ending.SetResult();
+        Assert.All(await Task.WhenAll(runs), answer => Assert.Equal(Worth(), answer.GetRawText()));
+        Assert.InRange(most, 0, SpreadTables.MostJoins);
     }
 
     [Fact]

@@ -24,11 +24,15 @@ namespace Harper.Actors.Residency;
 /// <summary>The spread tables of a node, for its readers, its peers and its operators. Safe for any thread.</summary>
 public sealed class SpreadTables
 {
+    /// <summary>A socket has only 16 answers under way, and a join takes seconds. So the node runs no more joins for its peers at once.</summary>
+    internal const int MostJoins = 8;
+
     private readonly MembershipView _view;
     private readonly IClock _clock;
     private readonly ConcurrentDictionary<(IDatabaseHandle Database, Guid Table), SpreadTable> _tables = new();
     private readonly ConcurrentDictionary<(DatabaseName Database, TableName Table), ImmutableList<ResidencyFunction>> _functions = new();
     private long _blockedReads;
+    private int _joins;
 
     internal SpreadTables(MembershipView view, IClock clock, ResidencySettings settings, Func<NodeName, Task<IPeerSocket>> dial)
     {
@@ -203,7 +207,7 @@ public sealed class SpreadTables
                 var (part, sends) = (JoinedPart.Read(question.Body), known.LinkWith(peer, LocalDatabase.Of(catalog)).Sends);
                 if (!Array.TrueForAll(part.Tables, table => LocalTables.MayPass(catalog, table.Name, sends)))
                     throw OperationError.NotFound("it does not share every table of the join");
-                return new ControlFrame.HolderResponse(request.RequestId, await OwnShares.AnswerAsync(spread, peer, part, cancellation).ConfigureAwait(false));
+                return new ControlFrame.HolderResponse(request.RequestId, await JoinAsync(spread, peer, part, cancellation).ConfigureAwait(false));
             }
 
             // An older node would fill its partial rows with the values.
@@ -217,6 +221,20 @@ public sealed class SpreadTables
         {
             // The asker owns the failure: it turns to another holder, or tells its caller why it cannot answer.
             return new ControlFrame.HolderResponse(request.RequestId, default, failure.Message);
+        }
+    }
+
+    /// <summary>Empty: the peer must join by itself.</summary>
+    private async Task<ReadOnlyMemory<byte>> JoinAsync(SpreadTable leader, NodeName peer, JoinedPart part, CancellationToken cancellation)
+    {
+        try
+        {
+            return Interlocked.Increment(ref _joins) > MostJoins
+                ? default : await OwnShares.AnswerAsync(leader, peer, part, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _joins);
         }
     }
 
