@@ -33,6 +33,9 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         return parts.Count == 0 ? null : (parts is [var only] ? only : SearchCondition.All(parts)) with { IsExact = !_isLoose };
     }
 
+    /// <summary>With more values in an IN a search reads the whole table.</summary>
+    public static int MostValues(bool areKeys) => areKeys ? MaxKeys : MaxBranches;
+
     public static SearchCondition? Compare(TableDefinition table, Field field, Comparator comparator, object? value) =>
         table.Find(field.Name) is { Type: not "Blob" } attribute ? Test(field, comparator, value, attribute) : null;
 
@@ -57,7 +60,7 @@ internal sealed class SearchConditions(TableDefinition table, Formulas formulas)
         ("AND", var parts) => All(parts),
         ("OR", { Length: <= MaxBranches } parts) => Any(Array.ConvertAll(parts, Of)),
         ("IN", [Field field, .. var items])
-            when items.Length <= (field.Name == table.PrimaryKey ? MaxKeys : MaxBranches) * CandidatesOfConstant(field, items) =>
+            when items.Length <= MostValues(field.Name == table.PrimaryKey) * CandidatesOfConstant(field, items) =>
             Any(Array.ConvertAll(items, item => Compare(field, "=", item))),
         ("BETWEEN", [Field field, var low, var high]) => All([new Call(call.At, ">=", [field, low]), new Call(call.At, "<=", [field, high])]),
         ("LIKE", [Field field, var pattern, .. var escape]) => Loose(Beginning(field, pattern, escape)),

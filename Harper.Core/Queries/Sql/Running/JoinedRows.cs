@@ -132,7 +132,8 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
         var credit = plan.SeeksKeys ? plan.ReadingCost : 0;
         for (var (wanted, hasMore) = (plan.FirstGathered!.Value, true); hasMore; wanted *= Growth)
         {
-            var most = credit > 0 ? Math.Min(wanted, KeyFilter.MostListed) : wanted;
+            var (batch, each) = credit > 0 ? Batch() : (wanted, 0);
+            var most = Math.Min(wanted, batch);
             var waiting = new RowFile(leftSlots, run, run.Host.StepBytes);
             var keys = JoinKeys.Of(plan.LeftKey, plan.RightKey, run);
             try
@@ -146,7 +147,7 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
                 // The steps before this one go on with the row as they have left it.
                 Cell[] last = [.. row];
                 _right.KeysOfLeft = keys.Close();
-                credit -= waiting.Count * JoinCosts.Key(plan.Table) * JoinCosts.Scattered;
+                credit -= waiting.Count * each;
                 foreach (var wait in waiting.Count == 0 ? [] : Hashed(RowFlow.Paced(waiting.Read(row), run))) yield return wait;
                 last.CopyTo(row, 0);
             }
@@ -157,6 +158,17 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
                 waiting.Clear();
             }
         }
+    }
+
+    /// <summary>
+    /// How many keys a round may seek, and what each costs. Without blocks a search must take them all, or every round would pass the whole table.
+    /// </summary>
+    private (double Keys, double Cost) Batch()
+    {
+        var ((source, definition), together) = (plan.Table, JoinCosts.Key(plan.Table) * JoinCosts.Scattered);
+        if (_right.Read == 0 && run.Host.SharesOf(source.Database, source.Table, plan.Query) is not null) return (KeyFilter.MostListed, together);
+        var areKeys = Array.Exists(plan.RightKey, part => part.Source is Field field && field.Name == definition.PrimaryKey);
+        return (SearchConditions.MostValues(areKeys), areKeys ? together : JoinCosts.Search(plan.Table));
     }
 
     private void Gather(RowFile waiting, JoinKeys keys)
