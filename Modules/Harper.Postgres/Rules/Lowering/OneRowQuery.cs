@@ -53,6 +53,9 @@ internal sealed class OneRowQuery
         if (source.Alias is null || lowering.Uses.GetValueOrDefault(source.Alias) is not { } use) return null;
         if (use.RowsAtHand is { } rows) return rows is [var held] ? new OneRowQuery(query, run, names => new(RowOf(held, names))) : null;
         if (KeyIn(query.Where, use.Table) is not var (value, key)) return null;
+
+        // A cursor reads later, and must find the row as it is now.
+        _ = run.Host.Scope.ViewWithHiddenRows(use.Table.Database);
         if (!lowering.Context.Pending.Of(use.Table).Rows.TryGetValue(value, out var own)) return new OneRowQuery(query, run, StoredAsync) { Key = key };
         return new OneRowQuery(query, run, names => new(own is { } written ? RowOf(new RowAtHand(written, []), names) : null));
 
