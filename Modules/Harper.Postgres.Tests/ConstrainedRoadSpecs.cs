@@ -155,6 +155,15 @@ public sealed class ConstrainedRoadSpecs(Voters voters) : IClassFixture<Voters>
     }
 
     [Fact]
+    public async Task A_busy_sequence_should_keep_its_order_when_another_road_takes_a_default_from_it()
+    {
+        using var probe = await DeclaredAsync("CREATE TABLE stub (id int PRIMARY KEY, place serial)");
+        for (var next = 1; next <= 40; next++) Assert.Equal($"{next}", await probe.RowsAsync("SELECT nextval('stub_place_seq')"));
+        Assert.Equal(200, (await WriteAsync(1, "insert", "stub", """{"id": 1}""")).Status);
+        Assert.Equal("41|41", await probe.RowsAsync("SELECT place, last_value FROM stub, stub_place_seq"));
+    }
+
+    [Fact]
     public async Task A_parent_should_wait_for_a_new_child_and_take_it_along()
     {
         using var one = await DeclaredAsync("""

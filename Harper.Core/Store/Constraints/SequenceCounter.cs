@@ -81,6 +81,10 @@ internal readonly record struct SequenceCounter(long Last, bool IsGiven)
     public LocalWrite ToWrite(SequenceDeclaration sequence) =>
         new(HiddenTables.Sequences, KeyOf(sequence), WriteMode.Put, ToRecord(sequence, new ShapeCache(1)));
 
+    /// <summary>Holds while this is the stored counter.</summary>
+    public WriteCondition ToCondition(SequenceDeclaration sequence) =>
+        WriteCondition.AsRead(RecordTag.Of(ToRecord(sequence, new ShapeCache(1)), [LastName, GivenName]), [LastName, GivenName]);
+
     private static long WholeIn(in EncodedRecord record, string name)
     {
         var reader = new ValueReader(StoredValues.In(record, name).Span);

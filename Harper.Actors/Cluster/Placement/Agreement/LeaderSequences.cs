@@ -1,3 +1,4 @@
+using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
 using Harper.Core.Constraints;
@@ -9,10 +10,10 @@ using Harper.Core.Transactions;
 namespace Harper.Actors.Agreement;
 
 /// <summary>
-/// The <see cref="SequenceReserve"/>s of one database while this node leads. All that moves a counter takes turns here, so a reserve always ends at the
-/// stored counter. Any thread may use it.
+/// The <see cref="SequenceReserve"/>s of one database while this node leads. Draws and all that sets a counter reach the rounds in turns here, so a
+/// reserve ends at the stored counter. Any thread may use it.
 /// </summary>
-internal sealed class LeaderSequences(DatabaseName database, LeaderLocks locks, Rounds rounds)
+internal sealed class LeaderSequences(DatabaseName database, IDatabaseDirectory databases, LeaderLocks locks, Rounds rounds)
 {
     private readonly SemaphoreSlim _turn = new(1);
     private readonly Dictionary<string, SequenceReserve> _reserves = [];
@@ -33,28 +34,26 @@ internal sealed class LeaderSequences(DatabaseName database, LeaderLocks locks, 
 
     public async Task<Verdict> DrawAsync(SequenceDeclaration sequence, int count, CancellationToken cancellation)
     {
+        Task<Verdict> drawing;
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
             // Whatever fails from here on leaves a gap.
             _reserves.Remove(sequence.Id, out var reserve);
             if (reserve is not null && reserve.Sequence != sequence) await GiveBackAsync(reserve, cancellation).ConfigureAwait(false);
-            if (reserve?.Sequence != sequence) reserve = SequenceReserve.None(sequence, NowMs);
-            if (reserve.Left < count || !locks.IsConfirmed(database))
-            {
-                var drawn = Math.Max(0, count + reserve.Ahead(count) - reserve.Left);
-                var verdict = await StoreAsync(SequenceCounter.Drawing(sequence, drawn), cancellation).ConfigureAwait(false);
-                if (verdict.Result is not CommitResult.Written { Drawn: { } stored }) return verdict;
-                (reserve, _last) = (reserve.Filled(stored, drawn), verdict.Last);
-            }
-
-            _reserves[sequence.Id] = reserve.Without(count, NowMs);
-            return new Verdict(_last, new CommitResult.Written(_last, [true], []) { Drawn = reserve.Given });
+            if (reserve?.Sequence != sequence || (reserve is { Left: 0, IsBusy: true } && !MayReserve(sequence)))
+                reserve = SequenceReserve.None(sequence, NowMs);
+            if (reserve is { Left: > 0 } or { IsBusy: true }) return await GiveAsync(reserve, count, cancellation).ConfigureAwait(false);
+            _reserves[sequence.Id] = reserve.Passed(NowMs);
+            drawing = StoreAsync(SequenceCounter.Drawing(sequence, count), cancellation);
         }
         finally
         {
             _turn.Release();
         }
+
+        // It has its place in the line, and further draws may share its round.
+        return await drawing.ConfigureAwait(false);
     }
 
     /// <summary>Makes all stored counters exact, for somebody who reads them.</summary>
@@ -72,19 +71,9 @@ internal sealed class LeaderSequences(DatabaseName database, LeaderLocks locks, 
     }
 
     /// <summary>Has a proposal that is no draw decided while all stored counters are exact.</summary>
-    public async Task<Verdict> DecideAsync(Proposal proposal, CancellationToken cancellation)
-    {
-        await _turn.WaitAsync(cancellation).ConfigureAwait(false);
-        try
-        {
-            await GiveBackAsync(static _ => true, cancellation).ConfigureAwait(false);
-            return await locks.DecideAsync(proposal, rounds, cancellation).ConfigureAwait(false);
-        }
-        finally
-        {
-            _turn.Release();
-        }
-    }
+    /// <remarks>It passes the locks before it waits for its turn, since a repeat may wait for the attempt that frees them.</remarks>
+    public Task<Verdict> DecideAsync(Proposal proposal, CancellationToken cancellation) =>
+        locks.DecideAsync(proposal, () => DecideInTurnAsync(proposal, cancellation));
 
     /// <summary>Makes the counters of resting sequences exact, so that a later stop of this node leaves no gap.</summary>
     public async Task TendAsync()
@@ -92,6 +81,37 @@ internal sealed class LeaderSequences(DatabaseName database, LeaderLocks locks, 
         if (!await _turn.WaitAsync(0).ConfigureAwait(false)) return;
         await GiveBackAsync(static reserve => reserve.HasRested(NowMs), default).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _turn.Release();
+    }
+
+    private bool MayReserve(SequenceDeclaration sequence) =>
+        databases.Find(database)?.Engine.Catalog.Schema is { } schema && !SequenceReserve.IsDrawnInRounds(sequence, schema);
+
+    private async Task<Verdict> GiveAsync(SequenceReserve reserve, int count, CancellationToken cancellation)
+    {
+        for (var isConfirmed = locks.IsConfirmed(database); reserve.Left < count || !isConfirmed; isConfirmed = true)
+        {
+            var drawn = Math.Max(0, count + reserve.Ahead(count) - reserve.Left);
+            var verdict = await StoreAsync(SequenceCounter.Drawing(reserve.Sequence, drawn), cancellation).ConfigureAwait(false);
+            if (verdict.Result is not CommitResult.Written { Drawn: { } stored }) return verdict;
+            (reserve, _last) = (reserve.Filled(stored, drawn), verdict.Last);
+        }
+
+        _reserves[reserve.Sequence.Id] = reserve.Without(count, NowMs);
+        return new Verdict(_last, new CommitResult.Written(_last, [true], []) { Drawn = reserve.Given });
+    }
+
+    private async Task<Verdict> DecideInTurnAsync(Proposal proposal, CancellationToken cancellation)
+    {
+        await _turn.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            await GiveBackAsync(static _ => true, cancellation).ConfigureAwait(false);
+            return await rounds.DecideAsync(proposal, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            _turn.Release();
+        }
     }
 
     private async Task GiveBackAsync(Func<SequenceReserve, bool> isMeant, CancellationToken cancellation)
@@ -104,7 +124,7 @@ internal sealed class LeaderSequences(DatabaseName database, LeaderLocks locks, 
     }
 
     private Task GiveBackAsync(SequenceReserve reserve, CancellationToken cancellation) =>
-        reserve.Left == 0 ? Task.CompletedTask : StoreAsync(reserve.Given.ToWrite(reserve.Sequence), cancellation);
+        reserve.Left == 0 ? Task.CompletedTask : StoreAsync(reserve.GivingBack(), cancellation);
 
     private Task<Verdict> StoreAsync(LocalWrite write, CancellationToken cancellation)
     {

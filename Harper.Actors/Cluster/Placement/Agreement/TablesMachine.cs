@@ -112,7 +112,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
         }
 
         var deciding = LeaderSequences.Concerns(proposal) ? CountAsync(lead, proposal, rounds, cancellation)
-            : LocksOf(lead).DecideAsync(proposal, rounds, cancellation);
+            : LocksOf(lead).DecideAsync(proposal, () => rounds.DecideAsync(proposal, cancellation));
         return await deciding.ConfigureAwait(false);
     }
 
@@ -120,7 +120,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     private Task<Verdict> CountAsync(ILeadership lead, Proposal proposal, Rounds rounds, CancellationToken cancellation)
     {
         var (locks, name) = (LocksOf(lead), proposal.Database);
-        var sequences = _sequences.GetOrCreateValue(lead).GetOrAdd(name, _ => new LeaderSequences(name, locks, rounds));
+        var sequences = _sequences.GetOrCreateValue(lead).GetOrAdd(name, _ => new LeaderSequences(name, parts.Databases, locks, rounds));
         return LeaderSequences.DrawnBy(proposal) is var (sequence, count) ? sequences.DrawAsync(sequence, count, cancellation)
             : sequences.DecideAsync(proposal, cancellation);
     }

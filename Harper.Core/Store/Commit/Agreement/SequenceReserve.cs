@@ -1,5 +1,6 @@
 using Harper.Core.Constraints;
 using Harper.Core.Schema;
+using Harper.Core.Transactions;
 
 namespace Harper.Core.Agreement;
 
@@ -7,7 +8,7 @@ namespace Harper.Core.Agreement;
 /// The values of a busy sequence that the leader has drawn ahead, and gives out without a round (ADR 40). The stored counter stands behind them, so the loss
 /// of the leader leaves a gap, and never gives a value twice.
 /// </summary>
-/// <param name="Given">The counter as its clients have moved it.</param>
+/// <param name="Given">The counter as its clients have moved it. It is known only once it has given a value.</param>
 /// <param name="Left">How many values lie between that and the stored one.</param>
 /// <param name="Streak">How many draws have followed each other without a rest.</param>
 internal sealed record SequenceReserve(SequenceDeclaration Sequence, SequenceCounter Given, int Left, int Streak, long UsedAtMs)
@@ -17,8 +18,17 @@ internal sealed record SequenceReserve(SequenceDeclaration Sequence, SequenceCou
 
     private const int FewestAhead = 32, MostAhead = 256;
 
+    public bool IsBusy => Streak >= FewestAhead;
+
+    private SequenceCounter Stored => Given.Following(Sequence).Take(Left).LastOrDefault(Given);
+
     /// <summary>That of a sequence whose stored counter is exact.</summary>
     public static SequenceReserve None(SequenceDeclaration sequence, long nowMs) => new(sequence, default, 0, 0, nowMs);
+
+    /// <summary>Whether a round may draw from a sequence by itself, for the default of a column that a write lacks. Such a draw would pass a reserve.</summary>
+    public static bool IsDrawnInRounds(SequenceDeclaration sequence, DatabaseSchema schema) => schema.Tables.Any(table => table.Columns.Any(column =>
+        column.Sequence is not null ? column.Sequence == sequence.Name && column.Name != table.Key
+        : column.MayDraw && column.Default!.Contains(sequence.Name, StringComparison.OrdinalIgnoreCase)));
 
     public bool HasRested(long nowMs) => nowMs - UsedAtMs > RestMs;
 
@@ -26,12 +36,19 @@ internal sealed record SequenceReserve(SequenceDeclaration Sequence, SequenceCou
     public int Ahead(int count)
     {
         var room = ((Int128)(Sequence.Increment > 0 ? Sequence.Most : Sequence.Least) - Given.Last) / Sequence.Increment;
-        return Streak < FewestAhead || count > MostAhead || room < 4 * MostAhead ? 0 : Math.Min(Streak, MostAhead);
+        return !IsBusy || !Given.IsGiven || count > MostAhead || room < 4 * MostAhead ? 0 : Streak;
     }
 
-    /// <summary>After a round has drawn so many values.</summary>
+    /// <summary>After a round has drawn so many values. The earlier ones become a gap if anything else has moved the counter.</summary>
     /// <param name="stored">The counter as it stood before them.</param>
-    public SequenceReserve Filled(SequenceCounter stored, int drawn) => this with { Given = Left > 0 ? Given : stored, Left = Left + drawn };
+    public SequenceReserve Filled(SequenceCounter stored, int drawn) =>
+        stored == Stored ? this with { Left = Left + drawn } : this with { Given = stored, Left = drawn };
+
+    /// <summary>Gives back what is left, unless anything else has moved the counter.</summary>
+    public LocalWrite GivingBack() => Given.ToWrite(Sequence) with { Condition = Stored.ToCondition(Sequence) };
+
+    /// <summary>After a draw that has gone to the stored counter, while nothing was left.</summary>
+    public SequenceReserve Passed(long nowMs) => Without(0, nowMs) with { Given = default };
 
     /// <summary>After so many values, which it must have, were given out.</summary>
     public SequenceReserve Without(int count, long nowMs) => new(

@@ -88,7 +88,7 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     }
 
     /// <summary>Has writes decided that no lock of another stands against.</summary>
-    public async Task<Verdict> DecideAsync(Proposal proposal, Rounds rounds, CancellationToken cancellation)
+    public async Task<Verdict> DecideAsync(Proposal proposal, Func<Task<Verdict>> decide)
     {
         var (writes, request) = (new Admitted(proposal), proposal.Request.Locks);
         var session = request is null ? null : AdmitOfSession(writes, request);
@@ -96,7 +96,7 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
         Verdict? verdict = null;
         try
         {
-            return verdict = await rounds.DecideAsync(proposal, cancellation).ConfigureAwait(false);
+            return verdict = await decide().ConfigureAwait(false);
         }
         finally
         {
