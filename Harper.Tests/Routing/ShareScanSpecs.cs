@@ -149,7 +149,7 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
     {
         await Cluster.CreateAsync("ant", new { copies = 2 });
         var (reader, layout) = (await ReaderAsync("ant"), RoutedCluster.Routed(Cluster[1], "ant").Layout);
-        await Cluster[1].CallAsync(new { operation = "set_residency", table = "ant", copies = 3 });
+        await Cluster[1].CallAsync(new { operation = "set_residency", table = "ant", residency = new { copies = 3 } });
         await Wait.UntilAsync(() => !RoutedCluster.Routed(Cluster[1], "ant").Layout.Equals(layout), "the layout has changed");
         await ReaderAsync("ant");
         Assert.Null(await PagesAsync(reader));
