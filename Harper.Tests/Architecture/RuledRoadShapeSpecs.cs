@@ -48,7 +48,7 @@ public sealed partial class RuledRoadShapeSpecs
         "QuarantineOperations", "Revival",
 
         // They work for the node or its operator.
-        "RecalledColumns", "JobTable", "JobOperations", "ResumableJobs", "MqttTables", "Wills", "CrossedWills", "NodeStatus", "ComponentRecords",
+        "JobTable", "JobOperations", "ResumableJobs", "MqttTables", "Wills", "CrossedWills", "NodeStatus", "ComponentRecords",
         "AnnouncedPublishes", "ComponentTables", "DeviceTable", "DotNetRuntime", "Leader", "EmbeddedNode", "Security", "CommandLine",
     ];
 
