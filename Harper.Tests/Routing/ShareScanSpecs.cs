@@ -8,6 +8,8 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
+using Harper.Core.Residency;
+using Harper.Core.Routing;
 using Harper.Core.Search;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Cells;
@@ -144,6 +146,69 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
         Assert.Null(await PagesAsync(reader));
     }
 
+    /// <summary>The writer is inside the new place but no holder, so only the keeper of the new holder tells the old one.</summary>
+    [Fact]
+    public async Task A_strict_record_should_count_once_while_its_old_holder_has_it_too()
+    {
+        var faults = new Dictionary<string, TransportFaults>();
+        await using var cluster = await RoutedCluster.StartAsync(3, null, options: given => given with { Faults = faults[given.Name] = new() });
+        object[] places = [new { value = "north", shard = 0 }, new { value = "south", shard = 1, copies = 1 }];
+        await cluster.CreateAsync("dog", new { strict = true, by = "region", places });
+        var (layout, holders, old) = (RoutedCluster.Routed(cluster[0]).Layout, new int[3], cluster[1]);
+        layout.HoldersOf(KeyCodec.FromNumber(1), new EncodedRecord(new Shape(["region"]), SqlCodec.Encode("south").ToArray()), holders);
+        var (holder, writer) = layout.Nodes[holders[0]].Name.Value == cluster[0].Name ? (cluster[0], cluster[2]) : (cluster[2], cluster[0]);
+        await old.CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 1, region = "north" } } });
+        await Wait.UntilAsync(
+            () => RoutedCluster.Routed(old).Table.Status.Followed >= RoutedCluster.Stored(old, 1)!.Latest.Version, "the old holder has placed its record");
+
+        var (held, released) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new TaskCompletionSource());
+        faults[holder.Name].Answered = (question, _) =>
+        {
+            if (question.Topic != HolderTopic.Routed || RoutedQuestion.Read(question.Body).Topic is not (HandOver.Prints or HandOver.PrintsWithRun)) return;
+            held.TrySetResult();
+            SpinWait.SpinUntil(() => released.Task.IsCompleted, Wait.Deadline);
+        };
+        try
+        {
+            await PutSouthAsync(writer);
+            await Wait.UntilAsync(
+                () => held.Task.IsCompleted && RoutedCluster.Routed(writer) is var routed && !routed.Keeper.IsMoving(routed.Table.Definition!),
+                "the writer has done its part");
+            Assert.Equal("""[{"c":1,"s":1}]""", await AnswerAsync(old, Statement("SELECT COUNT(*) AS c, SUM(id) AS s FROM data.TABLE"), "dog"));
+        }
+        finally
+        {
+            released.SetResult();
+        }
+    }
+
+    [Fact]
+    public async Task A_record_should_count_once_that_a_node_outside_moves_between_the_sought_places()
+    {
+        var faults = new Dictionary<string, TransportFaults>();
+        await using var cluster = await RoutedCluster.StartAsync(3, null, options: given => given with { Faults = faults[given.Name] = new() });
+        var (old, holder, writer) = (cluster[0], cluster[1], cluster[2]);
+        var places = new[] { new { value = "north", nodes = new[] { old.Name } }, new { value = "south", nodes = new[] { holder.Name } } };
+        await old.CallAsync(new
+        {
+            operation = "create_table",
+            table = "dog",
+            attributes = new object[] { new { name = "id", is_primary_key = true }, new { name = "region", type = "String" } },
+            residency = new { by = "region", copies = 1, places },
+        });
+        await cluster.UntilProvenAsync();
+        await cluster.UntilStreamingAsync();
+        await old.CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 1, region = "north" } } });
+
+        faults[old.Name].Stalls = () => true;
+        await PutSouthAsync(writer);
+        await Wait.UntilAsync(() => RoutedCluster.Stored(holder, 1) is not null, "the new holder has the record");
+        const string Sql = "SELECT COUNT(*) AS c, SUM(id) AS s FROM data.TABLE WHERE region IN ('north', 'south')";
+        var answer = await AnswerAsync(holder, Statement(Sql), "dog");
+        faults[old.Name].Stalls = null;
+        Assert.Equal("""[{"c":1,"s":1}]""", answer);
+    }
+
     [Fact]
     public async Task The_blocks_should_end_when_the_layout_changes()
     {
@@ -275,6 +340,14 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
 
     private Task<(string Answer, long Records)> RunAsync(string sql, string table, Caller? caller = null) =>
         CountingHost.AnswerAsync(Cluster[1].Data, caller ?? OperationNode.Admin, sql.Replace("TABLE", table, StringComparison.Ordinal));
+
+    /// <summary>An update would reach the new holder as a part of the record, which no holder counts.</summary>
+    private static async Task PutSouthAsync(ClusterNode writer)
+    {
+        using var session = writer.Data.Open(OperationNode.Admin);
+        session.Write(session.Table(DatabaseName.Data, new TableName("dog"), Grants.Insert), WriteMode.Put, """[{"id":1,"region":"south"}]"""u8.ToArray());
+        await session.CommitAsync(cancellation: TestContext.Current.CancellationToken);
+    }
 
     /// <summary>The first page of each holder.</summary>
     private static Task<SharePage?[]?> PagesAsync(IShareReader reader, string attribute = "id", Call? filter = null)

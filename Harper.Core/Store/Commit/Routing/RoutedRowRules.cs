@@ -61,6 +61,10 @@ internal sealed class RoutedRowRules : RowRules
         if (changed && before is null && layout.IsScattered
             && stamp.Version <= Math.Max(group.Now - LateMs, group.Positions.Through.GetValueOrDefault(stamp.Origin)))
             row.Table.Keeping.RemadeAfter = group.Head;
+
+        // The old holder of a strict record does not get the change, and nobody asks an attached writer whether its records move.
+        if (changed && before is not { HasValues: true } && layout.IsScattered && (layout.IsStrict || !layout.Names(stamp.Origin))
+            && layout.Holds(group.State.Self, row.Key, row.Current)) row.Table.Keeping.ArrivedAfter = group.Head;
         group.HasRoutedChanges = true;
 
         // The origin gives up its row once this node has confirmed the change.

@@ -50,6 +50,10 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     public bool MayHaveFormerRows(TableDefinition table) =>
         routed.Table.Database.Engine.NotesOf(table) is { RemadeAfter: >= 0 and var remade } && remade >= Volatile.Read(ref _placedTo);
 
+    /// <summary>Whether another node may still answer for a record of this one, so that a sum would have it twice. Safe for any thread.</summary>
+    public bool MayHaveTwins(TableDefinition table) => MayHaveFormerRows(table)
+        || (routed.Table.Database.Engine.NotesOf(table) is { ArrivedAfter: >= 0 and var arrived } && arrived >= Volatile.Read(ref _placedTo));
+
     /// <summary>Does a bounded piece of work. True: more is waiting.</summary>
     public async Task<bool> StepAsync(CancellationToken cancellation)
     {

@@ -74,6 +74,7 @@ internal sealed class OwnShares(SpreadTable leader, NodeName asker, JoinedPart p
 
         public async Task<SharePage?[]?> AskAsync(ShareQuestion?[] questions) =>
             await RoutedShares.AnswerHereAsync(routed, asked, questions[0]! with { Among = among }, shares.Cancellation).ConfigureAwait(false)
-                is (var header, { } page) && header.LayoutId == asked.LayoutId && RoutedReads.IsCalm(header, routed.Layout) ? [page] : null;
+                is (var header, { } page) && header.LayoutId == asked.LayoutId && RoutedReads.IsCalm(header, routed.Layout)
+            && routed.Table.Definition is { } table && !routed.Keeper.MayHaveTwins(table) ? [page] : null;
     }
 }

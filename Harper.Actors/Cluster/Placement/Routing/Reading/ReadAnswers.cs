@@ -25,6 +25,7 @@ internal static class ReadAnswers
             return SharedRows.Of(view, table, layout, (routed.Self, question.Asker), SharedRows.Range.Read(question.Body), StretchWalk.MostLooked).Write();
         if (question.Topic is Stretch or Tally && routed.Parted is { } parted) throw parted;
         if (question.Topic is Tally or Rest && routed.Keeper.IsMoving(table)) return default;
+        if (question.Topic == Tally && routed.Keeper.MayHaveTwins(table)) return default;
         if (question.Topic == Rest) return new TalliedStretch(0, default, null).Write();
         var asked = StretchQuestion.Read(question.Body);
         if (!asked.Among.IsEmpty && (layout.Id != question.LayoutId || (question.Topic == Stretch && routed.Keeper.IsMoving(table)))) return default;

@@ -52,6 +52,10 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
         return [routed.Self, .. routed.Members.Where(node => node != routed.Self && mayAsk(node) && (!isNarrow || place!.Nodes.Contains(node)))];
     }
 
+    /// <summary>The nodes that must say that no record moves before a sum counts. At first only its writer may know of a move within the place.</summary>
+    public List<NodeName> WitnessesOf(SoughtPlace? place, List<NodeName> asked) =>
+        place is { HasOneValue: false } ? [.. asked.Union(routed.Layout.Nodes.Select(node => node.Name).Where(routed.IsPresent))] : asked;
+
     /// <exception cref="Core.Operations.OperationError">502: some key is not known.</exception>
     public async ValueTask<FoundRows> FindAsync(IReadOnlyList<RecordKey> keys, IReadView? own, CancellationToken cancellation)
     {

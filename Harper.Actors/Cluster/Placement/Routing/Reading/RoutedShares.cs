@@ -26,6 +26,8 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
 
     private Metrics.TableCounts? Counts { get; init; }
 
+    private SoughtPlace? Place { get; init; }
+
     /// <summary>Null: the table is not calm, or the reader needs more of each record than its values.</summary>
     /// <param name="condition">All that the reader keeps match it.</param>
     public static RoutedShares? Of(RoutedReader reader, SearchCondition? condition, Metrics.TableCounts? counts, Action tick, CancellationToken cancellation)
@@ -43,7 +45,7 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
         var (own, all) = (layout.IndexOf(routed.Self), layout.Nodes.Length);
         foreach (var spared in layout.IsScattered ? [] : nodes.OrderBy(node => (own - layout.IndexOf(node) + all) % all).ToList())
             if (spared != routed.Self && nodes.FindAll(node => node != spared) is [_, ..] rest && Cover(rest)) nodes = rest;
-        return new RoutedShares(reader, layout, nodes, tick, cancellation) { Counts = counts };
+        return new RoutedShares(reader, layout, nodes, tick, cancellation) { Counts = counts, Place = place };
 
         bool Cover(List<NodeName> asked) => place?.IsCoveredBy(asked) == true || layout.IsCoveredBy(node => asked.Contains(node.Name));
     }
@@ -54,6 +56,7 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
         using var view = routed.Table.Database.OpenView();
         var table = routed.Table.In(view.Catalog) ?? throw Core.Operations.OperationError.NotFound("it has dropped the table");
         if (routed.Parted is { } parted) throw parted;
+        if (question.IsTally && routed.Keeper.MayHaveTwins(table)) return null;
         if (routed.Keeper.IsMoving(table) || routed.Table.Tables?.Scans is not { } scans) return null;
         return view.StoreOf(table) is { } store && store.Table.Routing?.Layout.Id == layout
             ? ShareWalk.Answer(question, store, routed.Self, (rows, attributes) => scans.Open(store, rows, attributes, counts: null)) : null;
@@ -73,8 +76,9 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
     }
 
     /// <summary>Only when all have answered can each tell that no record has moved meanwhile.</summary>
-    public async Task<bool> AreAtRestAsync() =>
-        !layout.IsScattered || !(await Task.WhenAll(nodes.Select(IsAtRestAsync)).ConfigureAwait(false)).Contains(false);
+    /// <param name="isTally">The answers are added up, and not merged by key.</param>
+    public async Task<bool> AreAtRestAsync(bool isTally) => !layout.IsScattered
+        || !(await Task.WhenAll((isTally ? reader.WitnessesOf(Place, nodes) : nodes).Select(IsAtRestAsync)).ConfigureAwait(false)).Contains(false);
 
     public async Task<SharePage?[]?> AskAsync(ShareQuestion?[] questions)
     {
@@ -86,7 +90,7 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
             asking[holder] = questions[holder] is { } question ? AskAsync(nodes[holder], question with { Among = _among }) : Task.FromResult<SharePage?>(null);
         var pages = await Task.WhenAll(asking).ConfigureAwait(false);
         if (pages.Where((page, holder) => page is null && questions[holder] is not null).Any()) return null;
-        if (!await AreAtRestAsync().ConfigureAwait(false)) return null;
+        if (!await AreAtRestAsync(Array.Exists(questions, question => question is { IsTally: true })).ConfigureAwait(false)) return null;
         foreach (var (page, question) in pages.Zip(questions))
             if (page is not null) Note(page, question!);
         return pages;

@@ -112,7 +112,7 @@ internal static class RoutedTally
             if (open.Count > 0 || topic != ReadAnswers.Tally || !layout.IsScattered) continue;
 
             // Only when all have answered can each tell that no record has moved meanwhile.
-            (open, topic) = (nodes.ConvertAll(node => (node, default(IndexPlace?))), ReadAnswers.Rest);
+            (open, topic) = (reader.WitnessesOf(place, nodes).ConvertAll(node => (node, default(IndexPlace?))), ReadAnswers.Rest);
             (question, earlier) = (StretchQuestion.OfKeys(default, descending: false), null);
         }
 
