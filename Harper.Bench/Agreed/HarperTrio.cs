@@ -32,6 +32,8 @@ internal sealed class HarperTrio : IDecidingTrio
 
     public IEnumerable<string> Addresses => _nodes.Select(node => node.Address);
 
+    public IEnumerable<IPEndPoint> Operations => _nodes.Select(node => node.Operations);
+
     public int FindLeader()
     {
         using var client = new BenchClient(_nodes[0].Operations);

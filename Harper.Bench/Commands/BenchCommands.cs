@@ -48,6 +48,7 @@ internal static class BenchCommands
         root.Subcommands.Add(Cluster());
         root.Subcommands.Add(Topologies());
         root.Subcommands.Add(Shards());
+        root.Subcommands.Add(YoungNodes());
         root.Subcommands.Add(Rest());
         root.Subcommands.Add(Tls());
         root.Subcommands.Add(Bucket());
@@ -141,6 +142,13 @@ internal static class BenchCommands
     {
         var command = ShardingCommand.Create();
         command.SetAction(parse => Guard(() => ShardingCommand.Execute(Settings(parse), parse)));
+        return command;
+    }
+
+    private static Command YoungNodes()
+    {
+        var command = YoungCommand.Create();
+        command.SetAction(parse => Guard(() => YoungCommand.Execute(Settings(parse), parse)));
         return command;
     }
 
