@@ -73,6 +73,9 @@ public sealed class DecimalSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("INSERT INTO data.rounded (id, exact) VALUES (10, 1), (11, 0.1 + 0.2)")]
     [InlineData("INSERT INTO data.rounded (id, exact) VALUES (10, -1234567890.123456789012)")]
     [InlineData("INSERT INTO data.rounded (id, exact) VALUES (10, ?)")]
+    [InlineData("UPDATE data.rounded SET narrow = 1000000000000.005 - 1000000000000")]
+    [InlineData("INSERT INTO data.rounded (id, narrow) SELECT 10, d * 1 FROM (SELECT narrow - 9.505 AS d FROM data.rounded WHERE id = 2) t")]
+    [InlineData("UPDATE data.rounded SET narrow = wide - narrow")]
     [InlineData("DELETE FROM data.rounded WHERE exact > ?")]
     public async Task The_released_dialect_should_refuse_what_a_float_has_rounded(string sql)
     {
@@ -104,6 +107,9 @@ public sealed class DecimalSpecs(Kennel kennel) : IClassFixture<Kennel>
         using var probe = await PgProbe.LogInAsync(_node.Address);
         Assert.Equal($"-2.5; {big}; {big}; 9.51; {big}; {big}", await probe.RowsAsync("SELECT exact FROM handed WHERE id >= 10 ORDER BY id"));
         Assert.Equal("0.15; 0.81", await probe.RowsAsync("SELECT narrow FROM handed WHERE id IN (10, 11) ORDER BY id"));
+        await SqlAsync("UPDATE data.handed SET narrow = narrow - 0.1 WHERE id = 10");
+        await SqlAsync("UPDATE data.handed SET narrow = narrow * narrow WHERE id = 11");
+        Assert.Equal("0.05; 0.66", await probe.RowsAsync("SELECT narrow FROM handed WHERE id IN (10, 11) ORDER BY id"));
     }
 
     [Fact]

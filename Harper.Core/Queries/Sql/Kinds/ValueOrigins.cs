@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Numerics;
+using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Kinds;
@@ -10,14 +11,18 @@ namespace Harper.Core.Sql.Kinds;
 internal sealed class ValueOrigins
 {
     private readonly HashSet<Expression> _seen = new(ReferenceEqualityComparer.Instance);
+    private bool _isOperand, _hasShortProduct;
 
     /// <summary>Something on the way makes a new value.</summary>
     public bool IsComputed { get; private set; }
 
-    /// <summary>It may be a difference, which keeps the error of the larger numbers that it comes from.</summary>
-    public bool MayCancel { get; private set; }
+    /// <summary>Its error is that of a few roundings of a float which is larger by so much. Infinite: no bound is known.</summary>
+    public double Excess { get; private set; }
 
-    /// <summary>The constants that it may be, apart from their signs.</summary>
+    /// <summary>The first 15 digits of its float are all of it.</summary>
+    public bool IsExact => _hasShortProduct && _seen.Count == 1;
+
+    /// <summary>The constants that it may be or come from, apart from their signs.</summary>
     public List<Literal> Constants { get; } = [];
 
     public static ValueOrigins Of(WriteStatement statement, int place)
@@ -37,6 +42,17 @@ internal sealed class ValueOrigins
     }
 
     private static bool IsAsterisk(SelectItem item) => item.Value is Column { Name: null };
+
+    /// <summary>Of a constant, without its sign; null: it is none.</summary>
+    private static double? SizeOf(Expression value) => value switch
+    {
+        Literal { Value: double number } => Math.Abs(number),
+        Call { Name: "*", Arguments: [Literal { Value: -1d }, Literal { Value: double number }] } => Math.Abs(number),
+        _ => null,
+    };
+
+    private static int? DigitsOf(Expression value) =>
+        SizeOf(value) is { } size && DecimalText.Parse(SqlValue.Text(size)) is { } read ? $"{read.Digits}".Length : null;
 
     private void Follow(Expression value, ImmutableStack<Statement> scope)
     {
@@ -61,10 +77,21 @@ internal sealed class ValueOrigins
                 foreach (var part in given) Follow(part, scope);
                 break;
             default:
-                IsComputed = true;
-                MayCancel |= value.Parts().Any(part => part is Call { Name: not ("*" or "/") });
+                (IsComputed, Excess) = (true, Math.Max(Excess, ExcessOf(value, scope)));
+                _hasShortProduct |= value is Call { Name: "*", Arguments: [var one, var other] } && DigitsOf(one) + DigitsOf(other) <= ColumnType.FloatDigits;
                 break;
         }
+    }
+
+    /// <summary>Only one step from given numbers has a bound. A sum keeps the error of its terms, which may be far larger unless one is a constant.</summary>
+    private double ExcessOf(Expression value, ImmutableStack<Statement> scope)
+    {
+        if (_isOperand || value is not Call { Name: "+" or "-" or "*" or "/", Arguments: [var one, var other] } step) return double.PositiveInfinity;
+        var operands = new ValueOrigins { _isOperand = true };
+        operands.Follow(one, scope);
+        operands.Follow(other, scope);
+        Constants.AddRange(operands.Constants);
+        return operands.IsComputed ? double.PositiveInfinity : step.Name is "*" or "/" ? 0 : SizeOf(one) ?? SizeOf(other) ?? double.PositiveInfinity;
     }
 
     /// <summary>Null: the call computes. One that chooses among values of several types turns them all into floats.</summary>
@@ -103,7 +130,8 @@ internal sealed class ValueOrigins
                 foreach (var value in list.Rows.SelectMany(row => place < row.Count ? [row[place.Value]] : row)) Follow(value, scope);
                 break;
             case Series series:
-                IsComputed |= !series.Arguments.TrueForAll(bound => bound is Literal { Value: double whole } && double.IsInteger(whole));
+                if (!series.Arguments.TrueForAll(bound => bound is Literal { Value: double whole } && double.IsInteger(whole)))
+                    (IsComputed, Excess) = (true, double.PositiveInfinity);
                 break;
             case null when !source.HasDatabase:
                 foreach (var common in scope.SelectMany(statement => statement.With).Where(common => common.Name == source.Table.Value))

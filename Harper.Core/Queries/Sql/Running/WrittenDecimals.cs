@@ -3,15 +3,14 @@ using System.Numerics;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Kinds;
 using Harper.Core.Sql.Syntax;
-using Harper.Core.Values;
 
 namespace Harper.Core.Sql.Running;
 
-/// <summary>Keeps what this dialect's floats have rounded out of the exact decimals that one statement writes.</summary>
+/// <summary>Lets a float into the exact decimals that one statement writes only if it surely gives what exact numbers would.</summary>
 internal sealed class WrittenDecimals
 {
-    /// <summary>As a share of a column's last digit, this is more than the error of floats that count up to ten billion of them.</summary>
-    private const double Doubt = 1e-5;
+    /// <summary>As a share of a float, this is more than the error of nine roundings.</summary>
+    private const double Doubt = 1e-15;
 
     private readonly WriteStatement _statement;
     private readonly SqlText _text;
@@ -43,35 +42,29 @@ internal sealed class WrittenDecimals
         return values;
     }
 
-    private static bool LacksDigits(object computed, ColumnType type) =>
-        type.IsRanked || (type.PlainType == "BigInt" && computed is double number && LargeNumbers.IsLarge(number));
-
-    /// <summary>As in PostgreSQL, a float counts with 15 digits. So an error in its last bits does not decide which way a half is rounded.</summary>
-    private static double WithoutNoise(double number, ColumnType type) =>
-        number.ToString("G15", CultureInfo.InvariantCulture) is var digits && DecimalText.Parse(digits)?.Scale > type.Scale
-            ? double.Parse(digits, CultureInfo.InvariantCulture) : number;
-
-    private static bool IsNearlyHalf(double number, ColumnType type) =>
-        Math.Abs((Math.Abs(number) * Math.Pow(10, type.Scale) % 1) - 0.5) < Doubt
-        && DecimalText.Parse(number.ToString("G15", CultureInfo.InvariantCulture))?.Scale > type.Scale + 1;
+    /// <summary>Whether all numbers within its error are rounded alike.</summary>
+    private static bool IsFarFromHalf(double number, ColumnType type, Origin origin) => Math.Pow(10, type.Scale) is var units
+        && Math.Abs((Math.Abs(number) * units % 1) - 0.5) > (Math.Abs(number) + origin.Excess) * units * Doubt;
 
     private Origin OriginOf(ValueOrigins origins) => new(
-        origins.IsComputed, origins.MayCancel,
+        origins.IsComputed, origins.IsExact, origins.Excess,
         [.. origins.Constants.Where(one => RoundedNumbers.DigitsOf(one, _text) is not null).Select(one => (double)one.Value!)]);
 
     private object? Settled(object? value, ColumnType type, Origin origin, string column, int at) => value switch
     {
         object?[] list => Array.ConvertAll(list, item => Settled(item, type, origin, column, at)),
-        double or BigInteger when origin.IsComputed && LacksDigits(value, type) => throw _text.Invalid(
+        double or BigInteger when origin.IsComputed && (type.IsRanked || double.IsInfinity(origin.Excess)) => throw _text.Invalid(
             at, $"{column} is an exact decimal, and this dialect would compute it as a float: send the new value, or use PostgreSQL's port"),
-        double number when origin.MayCancel && IsNearlyHalf(number, type) => throw _text.Invalid(
+        double number when origin is { IsExact: true, Rounded.Count: 0 } && _text.RoundedParameters is null && Math.Abs(number) < 1 / Doubt =>
+            double.Parse(number.ToString("G15", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture),
+        double number when origin.IsComputed && !IsFarFromHalf(number, type, origin) => throw _text.Invalid(
             at, $"{column} is an exact decimal, and the error of a float would decide which way it is rounded: send the new value, or use PostgreSQL's port"),
-        double number when origin.IsComputed => WithoutNoise(number, type),
+        double number when origin.IsComputed => number,
         double number when type.PlainType != "Float" && (origin.Rounded.Contains(Math.Abs(number)) || RoundedNumbers.IsParameter(value, _text)) =>
             throw _text.Invalid(at, $"{column} is an exact decimal, and this dialect would round so long a number to a float: send it as a text"),
         _ => value,
     };
 
     /// <param name="Rounded">The floats that stand for constants with more digits.</param>
-    private sealed record Origin(bool IsComputed, bool MayCancel, HashSet<double> Rounded);
+    private sealed record Origin(bool IsComputed, bool IsExact, double Excess, HashSet<double> Rounded);
 }
