@@ -270,14 +270,33 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     /// <summary>Null: a lock is held by another, and the request does not wait.</summary>
     private async Task<LockGrant?> AskAsync(DatabaseName database, LockRequest request, CancellationToken cancellation)
     {
-        // The way to the leader is no wait for a lock, so a short timeout must not count it.
         var timeout = request.Wait == LockWait.Wait ? transaction.Settings.Timeout("lock_timeout") : null;
-        if (timeout is not null && await AskAsync(database, request with { Wait = LockWait.Refuse }, cancellation).ConfigureAwait(false) is { } free)
-            return free;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(timeout ?? parts.Limits.LockWait);
+        patience.CancelAfter(parts.Limits.LockWait);
         try
         {
+            if (timeout is { } most)
+            {
+                // The way to the leader is no wait for a lock, so the time runs from its first word: that the lock is held, or that credits are open.
+                _holder.Waiting = () =>
+                {
+                    _holder.Waiting = null;
+                    patience.CancelAfter(most);
+                };
+                try
+                {
+                    return await _holder.TakeAsync(database, request with { Wait = LockWait.Refuse }, patience.Token).ConfigureAwait(false);
+                }
+                catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.Busy)
+                {
+                    _holder.Waiting?.Invoke();
+                }
+                finally
+                {
+                    _holder.Waiting = null;
+                }
+            }
+
             return await _holder.TakeAsync(database, request, patience.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

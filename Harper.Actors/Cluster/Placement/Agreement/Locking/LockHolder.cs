@@ -48,6 +48,9 @@ internal sealed class LockHolder(ClusterLocks cluster)
     /// <summary>So many of the last batches were taken on credit, and the leader may not know them.</summary>
     private int _untold;
 
+    /// <summary>Is called whenever the leader says that a request still waits.</summary>
+    public Action? Waiting { get; set; }
+
     /// <summary>How many batches the transaction has. A savepoint keeps this number.</summary>
     public int Depth => _batches.Count;
 
@@ -299,6 +302,7 @@ internal sealed class LockHolder(ClusterLocks cluster)
             catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.Waiting)
             {
                 (_heardAt, repeats) = (sentAt, 0);
+                if (!asked.Wanted.IsEmpty) Waiting?.Invoke();
             }
             catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.NewLeader)
             {
