@@ -52,6 +52,8 @@ internal sealed class ConsensusFeature : IConsensus
     public IReadOnlyList<NodeName>? OtherVoters =>
         _started?.Keeper.Reach is { Distance: 0 } reach ? [.. reach.Voters.Where(name => _view.Current.Plan.Find(name) is not null)] : null;
 
+    public IReadOnlySet<NodeName> KnownVoters => _started?.Keeper.Reach?.Voters ?? [];
+
     public bool IsCutOff => _started?.Keeper is { } keeper
         && (keeper is { IsVoter: true, Raft.Log.Voters: var voters } ? 2 * voters.Count(keeper.IsReachable) <= voters.Length : !keeper.HasLeader);
 

@@ -22,6 +22,9 @@ internal interface IConsensus
     /// <summary>The other voters; null: this node does not vote.</summary>
     IReadOnlyList<NodeName>? OtherVoters { get; }
 
+    /// <summary>The voters as this node, or its nearest hub, knows them.</summary>
+    IReadOnlySet<NodeName> KnownVoters { get; }
+
     /// <summary>This node reaches no majority of the voters, and no hub that has a leader.</summary>
     bool IsCutOff { get; }
 

@@ -113,15 +113,17 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     /// <summary>Whether other nodes may judge writes too.</summary>
     public bool IsShared => others.Deciding.Any();
 
-    /// <summary>Whether directions keep some table from this node, and its declaration with it. A voter gets all agreed tables.</summary>
-    public bool MayLackTables(IDatabaseHandle database) => consensus.OtherVoters is null
-        && view.Current.Plan.Peers.Values.Select(peer => peer.Links.GetValueOrDefault(database.Name)?.SessionReceives ?? TableFilter.None)
-            .Aggregate(TableFilter.None, (all, one) => all.Or(one)) is { IsNone: false } taken && taken != TableFilter.All;
+    /// <summary>Whether directions may keep a table and its declaration from this node. Only a voter surely has all agreed tables to send.</summary>
+    public bool MayLackTables(IDatabaseHandle database) => consensus.OtherVoters is null && !Taken(database, _ => true).IsNone
+        && Taken(database, consensus.KnownVoters.Contains) != TableFilter.All;
 
     public IEnumerable<string> Alarms(double now) => UndecidedWrites(now).Concat(
         from database in databases.All
         from table in LoneDrops.InDoubt(actors.Parts, database)
         select $"This node {LoneDrops.Describe(database, table)}");
+
+    private TableFilter Taken(IDatabaseHandle database, Func<NodeName, bool> counts) => view.Current.Plan.Peers.Values.Where(peer => counts(peer.Peer))
+        .Aggregate(TableFilter.None, (all, peer) => all.Or(peer.Links.GetValueOrDefault(database.Name)?.SessionReceives ?? TableFilter.None));
 
     private IEnumerable<string> UndecidedWrites(double now) =>
         from database in databases.All

@@ -34,7 +34,7 @@ internal static class Violations
         $"the action of the foreign key \"{constraint}\" on rows of \"{child}\" that this node does not get", "send the transaction to a hub");
 
     public static OperationError TakenOver(string key) => PgError.NotServed(
-        $"giving up a value of \"{key}\" and using it again, on a node that does not get all tables", "commit between the two, or use a node that does");
+        $"giving up a value of \"{key}\" and using it again, on a node that does not get all tables from a voter", "commit between the two, or use a voter");
 
     /// <summary>Adds to the breach of a declared constraint the sentence with its values.</summary>
     /// <param name="status">409 has the statement run again.</param>
