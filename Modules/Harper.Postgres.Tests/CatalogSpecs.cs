@@ -72,6 +72,10 @@ public sealed partial class CatalogSpecs(Kennel kennel) : IClassFixture<Kennel>
         Assert.Contains("ERROR:  taking the residency of \"spread\" from a dump", said);
         var served = kennel.Node.Databases.Find(new(copy.Name))!.Engine.Catalog.Find(new("served"))!;
         Assert.Equal((true, "own words"), (served.Exported, served.Declaration!.Comment));
+
+        var loose = await DatabasePair.CreateAsync(kennel, "placed_loosely");
+        await loose.RunAsync(loose.Ours, "psql", "-Xc", $"ALTER DATABASE {loose.Name} SET harper.consistency = eventual");
+        Assert.Contains("WARNING:  \"served\" gets the eventual consistency", await loose.LoadAsync(loose.Ours, folder.Below("dump.sql"), "--quiet"));
     }
 
     [Fact]

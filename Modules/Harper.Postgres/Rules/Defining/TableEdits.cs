@@ -86,7 +86,8 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
     private void Begin(List<PgOption> options)
     {
         var table = new TableDeclaration(draft.FreeForType(draft.Free(name))) { Placement = draft.Schema.Database.Placement };
-        draft.Put(TableOptions.Applied(table, options, isNew: true));
+        draft.Put(table = TableOptions.Applied(table, options, isNew: true));
+        if (draft.Catalog.IsForDump) DumpedOptions.WarnOfDefault(draft, table);
     }
 
     private void Apply(PgAlteration step)

@@ -34,6 +34,14 @@ internal static class DumpedOptions
         return table with { IsExported = dumped.IsExported, Comment = start == 0 ? null : comment[..(start - 1)] };
     }
 
+    /// <summary>A dump says nothing of an agreed table, so that it stays equal to PostgreSQL's. Its load cannot tell which tables were agreed.</summary>
+    public static void WarnOfDefault(SchemaDraft draft, TableDeclaration table)
+    {
+        if (table.Placement.IsByCluster || draft.Schema.Database.Placement.IsByCluster) return;
+        draft.Notices.Add(("01000", $"\"{table.Name}\" gets the eventual consistency of this database: if it was agreed when it was dumped, "
+            + $"make it WITH ({Consistency.Field} = {Consistency.Cluster}) before the load, and load with --data-only"));
+    }
+
     private static int StartIn(string? comment) =>
         comment is not null && comment.LastIndexOf('\n') + 1 is var start && comment.AsSpan(start).StartsWith(Mark, StringComparison.Ordinal) ? start : -1;
 
