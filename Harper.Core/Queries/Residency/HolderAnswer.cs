@@ -9,7 +9,7 @@ using Harper.Core.Values;
 namespace Harper.Core.Residency;
 
 /// <summary>A spread table as a node shares it.</summary>
-/// <param name="Members">A hash of the names of all nodes with which it exchanges the table, its own included.</param>
+/// <param name="Members">A hash of the names of all nodes with which it exchanges the table, its own included. A declared one adds its line.</param>
 /// <param name="Life">See <see cref="HolderNode.Life"/>.</param>
 /// <param name="Lacks">The node may lack records of its share.</param>
 public sealed record SharedTable(TableName Table, string Members, string Life, bool Lacks);

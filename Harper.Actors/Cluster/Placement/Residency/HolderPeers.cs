@@ -156,6 +156,10 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     /// <inheritdoc cref="TablePeers.Hash"/>
     public string MembersOf(SpreadTable table) => Around(table).Hash;
 
+    /// <summary>The same as a peer is told. The line of a declared table follows, so that no row is handed to another cluster's table of its name.</summary>
+    public string MembersFor(NodeName peer, SpreadTable table) =>
+        LineOf(table) is { } line && !_older.GetValueOrDefault(peer) ? $"{MembersOf(table)}/{line}" : MembersOf(table);
+
     public async Task<ReadOnlyMemory<byte>> AskAsync(NodeName node, HolderQuestion question, TimeSpan patience, CancellationToken cancellation)
     {
         // The first connection gets a moment. Nodes that join together hear of each other long after their start.
@@ -250,6 +254,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         return polls;
     }
 
+    private static string? LineOf(SpreadTable table) =>
+        table.Definition?.Declaration?.Life.Line is > 0 and var line ? $"{BitConverter.DoubleToUInt64Bits(line):x}" : null;
+
     private async Task PollAsync(NodeName peer, List<SpreadTable> tables, Polling polling, CancellationToken stopping)
     {
         var hasNews = false;
@@ -259,15 +266,18 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
             foreach (var table in tables)
             {
                 var (before, now) = (HeardOf(peer, table), Stopwatch.GetTimestamp());
+                var shared = failure is null ? polling.Tables.Find(each => each.Table == table.Name) : null;
+                var told = shared?.Members.Split('/');
+                var isOther = told is [_, var line] && LineOf(table) is { } own && own != line;
                 if (failure is null)
                 {
-                    var report = polling.Reports.Find(each => each.Table == table.Name);
+                    var report = isOther ? null : polling.Reports.Find(each => each.Table == table.Name);
                     hasNews |= table.Routed.Reports.GetValueOrDefault(peer) is var last && !ReferenceEquals(last, report) && last?.News != report?.News;
                     table.Routed.Hear(peer, report);
                 }
 
-                var after = _heard[(peer, table)] = failure is null && polling.Tables.Find(each => each.Table == table.Name) is { } shared
-                    ? new Heard(shared, null, now, now, shared.Members == MembersOf(table) ? now : before.AgreedAt)
+                var after = _heard[(peer, table)] = told is [var members, ..] && !isOther
+                    ? new Heard(shared, null, now, now, members == MembersOf(table) ? now : before.AgreedAt)
                     : before with { Trouble = failure ?? "it does not share the table", AskedAt = now, AgreedAt = now };
                 hasNews |= (after.Trouble is null, after.AgreedAt == after.At) != (before.Trouble is null, before.AgreedAt == before.At);
             }

@@ -189,8 +189,8 @@ public sealed class SpreadTables
                 // A node that keeps the rows would stop trusting them if it heard that the table is routed.
                 var shared = Of(database).Where(table => MayRead(table)
                     && !(table.Definition is { IsRouted: true, IsStrict: false } && Peers.Keeps(table, peer))).ToList();
-                return new ControlFrame.HolderResponse(
-                    request.RequestId, question.Topic == HolderTopic.Tables ? HolderAnswer.Of(shared.Select(Describe)) : Report(peer, question, shared));
+                return new ControlFrame.HolderResponse(request.RequestId, question.Topic == HolderTopic.Tables
+                    ? HolderAnswer.Of(shared.Select(table => Describe(table, peer))) : Report(peer, question, shared));
             }
 
             if (catalog.Find(question.Table) is not { Residency: not null } asked) throw OperationError.NotFound("it does not share the table");
@@ -251,10 +251,10 @@ public sealed class SpreadTables
         if (!IsReady) throw new OperationError(503, "it is starting");
         var poll = RoutingPoll.Read(question.Body);
         Peers.Told(peer, question.Database, poll.News);
-        return poll.Answer(tables.Select(Describe), tables.Select(table => table.Routed.Steering.Report()));
+        return poll.Answer(tables.Select(table => Describe(table, peer)), tables.Select(table => table.Routed.Steering.Report()));
     }
 
-    private SharedTable Describe(SpreadTable table)
+    private SharedTable Describe(SpreadTable table, NodeName peer)
     {
         // A copy from an attached node only adds rows, so a replica goes on counting meanwhile.
         var onlyAdds = table.Definition is { IsRouted: true } && table.Database.Engine.Positions.Copy is { } copy
@@ -262,7 +262,7 @@ public sealed class SpreadTables
         if (!onlyAdds) HolderAnswers.RefuseWhileCopying(table);
         var lacks = table.Status is { Missing: > 0 } or { Halted: not null }
             || (table.Definition is { IsRouted: false } && table.Status.IsRepairing(table.Share().Map));
-        return new(table.Name, Peers.MembersOf(table), table.Life, lacks);
+        return new(table.Name, Peers.MembersFor(peer, table), table.Life, lacks);
     }
 
     private IEnumerable<SpreadTable> Of(IDatabaseHandle database) =>
