@@ -44,7 +44,8 @@ internal static class ShareJoin
         BoundTable Bind(JoinedTable sent)
         {
             var table = new BoundTable(new TableSource(0, database, sent.Name, Join: sent.Kind), host.Scope.View(database).Catalog.Find(sent.Name)
-                ?? throw HolderHost.Refusal()) { On = Bound(sent.On.Filter) };
+                ?? throw HolderHost.Refusal())
+            { On = Bound(sent.On.Filter) };
             foreach (var (name, slot) in statement.Fields.Where(field => sent.Slots.Contains(field.Slot))) table.Slots[name] = slot;
             return table;
         }
