@@ -40,6 +40,7 @@ internal sealed class RuledTransaction(
         || (_withheld[row] is { } before && !_deleted.Contains(row) ? paths.After(before, after) : paths.Inserts(after)));
 
     /// <summary>Hidden records name the new team. Those of a spread table are not looked for.</summary>
-    private bool Inherits(Write write) => write.Table == Shop.Team && written.Any(each => !each.Table.IsSpread && tenant.PathsOn(each.Table) is not null
-        && find(each.Table, each.Key) is { } record && Surroundings.TeamOf(record) == write.Key && !tenant.Reads(each.Table, record, Around));
+    private bool Inherits(Write write) => write.Table == Shop.Team && write.Key is not null
+        && written.Any(each => !each.Table.IsSpread && tenant.PathsOn(each.Table) is not null && find(each.Table, each.Key) is { } record
+            && Surroundings.TeamOf(record) == write.Key && !tenant.Reads(each.Table, record, Around));
 }
