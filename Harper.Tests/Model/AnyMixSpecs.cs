@@ -60,16 +60,17 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
         var thresholds = all[..SampledAttribute.Share(all.Count)];
 
         // Histories seldom have a record in the table at the moment at which it gets an index, so this one makes sure. It needs nodes that never had the index.
-        // It also repeats a read often enough for the short way.
+        // It also repeats a read often enough for the short way, and deletes by a query that finds something.
         await searcher.DisposeAsync();
         var named = new Write(Verb.Put, Shop.Plain, "a", Json.NoValues.Add(Shop.Name.Name, Shop.Name.Values[0]));
+        var query = new Query(Shop.Plain, new Filter.Comparison(Shop.Name.Name, "eq", Shop.Name.Values[0]));
         Assert.Null(await searcher.SearchAsync(
         [
-            new Lower(new Dictionary<Threshold, int> { [IndexBytesOfBuild] = 1, [ShortAnswer] = 1 }), new Commit('a', Via.Rest, named),
+            new Lower(new Dictionary<Threshold, int> { [IndexBytesOfBuild] = 1, [ShortAnswer] = 1, [DeletedAtOnce] = 1 }), new Commit('a', Via.Rest, named),
             .. Enumerable.Repeat(new Read('a', Shop.Plain, "a"), 5), new Deploy('a', Release.PlainIsIndexed),
-            new Search('b', new Query(Shop.Plain, new Filter.Comparison(Shop.Name.Name, "eq", Shop.Name.Values[0]))),
+            new Search('b', query), new Commit('a', Via.Rest, named with { Key = "b" }), new DeleteFound('a', Via.Rest, query),
         ]));
-        Assert.True(TinyThresholds.WasCrossed(IndexBytesOfBuild) && TinyThresholds.WasCrossed(ShortAnswer));
+        Assert.True(TinyThresholds.WasCrossed(IndexBytesOfBuild) && TinyThresholds.WasCrossed(ShortAnswer) && TinyThresholds.WasCrossed(DeletedAtOnce));
         await SearchWithDevicesAsync();
         foreach (var threshold in thresholds)
         {
