@@ -185,7 +185,10 @@ step('a third person should get nothing of the team on any road, and put nothing
   await eve.submit('Name of a new team', 'Alone');
   await eve.see('Nothing to do yet');
   await eve.submit('Name of a person', 'Bob');
-  await nodes[0].call('insert', { table: 'Task', records: [{ ...last, teamId: new URL(eve.page.url()).hash.slice(1) }] });
+  // The page shows her team before a node has it, and a task that came first would keep her from taking its key.
+  const own = new URL(eve.page.url()).hash.slice(1);
+  await eventually(async () => assert.equal((await ask(stranger, `/Team/${own}`)).status, 200));
+  await nodes[0].call('insert', { table: 'Task', records: [{ ...last, teamId: own }] });
   for (const host of hosts) {
     for (const token of [member, stranger])
       await eventually(async () => assert.equal((await ask(token, `/Task/${last.id}`, { url: `http://${host}:9926` })).status, 200));
