@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Harper.Actors.Operations;
 using Harper.Actors.Residency;
+using Harper.Actors.Routing;
 using Harper.Core.Permissions;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
@@ -195,9 +196,9 @@ public sealed class JoinTrafficSpecs(JoinTrafficSpecs.Trade trade) : IClassFixtu
             faults.Answered = (question, length) =>
             {
                 if (question.Topic is not (HolderTopic.Joined or HolderTopic.Watched)
-                    && (question.Topic != HolderTopic.Routed || RoutedQuestion.Read(question.Body).Topic is < 40 or > 49)) return;
+                    && (question.Topic != HolderTopic.Routed || RoutedQuestion.Read(question.Body).Topic is not ((>= 40 and <= 49) or >= 70))) return;
                 Interlocked.Add(ref bytes, length);
-                if (question.Topic != HolderTopic.Routed || RoutedQuestion.Read(question.Body).Topic != Harper.Actors.Routing.ReadAnswers.Rest)
+                if (question.Topic != HolderTopic.Routed || RoutedQuestion.Read(question.Body).Topic is not (ReadAnswers.Rest or ReadAnswers.TwinCheck))
                     Interlocked.Increment(ref questions);
             };
             var answer = await Cluster[0].CallAsync(RoutedKennel.Statement(sql));

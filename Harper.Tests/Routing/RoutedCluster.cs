@@ -1,9 +1,15 @@
 using Harper.Actors.Residency;
 using Harper.Actors.Routing;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
+using Harper.Core.Routing;
+using Harper.Core.Sql;
+using Harper.Core.Transactions;
+using Harper.Core.Values;
 using Harper.Tests.Support;
+using Xunit;
 
 namespace Harper.Tests.Routing;
 
@@ -49,6 +55,19 @@ internal sealed class RoutedCluster(ResidencySettings settings, Func<ClusterNode
     {
         using var view = node.Databases.Find(DatabaseName.Data)?.OpenView();
         return view?.Catalog.Find(new TableName(table)) is { } found ? view.ReadRow(found, KeyCodec.FromNumber(id)) : null;
+    }
+
+    public static EncodedRecord Record(params (string Name, object? Value)[] values) =>
+        new(new Shape([.. values.Select(each => each.Name)]), values.SelectMany(each => SqlCodec.Encode(each.Value).ToArray()).ToArray());
+
+    /// <summary>Commits as a put does for which no holder has answered.</summary>
+    public static async Task PutBlindAsync(ClusterNode writer, string table, int id, EncodedRecord value)
+    {
+        var (routed, key) = (Routed(writer, table), KeyCodec.FromNumber(id));
+        var (database, name) = (routed.Table.Database, routed.Table.Name);
+        var loan = new TableLoan(name, routed.Layout.Id, database.Engine.Counts.Commits, database.Now) { Blind = new HashSet<RecordKey> { key } };
+        var put = new CommitRequest.Local([new LocalWrite(name, key, WriteMode.Put, value)], null) { Loans = [loan] };
+        Assert.IsType<CommitResult.Written>(await database.CommitAsync(put));
     }
 
     /// <summary>Starts a node and introduces it to the first.</summary>

@@ -37,6 +37,9 @@ public sealed class TransportFaults
     /// <summary>Is told each question to a holder that got an answer, with the bytes of both.</summary>
     public Action<HolderQuestion, int>? Answered { get; set; }
 
+    /// <summary>The questions to holders that vanish.</summary>
+    public Predicate<HolderQuestion>? Loses { get; set; }
+
     public void Count(int bytes) => Interlocked.Add(ref _received, bytes);
 
     /// <summary>The next messages sent vanish.</summary>
@@ -131,7 +134,12 @@ public sealed class FaultyTransport(IPeerTransport inner, TransportFaults faults
         {
             if (_database is null && ControlFrameCodec.IsControl(message.Span) && ControlFrameCodec.Decode(message.Span, FrameLimits.Default) is ControlFrame.PeerName name)
                 _database = name.Database.Value;
-            if (Watched(message) is ControlFrame.HolderRequest request) _asked[request.RequestId] = request.Question.ToArray();
+            if (Watched(message) is ControlFrame.HolderRequest request)
+            {
+                if (faults.Loses?.Invoke(HolderQuestion.Read(request.Question)) == true) return;
+                _asked[request.RequestId] = request.Question.ToArray();
+            }
+
             await LateAsync(cancellation);
             if (faults.HalfClosed || faults.TakesDrop()) return;
             if (faults.TakeTruncation() is >= 0 and var length) message = message[..Math.Min(length, message.Length)];
@@ -158,7 +166,7 @@ public sealed class FaultyTransport(IPeerTransport inner, TransportFaults faults
             return null;
         }
 
-        private ControlFrame? Watched(ReadOnlyMemory<byte>? message) => faults.Answered is not null && message is { } bytes
+        private ControlFrame? Watched(ReadOnlyMemory<byte>? message) => (faults.Answered is not null || faults.Loses is not null) && message is { } bytes
             && ControlFrameCodec.IsControl(bytes.Span) ? ControlFrameCodec.Decode(bytes.Span, FrameLimits.Default) : null;
 
         private Task LateAsync(CancellationToken cancellation) => faults.Delay > TimeSpan.Zero ? Task.Delay(faults.Delay, cancellation) : Task.CompletedTask;

@@ -17,7 +17,10 @@ internal sealed class StretchWalk(IReadView view, TableDefinition table, Layout 
     /// <summary>A stretch ends after so many records, found or not, so that no question holds a thread for long.</summary>
     public const int MostLooked = 10_000;
 
-    private const int MostBytes = 1 << 20, Sample = 1000;
+    /// <summary>Up to so many rows, <see cref="Size"/> counts them all.</summary>
+    public const int Sample = 1000;
+
+    private const int MostBytes = 1 << 20;
 
     private readonly int _self = layout.IndexOf(self);
     private readonly int[] _holders = new int[layout.Nodes.Length];

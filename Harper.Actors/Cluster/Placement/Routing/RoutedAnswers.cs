@@ -39,7 +39,7 @@ internal static class RoutedAnswers
             IsReturning = before.IsReturning || isApart,
 
             // A record may get another first holder while no node drops a row.
-            QuietMs = question.Topic == ReadAnswers.Rest ? Math.Min(after.QuietMs, table.Keeper.RestedMs) : after.QuietMs,
+            QuietMs = question.Topic is ReadAnswers.Rest or ReadAnswers.TwinCheck ? Math.Min(after.QuietMs, table.Keeper.RestedMs) : after.QuietMs,
             Relied = isSame ? after.Relied : before.Relied.IsEmpty || after.Relied.IsEmpty ? [] : [.. before.Relied.Except(after.Relied), .. after.Relied],
         };
         return new RoutedAnswer(header, body);
@@ -57,8 +57,9 @@ internal static class RoutedAnswers
         HeldWrites.Topic => HeldWrites.AnswerAsync(table, question),
         GreatestKeys.Topic => GreatestKeys.AnswerAsync(table, question),
 
-        // 40 to 49: reads.
-        >= ReadAnswers.Rows and <= ReadAnswers.MergedTally => ReadAnswers.AnswerAsync(table, question),
+        // 40 to 49, and 70 to 79: reads.
+        (>= ReadAnswers.Rows and <= ReadAnswers.MergedTally) or ReadAnswers.Sum => ReadAnswers.AnswerAsync(table, question),
+        ReadAnswers.TwinCheck => Task.FromResult(Twins.Answer(table, question)),
         ReadAnswers.Kinds => Task.FromResult(ReplicaKinds.Answer(table.Table, question.Body)),
         ReadAnswers.Blocks =>
             Task.FromResult(RoutedShares.Answer(table, question.LayoutId, Core.Sql.Sharing.ShareQuestion.Read(question.Body))?.Write() ?? default),

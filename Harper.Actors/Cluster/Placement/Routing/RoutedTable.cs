@@ -92,6 +92,9 @@ internal sealed class RoutedTable
                 + "let it do so again, or send 'set_residency' to go on without them")
             : null;
 
+    /// <summary>Covers all that a reader has seen here so far. A sum brings it to the session in place of the stamps of its rows.</summary>
+    public ImmutableDictionary<NodeName, double> Shown => Table.Database.Engine.Readable.Through;
+
     public bool IsPresent(NodeName node) => node == Self || Steering.Seen.Present.Contains(node);
 
     /// <summary>A member that this node has not heard yet may count itself among the replicas, and send each node only its share. Null: it is none.</summary>

@@ -47,6 +47,8 @@ internal static class HandOverResolution
             changed++;
             if (request.Under.IsScattered && united.HasValues
                 && (before is null or { IsPassing: true } || before.Base != united.Base || !request.Under.Holds(group.State.Self, key, before))) arrived.Add(i);
+            if ((arrived.Contains(i) || RoutedShare.Moves(request.Under, key, before, united)) && request.Under.IndexOf(group.State.Self) >= 0)
+                table.Keeping.Arrivals.NoteTaken(key);
         }
 
         ResidencyResolution.Sync(group);

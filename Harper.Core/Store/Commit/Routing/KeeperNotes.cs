@@ -18,9 +18,6 @@ internal sealed class KeeperNotes
     /// <summary>The same for the last change that made a row and came late, or a second time.</summary>
     public double RemadeAfter { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = double.NegativeInfinity;
 
-    /// <summary>The same for the last change that may have brought a record here while no other replica knows that it moves.</summary>
-    public double ArrivedAfter { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = double.NegativeInfinity;
-
     /// <summary>No node can still bring a row that lacks a change up to this version, so the table may be settled that far.</summary>
     public double SettleLimit { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
@@ -29,6 +26,8 @@ internal sealed class KeeperNotes
 
     /// <summary>The fewest copies that a write of another node has wished for; 0: none has. An attached node has no report that would say so.</summary>
     public int Wished { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    public Arrivals Arrivals { get; } = new();
 
     public DecidingLists Lists { get; } = new();
 

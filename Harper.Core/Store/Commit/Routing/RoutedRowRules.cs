@@ -61,10 +61,6 @@ internal sealed class RoutedRowRules : RowRules
         if (changed && before is null && layout.IsScattered
             && stamp.Version <= Math.Max(group.Now - LateMs, group.Positions.Through.GetValueOrDefault(stamp.Origin)))
             row.Table.Keeping.RemadeAfter = group.Head;
-
-        // The old holder of a strict record does not get the change, and nobody asks an attached writer whether its records move.
-        if (changed && before is not { HasValues: true } && layout.IsScattered && (layout.IsStrict || !layout.Names(stamp.Origin))
-            && layout.Holds(group.State.Self, row.Key, row.Current)) row.Table.Keeping.ArrivedAfter = group.Head;
         group.HasRoutedChanges = true;
 
         // The origin gives up its row once this node has confirmed the change.
@@ -109,6 +105,8 @@ internal sealed class RoutedRowRules : RowRules
     {
         PartialRowRules.Instance.OnSealed(group, row);
         group.AdvancesRun = true;
+        if (row.Table.Definition.Routing is { Layout: { IsScattered: true } layout } && layout.IndexOf(group.State.Self) >= 0)
+            row.Table.Keeping.Arrivals.Note(layout, row.Key, row.Stored, row.Current, group.Head);
     }
 
     public override void OnRemoved(CommitGroup group, PendingRow row) =>

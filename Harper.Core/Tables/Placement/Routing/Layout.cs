@@ -128,6 +128,15 @@ internal sealed class Layout : IEquatable<Layout>
         return Draw(Rule.TryPlace(key, value, out var placement, out var seed) ? placement ?? _otherwise : Placement.Everywhere, seed, into);
     }
 
+    /// <summary>Differs for two forms of a row that have other holders, or the same ones in another order.</summary>
+    public ulong HashOfHolders(RecordKey key, Row? row)
+    {
+        var indexes = Nodes.Length <= MostOnStack ? stackalloc int[Nodes.Length] : new int[Nodes.Length];
+        var hash = 0UL;
+        foreach (var index in indexes[..HoldersOf(key, row, indexes)]) hash = StableHash.Mix(hash ^ _hashes[index]);
+        return hash;
+    }
+
     public bool Holds(NodeName node, RecordKey key, Row? row)
     {
         var indexes = Nodes.Length <= MostOnStack ? stackalloc int[Nodes.Length] : new int[Nodes.Length];

@@ -50,10 +50,6 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     public bool MayHaveFormerRows(TableDefinition table) =>
         routed.Table.Database.Engine.NotesOf(table) is { RemadeAfter: >= 0 and var remade } && remade >= Volatile.Read(ref _placedTo);
 
-    /// <summary>Whether another node may still answer for a record of this one, so that a sum would have it twice. Safe for any thread.</summary>
-    public bool MayHaveTwins(TableDefinition table) => MayHaveFormerRows(table)
-        || (routed.Table.Database.Engine.NotesOf(table) is { ArrivedAfter: >= 0 and var arrived } && arrived >= Volatile.Read(ref _placedTo));
-
     /// <summary>Does a bounded piece of work. True: more is waiting.</summary>
     public async Task<bool> StepAsync(CancellationToken cancellation)
     {
@@ -99,6 +95,7 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         var hasMore = others.Count == 0 && routing.Mode != RoutingMode.Routed && await shift.StepAsync(path, notes).ConfigureAwait(false);
         if (others.Count == 0) await _away.StepAsync(routing.Layout, present, cancellation).ConfigureAwait(false);
         if (others.Count == 0) await routed.Reunion.StepAsync(routing.Layout, present, cancellation).ConfigureAwait(false);
+        if (others.Count == 0) await PlaceTakenAsync(routing, path, notes.Arrivals).ConfigureAwait(false);
         hasMore |= await _lists.StepAsync(definition, routing, notes.Lists).ConfigureAwait(false);
         Settle(shift, notes, now);
         var status = table.Status;
@@ -113,6 +110,15 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         return hasMore;
     }
 
+    /// <summary>The giver of a row may have died before it dropped the former one. While the table rebalances, the proof waits for every giver.</summary>
+    private async Task PlaceTakenAsync(TableRouting routing, SlowPath path, Arrivals arrivals)
+    {
+        if (arrivals.Taken() is not [_, ..] taken) return;
+        var mayLook = routing is { Filters: true, Relied: [_] } && path.AreAllPresent;
+        var open = !routed.IsProven ? [] : mayLook ? await path.PlaceAsync(taken, static (_, _) => { }).ConfigureAwait(false) : taken;
+        arrivals.ClearTaken(taken.Except(open), routed.Table.Now);
+    }
+
     private bool IsMoving(KeeperNotes notes) => notes.MovedAfter is >= 0 and var moved && moved >= Volatile.Read(ref _placedTo);
 
     private static string Disagreement(List<NodeName> others) =>
@@ -123,7 +129,9 @@ internal sealed class RoutedKeeper(RoutedTable routed)
     {
         if (IsMoving(notes)) Volatile.Write(ref _movingAt, routed.Table.Now);
         Volatile.Write(ref _placedTo, shift.PlacedTo);
-        var placed = shift.PlacedTo >= routed.Table.Database.Engine.Positions.Head ? now : Math.Min(now, shift.PlacedTo);
+        var head = routed.Table.Database.Engine.Positions.Head;
+        notes.Arrivals.Clear(shift.PlacedTo, head, routed.Table.Now);
+        var placed = shift.PlacedTo >= head ? now : Math.Min(now, shift.PlacedTo);
         routed.PlacedTo = Math.Max(routed.PlacedTo, Math.Floor(placed / PlacedStepMs) * PlacedStepMs);
         if (!routed.IsProven) return;
 

@@ -37,11 +37,11 @@ internal sealed class SlowPath(RoutedTable routed, TableRouting routing, IReadOn
     /// <summary>Why the first node failed; null: none did.</summary>
     public string? Failure => _silent.Select(silent => $"{silent.Key}: {silent.Value}").FirstOrDefault();
 
+    public bool AreAllPresent => Layout.Nodes.All(node => node.Name == Self || present.Contains(node.Name));
+
     private Layout Layout => routing.Layout;
 
     private NodeName Self => routed.Self;
-
-    private bool AreAllPresent => Layout.Nodes.All(node => node.Name == Self || present.Contains(node.Name));
 
     /// <param name="onAway">Hears of each node that a row needs, and that is away.</param>
     /// <returns>The keys that must come again.</returns>

@@ -20,7 +20,7 @@ internal sealed class OwnShares(SpreadTable leader, NodeName asker, JoinedPart p
 
     private CancellationToken Cancellation => cancellation;
 
-    /// <summary>A byte, and the groups. Empty: this node cannot tell.</summary>
+    /// <summary>The groups as a <see cref="ShownAnswer"/>. Empty: this node cannot tell.</summary>
     public static async Task<ReadOnlyMemory<byte>> AnswerAsync(SpreadTable leader, NodeName asker, JoinedPart part, CancellationToken cancellation)
     {
         if (leader.Tables?.Joiner is not { } join) return default;
@@ -31,7 +31,7 @@ internal sealed class OwnShares(SpreadTable leader, NodeName asker, JoinedPart p
         {
             var shares = new OwnShares(leader, asker, part, late.Token);
             return await join(leader.Database.Name, part, shares, late.Token).ConfigureAwait(false) is { } groups
-                && await shares.AreInPlaceAsync().ConfigureAwait(false) ? (byte[])[1, .. groups.Span] : default;
+                && await shares.AreInPlaceAsync().ConfigureAwait(false) ? new ShownAnswer(leader.Routed.Shown, groups).Write() : default;
         }
         catch (Exception failure) when (failure is OperationError || (failure is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
@@ -75,6 +75,6 @@ internal sealed class OwnShares(SpreadTable leader, NodeName asker, JoinedPart p
         public async Task<SharePage?[]?> AskAsync(ShareQuestion?[] questions) =>
             await RoutedShares.AnswerHereAsync(routed, asked, questions[0]! with { Among = among }, shares.Cancellation).ConfigureAwait(false)
                 is (var header, { } page) && header.LayoutId == asked.LayoutId && RoutedReads.IsCalm(header, routed.Layout)
-            && routed.Table.Definition is { } table && !routed.Keeper.MayHaveTwins(table) ? [page] : null;
+            && !Twins.AreLikely(routed) ? [page] : null;
     }
 }

@@ -11,7 +11,10 @@ internal static class ReadAnswers
     /// <summary>The same with <see cref="StretchQuestion.Merged"/>, which an earlier version must refuse and not overlook.</summary>
     public const byte MergedStretch = 46, MergedTally = 47;
 
-    public static byte TopicOf(byte topic, StretchQuestion question) => question.Merged is null ? topic : topic == Tally ? MergedTally : MergedStretch;
+    /// <summary>A tally of either kind that also says what it has shown, and the check that ends it. Only earlier versions still ask for the others.</summary>
+    public const byte Sum = 70, TwinCheck = 71;
+
+    public static byte TopicOf(byte topic, StretchQuestion question) => topic == Stretch && question.Merged is not null ? MergedStretch : topic;
 
     /// <summary>Empty: the question counts on a calm that the table does not have here, or on an index.</summary>
     public static async Task<ReadOnlyMemory<byte>> AnswerAsync(RoutedTable routed, RoutedQuestion question)
@@ -23,9 +26,12 @@ internal static class ReadAnswers
         var layout = table.Routing?.Layout ?? routed.Layout;
         if (question.Topic == Shared)
             return SharedRows.Of(view, table, layout, (routed.Self, question.Asker), SharedRows.Range.Read(question.Body), StretchWalk.MostLooked).Write();
-        if (question.Topic is Stretch or Tally && routed.Parted is { } parted) throw parted;
-        if (question.Topic is Tally or Rest && routed.Keeper.IsMoving(table)) return default;
-        if (question.Topic == Tally && routed.Keeper.MayHaveTwins(table)) return default;
+        if (question.Topic is Stretch or Tally or Sum && routed.Parted is { } parted) throw parted;
+        if (question.Topic is Tally or Sum or Rest && routed.Keeper.IsMoving(table)) return default;
+        if (question.Topic == Sum && Twins.AreLikely(routed)) return default;
+
+        // An earlier version does not look for twins.
+        if (question.Topic == Tally && Twins.ArrivalsOf(routed) is { IsEmpty: false }) return default;
         if (question.Topic == Rest) return new TalliedStretch(0, default, null).Write();
         var asked = StretchQuestion.Read(question.Body);
         if (!asked.Among.IsEmpty && (layout.Id != question.LayoutId || (question.Topic == Stretch && routed.Keeper.IsMoving(table)))) return default;
@@ -36,6 +42,7 @@ internal static class ReadAnswers
         {
             Stretch => walk.Scan().Write(),
             Tally => walk.Tally()?.Write() ?? default,
+            Sum => walk.Tally() is { } tally ? new ShownAnswer(routed.Shown, tally.Write()).Write() : default,
             Size => walk.Size(view.Count(table, exact: false)).Write(),
             _ => throw OperationError.Bad(Residency.HolderAnswers.UnknownTopic),
         };

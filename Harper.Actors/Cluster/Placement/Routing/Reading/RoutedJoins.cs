@@ -24,10 +24,10 @@ internal sealed class RoutedJoins(RoutedShares?[] shares, CancellationToken canc
         part = part with { Among = RoutedReader.Among(leader.Layout, leader.Nodes) };
         var answers = await Task.WhenAll(leader.Nodes.Select(node => AskAsync(node, leader.Reader.Routed.Table, part))).ConfigureAwait(false);
         if (Array.Exists(answers, answer => answer.IsEmpty)) return false;
-        if ((await Task.WhenAll(routed.Select(share => share.AreAtRestAsync(isTally: true))).ConfigureAwait(false)).Contains(false)) return false;
+        if ((await Task.WhenAll(routed.Select(share => share.HaveNoTwinsAsync())).ConfigureAwait(false)).Contains(false)) return false;
         try
         {
-            Array.ForEach(answers, answer => groups.Merge(answer[1..]));
+            Array.ForEach(answers, answer => groups.Merge(leader.Reader.BodyOf(answer)));
             return true;
         }
         catch (Exception malformed) when (malformed is InvalidDataException or ValueFormatException)

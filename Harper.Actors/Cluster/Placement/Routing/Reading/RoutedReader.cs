@@ -44,6 +44,8 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
     /// <inheritdoc cref="StretchQuestion.Among"/>
     public static ImmutableArray<int> Among(Layout layout, List<NodeName> asked) => [.. asked.Select(layout.IndexOf).Where(index => index >= 0)];
 
+    public static Stamp[] StampsOf(ImmutableDictionary<NodeName, double> versions) => [.. versions.Select(each => new Stamp(each.Value, each.Key))];
+
     /// <summary>This node, and then the others that may have records of a search.</summary>
     public List<NodeName> NodesToAsk(SoughtPlace? place, Func<NodeName, bool> mayAsk)
     {
@@ -51,10 +53,6 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
         var isNarrow = place is { IsCertain: true } && !HasPassingRows();
         return [routed.Self, .. routed.Members.Where(node => node != routed.Self && mayAsk(node) && (!isNarrow || place!.Nodes.Contains(node)))];
     }
-
-    /// <summary>The nodes that must say that no record moves before a sum counts. At first only its writer may know of a move within the place.</summary>
-    public List<NodeName> WitnessesOf(SoughtPlace? place, List<NodeName> asked) =>
-        place is { HasOneValue: false } ? [.. asked.Union(routed.Layout.Nodes.Select(node => node.Name).Where(routed.IsPresent))] : asked;
 
     /// <exception cref="Core.Operations.OperationError">502: some key is not known.</exception>
     public async ValueTask<FoundRows> FindAsync(IReadOnlyList<RecordKey> keys, IReadView? own, CancellationToken cancellation)
@@ -80,6 +78,14 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
         if (BlobValue.Files(row.Value) is { } files) Following.RoutedBlobs.Require(routed, key, files);
         if (Watch is not null && record.ExpiresAt is { } expiry && !(Watch.First <= expiry)) Watch.First = expiry;
         return record;
+    }
+
+    /// <summary>Tells the session what a <see cref="ShownAnswer"/> has shown, and gives its body.</summary>
+    public ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> answer)
+    {
+        var (versions, body) = ShownAnswer.Read(answer);
+        Session?.Saw(routed.Table.Database.Name, StampsOf(versions));
+        return body;
     }
 
     /// <summary>Where this node's passing rows stand in a scan. No index has them, and their holders may not have them yet.</summary>

@@ -26,8 +26,6 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
 
     private Metrics.TableCounts? Counts { get; init; }
 
-    private SoughtPlace? Place { get; init; }
-
     /// <summary>Null: the table is not calm, or the reader needs more of each record than its values.</summary>
     /// <param name="condition">All that the reader keeps match it.</param>
     public static RoutedShares? Of(RoutedReader reader, SearchCondition? condition, Metrics.TableCounts? counts, Action tick, CancellationToken cancellation)
@@ -45,7 +43,7 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
         var (own, all) = (layout.IndexOf(routed.Self), layout.Nodes.Length);
         foreach (var spared in layout.IsScattered ? [] : nodes.OrderBy(node => (own - layout.IndexOf(node) + all) % all).ToList())
             if (spared != routed.Self && nodes.FindAll(node => node != spared) is [_, ..] rest && Cover(rest)) nodes = rest;
-        return new RoutedShares(reader, layout, nodes, tick, cancellation) { Counts = counts, Place = place };
+        return new RoutedShares(reader, layout, nodes, tick, cancellation) { Counts = counts };
 
         bool Cover(List<NodeName> asked) => place?.IsCoveredBy(asked) == true || layout.IsCoveredBy(node => asked.Contains(node.Name));
     }
@@ -56,10 +54,11 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
         using var view = routed.Table.Database.OpenView();
         var table = routed.Table.In(view.Catalog) ?? throw Core.Operations.OperationError.NotFound("it has dropped the table");
         if (routed.Parted is { } parted) throw parted;
-        if (question.IsTally && routed.Keeper.MayHaveTwins(table)) return null;
+        if (question.IsTally && Twins.AreLikely(routed)) return null;
         if (routed.Keeper.IsMoving(table) || routed.Table.Tables?.Scans is not { } scans) return null;
-        return view.StoreOf(table) is { } store && store.Table.Routing?.Layout.Id == layout
+        var page = view.StoreOf(table) is { } store && store.Table.Routing?.Layout.Id == layout
             ? ShareWalk.Answer(question, store, routed.Self, (rows, attributes) => scans.Open(store, rows, attributes, counts: null)) : null;
+        return page is not null && question.IsTally ? page with { Latest = RoutedReader.StampsOf(routed.Shown) } : page;
     }
 
     /// <summary>The same for a reader on this node, without writing the page.</summary>
@@ -75,10 +74,8 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
         return (answer.Header, page);
     }
 
-    /// <summary>Only when all have answered can each tell that no record has moved meanwhile.</summary>
-    /// <param name="isTally">The answers are added up, and not merged by key.</param>
-    public async Task<bool> AreAtRestAsync(bool isTally) => !layout.IsScattered
-        || !(await Task.WhenAll((isTally ? reader.WitnessesOf(Place, nodes) : nodes).Select(IsAtRestAsync)).ConfigureAwait(false)).Contains(false);
+    /// <inheritdoc cref="Twins.AreNoneAsync"/>
+    public Task<bool> HaveNoTwinsAsync() => Twins.AreNoneAsync(_routed, layout, nodes, _started, cancellation);
 
     public async Task<SharePage?[]?> AskAsync(ShareQuestion?[] questions)
     {
@@ -90,7 +87,8 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
             asking[holder] = questions[holder] is { } question ? AskAsync(nodes[holder], question with { Among = _among }) : Task.FromResult<SharePage?>(null);
         var pages = await Task.WhenAll(asking).ConfigureAwait(false);
         if (pages.Where((page, holder) => page is null && questions[holder] is not null).Any()) return null;
-        if (!await AreAtRestAsync(Array.Exists(questions, question => question is { IsTally: true })).ConfigureAwait(false)) return null;
+        var isTally = Array.Exists(questions, question => question is { IsTally: true });
+        if (!await (isTally ? HaveNoTwinsAsync() : AreAtRestAsync()).ConfigureAwait(false)) return null;
         foreach (var (page, question) in pages.Zip(questions))
             if (page is not null) Note(page, question!);
         return pages;
@@ -118,6 +116,10 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
             return null;
         }
     }
+
+    /// <summary>Only when all have answered can each tell that no record has moved meanwhile.</summary>
+    private async Task<bool> AreAtRestAsync() =>
+        !layout.IsScattered || !(await Task.WhenAll(nodes.Select(IsAtRestAsync)).ConfigureAwait(false)).Contains(false);
 
     private async Task<bool> IsAtRestAsync(NodeName node)
     {

@@ -49,7 +49,7 @@ internal static class RoutedTally
         };
         if (question is null) return null;
         question = question with { Sieve = sieve, Statement = groups?.Part };
-        var count = await AskAsync(reader, ReadAnswers.Tally, question, plan.Filter, groups, tick, cancellation).ConfigureAwait(false);
+        var count = await AskAsync(reader, ReadAnswers.Sum, question, plan.Filter, groups, tick, cancellation).ConfigureAwait(false);
         return plan.Path is AccessPath.Merged { Scan.Obstacle: ScanObstacle.NoIndex, Ordinary: var ordinary }
             ? await RunAsync(reader, ordinary, groups, tick, cancellation).ConfigureAwait(false) : count;
     }
@@ -80,7 +80,7 @@ internal static class RoutedTally
         {
             tick();
             var answers = await Task.WhenAll(open.Select(each => reader.AskAsync(
-                each.Node, topic, question.After(each.After), layout, TalliedStretch.Read, RowBorrowing.Patience, earlier, cancellation)))
+                each.Node, topic, question.After(each.After), layout, Read, RowBorrowing.Patience, earlier, cancellation)))
                 .ConfigureAwait(false);
 
             // Nothing has been added up after the first round, so another plan can still begin.
@@ -109,13 +109,32 @@ internal static class RoutedTally
             if (open[0].After is not null && earlier is not null
                 && (earlier.AreLost || earlier.TakeChanged().Length > 0 || earlier.Take().Any(was => question.PlaceOf(was) is not null))) return null;
             open = further;
-            if (open.Count > 0 || topic != ReadAnswers.Tally || !layout.IsScattered) continue;
-
-            // Only when all have answered can each tell that no record has moved meanwhile.
-            (open, topic) = (reader.WitnessesOf(place, nodes).ConvertAll(node => (node, default(IndexPlace?))), ReadAnswers.Rest);
-            (question, earlier) = (StretchQuestion.OfKeys(default, descending: false), null);
         }
 
-        return (long)Math.Round(count);
+        // The size of a large table is an estimate anyway.
+        var isEstimate = topic == ReadAnswers.Size && count > StretchWalk.Sample * layout.Nodes.Length;
+        return isEstimate || await Twins.AreNoneAsync(routed, layout, nodes, started, cancellation).ConfigureAwait(false) ? (long)Math.Round(count)
+            : topic == ReadAnswers.Size ? await CountKeysAsync(reader, cancellation).ConfigureAwait(false) : null;
+
+        TalliedStretch Read(ReadOnlyMemory<byte> answer) => TalliedStretch.Read(topic == ReadAnswers.Sum ? reader.BodyOf(answer) : answer);
+    }
+
+    /// <summary>Null: not all records can be reached.</summary>
+    private static async Task<long?> CountKeysAsync(RoutedReader reader, CancellationToken cancellation)
+    {
+        var scan = new RoutedScan(reader, StretchQuestion.OfKeys(default, descending: false) with { Needs = [reader.Table.PrimaryKey] }, condition: null);
+        try
+        {
+            for (var count = 0L; ;)
+            {
+                var (records, areLast) = await scan.NextAsync(HolderQuestion.MaxKeys, cancellation).ConfigureAwait(false);
+                count += records.Count;
+                if (areLast) return count;
+            }
+        }
+        catch (Core.Operations.OperationError away) when (away.Status >= 502)
+        {
+            return null;
+        }
     }
 }
