@@ -23,10 +23,10 @@ internal static class BenchCommands
         Description = "Share of all records, for example 0.01: to see that everything works; the figures mean nothing", DefaultValueFactory = _ => 1, Recursive = true,
     };
 
-    public static RootCommand Create()
+    public static Command Create()
     {
         var root = new RootCommand("Measures this system and the original side by side. Without a command: run.") { Folder, Docs, Ours, Resume, Trial };
-        root.Subcommands.Add(All());
+        root.Subcommands.Add(Runs(AllCommand.Create(), AllCommand.Execute));
         root.Subcommands.Add(Run());
         root.Subcommands.Add(Simple("ceilings", "The limits of this machine, each part of the way alone", CeilingsCommand.Execute));
         root.Subcommands.Add(Simple("sockets", "The limit of small requests alone: bare sends and receives", CeilingsCommand.ExecuteSockets));
@@ -34,27 +34,26 @@ internal static class BenchCommands
         root.Subcommands.Add(Loop("commit-loop", "The committer over the store, nothing else", CommitLoop.Execute));
         root.Subcommands.Add(Loop("copy-loop", "A copy and a catch-up without sockets and actors, stage by stage", CopyLoop.Execute));
         root.Subcommands.Add(Rivals());
-        root.Subcommands.Add(Queries());
-        root.Subcommands.Add(JoinedQueries());
-        root.Subcommands.Add(Mqtt());
-        root.Subcommands.Add(AgreedWrites());
-        root.Subcommands.Add(Transfers());
-        root.Subcommands.Add(NearVectors());
+        root.Subcommands.Add(Runs(QueriesCommand.Create(), QueriesCommand.Execute));
+        root.Subcommands.Add(Runs(JoinsCommand.Create(), JoinsCommand.Execute));
+        root.Subcommands.Add(Runs(MqttCommand.Create(), MqttCommand.Execute));
+        root.Subcommands.Add(Runs(AgreedCommand.Create(), AgreedCommand.Execute));
+        root.Subcommands.Add(Runs(PgbenchCommand.Create(), PgbenchCommand.Execute));
+        root.Subcommands.Add(Runs(VectorsCommand.Create(), VectorsCommand.Execute));
         root.Subcommands.Add(Micro());
-        root.Subcommands.Add(FarLink());
+        root.Subcommands.Add(Runs(LinkCommand.Create(), LinkCommand.Execute));
         root.Subcommands.Add(Gate());
         root.Subcommands.Add(Latency());
         root.Subcommands.Add(Growth());
-        root.Subcommands.Add(Cluster());
-        root.Subcommands.Add(Topologies());
-        root.Subcommands.Add(Shards());
-        root.Subcommands.Add(YoungNodes());
+        root.Subcommands.Add(Runs(ClusterCommand.Create(), ClusterCommand.Execute));
+        root.Subcommands.Add(Runs(TopologyCommand.Create(), TopologyCommand.Execute));
+        root.Subcommands.Add(Runs(ShardingCommand.Create(), ShardingCommand.Execute));
+        root.Subcommands.Add(Runs(YoungCommand.Create(), YoungCommand.Execute));
         root.Subcommands.Add(Rest());
         root.Subcommands.Add(Tls());
-        root.Subcommands.Add(Bucket());
+        root.Subcommands.Add(Runs(BucketCommand.Create(), BucketCommand.Execute));
         root.Subcommands.Add(Simple("rules", "Reads by key and a thousand subscribers under rules by row", RulesCommand.Execute));
-        root.SetAction(parse => Guard(() => RunCommand.Execute(new RunOptions(Settings(parse), [], false, 3, false))));
-        return root;
+        return Runs(root, parse => RunCommand.Execute(new RunOptions(Settings(parse), [], false, 3, false)));
     }
 
     private static BenchSettings Settings(ParseResult parse) => new(
@@ -64,13 +63,6 @@ internal static class BenchCommands
     private static BenchSettings AsideFromPage(ParseResult parse) =>
         parse.GetValue(Docs) is null ? Settings(parse) with { Docs = Path.Combine(parse.GetValue(Folder)!, "gate") } : Settings(parse);
 
-    private static Command All()
-    {
-        var command = AllCommand.Create();
-        command.SetAction(parse => Guard(() => AllCommand.Execute(Settings(parse), parse)));
-        return command;
-    }
-
     private static Command Run()
     {
         var names = new Argument<string[]>("rows") { Description = $"Rows to run, all without any: {string.Join(", ", Rows.RowNames.All)}", Arity = ArgumentArity.ZeroOrMore };
@@ -79,10 +71,9 @@ internal static class BenchCommands
         var ours = new Option<bool>("--ours-only") { Description = "Leave the original out" };
         var restarts = new Option<int?>("--restarts") { Description = "Restarts of each system; without it 100 of this one and 12 of the original" };
         var command = new Command("run", "The main table: both systems in alternation; writes docs/reference/benchmarks.md after every row") { names, quick, rounds, ours, restarts };
-        command.SetAction(parse => Guard(() => RunCommand.Execute(new RunOptions(
+        return Runs(command, parse => RunCommand.Execute(new RunOptions(
             Settings(parse), parse.GetValue(names) ?? [], parse.GetValue(quick), parse.GetValue(rounds) ?? (parse.GetValue(quick) ? 2 : 3),
-            parse.GetValue(ours), parse.GetValue(restarts)))));
-        return command;
+            parse.GetValue(ours), parse.GetValue(restarts))));
     }
 
     private static Command Rivals()
@@ -91,101 +82,15 @@ internal static class BenchCommands
         var rounds = new Option<int>("--rounds") { Description = "How often each system is measured, in alternation", DefaultValueFactory = _ => 3 };
         var rate = new Option<double?>("--rate") { Description = "Inserts per second that stand for PostgreSQL's highest rate in visible-10 to visible-60" };
         var command = new Command("rivals", "Single inserts, reads and batches beside the original and other replicated databases") { names, rounds, rate };
-        command.SetAction(parse => Guard(() =>
-            RivalsCommand.Execute(Settings(parse), parse.GetValue(names) ?? [], parse.GetValue(rounds), parse.GetValue(rate))));
-        return command;
-    }
-
-    private static Command JoinedQueries()
-    {
-        var command = JoinsCommand.Create();
-        command.SetAction(parse => Guard(() => JoinsCommand.Execute(Settings(parse), parse)));
-        return command;
-    }
-
-    private static Command Queries()
-    {
-        var command = QueriesCommand.Create();
-        command.SetAction(parse => Guard(() => QueriesCommand.Execute(Settings(parse), parse)));
-        return command;
-    }
-
-    private static Command Cluster()
-    {
-        var command = ClusterCommand.Create();
-        command.SetAction(parse => Guard(() => ClusterCommand.Execute(Settings(parse), parse)));
-        return command;
-    }
-
-    private static Command Topologies()
-    {
-        var command = TopologyCommand.Create();
-        command.SetAction(parse => Guard(() => TopologyCommand.Execute(parse)));
-        return command;
-    }
-
-    private static Command Mqtt()
-    {
-        var command = MqttCommand.Create();
-        command.SetAction(parse => Guard(() => MqttCommand.Execute(Settings(parse), parse)));
-        return command;
-    }
-
-    private static Command Bucket()
-    {
-        var command = BucketCommand.Create();
-        command.SetAction(parse => Guard(() => BucketCommand.Execute(Settings(parse), parse)));
-        return command;
-    }
-
-    private static Command Shards()
-    {
-        var command = ShardingCommand.Create();
-        command.SetAction(parse => Guard(() => ShardingCommand.Execute(Settings(parse), parse)));
-        return command;
-    }
-
-    private static Command YoungNodes()
-    {
-        var command = YoungCommand.Create();
-        command.SetAction(parse => Guard(() => YoungCommand.Execute(Settings(parse), parse)));
-        return command;
-    }
-
-    private static Command AgreedWrites()
-    {
-        var command = AgreedCommand.Create();
-        command.SetAction(parse => Guard(() => AgreedCommand.Execute(Settings(parse), parse)));
-        return command;
-    }
-
-    private static Command Transfers()
-    {
-        var command = PgbenchCommand.Create();
-        command.SetAction(parse => Guard(() => PgbenchCommand.Execute(Settings(parse), parse)));
-        return command;
-    }
-
-    private static Command NearVectors()
-    {
-        var command = VectorsCommand.Create();
-        command.SetAction(parse => Guard(() => VectorsCommand.Execute(Settings(parse), parse)));
-        return command;
+        return Runs(command, parse =>
+            RivalsCommand.Execute(Settings(parse), parse.GetValue(names) ?? [], parse.GetValue(rounds), parse.GetValue(rate)));
     }
 
     private static Command Micro()
     {
         var quick = new Option<bool>("--quick") { Description = "A short run: a minute instead of several" };
         var command = new Command("micro", "BenchmarkDotNet over codecs, keys, conflict resolution and the commit path") { quick };
-        command.SetAction(parse => Guard(() => MicroCommand.Execute(parse.GetValue(quick))));
-        return command;
-    }
-
-    private static Command FarLink()
-    {
-        var command = LinkCommand.Create();
-        command.SetAction(parse => Guard(() => LinkCommand.Execute(Settings(parse), parse)));
-        return command;
+        return Runs(command, parse => MicroCommand.Execute(parse.GetValue(quick)));
     }
 
     private static Command Gate()
@@ -195,17 +100,15 @@ internal static class BenchCommands
         var rows = new Option<string[]>("--rows") { Description = $"Rows to compare; without it {string.Join(", ", GateCommand.Usual)}", AllowMultipleArgumentsPerToken = true };
         var rounds = new Option<int>("--rounds") { Description = "How often each build is measured", DefaultValueFactory = _ => 5 };
         var command = new Command("gate", "Compares two builds in alternation and says which figures moved more than noise; exit code 1 when one became worse") { before, after, rows, rounds };
-        command.SetAction(parse => Guard(() => GateCommand.Execute(
-            AsideFromPage(parse), parse.GetValue(before)!, parse.GetValue(after)!, parse.GetValue(rows) ?? [], parse.GetValue(rounds))));
-        return command;
+        return Runs(command, parse => GateCommand.Execute(
+            AsideFromPage(parse), parse.GetValue(before)!, parse.GetValue(after)!, parse.GetValue(rows) ?? [], parse.GetValue(rounds)));
     }
 
     private static Command Latency()
     {
         var seconds = new Option<int>("--seconds") { Description = "How long each load lasts", DefaultValueFactory = _ => LatencyCommand.DefaultSeconds };
         var command = new Command("latency", "Answers and visibility at 10, 30, 60 and 90 % of the highest load") { seconds };
-        command.SetAction(parse => Guard(() => LatencyCommand.Execute(Settings(parse), Math.Max(1, parse.GetValue(seconds)))));
-        return command;
+        return Runs(command, parse => LatencyCommand.Execute(Settings(parse), Math.Max(1, parse.GetValue(seconds))));
     }
 
     private static Command Growth()
@@ -214,8 +117,7 @@ internal static class BenchCommands
         var curves = new Argument<string[]>("curves") { Description = $"Curves to draw, all without any: {string.Join(", ", names)}", Arity = ArgumentArity.ZeroOrMore };
         var rows = new Option<long>("--max-rows") { Description = "How far the table grows", DefaultValueFactory = _ => 20_000_000 };
         var command = new Command("growth", "What growing data, records, indexes, backlogs and clusters do to throughput and memory") { curves, rows };
-        command.SetAction(parse => Guard(() => GrowthCommand.Execute(Settings(parse), parse.GetValue(curves) ?? [], parse.GetValue(rows))));
-        return command;
+        return Runs(command, parse => GrowthCommand.Execute(Settings(parse), parse.GetValue(curves) ?? [], parse.GetValue(rows)));
     }
 
     private static Command Rest()
@@ -224,8 +126,7 @@ internal static class BenchCommands
         var ours = new Option<bool>("--ours-only") { Description = "Leave the original out" };
         var scripts = new Option<bool>("--javascript") { Description = "Call a resources.js instead of tables" };
         var command = new Command("rest", "Reads, queries and writes over the data port: both systems in alternation, beside the smallest answer of the same server") { rounds, ours, scripts };
-        command.SetAction(parse => Guard(() => RestCommand.Execute(Settings(parse), parse.GetValue(rounds), parse.GetValue(ours), parse.GetValue(scripts))));
-        return command;
+        return Runs(command, parse => RestCommand.Execute(Settings(parse), parse.GetValue(rounds), parse.GetValue(ours), parse.GetValue(scripts)));
     }
 
     private static Command Tls()
@@ -234,24 +135,18 @@ internal static class BenchCommands
         var rounds = new Option<int>("--rounds") { Description = "How often each kind of socket is measured", DefaultValueFactory = _ => 3 };
         var built = new Option<bool>("--build-output") { Description = "Measure the build beside this program instead of publishing first" };
         var command = new Command("tls", "Rows over plain and over secure sockets between the nodes, in alternation") { names, rounds, built };
-        command.SetAction(parse => Guard(() => TlsCommand.Execute(parse.GetValue(names) ?? [], parse.GetValue(rounds), parse.GetValue(built), parse.GetValue(Folder)!)));
-        return command;
+        return Runs(command, parse => TlsCommand.Execute(parse.GetValue(names) ?? [], parse.GetValue(rounds), parse.GetValue(built), parse.GetValue(Folder)!));
     }
 
     private static Command Loop(string name, string description, Func<int, string, int> run)
     {
         var groups = new Argument<int>("groups") { DefaultValueFactory = _ => 100, Description = "Commit groups of a thousand records" };
         var command = new Command(name, description) { groups };
-        command.SetAction(parse => Guard(() => run(parse.GetValue(groups), parse.GetValue(Folder)!)));
-        return command;
+        return Runs(command, parse => run(parse.GetValue(groups), parse.GetValue(Folder)!));
     }
 
-    private static Command Simple(string name, string description, Func<BenchSettings, int> run)
-    {
-        var command = new Command(name, description);
-        command.SetAction(parse => Guard(() => run(Settings(parse))));
-        return command;
-    }
+    private static Command Simple(string name, string description, Func<BenchSettings, int> run) =>
+        Runs(new Command(name, description), parse => run(Settings(parse)));
 
     private static int Remake(BenchSettings settings)
     {
@@ -262,16 +157,23 @@ internal static class BenchCommands
         return 0;
     }
 
-    private static int Guard(Func<int> run)
+    private static Command Runs(Command command, Func<BenchSettings, ParseResult, int> run) => Runs(command, parse => run(Settings(parse), parse));
+
+    /// <summary>Gives a command its work. A failure ends it with its message and exit code 1.</summary>
+    private static Command Runs(Command command, Func<ParseResult, int> run)
     {
-        try
+        command.SetAction(parse =>
         {
-            return run();
-        }
-        catch (BenchFailure failure)
-        {
-            Console.Error.WriteLine(failure.Message);
-            return 1;
-        }
+            try
+            {
+                return run(parse);
+            }
+            catch (BenchFailure failure)
+            {
+                Console.Error.WriteLine(failure.Message);
+                return 1;
+            }
+        });
+        return command;
     }
 }
