@@ -10,7 +10,7 @@ internal static class AgreedCommand
 {
     private const int Turns = 3;
 
-    /// <summary>Our nodes optimize a method after 4,096 calls, so a time would warm them up only on a quick machine.</summary>
+    /// <summary>Our nodes optimize a method after a number of calls, so a time would warm them up only on a quick machine.</summary>
     private const int WarmingWrites = 9000;
 
     private static readonly int[] Clients = [1, 64];

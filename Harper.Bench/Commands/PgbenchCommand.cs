@@ -10,7 +10,7 @@ internal static class PgbenchCommand
 {
     private const int Turns = 3, Clients = 16;
 
-    /// <summary>Our nodes optimize a method after 4,096 calls, and each gets a third of the transactions. A slow machine stops at the time.</summary>
+    /// <summary>Our nodes optimize a method after a number of calls, and each gets a third of the transactions. A slow machine stops at the time.</summary>
     private const int WarmingTransactions = 20_000, WarmingSeconds = 60;
 
     private static readonly Option<int[]> Scales = new("--scale") { Description = "The number of branches, for each row", DefaultValueFactory = _ => [1, 10] };

@@ -16,7 +16,7 @@ internal sealed record QueryFigures(string Name, double First, double FirstOfPos
 /// <summary>Both systems with tables of one size. It asks them the same queries, compares the answers and measures the CPU of each server.</summary>
 internal sealed class QueryRun : IDisposable
 {
-    /// <summary>A node compiles a method well only after 4,096 calls.</summary>
+    /// <summary>A node compiles a method well only after hundreds of calls.</summary>
     private const int WarmUpRequests = 6000;
 
     private const double QuickMilliseconds = 5;

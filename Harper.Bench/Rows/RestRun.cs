@@ -20,7 +20,7 @@ internal static class RestRun
         LoadRun.Run(pair.A.Operations, ThroughputRun.Requests(table, 0, RestRow.Rows, 1000, BenchRecords.SequentialKey), 1);
         pair.WaitForAll(table, RestRow.Rows, BenchRecords.SequentialKey, sent);
 
-        // The compilers of both systems see each kind of request before it counts. Ours compiles a method again after 4,096 calls.
+        // The compilers of both systems see each kind of request before it counts. Ours compiles a method again after hundreds of calls.
         foreach (var row in rows.Where(row => row.Connections == 4)) LoadRun.Run(PortOf(pair, row), Requests(row, pair.System.IsOriginal ? 2000 : 6000), 4);
     }
 

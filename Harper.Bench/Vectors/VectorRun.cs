@@ -17,7 +17,7 @@ internal sealed class VectorRun(VectorSet set, string folder)
     private const int Batch = 100;
     private const double WantedRecall = 0.98;
 
-    /// <summary>A node compiles a method well only after 4,096 calls.</summary>
+    /// <summary>A node compiles a method well only after hundreds of calls.</summary>
     private const int WarmUpRounds = 50;
 
     private readonly int _loaded = set.Stored.Length - Math.Min(2000, set.Stored.Length / 5);
