@@ -7,6 +7,8 @@ namespace Harper.Bench.Commands;
 /// <summary>Measures this system beside the original, PostgreSQL, pglogical, MongoDB and MariaDB Galera, in alternation.</summary>
 internal static class RivalsCommand
 {
+    public const string Name = "rivals";
+
     /// <summary>The original is several times slower than the others, and gets fewer records.</summary>
     private const double ShareOfOriginal = 0.15;
 
@@ -22,7 +24,7 @@ internal static class RivalsCommand
         var (rows, delays) = (Array.FindAll(RivalRow.All, row => wanted.Contains(row.Name)), Array.FindAll(DelayRow.All, row => wanted.Contains(row.Name)));
         var hasBare = names.Contains(BarePair.System.Id) || !rivals.Exists(rival => names.Contains(rival.System.Id));
         var steps = rows.Length + (rounds * (chosen.Count + (hasBare ? 1 : 0)));
-        var recorder = Recording.Begin(settings, "rivals", $"{rounds} rounds{settings}", [.. chosen.Select(rival => rival.System)], [], steps);
+        var recorder = Recording.Begin(settings, Name, $"{rounds} rounds{settings}", [.. chosen.Select(rival => rival.System)], [], steps);
         foreach (var row in rows) recorder.Limit(row.LimitName, () => row.Limit(settings.Folder));
         for (var round = 1; round <= rounds; round++, chosen.Reverse())
         {
@@ -31,6 +33,7 @@ internal static class RivalsCommand
                 {
                     using var contender = rival.Start();
                     DelayRow.WarmUp(() => contender.MakeTable(indexed: false), scale);
+                    recorder.Say("  warmed up");
                     if (rows.Length > 0) RunLoads(contender, rows, scale, add, recorder.Say);
                     RunDelays(() => contender.MakeTable(indexed: false), delays, scale, rate, add, recorder.Say);
                     RunRows(contender, rows.Where(row => row.CatchesUp), scale, add, recorder.Say);

@@ -13,7 +13,7 @@ internal static class BenchmarkReport
     {
         var plots = Path.Combine(docs, "benchmarks");
         Directory.CreateDirectory(plots);
-        var summary = new Summary(all);
+        var summary = new Summary(RivalsPart.WithoutOutdated(all));
         var text = new StringBuilder();
         if (all.Any(result => result.Kind == Kinds.Row))
         {

@@ -26,13 +26,14 @@ internal static class Detail
 
     private static void Measured(StringBuilder text, Summary summary)
     {
-        var runs = summary.Facts.DistinctBy(result => result.Row).Reverse().Select(result => (Command: result.Row, Facts: result.Facts!));
+        var runs = summary.Facts.DistinctBy(result => result.Row == Commands.RivalsCommand.Name ? result.Run : result.Row).Reverse()
+            .Select(result => (Command: result.Row, Facts: result.Facts!));
         foreach (var alike in runs.GroupBy(run => (Machine: Describe(run.Facts.Machine), Ours: run.Facts.Versions.GetValueOrDefault("ours"))))
         {
             var versions = alike.SelectMany(run => run.Facts.Versions).Distinct().Select(pair => $"{pair.Key} {pair.Value}");
             var setting = $"{alike.Key.Machine}: {string.Join("; ", versions)}".TrimEnd(':', ' ');
             text.Append(CultureInfo.InvariantCulture, $"**Measured** from {alike.First().Facts.Machine.Time} on {setting}.\n\n");
-            foreach (var (command, facts) in alike)
+            foreach (var (command, facts) in alike.DistinctBy(run => (run.Command, run.Facts.Options)))
                 text.Append(CultureInfo.InvariantCulture, $"- `{command}`: {string.Join(". ", facts.Remarks.Prepend(facts.Options))}\n");
             text.Append('\n');
         }

@@ -1,6 +1,5 @@
 using Harper.Bench.Growth;
 using Harper.Bench.Measure;
-using Harper.Bench.Report;
 
 namespace Harper.Bench.Results;
 
@@ -47,7 +46,12 @@ internal sealed record Result(string Run, string Kind, string Row, string System
 
 /// <summary>The first line of every run: the machine, the options, and the versions of the systems.</summary>
 /// <param name="Remarks">What a reader of the figures must know about this run.</param>
-internal sealed record RunFacts(MachineFacts Machine, string Options, IReadOnlyDictionary<string, string> Versions, IReadOnlyList<string> Remarks);
+internal sealed record RunFacts(MachineFacts Machine, string Options, IReadOnlyDictionary<string, string> Versions, IReadOnlyList<string> Remarks)
+{
+    /// <summary>Whether both runs had the same machine, and the same version of each system that both measured.</summary>
+    public bool IsLike(RunFacts other) => Machine with { Time = other.Machine.Time } == other.Machine
+        && Versions.All(system => other.Versions.GetValueOrDefault(system.Key, system.Value) == system.Value);
+}
 
 /// <summary>Answers and visibility at one share of the highest load.</summary>
 /// <param name="Most">Inserts per second that the pair takes at most.</param>

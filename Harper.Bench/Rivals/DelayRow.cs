@@ -10,7 +10,8 @@ namespace Harper.Bench.Rivals;
 internal sealed record DelayRow(string Name, string Title, Func<Func<IReplicatedTable>, double, CommonRate, DelayFigures?> Run)
 {
     private const int Samples = 2000;
-    private const int WarmUpSamples = 5000;
+    private const int WarmUpSamples = 5000, WarmUpPerSecond = 1500;
+    private const double LeastOfWarmTrial = 0.2;
     private const int Connections = 4;
     private const int RecordsForHighest = 10_000;
     private const double ShareOfHighest = 0.6;
@@ -24,12 +25,13 @@ internal sealed record DelayRow(string Name, string Title, Func<Func<IReplicated
     ];
 
     /// <summary>
-    /// Lone inserts, each of which is a message between the nodes. Under load those are few, and the code for them would be compiled in the middle of a measured
-    /// row: this system does that after 4,096 calls.
+    /// Inserts that are each a message between the nodes. Under load those are few, and the code for them would be compiled in the middle of a measured row:
+    /// this system does that after 4,096 calls. So only a small trial shortens this.
     /// </summary>
     public static void WarmUp(Func<IReplicatedTable> makeTable, double scale)
     {
-        var (table, keys) = (makeTable(), VisibilityRun.Keys((int)(WarmUpSamples * scale)));
+        var records = (int)(WarmUpSamples * Math.Min(1, scale / LeastOfWarmTrial));
+        var (table, keys) = (makeTable(), VisibilityRun.Keys(records));
         var writer = table.Inserts(keys.Count, 1)();
         using var closing = writer.Connection;
         using var watcher = table.Watch(keys);
@@ -38,6 +40,8 @@ internal sealed record DelayRow(string Name, string Title, Func<Func<IReplicated
             writer.Send(number);
             VisibilityRun.AskUntilFound(watcher, number);
         }
+
+        LoadedVisibility.Measure(makeTable(), Math.Max(Connections, records), Connections, WarmUpPerSecond);
     }
 
     /// <summary>The most single inserts that a system answers in a second.</summary>
