@@ -50,7 +50,7 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public double LogEnd => tail.Last;
 
-    public Core.Sessions.WriterLoad? LoadWithRoom => tail.LoadWithRoom is { } load && (load.IsSlight || !Platforms.MachineLoad.IsFull) ? load : null;
+    public Core.Sessions.WriterLoad? LoadWithRoom => tail.LoadWithRoom is { } load && !(load.IsBrisk && Platforms.MachineLoad.IsFull) ? load : null;
 
     public string? RefusesWrites => refusal.Reason;
 

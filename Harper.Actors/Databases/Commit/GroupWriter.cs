@@ -81,7 +81,7 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
                 return null;
             }
 
-            outcome = _unsynced.Synced(_group, outcome, started);
+            outcome = _unsynced.Synced(_group, outcome);
             readers = tail.Append(outcome.Logged, _load);
             for (var i = 0; i < _group.Count; i++)
                 if (_group[i].Request is CommitRequest.TrimLog trim && outcome.Results[i] is CommitResult.Maintained { Count: > 0 })
@@ -153,16 +153,24 @@ internal sealed class GroupWriter(IDatabaseEngine engine, CommitQueue queue, Log
 
     private void Count(CommitOutcome outcome, long started)
     {
-        var (elapsed, records, own) = (Stopwatch.GetElapsedTime(started), 0, 0);
+        var (elapsed, records) = (Stopwatch.GetElapsedTime(started), 0);
         foreach (var pending in _group) records += pending.Records;
         _counts = new GroupCounts(
             _counts.Groups + 1, _counts.Transactions + _group.Count, _counts.Records + records, elapsed, elapsed > _counts.Longest ? elapsed : _counts.Longest);
-        if (outcome.Logged.IsEmpty) return;
+        if (!outcome.Logged.IsEmpty && tail.IsStreamed) Weigh(outcome, elapsed, records);
+    }
+
+    private void Weigh(CommitOutcome outcome, TimeSpan elapsed, int records)
+    {
+        var (own, waiting) = (0, queue.WaitingLocal);
         foreach (var entry in outcome.Logged)
             if (entry.Stamp.Origin == services.Self) own++;
         var now = Stopwatch.GetElapsedTime(0).TotalMilliseconds;
         var usedMs = _load.IsDue(now) ? Environment.CpuUsage.TotalTime.TotalMilliseconds / Environment.ProcessorCount : 0;
-        _load = _load.After(now, elapsed.TotalMilliseconds, own, outcome.Logged.Length - own, records + queue.WaitingLocal, usedMs);
+
+        // A client with a thread of its own commits on it. The others count as one for as long as none of them meets another.
+        int? client = waiting == 0 && _group is [{ Request: CommitRequest.Local }] ? Environment.CurrentManagedThreadId : null;
+        _load = _load.After(now, elapsed.TotalMilliseconds, own, outcome.Logged.Length - own, records + waiting, usedMs, client);
     }
 
     private StoreLostException Lost(Exception failure)

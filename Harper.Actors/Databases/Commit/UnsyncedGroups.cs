@@ -12,8 +12,11 @@ namespace Harper.Actors.Commit;
 /// </summary>
 internal sealed class UnsyncedGroups(CommitQueue queue)
 {
-    /// <summary>The first group after this time syncs. A stream that gathers sends more rarely, so its messages do not wait twice.</summary>
+    /// <summary>While groups wait, the first one after this time syncs.</summary>
     private const int SyncEveryMs = 8;
+
+    /// <summary>A group that comes later than this after a sync has time for its own, for which subscribers and relays wait.</summary>
+    private const int BriskMs = 2;
 
     /// <summary>After this time the groups are synced although no further one has come.</summary>
     private const int LongestMs = 10;
@@ -29,8 +32,8 @@ internal sealed class UnsyncedGroups(CommitQueue queue)
     public bool IsEmpty => _requests.Count == 0;
 
     /// <summary>Whether a group that begins now may leave its sync to a later one.</summary>
-    public bool Admits(long now) =>
-        Stopwatch.GetElapsedTime(_syncedAt, now).TotalMilliseconds < SyncEveryMs && Stopwatch.GetElapsedTime(_clientAt, now).TotalMilliseconds > AfterClientMs;
+    public bool Admits(long now) => Stopwatch.GetElapsedTime(_syncedAt, now).TotalMilliseconds < (IsEmpty ? BriskMs : SyncEveryMs)
+        && Stopwatch.GetElapsedTime(_clientAt, now).TotalMilliseconds > AfterClientMs;
 
     /// <summary>Takes the requests out of the group.</summary>
     public void Add(List<PendingCommit> group, CommitOutcome outcome)
@@ -43,10 +46,10 @@ internal sealed class UnsyncedGroups(CommitQueue queue)
     }
 
     /// <summary>Called when a group is durable, and so all before it: puts those in front of it, and returns the outcome of all.</summary>
-    public CommitOutcome Synced(List<PendingCommit> group, CommitOutcome outcome, long started)
+    public CommitOutcome Synced(List<PendingCommit> group, CommitOutcome outcome)
     {
-        _syncedAt = started;
-        if (group.Exists(static pending => pending.Request is CommitRequest.Local or CommitRequest.Remote { IsInAgreedLog: true })) _clientAt = started;
+        _syncedAt = Stopwatch.GetTimestamp();
+        if (group.Exists(static pending => pending.Request is CommitRequest.Local or CommitRequest.Remote { IsInAgreedLog: true })) _clientAt = _syncedAt;
         if (IsEmpty) return outcome;
         _results.AddRange(outcome.Results);
         _logged.AddRange(outcome.Logged);

@@ -56,6 +56,12 @@ internal sealed class LogTail
         get { lock (_budget.Gate) return _last; }
     }
 
+    /// <summary>Whether any stream follows the log, and so may ask for the load.</summary>
+    public bool IsStreamed
+    {
+        get { lock (_budget.Gate) return _readers.Count > 0; }
+    }
+
     /// <summary>The load of the writer; null: it has no room for a message to each peer with each commit.</summary>
     public WriterLoad? LoadWithRoom
     {

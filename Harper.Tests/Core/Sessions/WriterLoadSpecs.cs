@@ -12,12 +12,13 @@ public sealed class WriterLoadSpecs
     private double _now = 1000, _usedMs;
 
     [Theory]
-    [InlineData(5, 1, 0, false)]
-    [InlineData(50, 20, 0, false)]
+    [InlineData(20, 1, 0, false)]
+    [InlineData(500, 20, 0, false)]
+    [InlineData(5, 1, 0, true)]
     [InlineData(1, 1, 0, true)]
     [InlineData(0.35, 2, 0, true)]
     [InlineData(0.6, 4, SendingPace.LongestPauseMs, true)]
-    public void Only_writes_that_queue_up_should_pause_a_stream_and_brisk_ones_bring_patience(double everyMs, int writes, int pauseMs, bool isPatient)
+    public void Writes_that_queue_up_should_pause_a_stream_and_steady_ones_bring_patience(double everyMs, int writes, int pauseMs, bool isPatient)
     {
         var pace = SendingPace.Under(Commits(1000, everyMs, writes), records: 1, drained: true);
         Assert.Equal((pauseMs, isPatient), (pace.PauseMs, pace.IsPatient(was: false)));
@@ -48,9 +49,30 @@ public sealed class WriterLoadSpecs
     [Fact]
     public void A_node_that_is_idle_or_writes_rarely_should_need_no_look_at_its_machine()
     {
-        Assert.True(_load.IsSlight);
-        Assert.False(Commits(1000, everyMs: 10, writes: 1).IsSlight);
-        Assert.True(Commits(1000, everyMs: 100, writes: 1).IsSlight);
+        Assert.False(_load.IsBrisk);
+        Assert.True(Commits(1000, everyMs: 1, writes: 1).IsBrisk);
+        Assert.False(Commits(1000, everyMs: 4, writes: 1).IsBrisk);
+    }
+
+    [Theory]
+    [InlineData(1, 0.4, 1000, SendingPace.LongestPauseMs), InlineData(1, 0.4, 60, 0), InlineData(1, 3, 1000, 0), InlineData(4, 0.4, 1000, 0)]
+    public void Only_one_client_that_goes_on_writing_back_to_back_should_be_a_bulk_load(int clients, double everyMs, double forMs, int pauseMs)
+    {
+        for (var (end, turn) = (_now + forMs, 0); _now < end; turn++) _load = _load.After(_now += everyMs, CommitMs, 1, 0, 1, client: turn % clients);
+        Assert.Equal(pauseMs, _load.PauseMs);
+    }
+
+    [Fact]
+    public void A_client_that_waits_for_each_write_on_the_peer_should_seldom_meet_a_pause()
+    {
+        var paused = 0;
+        for (var write = 0; write < 1000; write++)
+        {
+            _load = _load.After(_now += 1 + _load.PauseMs, CommitMs, 1, 0, 1, client: 1);
+            if (_load.PauseMs > 0) paused++;
+        }
+
+        Assert.InRange(paused, 1, 100);
     }
 
     private WriterLoad Commits(double forMs, double everyMs, int writes, int others = 0, double coreShare = 0)

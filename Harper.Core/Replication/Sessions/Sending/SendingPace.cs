@@ -26,14 +26,14 @@ public readonly record struct SendingPace(int PauseMs, int Overtaken)
     public const int PatienceMs = 100;
 
     /// <summary>Whether the peer may confirm rarely at this pace. Pauses in between change nothing, so that it is not told something else with each message.</summary>
-    public bool IsPatient(bool was) => IsBrisk || PauseMs >= LongestPauseMs || (was && PauseMs > 0);
+    public bool IsPatient(bool was) => IsSteady || PauseMs >= LongestPauseMs || (was && PauseMs > 0);
 
-    /// <summary>See <see cref="WriterLoad.IsBrisk"/>.</summary>
-    private bool IsBrisk { get; init; }
+    /// <summary>See <see cref="WriterLoad.IsSteady"/>.</summary>
+    private bool IsSteady { get; init; }
 
-    /// <summary>The pace after a stretch, while the node <see cref="WriterLoad.HasRoom"/>. A patient peer syncs several messages together.</summary>
+    /// <summary>The pace after a stretch, while the node <see cref="WriterLoad.HasRoom"/>.</summary>
     internal static SendingPace Under(in WriterLoad load, int records, bool drained) =>
-        !drained || records >= EnoughRecords ? default : new SendingPace(records == 0 ? 0 : load.PauseMs, 0) { IsBrisk = load.IsBrisk };
+        !drained || records >= EnoughRecords ? default : new SendingPace(records == 0 ? 0 : load.PauseMs, 0) { IsSteady = load.IsSteady };
 
     /// <summary>The pace after a stretch of the log was sent.</summary>
     /// <param name="drained">The stretch reached the end of the log.</param>
