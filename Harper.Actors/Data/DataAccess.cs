@@ -30,10 +30,9 @@ public sealed class DataAccess(
 
     internal SubscriberRoom Subscribers { get; init; } = new(settings.Memory);
 
-    internal VectorRoom Vectors { get; init; } = (spread?.Vectors ??= new(settings.Memory.Limit / 3)) ?? new(settings.Memory.Limit / 3);
+    internal VectorRoom Vectors { get; init; } = VectorsOf(settings, spread);
 
-    internal ColumnScans Scans { get; init; } =
-        (spread?.Scans ??= new(settings.Memory.Limit / 4, TimeProvider.System)) ?? new(settings.Memory.Limit / 4, TimeProvider.System);
+    internal ColumnScans Scans { get; init; } = ScansOf(settings, spread);
 
     internal IDatabaseDirectory Databases => databases;
 
@@ -119,5 +118,21 @@ public sealed class DataAccess(
     {
         writes?.Spread ??= spread;
         return writes;
+    }
+
+    /// <summary>A node has one room for vectors and one for columns, which also serve the searches of other nodes.</summary>
+    private static VectorRoom VectorsOf(OperationSettings settings, SpreadTables? spread)
+    {
+        var vectors = spread?.Vectors ?? new(settings.Memory.Limit / 3);
+        spread?.Vectors = vectors;
+        return vectors;
+    }
+
+    /// <inheritdoc cref="VectorsOf"/>
+    private static ColumnScans ScansOf(OperationSettings settings, SpreadTables? spread)
+    {
+        var scans = spread?.Scans ?? new(settings.Memory.Limit / 4, TimeProvider.System);
+        spread?.Scans = scans;
+        return scans;
     }
 }

@@ -23,7 +23,7 @@ internal sealed class ComingValues(ColumnBinder binder)
         StatementState.CheckStack();
         if (value is Field field) return OfField(field, most).Take(most);
         if (value is Call { Detail: OuterValue(var owner, var place, _) }) return owner.Binder.Coming.Of(owner.Arguments[place], most);
-        if (value.Parts().Any(part => part is Call call && call.Detail is not OuterValue && !IsOfOneRow(call))) return [];
+        if (!Formulas.IsOfOneRow(value) || value.Parts().Any(NotesDifferences)) return [];
         if (value.Parts().Where(IsInput).ToList() is not [var input, ..] inputs || !inputs.TrueForAll(input.IsSameAs)) return [];
         var formula = new Formulas(binder.Scope.Run).Of(value.Replace(part => IsInput(part) ? new SlotValue(0).For(part) : null));
         return Of(input, most).Select(given => Tried(formula, given));
@@ -31,8 +31,8 @@ internal sealed class ComingValues(ColumnBinder binder)
 
     private static bool IsInput(Expression part) => part is Field or Call { Detail: OuterValue };
 
-    private static bool IsOfOneRow(Call call) =>
-        call.Detail is null && !Formulas.IsRandom(call) && !Functions.Aggregates.Is(call) && call.Name is not ("-" or Functions.KindFunctions.Part);
+    /// <summary>A guess must not change <see cref="SqlRun.Subtracted"/>, nor depend on it.</summary>
+    private static bool NotesDifferences(Expression part) => part is Call { Name: "-" or Functions.KindFunctions.Part };
 
     private IEnumerable<object?> OfField(Field field, int most)
     {

@@ -44,12 +44,9 @@ internal static class Narrowing
 
     private static List<SelectItem> ItemsFor(BoundSelect select, int[] slots) =>
     [
-        .. select.Items.Select((item, column) => slots[column] < 0 && !select.Distinct && item.Value is not Literal && item.Value.Parts().All(IsOfOneRow)
+        .. select.Items.Select((item, column) => slots[column] < 0 && !select.Distinct && item.Value is not Literal && Formulas.IsOfOneRow(item.Value)
             ? item with { Value = new Literal(item.Value.At, null) } : item),
     ];
-
-    private static bool IsOfOneRow(Expression part) =>
-        part is not Call call || (call.Detail is null or OuterValue && !Functions.Aggregates.Is(call) && !Formulas.IsRandom(call));
 
     /// <summary>Whether rows that differ in a column have no effect on each other.</summary>
     private static bool Divides(BoundSelect select, Field column) => Forms.ReaderOf(column.Time) is null

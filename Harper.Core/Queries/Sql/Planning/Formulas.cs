@@ -37,6 +37,10 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
 
     public static bool IsRandom(Expression expression) => expression is Call { Name: "RANDOM" };
 
+    /// <summary>Whether a value follows from one row and the outer values alone, and is the same each time that it is computed.</summary>
+    public static bool IsOfOneRow(Expression value) =>
+        value.Parts().All(part => part is not Call call || (call.Detail is null or OuterValue && !Aggregates.Is(call) && !IsRandom(call)));
+
     public static object?[] Evaluate(Formula[] formulas, object?[] row)
     {
         var values = new object?[formulas.Length];

@@ -55,11 +55,9 @@ internal sealed class LateralRows(SelectStatement left, int lists, bool keepsLef
     /// <summary>Null: the value needs more than the row on the left.</summary>
     private Expression? OnLeft(Expression value)
     {
-        if (value.Parts().Any(part => part is Column ? Handed(part) is null : part is Call call && !IsOfOneRow(call))) return null;
+        if (!Formulas.IsOfOneRow(value) || value.Parts().Any(part => part is Column && Handed(part) is null)) return null;
         var own = Handed(value) is { } column ? (StoredTerms.InOrder(column) ?? column).Value : value.Replace(part => Handed(part)?.Value);
         return own is Literal ? null : own;
-
-        static bool IsOfOneRow(Call call) => call.Detail is null && !Aggregates.Is(call) && !Formulas.IsRandom(call);
     }
 
     private Typed? Handed(Expression part) => part is Column { Table: [var table], Name: { } name } && table == alias ? _handed.GetValueOrDefault(name) : null;
