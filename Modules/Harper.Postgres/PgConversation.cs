@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Harper.Actors.Describe;
 using Harper.Core.Postgres;
 using Harper.Core.Sql.Postgres;
 
@@ -138,9 +137,11 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
     private async ValueTask ParseAsync(string name, string text, int[] oids)
     {
         if (name.Length == 0) session.Forget(name);
-        var statement = Parse(text) is [var only] ? only : throw PgError.Syntax("cannot insert multiple commands into a prepared statement");
+        var described = server.Described();
+        var statement = described.StatementOf(_text = text)
+            ?? (Parse(text) is [var only] ? only : throw PgError.Syntax("cannot insert multiple commands into a prepared statement"));
         var types = oids.Select(oid => oid == 0 ? PgType.Unknown : PgType.Find(oid) ?? PgType.Numbered(oid));
-        await _execution.PrepareAsync(name, statement, [.. types]).ConfigureAwait(false);
+        await _execution.PrepareAsync(name, statement, [.. types], described).ConfigureAwait(false);
         _replies.Bare(PgReplies.Parsed);
     }
 

@@ -19,15 +19,14 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
     public async ValueTask PrepareAsync(string name, PgStatement statement, PgType[] given)
     {
         await AdmitAsync(statement).ConfigureAwait(false);
-        PgType[] types = [.. given, .. Enumerable.Repeat(PgType.Unknown, Math.Max(0, statement.Parameters - given.Length))];
-        session.Add(name, await _transaction.Locks.WithCurrentNamesAsync(() => DescribeAsync([.. types])).ConfigureAwait(false));
+        session.Add(name, await DescribeAsync(statement, given, keeper: null).ConfigureAwait(false));
+    }
 
-        async ValueTask<PgPrepared> DescribeAsync(PgType[] inferred)
-        {
-            using var host = session.HostOf(statement, default);
-            var columns = Describe(statement, await PgLowering.OfAsync(statement, _transaction.ContextOf(host), inferred, null).ConfigureAwait(false));
-            return new PgPrepared(statement, inferred, columns);
-        }
+    /// <summary>The same for a statement that is all of its text, by which it may be known.</summary>
+    public async ValueTask PrepareAsync(string name, PgStatement statement, PgType[] given, DescribedStatements described)
+    {
+        await AdmitAsync(statement).ConfigureAwait(false);
+        session.Add(name, described.Find(statement, given, session) ?? await DescribeAsync(statement, given, described).ConfigureAwait(false));
     }
 
     /// <returns>The tag of the command; null: it has given the most rows, and may have more.</returns>
@@ -102,6 +101,17 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         if (statement is not (Set or Command)) _transaction.Isolation?.Admit(_transaction.Pending);
         return session.CheckRightsAsync();
     }
+
+    private ValueTask<PgPrepared> DescribeAsync(PgStatement statement, PgType[] given, DescribedStatements? keeper) =>
+        _transaction.Locks.WithCurrentNamesAsync<PgPrepared>(async () =>
+        {
+            PgType[] types = [.. given, .. Enumerable.Repeat(PgType.Unknown, Math.Max(0, statement.Parameters - given.Length))];
+            using var host = session.HostOf(statement, default);
+            var lowering = await PgLowering.OfAsync(statement, _transaction.ContextOf(host), types, null).ConfigureAwait(false);
+            var prepared = new PgPrepared(statement, types, Describe(statement, lowering));
+            keeper?.Keep(prepared, given, session, lowering.Context.Catalog);
+            return prepared;
+        });
 
     private PgField[]? Describe(PgStatement statement, PgLowering lowering)
     {

@@ -4,7 +4,6 @@ using Akka.Actor;
 using Harper.Actors.Node;
 using Harper.Core.Keys;
 using Harper.Core.Memory;
-using Harper.Core.Messages;
 using Harper.Core.Metrics;
 using Harper.Core.Operations;
 using Harper.Core.Sql.Postgres;
@@ -22,6 +21,7 @@ internal sealed partial class PgServer
     private readonly ConcurrentDictionary<string, long> _errors = new();
     private readonly Lazy<Task<IActorRef>> _actor;
     private volatile bool _isStopping;
+    private volatile DescribedStatements _described = new([]);
     private long _begun, _statements;
 
     public PgServer(PgParts parts) => (Parts, _actor) = (parts, new(() => parts.Adopt(PostgresActor.Props(this), NodePaths.Postgres)));
@@ -31,6 +31,9 @@ internal sealed partial class PgServer
     public int Clients => _clients.Count;
 
     public string? WhyNoClients => _isStopping ? "The node stops" : Parts.WhyNoClients();
+
+    /// <summary>The statements that were described under the present schemas.</summary>
+    public DescribedStatements Described() => _described = _described.Under([.. Parts.Data.Databases.All.Select(database => database.Engine.Catalog)]);
 
     /// <summary>Serves one connection until it ends.</summary>
     public async Task ServeAsync(PgSocket socket)
