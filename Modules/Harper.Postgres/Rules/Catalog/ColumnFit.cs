@@ -14,8 +14,8 @@ namespace Harper.Core.Sql.Postgres;
 /// <param name="asking">Runs the queries, in the snapshot of the statement.</param>
 internal sealed class ColumnFit(PgTable table, PgLowering asking)
 {
-    /// <summary>No index shows a fraction, and a search by an index must not wait for the scan of more records.</summary>
-    private const int MostRecordsForFractions = 200_000;
+    /// <summary>A search by an index must not wait for the scan of more records, which alone shows fractions and the columns without an index.</summary>
+    private const int MostScanned = 200_000;
 
     private static readonly TimeSpan PauseAfterDeadline = TimeSpan.FromMinutes(10), Rest = TimeSpan.FromMinutes(1);
     private static readonly ConditionalWeakTable<TableDefinition, ConcurrentDictionary<string, Finding>> Findings = [];
@@ -45,9 +45,10 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
             var isTested = tested.Contains(column.Name) && table.MayRead(column);
             var found = _findings.TryGetValue(column.Name, out var known) && Holds(known, column) ? known : null;
             var isCertain = IsCertain(found);
-            if (mayFind && isTested && !isCertain && (found is null || (found.Sorts is not null && (summary is not null || HasRested(found, column)))))
+            if (mayFind && isTested && !isCertain && (summary is not null || !WouldWait(column))
+                && (found is null || (found.Sorts is not null && (summary is not null || HasRested(found, column)))))
             {
-                var skipsFractions = summary is null ? table.Records > MostRecordsForFractions : showsEnds;
+                var skipsFractions = summary is null ? table.Records > MostScanned : showsEnds;
                 found = await FindAsync(column, skipsFractions).ConfigureAwait(false);
                 isCertain = summary is not null || IsCertain(found);
             }
@@ -60,6 +61,10 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
         }
 
         if (unproven.Count > 0) await DoubtMixturesAsync(unproven).ConfigureAwait(false);
+
+        // The finding would scan a large table, of which the statement itself may read little.
+        bool WouldWait(PgColumn column) => column.Attribute.Indexed ? table.LacksSurvey(column)
+            : !HasIndex(column) && table.Records > MostScanned && statement.Tables.Count == 1 && tested.Overlaps(Searchable());
     }
 
     /// <summary>A guard sees only the rows that are taken. That does for a fraction, which compares rightly, but not for a text among numbers.</summary>

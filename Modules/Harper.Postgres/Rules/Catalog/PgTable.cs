@@ -1,6 +1,7 @@
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
+using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Values;
@@ -71,13 +72,16 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
         IsReadable && host.Scope.View(database).StoreOf(definition) is { AllRows: var rows } stored
             ? stored.Store.ApproximateBytes(rows.Family, rows.From, rows.To) : null;
 
-    /// <summary>Those that the statement's snapshot has; null: other nodes hold records too.</summary>
-    public long? Commits => definition.Allows(TableFeature.IndexAlone) ? host.Scope.ViewWithHiddenRows(database).StoreOf(definition)?.Commits : null;
+    /// <summary>Those of the statement's snapshot, up to the last that may have changed this table; null: other nodes hold records too.</summary>
+    public long? Commits => Store is { } store ? Math.Min(store.Commits, store.State.ChangedIn) : null;
 
     public bool IsWhollySampled => _sample is { IsWhole: true, Commits: not null } && _sample.Commits == Commits;
 
     /// <summary>It has no schema and only its key, so its first write names its columns.</summary>
     public bool IsBare => !definition.SchemaDefined && definition.Attributes.All(one => one.IsPrimaryKey || one.Assigned != AssignedTime.None);
+
+    /// <summary>Null: other nodes hold records too.</summary>
+    private TableStore? Store => definition.Allows(TableFeature.IndexAlone) ? host.Scope.ViewWithHiddenRows(database).StoreOf(definition) : null;
 
     public PgColumn? Find(string name) => Columns.Find(column => column.Name == name);
 
@@ -85,6 +89,10 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
     public int NumberOf(string? name) => Columns.FindIndex(column => column.Name == name) + 1;
 
     public bool MayRead(PgColumn column) => Permission.MayRead(column.Name, column.Attribute.IsPrimaryKey);
+
+    /// <summary>The table is large, and the survey of this column is still to be made aside.</summary>
+    public bool LacksSurvey(PgColumn column) =>
+        Store is { } store && TableSurveys.AreMadeAside(store.Rows) && store.State.Surveys.Known(column.Attribute, store.Commits) is null;
 
     /// <summary>A column that the table gets with the next commit.</summary>
     public PgColumn Add(string name)
