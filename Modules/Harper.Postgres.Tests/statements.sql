@@ -37,6 +37,7 @@ SELECT breed, avg(age) a, sum(weight) FROM dog GROUP BY 1 HAVING avg(age) > 1.5 
 SELECT age / 2 AS half, count(*) FROM dog GROUP BY half ORDER BY 1
 SELECT b.id, b.name, count(d.id) FROM breed b LEFT JOIN dog d ON d.breed = b.id GROUP BY b.id ORDER BY b.id
 SELECT id FROM dog WHERE name LIKE 'R%' OR name LIKE '_\%%' OR name ILIKE 'é%' ORDER BY id
+SELECT upper(name) LIKE 'R%', upper(name) LIKE 'r%', lower(name) LIKE '%e%', lower(name) LIKE '%lan', upper(name) LIKE '%LA, %', lower(name) LIKE '' FROM dog ORDER BY id
 SELECT name NOT LIKE 'r_x', name ~ '^[[:upper:]]', name ~* 'X$', name SIMILAR TO '(R|r)%', name LIKE ANY (ARRAY['%x', 'B%']) FROM dog ORDER BY id
 SELECT id FROM dog WHERE age > 2.5 AND chip <> 9007199254740992 OR id = ANY ('{5,7}') OR age NOT IN (1, NULL) ORDER BY id
 SELECT id, age <> ALL (ARRAY[3, 1]), age > ANY (SELECT id * 1.5 FROM breed), age IS DISTINCT FROM 3, (age, id) > (3, 1), good IS NOT TRUE, id = ANY ('{}') FROM dog ORDER BY id

@@ -23,6 +23,9 @@ internal sealed class SqlOrder : IEqualityComparer<object?>
         _ => Rank(left) - Rank(right),
     };
 
+    public static int Compare(object? left, object? right, Syntax.Direction direction) =>
+        (left is null || right is null ? direction.NullsLast : direction.Descending) ? -Compare(left, right) : Compare(left, right);
+
     public static bool IsNumber(object? value) => value is double or BigInteger or SqlDate or Postgres.PgFarTime;
 
     bool IEqualityComparer<object?>.Equals(object? x, object? y) => Compare(x, y) == 0;

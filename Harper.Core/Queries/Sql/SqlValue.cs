@@ -69,7 +69,9 @@ internal static class SqlValue
     public static long Size(object? value, int depth = -1)
     {
         if (depth > ValueReader.MaxDepth) throw TooDeep();
-        var size = value switch { null => 8, string text => 32 + 2L * text.Length, SqlOpaque opaque => 56L + opaque.Encoded.Length, SqlObject => 160, _ => 32 };
+        if (value is null or double) return value is null ? 8 : 32;
+        if (value is string text) return 32 + 2L * text.Length;
+        var size = value switch { SqlOpaque opaque => 56L + opaque.Encoded.Length, SqlObject => 160, _ => 32 };
         if (value is object?[] list)
             foreach (var item in list) size += Size(item, depth + 1);
         if (value is SqlObject members)

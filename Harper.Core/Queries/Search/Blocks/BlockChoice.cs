@@ -39,7 +39,7 @@ internal static class BlockChoice
             var isLarge = range is { From: null, To: null } || ColumnScan.Pays(plan.Estimate ?? 0) || ColumnScan.Pays(store.Guess(rows));
             return isLarge && !(query.Expected < LeastWanted && query.Condition is null) ? (store, rows) : null;
         }
-        if (query.Expected is not null || plan.Estimate is not { } found || !ColumnScan.Pays(4 * found)) return null;
+        if (query.Expected is not null || plan.Estimate is not { } found || !ColumnScan.Pays(found * FetchCost)) return null;
         if (found * FetchCost < store.Rows * store.State.Columns.CostOfRow(query.Needs ?? [], store.Rows)) return null;
         var takesKeyOrder = query.Sort is [{ IsKey: true, Descending: false }]
             || (query.Sort.IsEmpty && (query.AnyOrder || RuleOrder.IsByKey(SearchPlanner.Plan(plan.Table, query).Path)));

@@ -67,6 +67,9 @@ internal readonly struct CellFormulas(Formulas formulas)
         ("LIKE" or CasedLike or CaselessLike, [Field field, Literal { Value: string text }])
             when (call.Name == "LIKE" || !text.Contains('\\')) && PlainPattern.Of(text, heedsCase: call.Name == CasedLike) is { } pattern =>
             new CellCondition.Like(Of(field), pattern, Boxing(call, formulas.Of(call))),
+        (CasedLike, [Call { Name: "UPPER" or "LOWER", Arguments: [Field field] } cased, Literal { Value: string text }])
+            when !text.Contains('\\') && PlainPattern.OfOneCase(text, isUpper: cased.Name == "UPPER") is { } pattern =>
+            new CellCondition.Like(Of(field), pattern, Boxing(call, formulas.Of(call))),
         (CasedUnlike, [Field field, Literal { Value: string text }]) when !text.Contains('\\') && PlainPattern.Of(text, heedsCase: true) is { } pattern =>
             new CellCondition.Not(new CellCondition.Like(Of(field), pattern, new CellCondition.Not(Boxing(call, formulas.Of(call))))),
         ("CASE" or "IF" or "IIF", var parts) => new CellFormula.Choice(Array.ConvertAll(parts, Of)),

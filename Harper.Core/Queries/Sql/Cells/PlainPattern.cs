@@ -14,6 +14,9 @@ internal sealed class PlainPattern
     private readonly bool _hasK;
     private readonly bool _heedsCase;
 
+    /// <summary>It stands for a test of the text in one case, which other characters than ASCII may reach in many ways.</summary>
+    private bool _needsAscii;
+
     [ThreadStatic]
     private static byte[]? _lowered;
 
@@ -23,10 +26,18 @@ internal sealed class PlainPattern
     public static PlainPattern? Of(string pattern, bool heedsCase) => pattern.Length <= MaxPatternChars && Ascii.IsValid(pattern) && !pattern.Contains('_')
         ? new PlainPattern(heedsCase ? pattern : pattern.ToLowerInvariant(), heedsCase) : null;
 
+    /// <summary>For a pattern that heeds the case, and is matched against the text in capitals or in small letters.</summary>
+    public static PlainPattern? OfOneCase(string pattern, bool isUpper)
+    {
+        var plain = pattern.Any(isUpper ? char.IsAsciiLetterLower : char.IsAsciiLetterUpper) ? null : Of(pattern, heedsCase: false);
+        plain?._needsAscii = true;
+        return plain;
+    }
+
     /// <summary>Null: only the general formula can tell.</summary>
     public bool? Fits(ReadOnlySpan<byte> text)
     {
-        if (text.Length > MaxTextBytes || (_hasK && text.IndexOf("\u212A"u8) >= 0)) return null;
+        if (text.Length > MaxTextBytes || (_needsAscii ? !Ascii.IsValid(text) : _hasK && text.IndexOf("\u212A"u8) >= 0)) return null;
         var (first, last) = (_parts[0], _parts[^1]);
         if (_parts.Length == 1) return AreSame(text, first);
         if (text.Length < first.Length + last.Length) return false;

@@ -16,11 +16,7 @@ internal sealed record OrderedAggregate(Call Function, Direction[] Order)
     private int Compare(object?[] one, object?[] other)
     {
         for (var index = 0; index < Order.Length; index++)
-        {
-            var (left, right) = (one[index + 1], other[index + 1]);
-            if (SqlOrder.Compare(left, right) is var order and not 0)
-                return (left is null || right is null ? Order[index].NullsLast : Order[index].Descending) ? -order : order;
-        }
+            if (SqlOrder.Compare(one[index + 1], other[index + 1], Order[index]) is var order and not 0) return order;
         return 0;
     }
 

@@ -49,15 +49,14 @@ internal sealed class MatchedRows
         return ReadAsync(plan, row => keys.Contains(row[part]), mostRows);
     }
 
-    /// <summary>The rows of a key, with each value in its slot.</summary>
-    public async IAsyncEnumerable<object?[]> FindAsync(Formula[] key, Formula? filter)
+    /// <summary>Puts each row of a key into the slots of its columns.</summary>
+    public IEnumerable<Task?> Find(Formula[] key, Cell[] row)
     {
         foreach (var kept in _rows.Find(Formulas.Evaluate(key, [])))
         {
-            await _state.Run.NextRowAsync().ConfigureAwait(false);
-            var row = new object?[_select.Binder.Width];
-            for (var index = 0; index < _fields.Length; index++) row[_fields[index].Slot] = kept[key.Length + index];
-            if (Formulas.Holds(filter, row)) yield return row;
+            if (_state.Run.NextRow() is { } pause) yield return pause;
+            for (var index = 0; index < _fields.Length; index++) row[_fields[index].Slot] = Cell.Unbox(kept[key.Length + index]);
+            yield return null;
         }
     }
 

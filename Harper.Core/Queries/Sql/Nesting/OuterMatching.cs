@@ -1,6 +1,8 @@
 using Harper.Core.Search;
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Running;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Nesting;
@@ -64,13 +66,9 @@ internal sealed class OuterMatching
         else if (!_hasAll && !await ReadAsync().ConfigureAwait(false)) return null;
         if (_plan is not null) return _plan;
         var formulas = new Formulas(_state.Run);
-        var (keys, filter) = (formulas.Of(_ties.Equal.Select(pair => pair.Outer)), formulas.All(_ties.Varying));
+        var (keys, filter) = (formulas.Of(_ties.Equal.Select(pair => pair.Outer)), RowFormula.All(_ties.Varying, formulas));
         _select.Binder.Coming.Matching = this;
-        return _plan = plan(_select with
-        {
-            ReadsTables = false,
-            AfterJoins = _ => _select.AfterJoins?.Invoke(Rows.FindAsync(keys, filter)) ?? Rows.FindAsync(keys, filter),
-        });
+        return _plan = plan(_select with { ReadsTables = false }) with { Matched = row => Rows.Find(keys, row).Where(filter, row) };
     }
 
     /// <summary>The values of a column in the rows of the next runs, as far as these are at hand.</summary>

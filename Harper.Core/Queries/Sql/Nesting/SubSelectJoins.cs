@@ -45,7 +45,8 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
     /// <summary>The sub-selects that could be joins after a trial, and whose runs would cost more than that.</summary>
     public List<SubSelectRisks> WorthTrying() =>
     [
-        .. (from call in Conditions.Split(@select.Where).Concat(@select.Shown).SelectMany(value => value.Parts()).OfType<Call>()
+        .. (from call in Conditions.Split(@select.Where).Concat(@select.Shown.Where(value => !Waits(value)))
+                .SelectMany(value => value.Parts()).OfType<Call>()
             let sub = call.Detail as SubSelect
             where sub is { IsForEachRow: true, Query.Kind: not SubQueryKind.List }
             let joined = JoinedSubSelect.Of(call, isNegated: false, 0, @select.Binder)
@@ -70,17 +71,17 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
 
         // The values of the answer are needed only for the rows of its page.
         if (Wanted is { } wanted && select.Binder.SubSelects.Exists(sub => sub.IsForEachRow)) _rows = Math.Min(OuterRows, wanted);
-
-        // A join would compute them for all rows that are sorted.
-        var waits = Wanted is null && select.Limit * FewOfAll < OuterRows;
         var rewritten = select with
         {
             Where = Conditions.All(where),
-            Items = select.Items.ConvertAll(item => waits && PageValues.MayWait(select, item.Value) ? item : item with { Value = Shown(item.Value) }),
+            Items = select.Items.ConvertAll(item => Waits(item.Value) ? item : item with { Value = Shown(item.Value) }),
             Order = select.Order.ConvertAll(term => term with { Value = Shown(term.Value) }),
         };
         return _joins.Count == 0 ? null : (rewritten with { Joins = [.. _joins] }, _values.Keys);
     }
+
+    /// <summary>A join would compute this column for all rows that are sorted, of which the page has few.</summary>
+    private bool Waits(Expression value) => Wanted is null && PageValues.MayWait(select, value) && select.Limit * FewOfAll < OuterRows;
 
     private bool IsNamedOnce(SubSelect sub) => select.Shown.Concat(select.Keys).Append(select.Where!).SelectMany(value => value.Parts())
         .Count(part => part is Call call && call.Detail == sub) == 1;

@@ -1,5 +1,7 @@
 using Harper.Core.Operations;
 using Harper.Core.Schema;
+using Harper.Core.Search;
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
@@ -19,26 +21,39 @@ internal sealed class SubSelectRisks(Call call, BoundSelect inner, Expression[] 
     /// <summary>It reads queries that are the same for all outer rows. These may fail, and so must not run before a row asks.</summary>
     public bool ReadsQueries => inner.Binder.SubSelects.Count > 0 || Array.Exists(inner.Binder.Tables, table => table.Rows is not null);
 
-    /// <summary>All that may fail depends on one table alone, which is whole in this node's snapshot.</summary>
-    public bool CanBeTried => _sub.HasPassedTrial is null && inner.Binder.Tables is [{ Rows: null } only] && only.Definition.Allows(TableFeature.IndexAlone)
-        && MayFail && IsSafe([]);
+    /// <summary>Each part that may fail depends on one table alone, which is whole in this node's snapshot. An outer join would add rows of nulls.</summary>
+    public bool CanBeTried => _sub.HasPassedTrial is null && MayFail && IsSafe([]) && Array.TrueForAll(
+        inner.Binder.Tables, table => table is { Rows: null, Source.Join: JoinKind.Inner } && table.Definition.Allows(TableFeature.IndexAlone));
 
     /// <summary>Computes what may fail for every record. If nothing fails here, nothing does in any plan.</summary>
     public async ValueTask TryAsync()
     {
         var (state, tried) = (inner.Binder.Scope.State, new List<Expression>());
         if (!CanBeTried || !IsSafe(tried)) return;
-        var counts = tried.ConvertAll(value => new SelectItem(new Call(value.At, "COUNT", [value]), ""));
-        var select = new BoundSelect(inner.Binder, counts, null) { Names = [.. counts.Select(item => item.Name)], IsGrouped = true, SkipsAttributes = true };
         try
         {
-            await state.ReadAsync(new SelectSource(new SelectPlanner(select, state.Run).Plan(), [], state.Run), _ => true).ConfigureAwait(false);
+            foreach (var (number, table) in inner.Binder.Tables.Index())
+            {
+                if (tried.FindAll(value => (JoinConditions.TablesOf(value) & ~(1UL << number)) == 0) is [_, ..] own)
+                    await state.ReadAsync(new SelectSource(Counting(table, own), [], state.Run), _ => true).ConfigureAwait(false);
+            }
+
             _sub.HasPassedTrial = true;
         }
         catch (OperationError error) when (error.Status is 400 or 413)
         {
             _sub.HasPassedTrial = false;
         }
+    }
+
+    /// <summary>Counting values computes them in blocks, and keeps none.</summary>
+    private SelectPlan Counting(BoundTable table, List<Expression> values)
+    {
+        var (binder, run) = (inner.Binder, inner.Binder.Scope.Run);
+        AggregatePlan[] counts = [.. values.Select(value => new Call(value.At, "COUNT", [value])).Select((count, number) => new AggregatePlan(
+            binder.SlotOfAggregate(number), RowFormula.Of(count.Arguments[0], new Formulas(run)), Aggregates.Of(count, run)) { Call = count })];
+        var reading = new TablePlan(table, new SearchQuery(null), null) { Run = run, Carried = [.. values.SelectMany(CellFormulas.SlotsOf).Distinct()] };
+        return new SelectPlan([reading], null, new GroupPlan([], counts, null) { Shown = [] }, [], [], Distinct: false, [], Offset: 0, null, binder.Width);
     }
 
     /// <param name="tried">Takes the parts for which a trial must answer; null: there is no trial.</param>
@@ -57,7 +72,7 @@ internal sealed class SubSelectRisks(Call call, BoundSelect inner, Expression[] 
     });
 
     private static bool IsOfRecord(Call value) =>
-        value.Parts().OfType<Call>().All(part => part.Detail is null && !Aggregates.Is(part) && !Formulas.IsRandom(part));
+        Formulas.IsOfOneRow(value) && !OuterValues.IsIn(value) && ulong.PopCount(JoinConditions.TablesOf(value)) <= 1;
 
     /// <summary>A sub-select that stands for one value fails where it is read, if it has several rows.</summary>
     private static bool IsResult(Call part) => Aggregates.Is(part) || (part.Detail is SubSelect sub

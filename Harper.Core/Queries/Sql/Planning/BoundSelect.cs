@@ -68,7 +68,7 @@ internal sealed record BoundSelect(ColumnBinder Binder, List<SelectItem> Items, 
     /// <summary>Windows sort the rows anew, so the order in which a table is read is not that of the answer.</summary>
     public bool HasWindows { get; init; }
 
-    /// <summary>False: <see cref="AfterJoins"/> gives the joined rows, which were read before.</summary>
+    /// <summary>False: <see cref="SelectPlan.Matched"/> gives the joined rows, which were read before.</summary>
     public bool ReadsTables { get; init; } = true;
 
     /// <inheritdoc cref="SelectPlan.AfterJoins"/>

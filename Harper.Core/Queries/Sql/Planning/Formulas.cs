@@ -61,9 +61,6 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
         return Coercion.TryCast(SqlCodec.Encode(value), type, CoercionRules.Sql, converted, out _) ? SqlCodec.Decode(converted.WrittenSpan) : value;
     }
 
-    /// <summary>Null: there is no condition.</summary>
-    public Formula? All(List<Expression> conditions) => conditions.Count == 0 ? null : Junction(Of(conditions), decisive: false);
-
     public Formula[] Of(IEnumerable<Expression> expressions) => [.. expressions.Select(Of)];
 
     public Formula Of(Expression expression) => expression switch

@@ -27,8 +27,14 @@ internal sealed record SelectPlan(
     /// <summary>The rows come in the order of the first term of <see cref="Sort"/>.</summary>
     public bool IsSortedByFirst { get; init; }
 
+    /// <summary>Fills a row with the joined rows that were read before, in a plan without tables; null: such a plan has one row.</summary>
+    public Func<Cell[], IEnumerable<Task?>>? Matched { get; init; }
+
     /// <summary>Follows <see cref="Filter"/>: the conditions and values that need a sub-select for each row.</summary>
     public RowStep? AfterJoins { get; init; }
+
+    /// <summary>Spares the window the rows that cannot be among the first of their partitions; null: it needs all.</summary>
+    public Windows.LeadingRows? Leading { get; init; }
 
     /// <summary>Comes before <see cref="Values"/>: windows, and the sub-selects of groups and columns.</summary>
     public RowStep? AfterGroups { get; init; }
@@ -102,8 +108,7 @@ internal sealed record TablePlan(BoundTable Table, SearchQuery Query, RowFormula
     public int[]? Carried { get; init; }
 
     /// <summary>The attributes that are read, with their slots.</summary>
-    public IEnumerable<KeyValuePair<string, int>> Attributes =>
-        Carried is null ? Table.Slots : Table.Slots.Where(slot => Carried.Contains(slot.Value) || Filter?.Slots.Contains(slot.Value) == true);
+    public IEnumerable<KeyValuePair<string, int>> Attributes => Carried is null ? Table.Slots : Table.Slots.Where(slot => Reads(slot.Value));
 
     /// <summary>The whole condition of the join.</summary>
     public RowFormula? On { get; init; }
@@ -133,6 +138,11 @@ internal sealed record TablePlan(BoundTable Table, SearchQuery Query, RowFormula
 
     /// <summary>All aggregates of the only group are COUNT(*), and get the number of records that the search finds.</summary>
     public bool IsCounted { get; init; }
+
+    /// <summary>The slot of an attribute; -1: it is not read.</summary>
+    public int SlotOf(string attribute) => Table.Slots.TryGetValue(attribute, out var slot) && Reads(slot) ? slot : -1;
+
+    private bool Reads(int slot) => Carried is null || Carried.Contains(slot) || Filter?.Slots.Contains(slot) == true;
 }
 
 internal sealed record GroupPlan(RowFormula[] Key, AggregatePlan[] Aggregates, RowFormula? Having)

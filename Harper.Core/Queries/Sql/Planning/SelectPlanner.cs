@@ -44,6 +44,7 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
             KeySlots = keySlots,
             IsSortedByFirst = joined?.IsSortedByFirst ?? false,
             AfterJoins = select.AfterJoins,
+            Leading = select is { Ranked: { } ranked, IsGrouped: false } ? Windows.LeadingRows.Of(ranked, _ofRows) : null,
             AfterGroups = afterGroups,
             OnReplicas = joined?.HoldersLeader is { } leader ? Sharing.ReplicaJoin.Of(select, leader, groups!, run) : null,
         };

@@ -12,7 +12,6 @@ namespace Harper.Core.Sql.Running;
 /// <param name="row">Its last slot is free.</param>
 internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates, Cell[] row, SqlRun run)
 {
-    private readonly int[] _slots = [.. Enumerable.Range(0, row.Length - 1).Except(aggregates.Select(aggregate => aggregate.Slot))];
     private readonly Cell[] _key = new Cell[key.Length];
     private readonly ByteBuilder _bytes = new();
     private readonly HashedRows _groups = new(run);
@@ -41,6 +40,9 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
 
     /// <summary>Without aggregates a group is known at its first row, so a LIMIT may end the reading.</summary>
     private bool GivesAtOnce => aggregates.Length == 0 && key.Length > 0 && !AnyOrder;
+
+    /// <summary>All but those of the aggregates.</summary>
+    private int[] Slots => field ??= [.. Enumerable.Range(0, row.Length - 1).Except(aggregates.Select(aggregate => aggregate.Slot))];
 
     public IEnumerable<Task?> Of(IEnumerable<Task?> rows)
     {
@@ -177,12 +179,12 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
             if (HasKey(group)) return group;
         if (_round.Later is not null || (_groups.Count > 0 && Threshold.SpilledGroups.IsExceeded(Bytes, run.Host.StepBytes)))
         {
-            block?.Load(place, _slots, row);
-            (_round.Later ??= new Partitions(_slots, _round.Level, run)).Add(hash, row, _turn + place);
+            block?.Load(place, Slots, row);
+            (_round.Later ??= new Partitions(Slots, _round.Level, run)).Add(hash, row, _turn + place);
             return 0;
         }
 
-        block?.Load(place, Shown ?? _slots, row);
+        block?.Load(place, Shown ?? Slots, row);
         row[^1] = Cell.Of(_turn + place);
         return Begin(hash, row);
     }
@@ -199,7 +201,7 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
     {
         _bytes.Clear();
         foreach (ref var part in _key.AsSpan()) CellCodec.Write(part, _bytes);
-        if (!GivesAtOnce) CellCodec.Write(first[^1], CellCodec.Write(first, Shown ?? _slots, _bytes));
+        if (!GivesAtOnce) CellCodec.Write(first[^1], CellCodec.Write(first, Shown ?? Slots, _bytes));
         _groups.Add(hash, _bytes);
         foreach (var states in _states) states.Begin(_groups.Count);
         return _groups.Count;
@@ -209,7 +211,7 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
     {
         var bytes = _groups.At(group, out var at);
         for (var part = 0; part < key.Length; part++) CellCodec.Read(bytes, ref at);
-        CellCodec.Read(bytes, ref at, row, Shown ?? _slots);
+        CellCodec.Read(bytes, ref at, row, Shown ?? Slots);
         row[^1] = CellCodec.Read(bytes, ref at);
         for (var index = 0; index < aggregates.Length; index++)
             row[aggregates[index].Slot] = GivesStates ? Cell.Unbox(_states[index].Partial(group)) : _states[index].Result(group);

@@ -1,4 +1,5 @@
 using Harper.Core.Sql.Cells;
+using Harper.Core.Sql.Planning;
 
 namespace Harper.Core.Sql.Running;
 
@@ -12,6 +13,13 @@ internal static class RowFlow
 
     public static IEnumerable<Task?> Where(this IEnumerable<Task?> rows, RowFormula? condition, Cell[] row) =>
         condition is null ? rows : Passing(rows, condition.Cells, row);
+
+    public static bool Passes(Cell[] row, CellFormula? filter, KeySieve[] sieves)
+    {
+        foreach (var sieve in sieves)
+            if (!sieve.Keys.Passes(row[sieve.Field.Slot])) return false;
+        return filter is null || filter.Test(row) == true;
+    }
 
     /// <summary>The rows of an enumerator that stands on its first.</summary>
     public static IEnumerable<Task?> FromCurrent(IEnumerator<Task?> rows)

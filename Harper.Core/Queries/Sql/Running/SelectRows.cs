@@ -22,7 +22,11 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
     {
         while (plan.Final is { } final) plan = await final().ConfigureAwait(false);
         var select = new SelectRows(plan, run);
-        await foreach (var row in RowFlow.BoxedAsync(select.Rows(), select.Answer, plan.Values.Length).ConfigureAwait(false)) yield return row;
+        foreach (var wait in select.Rows())
+        {
+            if (wait is not null) await wait.ConfigureAwait(false);
+            else yield return RowFlow.Box(select.Answer, plan.Values.Length);
+        }
     }
 
     /// <summary>The same into the row of another SELECT, without boxes.</summary>
@@ -55,6 +59,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
     public IEnumerable<Task?> Rows()
     {
         var rows = StatementPart.OfGroups(plan) is { } part ? OnHolders(part) : plan.OnReplicas is { } join ? OnHolders(join, _row) : Here();
+        if (plan.Leading is { } leading) rows = leading.Among(rows, _row);
         if (plan.AfterGroups is { } afterGroups) rows = Through(afterGroups, rows);
         rows = Projected(rows);
         if (plan.Distinct) rows = Noted(new GroupedRows([.. plan.Names.Select((_, column) => KeyOf(column))], [], Answer, run).Of(rows), "distinct");
@@ -125,7 +130,14 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
     {
         GroupedRows? grouped = null;
         var takesBlocks = plan is { Groups: not null, Filter: null, KeySlots: [], AfterJoins: null };
-        var rows = plan.Tables is [] ? [null] : new JoinChain(plan, _row, run).Rows(takesBlocks ? blocks => grouped!.Taking(blocks, plan.Groups!) : null);
+        var rows = plan.Tables switch
+        {
+            [] => plan.Matched?.Invoke(_row) ?? [null],
+
+            // Mappers nest such SELECTs, and each runs for every outer row. So they are spared the preparing of joins and searches.
+            [{ Table.Rows: not null, Sieves: [] } only] => Noted(ComputedRows.Of(only, _row, [], run), "", only),
+            _ => new JoinChain(plan, _row, run).Rows(takesBlocks ? blocks => grouped!.Taking(blocks, plan.Groups!) : null),
+        };
         if (plan.Filter is not null) rows = Noted(rows.Where(plan.Filter, _row), "filter");
         if (plan.KeySlots.Length > 0)
         {

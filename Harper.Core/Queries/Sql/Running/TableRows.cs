@@ -64,7 +64,7 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
     {
         KeySieve[] sieves = [.. KeysOfLeft, .. Sieves];
         if (Array.Exists(sieves, sieve => sieve.Keys.Count == 0)) return ofRows([]);
-        if (plan.Table.Rows is { } source) return ofRows(Computed(source, sieves));
+        if (plan.Table.Rows is not null) return ofRows(ComputedRows.Of(plan, row, sieves, run));
         if (SievedReads.Searches(plan, plan.TakesAnyOrder || plan.Query.AnyOrder ? sieves : KeysOfLeft) is { } searches)
             return ofRows(searches.SelectMany(search => Search(search, sieves, ofBlocks: null, rows => rows)));
         if (_computed.Length > 0 || _mayLeaveOut)
@@ -130,7 +130,7 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
             if (!hasRecord) yield break;
             Read++;
             Decode(Record = records.Current);
-            if (!Passes(filter, sieves)) continue;
+            if (!RowFlow.Passes(row, filter, sieves)) continue;
             if (_mayLeaveOut) RefuseUnlisted(Record.Record.Shape);
             yield return null;
             if (--lacking == 0 && records is ISqlSearch { IsInPreferredOrder: true }) yield break;
@@ -143,27 +143,6 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
         if (shape.Names.FirstOrDefault(name => DynamicAttributes.IsUnlisted(table, name)) is { } unlisted)
             throw OperationError.Bad($"* would leave out '{unlisted}', because {table.Name} lists no more than {DynamicAttributes.MaxAttributes} attributes: "
                 + "name the columns, add that one with create_attribute, or read whole records with a search");
-    }
-
-    /// <summary>The number of a row stands in for the key that it does not have.</summary>
-    private IEnumerable<Task?> Computed(RowSource source, KeySieve[] sieves)
-    {
-        var wanted = plan.Attributes.ToDictionary(StringComparer.Ordinal);
-        var slots = Array.ConvertAll(source.Columns, column => wanted.Remove(column.Name, out var slot) ? slot : -1);
-        var (key, number) = (wanted.GetValueOrDefault(plan.Table.Definition.PrimaryKey, -1), 0d);
-        foreach (var wait in source.Read(row, slots, new RowWish(plan.Filter?.Source, sieves, plan.TakesAnyOrder)))
-        {
-            if (wait is null && run.NextRow() is { } pause) yield return pause;
-            if (wait is null && key >= 0) row[key] = Cell.Of(number++);
-            if (wait is not null || Passes(plan.Filter?.Cells, sieves)) yield return wait;
-        }
-    }
-
-    private bool Passes(CellFormula? filter, KeySieve[] sieves)
-    {
-        foreach (var sieve in sieves)
-            if (!sieve.Keys.Passes(row[sieve.Field.Slot])) return false;
-        return filter is null || filter.Test(row) == true;
     }
 
     private BlockFlow FlowOf(IBlockCursor blocks, KeySieve[] sieves)

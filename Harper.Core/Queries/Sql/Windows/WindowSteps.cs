@@ -1,7 +1,6 @@
 using Harper.Core.Sql.Keeping;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Planning;
-using Harper.Core.Sql.Running;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Windows;
@@ -55,7 +54,7 @@ internal sealed class WindowSteps(ColumnBinder binder, ComputedSlots inputs)
         try
         {
             object?[]? before = null;
-            await foreach (var row in SortedAsync(rows, sorting).Append(null).ConfigureAwait(false))
+            await foreach (var row in SortedAsync(rows, sorting, room).ConfigureAwait(false))
             {
                 if (before is not null && (row is null || !AreSame(before, row, sorting.Keys.AsSpan(0, sorting.Partitions))))
                 {
@@ -76,19 +75,21 @@ internal sealed class WindowSteps(ColumnBinder binder, ComputedSlots inputs)
         }
     }
 
-    private async IAsyncEnumerable<object?[]?> SortedAsync(IAsyncEnumerable<object?[]> rows, Sorting sorting)
+    /// <summary>Null follows the last row.</summary>
+    private async IAsyncEnumerable<object?[]?> SortedAsync(IAsyncEnumerable<object?[]> rows, Sorting sorting, RowRoom room)
     {
-        var sorter = new RowSorter(sorting.Directions, keep: null, _run);
+        var sorter = new WindowSorter(sorting.Keys, sorting.Directions, room);
         await foreach (var row in rows.ConfigureAwait(false))
         {
             if (sorting.Keys.Length == 0) yield return row;
-            else sorter.Add([.. row, .. Array.ConvertAll(sorting.Keys, slot => row[slot])]);
+            else sorter.Add(row);
         }
         foreach (var row in sorter.InOrder())
         {
             await _run.NextRowAsync().ConfigureAwait(false);
-            yield return row[..^sorting.Keys.Length];
+            yield return row;
         }
+        yield return null;
     }
 
     /// <param name="Keys">The slots of PARTITION BY, then those of ORDER BY.</param>

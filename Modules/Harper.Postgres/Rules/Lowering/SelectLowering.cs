@@ -57,7 +57,8 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
             Typed Outside(Typed value) => terms.PlaceOf(value) is > 0 and var place ? lifted[place - 1].Value : Lifted(value, inner.Items);
         }
 
-        if (select is { Distinct: null, Groups: [] }) order = order.ConvertAll(term => term with { Value = StoredTerms.InOrder(term.Value) ?? term.Value });
+        for (var place = on.Count; select is { Distinct: not [], Groups: [] } && place < order.Count; place++)
+            order[place] = order[place] with { Value = StoredTerms.InOrder(order[place].Value) ?? order[place].Value };
         return new Lowered(query with { Distinct = select.Distinct is [], DistinctOn = on.ConvertAll(terms.Engine), OrderBy = terms.Engine(order) }, outputs);
     }
 
