@@ -28,6 +28,11 @@ internal static class BlockChoice
         return true;
     }
 
+    /// <summary>The microseconds of a scan that may take the place of a search; infinite: its columns are not in memory, or the search may end early.</summary>
+    public static double CostInMemory(TableStore store, SearchQuery query) =>
+        query is { Needs: { } needs, Limit: null, Expected: null } && store.State.Columns.CostOfRow(needs, store.Rows) <= KeptColumns.KeptCost
+            ? store.Rows * KeptColumns.KeptCost * Costs.Fetch / FetchCost : double.PositiveInfinity;
+
     /// <summary>Null: the search is quicker, or gives another order.</summary>
     public static (TableStore Store, Stretch Rows)? Of(IReadView view, SearchPlan plan, SearchQuery query)
     {

@@ -35,8 +35,9 @@ internal static class CostPlanner
         var best = Cheapest(choices.All, choice => choice.Assumed.IsEmpty)!;
 
         // Counting more entries is worth a small part of what the plan will cost.
-        var probe = (int)Math.Min(StretchSizes.LongestProbe, best.Cost / (8 * Costs.Entry * Math.Max(1, sources.All.Count)));
-        if (sizes.HasGuessed && probe >= 8 * StretchSizes.FirstProbe && sources.All.Count > 0)
+        var cost = sizes.HasGuessed ? Math.Min(best.Cost, BlockChoice.CostInMemory(store, query)) : 0;
+        var probe = (int)Math.Min(StretchSizes.LongestProbe, cost / (8 * Costs.Entry * Math.Max(1, sources.All.Count)));
+        if (probe >= 8 * StretchSizes.FirstProbe && sources.All.Count > 0)
         {
             sizes.Probe = probe;
             choices = new PlanChoices(store, query, rule, sources, sizes);
