@@ -26,7 +26,7 @@ internal sealed record DelayRow(string Name, string Title, Func<Func<IReplicated
 
     /// <summary>
     /// Inserts that are each a message between the nodes. Under load those are few, and the code for them would be compiled in the middle of a measured row:
-    /// this system does that after 4,096 calls. So only a small trial shortens this.
+    /// this system does that after hundreds of calls. So only a small trial shortens this.
     /// </summary>
     public static void WarmUp(Func<IReplicatedTable> makeTable, double scale)
     {
