@@ -41,7 +41,8 @@ internal static class RivalsPart
             double? Rate(string system) => Of(system, figures => figures.PerSecond);
             string Cell(string system) => $"{N(Rate(system))} ({N(Of(system, figures => figures.CpuMicroseconds))} + {N(Of(system, figures => figures.CpuOfLoad))})";
             var (ours, limit) = (Rate("ours"), summary.Ceiling(row.LimitName));
-            text.Append($"| {row.Title} | {string.Join(" | ", others.Append("ours").Select(Cell))} | {N(ours / others.Max(Rate))} | {N(limit)} ({row.LimitTitle}) |\n");
+            var cells = string.Join(" | ", others.Append("ours").Select(Cell));
+            text.Append($"| {row.Title} | {cells} | {N(ours / others.Max(Rate))} | {N(limit)} ({row.LimitTitle}) |\n");
         }
 
         if (summary.All.Any(result => result.Delay is not null)) WriteDelays(text, summary);
