@@ -89,6 +89,6 @@ public sealed class ShownChangeSpecs : ClusterSpecBase
         var (previous, engine) = (_version, database.Engine);
         _version = Math.Max(previous, database.Now) + 1;
         _ = database.CommitAsync(TestDatabase.Remote(Peer, _version, previous, Records.Put("a", ("id", "a"), ("x", value))) with { IsPatient = true });
-        Assert.True(SpinWait.SpinUntil(() => (engine.Unsynced ?? engine.Positions).Through.GetValueOrDefault(Peer) >= _version, Wait.Deadline));
+        Assert.True(SpinWait.SpinUntil(() => engine.Shown.Through.GetValueOrDefault(Peer) >= _version, Wait.Deadline));
     }
 }

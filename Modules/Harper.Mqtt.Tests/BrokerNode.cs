@@ -1,3 +1,5 @@
+using Harper.Actors.Databases;
+using Harper.Core.Identity;
 using Harper.Host.Composition;
 using Harper.Host.Configuration;
 using Harper.Tests.Support;
@@ -28,6 +30,8 @@ public sealed class BrokerNode : IAsyncLifetime
     internal TestNode Node { get; }
 
     internal MovedClock Clock { get; } = new();
+
+    internal IDatabaseHandle Data => _host.Databases!.Find(DatabaseName.Data)!;
 
     internal static void GiveSchema(TestNode node, string schema = Schema) =>
         File.WriteAllText(Path.Combine(Directory.CreateDirectory(Path.Combine(node.Root, "components", "app")).FullName, "schema.graphql"), schema);

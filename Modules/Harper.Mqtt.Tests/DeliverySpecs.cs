@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Harper.Core.Identity;
 using Harper.Tests.Support;
 using MQTTnet.Formatter;
 using MQTTnet.Packets;
@@ -29,6 +30,32 @@ public sealed class DeliverySpecs(BrokerNode broker) : IClassFixture<BrokerNode>
         if (!retain) return;
         await client.SubscribeAsync($"bus/{retain}/#");
         Assert.Equal(expected, await client.HearAsync(payloads.Length));
+    }
+
+    /// <summary>Brisk changes of a peer can be read before their sync, and come into the log only then.</summary>
+    [Fact]
+    public async Task A_new_subscription_should_not_be_told_the_changes_that_its_retained_record_has()
+    {
+        var (peer, database, version, value) = (new NodeName("peer"), broker.Data, 0d, 0);
+        for (var round = 0; round < 40; round++)
+        {
+            using var client = await ConnectAsync(broker.Address);
+            for (var change = 0; change < 3; change++) Show();
+            await client.SubscribeAsync("Sensor/brisk");
+            Assert.Equal([Told()], await client.HearAsync(1));
+            Show();
+            Assert.Equal([Told()], await client.HearAsync(1));
+        }
+
+        string Told() => $$"""Sensor/brisk {"id":"brisk","temp":{{value}}}""";
+
+        void Show()
+        {
+            var (previous, put) = (version, Records.Put("brisk", ("temp", ++value)) with { Table = new TableName("Sensor") });
+            version = Math.Max(previous, database.Now) + 1;
+            _ = database.CommitAsync(TestDatabase.Remote(peer, version, previous, put) with { IsPatient = true });
+            Assert.True(SpinWait.SpinUntil(() => database.Engine.Shown.Through.GetValueOrDefault(peer) >= version, Wait.Deadline));
+        }
     }
 
     [Fact]

@@ -32,7 +32,7 @@ internal sealed class ChangeFeed : IChangeFeed
     public ChangeFeed(SubscribedQuery query, ReplicationPositions positions, EventId? place)
     {
         (var database, _query) = (query.Table.Database, query);
-        _shownTo = (database.Engine.Unsynced ?? database.Engine.Positions).Head;
+        _shownTo = database.Engine.Shown.Head;
         Seen = place is null ? new EventId(positions.Through) : place with { Loose = null };
         Position = IsOwn(place, positions) ? place!.Marks!.Position : positions.Head;
         _loose = place is { Loose: { Since: > 0 } loose, Marks: { } marks }

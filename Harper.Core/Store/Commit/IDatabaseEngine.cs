@@ -22,6 +22,9 @@ public interface IDatabaseEngine : IDisposable
     /// <summary>The replication positions as of the last durable commit.</summary>
     ReplicationPositions Positions { get; }
 
+    /// <summary>What every view has that is opened from now on, although the log may still lack its end (<see cref="Unsynced"/>).</summary>
+    internal ReplicationPositions Shown => Unsynced ?? Positions;
+
     /// <summary>Positions that cover whatever a reader has seen. The store shows a commit a moment before <see cref="Positions"/> does.</summary>
     internal ReplicationPositions Readable => Positions;
 

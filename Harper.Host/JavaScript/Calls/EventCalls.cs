@@ -45,7 +45,7 @@ internal sealed class EventCalls(ScriptServices services, ScriptValues values, A
         var session = services.Data.Open((a.TextOrNull(2) is { } user ? services.CallerOf(user) : ScriptServices.Code).HeldTo(asker.Rules));
         var table = session.Table(new DatabaseName(a.GetString(0)), new TableName(a.GetString(1)), Grants.Read);
         var query = new SubscribedQuery(session, table, JsonQueryReader.Read(JsonElement.Parse(values.FromScript(a.GetString(4)).Span)), new ResourceTarget(a.GetString(3), ""));
-        var after = a.IsTruthy(5) ? new Core.Rest.EventId((table.Database.Engine.Unsynced ?? table.Database.Engine.Positions).Through).ToString() : null;
+        var after = a.IsTruthy(5) ? new Core.Rest.EventId(table.Database.Engine.Shown.Through).ToString() : null;
         var (events, ended) = (Channel.CreateBounded<string>(1), new CancellationTokenSource());
         query.Warn = text => log.Write(LogLevel.Warning, text);
         _ = PassOnAsync(session, new TableEvents(query, after) { PreviousCount = previous }.ReadAsync(ended.Token), events, ended.Token);

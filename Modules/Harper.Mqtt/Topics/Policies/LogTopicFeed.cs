@@ -46,11 +46,12 @@ internal sealed class LogTopicFeed : TopicFeed
         return _log.IsWhole(place, static (reached, positions) => reached.IsWithin(positions)) ? stretch.Transactions : throw LogIsShort();
     }
 
-    /// <summary>A place of any node in this log, or the end for none, and the position from which it goes on.</summary>
+    /// <summary>A place of any node in this log, or for none the end of what readers see, and the position from which it goes on.</summary>
     private (LogPlace Place, double After) Open(LogPlace? place)
     {
-        var positions = Database.Engine.Positions;
-        return place?.OpenIn(positions, Database.ReadLog) ?? (LogPlace.AtEnd(positions), positions.Head);
+        if (place is not null) return place.OpenIn(Database.Engine.Positions, Database.ReadLog);
+        var shown = Database.Engine.Shown;
+        return (LogPlace.AtEnd(shown), shown.Head);
     }
 
     private bool HasOtherRoutedTables() => !ReferenceEquals(_catalog, _catalog = Database.Engine.Catalog)
