@@ -136,6 +136,9 @@ public sealed class JoinTrafficSpecs(JoinTrafficSpecs.Trade trade) : IClassFixtu
         var clerk = new Caller("sue", SuperUser: false) { Role = RolePermissionReader.Read(JsonSerializer.SerializeToElement(new { data = new { tables } })) };
         var (_, answer) = await Cluster[0].TryCallAsync(RoutedKennel.Statement(ByKind), clerk);
         Assert.Equal(Worth(shows: line => ruled == "line" ? line % 5 < 3 : line % Kinds % 2 == 1), answer.GetRawText());
+        var (status, plan) = await Cluster[0].TryCallAsync(RoutedKennel.Statement($"EXPLAIN {ByKind}"), clerk);
+        Assert.Equal(200, status);
+        Assert.DoesNotContain("merged here", plan.GetRawText(), StringComparison.Ordinal);
     }
 
     private static string Worth(Func<int, int>? price = null, Func<int, bool>? shows = null) => JsonSerializer.Serialize(

@@ -1,3 +1,4 @@
+using Harper.Core.Search;
 using Harper.Core.Sql.Planning;
 
 namespace Harper.Core.Sql.Sharing;
@@ -8,6 +9,7 @@ internal static class PlacedSteps
     /// <summary>Empty: the table is not routed.</summary>
     public static string OfReading(SelectPlan plan, TablePlan table)
     {
+        if (RuleStaysHere(table)) return ", sent by the replicas and filtered here";
         if (!table.Table.Definition.IsRouted) return "";
         var isFiltered = table.Filter is not null && (TableReads.IsExact(table) || StatementPart.OfFilter(table) is not null);
         var done = table.OnHolders is not null || table.IsCounted || StatementPart.OfGroups(plan) is not null ? "grouped"
@@ -23,4 +25,8 @@ internal static class PlacedSteps
     /// <summary>Each replica plans such a join by itself.</summary>
     public static string OfJoined(ReplicaJoin join, TablePlan table) => !table.Table.Definition.IsRouted ? "on the replicas, each with its own copy"
         : table.Number == join.Part.Leader ? "on the replicas, each with its share" : "on the replicas, placed alike";
+
+    /// <summary>Replicas that cannot test the caller's rule by row do nothing else for the statement either.</summary>
+    private static bool RuleStaysHere(TablePlan table) => table.Table is { Definition: { IsRouted: true } definition, Source.Database: var database }
+        && RuledView.Within(table.Run.Host.Scope.View(database), definition, table.Query) is { } ruled && !RuledSearch.Travels(ruled.Condition!);
 }

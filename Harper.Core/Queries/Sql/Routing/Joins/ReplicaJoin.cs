@@ -1,3 +1,4 @@
+using Harper.Core.Search;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Syntax;
@@ -34,7 +35,8 @@ internal sealed record ReplicaJoin(BoundTable[] Tables, JoinedPart Part, SqlRun 
         return pays && Threshold.JoinsPassedOver.Detours(1) == 0 ? leader : null;
 
         bool IsOnHolders(BoundTable table) => table is { Rows: null, Definition: { IsRouted: true } or { Residency: null } }
-            && table.Source.Database == tables[0].Source.Database && table.Slots.Keys.All(name => table.Definition.Derived.Find(name) is null);
+            && table.Source.Database == tables[0].Source.Database && table.Slots.Keys.All(name => table.Definition.Derived.Find(name) is null)
+            && RuledView.RuleOf(run.Host.Scope.View(table.Source.Database), table.Definition) is null;
 
         double ValuesOf(BoundTable table, IEnumerable<Field> fields) => Math.Min(run.Sizes.Records(table),
             fields.Aggregate(1d, (product, field) => product * (run.Sizes.Values(table, field) is > 0 and var values ? values : rows)));
