@@ -41,6 +41,20 @@ public sealed partial class PostgresLockSpecs(Voters voters) : IClassFixture<Vot
         }
     }
 
+    [Theory]
+    [InlineData("SELECT g FROM LOCKED WHERE EXISTS (SELECT 1 FROM job WHERE n = g) LIMIT 1", "101")]
+    [InlineData("SELECT g, id FROM LOCKED LEFT JOIN job ON n = g LIMIT 1", "101|101")]
+    public async Task A_join_should_take_no_advisory_lock_for_rows_that_a_limit_spares(string sql, string row)
+    {
+        using var probe = await OpenAsync(0);
+        await probe.AskAsync($"{Refill}; INSERT INTO job SELECT g, g FROM generate_series(101, 9000) g");
+        const string Locked = "(SELECT g FROM generate_series(101, 130) g WHERE pg_try_advisory_lock(g)) t";
+        Assert.Equal(row, await probe.RowsAsync(sql.Replace("LOCKED", Locked, StringComparison.Ordinal)));
+        var held = await probe.RowsAsync("SELECT g FROM generate_series(101, 130) g WHERE pg_advisory_unlock(g)");
+        await probe.AskAsync(Refill);
+        Assert.Equal("101", held);
+    }
+
     [Fact]
     public async Task One_of_two_who_wait_for_each_other_should_be_told_of_the_deadlock()
     {

@@ -39,6 +39,9 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
     /// <summary>A step reads <see cref="Subtracted"/>, so this node must do all subtracting itself.</summary>
     public bool AsksSubtracted { get; set; }
 
+    /// <summary>Computing a row may take a lock, so no step reads computed rows ahead of their reader.</summary>
+    public bool TakesLocks { get; set; }
+
     public long Held => _held;
 
     public Planning.TableSizes Sizes => field ??= new Planning.TableSizes(this);

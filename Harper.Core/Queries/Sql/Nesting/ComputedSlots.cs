@@ -49,7 +49,7 @@ internal sealed class ComputedSlots(ColumnBinder binder, int ahead)
         if (IsEmpty) return null;
         var (conditions, values) = (formulas.Of(_conditions), formulas.Of(_values.Select(computed => computed.Value)));
         var waits = ahead > 0 && _conditions.Concat(_values.Select(computed => computed.Value)).Any(SubSelect.IsNeededFor);
-        return rows => ComputeAsync(waits && !binder.Scope.State.TakesLocks ? RowsAhead.Of(rows, ahead, binder) : rows, conditions, values);
+        return rows => ComputeAsync(waits && !binder.Scope.Run.TakesLocks ? RowsAhead.Of(rows, ahead, binder) : rows, conditions, values);
     }
 
     private async IAsyncEnumerable<object?[]> ComputeAsync(IAsyncEnumerable<object?[]> rows, Formula[] conditions, Formula[] values)

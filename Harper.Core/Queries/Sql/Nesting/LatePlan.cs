@@ -43,7 +43,8 @@ internal sealed class LatePlan
 
     private List<SubSelect> SubSelects => _written.Binder.SubSelects;
 
-    private bool MayJoin => !_isChange && !_written.UsesOuter && _first.Tables.Length > 0 && SubSelects.Count > 0 && !_state.Run.AsksSubtracted;
+    private bool MayJoin => !_isChange && !_written.UsesOuter && _first.Tables.Length > 0 && SubSelects.Count > 0
+        && _state.Run is { AsksSubtracted: false, TakesLocks: false };
 
     /// <summary>A plan that is made for the values of one outer row can search by them.</summary>
     private bool GainsFromValues => _written.UsesOuter && Array.Exists(_written.Binder.Tables, table => table.Rows is null)

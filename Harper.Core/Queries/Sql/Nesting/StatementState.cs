@@ -30,9 +30,6 @@ internal sealed class StatementState(SqlRun run)
     /// <summary>The sub-select whose answer a formula needed and did not have. That formula's result means nothing.</summary>
     public SubSelect? Missing { get; set; }
 
-    /// <summary>Computing a row may take a lock, so no row is read ahead for a sub-select.</summary>
-    public bool TakesLocks { get; set; }
-
     /// <summary>All stored tables that the statement reads.</summary>
     public List<BoundTable> Tables { get; } = [];
 

@@ -41,7 +41,9 @@ internal sealed class JoinPlanner
     public TablePlan[] Join(JoinWish wish)
     {
         var known = _formulas.Run.Sizes;
-        var isLarge = TableSizes.IsLarge(_tables.Max(known.Weight));
+
+        // The joins of large tables gather their left rows, which would take locks that a LIMIT spares.
+        var isLarge = TableSizes.IsLarge(_tables.Max(known.Weight)) && !(_formulas.Run.TakesLocks && Array.Exists(_tables, table => table.Rows is not null));
         var sizes = Array.ConvertAll(Alone, table => known.Of(table, samples: isLarge));
         var (order, joined) = (new JoinOrder(_tables, sizes, Conditions, wish, isLarge ? known : null), 0UL);
         return [.. order.Choose().Select(step =>

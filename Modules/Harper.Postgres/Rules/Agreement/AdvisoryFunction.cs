@@ -45,7 +45,7 @@ internal sealed record AdvisoryFunction(string Name, AdvisoryAction Action, bool
         statement.LockCalls++;
         var call = new Provided(scope =>
         {
-            scope.State.TakesLocks = true;
+            scope.Run.TakesLocks = true;
             var given = ListedRows.Computing([new Literal(at, true), .. numbers.Select(number => number!.Value)], scope);
             return new MadeRows([MadeRows.Ordinal], 1, () => given.ReadAsync().Select(CallAsync));
         });
