@@ -1,5 +1,3 @@
-using System.Text;
-using Harper.Actors.Borders;
 using Harper.Core.Callers;
 using Harper.Core.Commit;
 using Harper.Core.Identity;
