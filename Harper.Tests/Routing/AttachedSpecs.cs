@@ -25,7 +25,9 @@ public sealed class AttachedSpecs
         var leaf = await cluster.AddAsync(options => options with { Hubs = [A, B] });
         await ReadsAsync(cluster, leaf, Ids);
         await LieAsync(cluster, 2 * Rows, leaf);
-        Assert.Contains($"\"attached_to\":[\"{A}\",\"{B}\"]", await StatusAsync(leaf));
+        await Wait.UntilAsync(
+            async () => (await StatusAsync(leaf)).Contains($"\"attached_to\":[\"{A}\",\"{B}\"]", StringComparison.Ordinal),
+            "the leaf is attached to both hubs", ask: () => StatusAsync(leaf));
 
         await using (var far = await RoutedSubscriberSpecs.Reader.BeginAsync(cluster[2]))
         await using (var near = await RoutedSubscriberSpecs.Reader.BeginAsync(leaf))
