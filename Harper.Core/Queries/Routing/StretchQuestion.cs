@@ -48,9 +48,7 @@ internal sealed record StretchQuestion(IndexWalk Walk)
         {
             After = from.Byte() == 0 ? null : HolderAnswer.ReadPlace(ref from),
         };
-        var among = new int[from.Count()];
-        for (var i = 0; i < among.Length; i++) among[i] = from.Number();
-        var needs = new string[from.Count()];
+        var (among, needs) = (from.Numbers(), new string[from.Count()]);
         for (var i = 0; i < needs.Length; i++) needs[i] = from.Text();
         var question = new StretchQuestion(new IndexWalk(attribute, range, descending))
         {
@@ -77,8 +75,7 @@ internal sealed record StretchQuestion(IndexWalk Walk)
         HolderQuestion.WriteBound(to, range.To, range.ToInclusive);
         to.Byte(range.After is null ? (byte)0 : (byte)1);
         if (range.After is { } after) HolderAnswer.WritePlace(to, after);
-        to.Number(Among.Length);
-        foreach (var node in Among) to.Number(node);
+        to.Numbers(Among.AsSpan());
         to.Number(Needs?.Count ?? 0);
         foreach (var name in Needs ?? []) to.Text(name);
         to.Counted(Sieve is null ? default : Sieve.Bytes.Span);

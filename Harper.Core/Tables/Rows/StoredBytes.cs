@@ -42,6 +42,13 @@ public readonly ref struct StoredWriter(IBufferWriter<byte> output)
         Number(value.Length);
         output.Write(value);
     }
+
+    /// <summary>How many numbers follow, and then these.</summary>
+    internal void Numbers(ReadOnlySpan<int> values)
+    {
+        Number(values.Length);
+        foreach (var value in values) Number(value);
+    }
 }
 
 /// <summary>
@@ -102,6 +109,13 @@ public struct StoredReader(ReadOnlyMemory<byte> stored)
         var rest = stored[_offset..];
         _offset = stored.Length;
         return rest;
+    }
+
+    internal int[] Numbers()
+    {
+        var values = new int[Count()];
+        for (var place = 0; place < values.Length; place++) values[place] = Number();
+        return values;
     }
 
     private static InvalidDataException Short() => new("Stored bytes end before what they announce.");

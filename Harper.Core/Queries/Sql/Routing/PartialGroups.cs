@@ -25,11 +25,13 @@ internal sealed class PartialGroups(StatementPart part)
 
     public static bool CanMerge(Call call) => call is { Distinct: false, Arguments.Length: 1 } && Aggregates.Merging(call) is not null;
 
-    /// <summary>Writes what follows the least key of a group.</summary>
+    /// <summary>Writes one group.</summary>
+    /// <param name="first">The least key of its records.</param>
     /// <param name="values">Its key, and then its first row.</param>
-    public static void Write(StoredWriter to, IEnumerable<Cell> values, IEnumerable<(object? Value, long Count)> states)
+    public static void Write(StoredWriter to, ReadOnlySpan<byte> first, IEnumerable<Cell> values, IEnumerable<(object? Value, long Count)> states)
     {
         var encoded = new Storage.Layout.ByteBuilder(32);
+        to.Counted(first);
         foreach (var value in values)
         {
             CellCodec.Write(value, encoded.Clear());
@@ -56,10 +58,7 @@ internal sealed class PartialGroups(StatementPart part)
         var bytes = new ArrayBufferWriter<byte>();
         var to = new StoredWriter(bytes);
         foreach (var (key, group) in _groups)
-        {
-            to.Counted(group.First.Span);
-            Write(to, key.Concat(group.Row.Select(Cell.Unbox)), group.States.Select(state => state.Partial));
-        }
+            Write(to, group.First.Span, key.Concat(group.Row.Select(Cell.Unbox)), group.States.Select(state => state.Partial));
 
         return bytes.WrittenMemory;
     }

@@ -1,13 +1,6 @@
-using Harper.Core.Records;
-using Harper.Core.Sql.Cells;
-using Harper.Core.Sql.Functions;
-using Harper.Core.Sql.Planning;
-using Harper.Core.Sql.Running;
-using Harper.Core.Storage.Layout;
-
 namespace Harper.Core.Sql.Sharing;
 
-/// <summary>Adds up the blocks of one page on a holder, and writes the groups as <see cref="PartialGroups"/> reads them.</summary>
+/// <summary>Adds up the blocks of one page on a holder.</summary>
 internal static class ShareGroups
 {
     /// <summary>Merging a group costs the asker as much as taking in so many rows. The first groups are free, since most rows still begin one.</summary>
@@ -18,29 +11,21 @@ internal static class ShareGroups
     /// <summary>Null: the groups need single rows.</summary>
     public static SharePage? Of(StatementPart part, ShareBlocks blocks, SqlRun run)
     {
-        var (formulas, flow, width) = (new Formulas(run), blocks.Flow(), blocks.RowSlot + 1);
-        var (row, records, areMany) = (new Cell[width + part.Aggregates.Length + 1], 0, false);
-        var plan = new GroupPlan(RowFormula.Of(part.Keys, formulas), [.. part.Aggregates.Select((call, place) =>
-            new AggregatePlan(width + place, RowFormula.Of(call.Arguments[0], formulas), Aggregates.Of(call, run)) { Call = call })], Having: null);
-        var key = RowFormula.CellsOf(plan.Key);
-        var grouped = new GroupedRows(key, plan.Aggregates, row, run) { AnyOrder = true, Shown = blocks.Slots[..^1], GivesStates = true };
+        var groups = new HolderGroups(part, blocks.RowSlot + 1, [blocks.KeySlot], run);
+        var (grouped, flow, records, areMany) = (groups.Grouped, blocks.Flow(), 0, false);
         flow.Add(block =>
         {
             areMany |= Threshold.KeysOfHolder.IsExceeded(grouped.Count - (records / RowsOfGroup), FreeGroups);
             (blocks.IsFull, records) = (areMany || grouped.Bytes >= MostBytes, records + block.Count);
             return [block];
         });
-        if (grouped.Taking(flow, plan) is not { } taking) return null;
-        var written = new ByteBuilder(1024);
+        if (grouped.Taking(flow, groups.Plan) is not { } taking) return null;
         foreach (var _ in grouped.Of(taking))
         {
             if (areMany) return new SharePage([], null, []) { HasManyGroups = true };
-            new StoredWriter(written).Counted(row[blocks.KeySlot].Text);
-            PartialGroups.Write(
-                new StoredWriter(written), key.Select(each => each.Of(row).AsStored()).Concat(part.Fields.Select(field => row[field.Slot])),
-                plan.Aggregates.Select(aggregate => ((object? Value, long Count))row[aggregate.Slot].Box()!));
+            groups.Write(groups.Row[blocks.KeySlot].Text);
         }
 
-        return new SharePage([], blocks.Horizon, []) { Records = records, Groups = written.WrittenMemory };
+        return new SharePage([], blocks.Horizon, []) { Records = records, Groups = groups.Written };
     }
 }

@@ -40,7 +40,7 @@ internal sealed record ShareQuestion(StatementPart Statement)
     {
         var from = new StoredReader(bytes);
         var (statement, first, end) = (StatementPart.Read(from.Counted()), from.Counted().ToArray(), from.Byte() == 0 ? null : from.Counted().ToArray());
-        var (isTally, limit, among, sent) = (from.Byte() != 0, from.Number(), Numbers(ref from), Numbers(ref from));
+        var (isTally, limit, among, sent) = (from.Byte() != 0, from.Number(), from.Numbers(), from.Numbers());
         var sieves = new (int Slot, KeyFilter Keys)[from.Count()];
         for (var i = 0; i < sieves.Length; i++) sieves[i] = (from.Number(), KeyFilter.Read(from.Counted()));
         if (among.Length == 0 || limit == 0 || !AreAttributes(statement) || sent.Length > statement.Fields.Length
@@ -60,8 +60,8 @@ internal sealed record ShareQuestion(StatementPart Statement)
         if (To is not null) to.Counted(To);
         to.Byte(IsTally ? (byte)1 : (byte)0);
         to.Number(Limit);
-        Write(to, Among.AsSpan());
-        Write(to, Sent);
+        to.Numbers(Among.AsSpan());
+        to.Numbers(Sent);
         to.Number(Sieves.Length);
         foreach (var (slot, keys) in Sieves)
         {
@@ -76,17 +76,4 @@ internal sealed record ShareQuestion(StatementPart Statement)
     /// <summary>Columns are kept under these names for later scans. One that comes twice would be kept empty, and a slash marks a scan's own columns.</summary>
     private static bool AreAttributes(StatementPart statement) => statement.Fields is { Length: <= MostColumns } fields
         && fields.Select(field => field.Name).Where(name => !name.Contains('/')).Distinct().Count() == fields.Length;
-
-    private static void Write(StoredWriter to, ReadOnlySpan<int> numbers)
-    {
-        to.Number(numbers.Length);
-        foreach (var number in numbers) to.Number(number);
-    }
-
-    private static int[] Numbers(ref StoredReader from)
-    {
-        var numbers = new int[from.Count()];
-        for (var i = 0; i < numbers.Length; i++) numbers[i] = from.Number();
-        return numbers;
-    }
 }

@@ -39,11 +39,11 @@ internal sealed record JoinedPart(StatementPart Statement, JoinedTable[] Tables,
     public static JoinedPart Read(ReadOnlyMemory<byte> bytes)
     {
         var from = new StoredReader(bytes);
-        var (statement, leader, shown, among) = (StatementPart.Read(from.Counted()), from.Number(), Numbers(ref from), Numbers(ref from));
+        var (statement, leader, shown, among) = (StatementPart.Read(from.Counted()), from.Number(), from.Numbers(), from.Numbers());
         var tables = new JoinedTable[from.Count()];
         for (var i = 0; i < tables.Length; i++)
         {
-            var table = new JoinedTable(new TableName(from.Text()), (JoinKind)from.Byte(), Numbers(ref from), StatementPart.Read(from.Counted()));
+            var table = new JoinedTable(new TableName(from.Text()), (JoinKind)from.Byte(), from.Numbers(), StatementPart.Read(from.Counted()));
             var (layout, digest, atLeast) = (Whole(ref from), Whole(ref from), table.AtLeast);
             for (var left = from.Count(); left > 0; left--) atLeast = atLeast.SetItem(new NodeName(from.Text()), from.Double());
             tables[i] = table with { Layout = layout, Digest = digest, AtLeast = atLeast };
@@ -62,14 +62,14 @@ internal sealed record JoinedPart(StatementPart Statement, JoinedTable[] Tables,
         var to = new StoredWriter(bytes);
         to.Counted(Statement.Bytes.Span);
         to.Number(Leader);
-        Write(to, Shown);
-        Write(to, Among.AsSpan());
+        to.Numbers(Shown);
+        to.Numbers(Among.AsSpan());
         to.Number(Tables.Length);
         foreach (var table in Tables)
         {
             to.Text(table.Name.Value);
             to.Byte((byte)table.Kind);
-            Write(to, table.Slots);
+            to.Numbers(table.Slots);
             to.Counted(table.On.Bytes.Span);
             to.Double(BitConverter.UInt64BitsToDouble(table.Layout));
             to.Double(BitConverter.UInt64BitsToDouble(table.Digest));
@@ -85,17 +85,4 @@ internal sealed record JoinedPart(StatementPart Statement, JoinedTable[] Tables,
     }
 
     private static ulong Whole(ref StoredReader from) => BitConverter.DoubleToUInt64Bits(from.Double());
-
-    private static void Write(StoredWriter to, ReadOnlySpan<int> numbers)
-    {
-        to.Number(numbers.Length);
-        foreach (var number in numbers) to.Number(number);
-    }
-
-    private static int[] Numbers(ref StoredReader from)
-    {
-        var numbers = new int[from.Count()];
-        for (var i = 0; i < numbers.Length; i++) numbers[i] = from.Number();
-        return numbers;
-    }
 }

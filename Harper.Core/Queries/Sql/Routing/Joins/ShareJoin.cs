@@ -1,15 +1,11 @@
 using Harper.Core.Identity;
-using Harper.Core.Records;
-using Harper.Core.Sql.Cells;
-using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Running;
 using Harper.Core.Sql.Syntax;
-using Harper.Core.Storage.Layout;
 
 namespace Harper.Core.Sql.Sharing;
 
-/// <summary>Plans and runs a <see cref="JoinedPart"/> on a holder, and writes the groups as <see cref="PartialGroups"/> reads them.</summary>
+/// <summary>Plans and runs a <see cref="JoinedPart"/> on a holder.</summary>
 internal static class ShareJoin
 {
     private const int MostBytes = 4 << 20;
@@ -31,15 +27,15 @@ internal static class ShareJoin
                 || (sent.Layout == 0 && await ColumnDigest.OfAsync(table, run).ConfigureAwait(false) != sent.Digest)) return null;
         }
 
-        var (formulas, width) = (new Formulas(run), owners.Keys.DefaultIfEmpty().Max() + 1);
-        var aggregates = Array.ConvertAll(statement.Aggregates, call => (Call)Bound(call)!);
-        var groups = new GroupPlan(RowFormula.Of(statement.Keys.Select(key => Bound(key)!), formulas), [.. aggregates.Select((call, place) =>
-            new AggregatePlan(width + place, RowFormula.Of(call.Arguments[0], formulas), Aggregates.Of(call, run)) { Call = call })], Having: null);
-        var planner = new JoinPlanner(tables, Bound(statement.Filter), formulas, []);
-        int[] shown = [.. part.Groups.Fields.Select(field => field.Slot).Union(groups.Key.SelectMany(key => key.Slots))];
-        var joined = Trimmed(planner.Join(default), [.. shown, .. groups.Aggregates.SelectMany(each => each.Value.Slots)], part.Leader);
-        var plan = new SelectPlan(joined, null, groups, [], [], false, [], 0, null, width + aggregates.Length);
-        return planner.Filter is not null ? null : await GroupsAsync(plan, shown, part, run).ConfigureAwait(false);
+        var grouping = part.Groups with
+        {
+            Keys = Array.ConvertAll(statement.Keys, key => Bound(key)!),
+            Aggregates = Array.ConvertAll(statement.Aggregates, call => (Call)Bound(call)!),
+        };
+        var groups = new HolderGroups(grouping, owners.Keys.DefaultIfEmpty().Max() + 1, [], run);
+        var planner = new JoinPlanner(tables, Bound(statement.Filter), new Formulas(run), []);
+        var joined = Trimmed(planner.Join(default), [.. groups.Plan.Shown!, .. groups.Plan.Aggregates.SelectMany(each => each.Value.Slots)], part.Leader);
+        return planner.Filter is not null ? null : await GroupsAsync(joined, groups, run).ConfigureAwait(false);
 
         BoundTable Bind(JoinedTable sent)
         {
@@ -68,26 +64,16 @@ internal static class ShareJoin
         });
     }
 
-    private static async Task<ReadOnlyMemory<byte>?> GroupsAsync(SelectPlan plan, int[] shown, JoinedPart part, SqlRun run)
+    private static async Task<ReadOnlyMemory<byte>?> GroupsAsync(TablePlan[] joined, HolderGroups groups, SqlRun run)
     {
-        var (row, groups, fields, written) = (new Cell[plan.Width + 1], plan.Groups!, part.Groups.Fields, new ByteBuilder(1024));
-        var key = RowFormula.CellsOf(groups.Key);
-        var grouped = new GroupedRows(key, groups.Aggregates, row, run) { AnyOrder = true, Shown = shown, GivesStates = true };
-        foreach (var wait in grouped.Of(new JoinChain(plan, row, run).Rows(blocks => grouped.Taking(blocks, groups))))
+        var chain = new JoinChain(new SelectPlan(joined, null, groups.Plan, [], [], false, [], 0, null, groups.Row.Length - 1), groups.Row, run);
+        foreach (var wait in groups.Grouped.Of(chain.Rows(blocks => groups.Grouped.Taking(blocks, groups.Plan))))
         {
             if (wait is not null) await wait.ConfigureAwait(false);
-            else if (Add() > MostBytes) return null;
+            else groups.Write(AnyKey);
+            if (groups.Written.Length > MostBytes) return null;
         }
 
-        return written.WrittenMemory;
-
-        int Add()
-        {
-            new StoredWriter(written).Counted(AnyKey);
-            PartialGroups.Write(
-                new StoredWriter(written), key.Select(each => each.Of(row).AsStored()).Concat(fields.Select(field => row[field.Slot])),
-                groups.Aggregates.Select(aggregate => ((object? Value, long Count))row[aggregate.Slot].Box()!));
-            return written.Length;
-        }
+        return groups.Written;
     }
 }
