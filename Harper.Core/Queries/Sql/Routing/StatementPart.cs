@@ -21,6 +21,9 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
     private const int MostBytes = 64 << 10, MostDepth = 64, MostSlots = 10_000;
     private const byte OfNothing = 0, OfLiteral = 1, OfField = 2, OfCall = 3;
 
+    /// <summary>So many rows travel in blocks at the cost of one record that a search sends.</summary>
+    private const int RowsOfRecord = 32;
+
     /// <summary>PostgreSQL's LIKE on a holder, which leaves the values to the asker that a <see cref="PlainPattern"/> cannot judge.</summary>
     private static readonly SqlFunction OnlyPlain = new("LIKE", 2, 2, (_, _) => throw HolderHost.Refusal());
 
@@ -40,23 +43,27 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
 
     public ReadOnlyMemory<byte> Bytes { get; private init; }
 
-    /// <summary>It goes only into a <see cref="ShareQuestion"/>, which holders of an earlier release refuse.</summary>
-    private bool IsInBlocks { get; init; }
+    /// <summary>This part, if it may go with a search of records. Holders of an earlier release answer that too, and they lack some functions.</summary>
+    public StatementPart? ForRecords => Expressions.SelectMany(each => each.Parts()).Any(IsOnlyForBlocks) ? null : this;
 
-    /// <summary>Null: the table is not routed, or has no filter that its holders can test better than its search does.</summary>
-    public static StatementPart? OfFilter(TablePlan table) => TableReads.IsExact(table) ? null : Of(table)?.Written();
+    private IEnumerable<Expression> Expressions => Keys.Concat(Aggregates).Concat(Order.Select(term => term.Value)).Append(Filter).OfType<Expression>();
 
-    /// <summary>The reading of a table in blocks, with those of its conditions that can travel. Null: an index would leave out more records.</summary>
+    /// <summary>For a search of records. Null: the table is not routed, or has no filter that its holders can test better than the search does.</summary>
+    public static StatementPart? OfFilter(TablePlan table) => TableReads.IsExact(table) ? null : Of(table)?.ForRecords?.Written();
+
+    /// <summary>The reading of a table in blocks, with those of its conditions that can travel. Null: an index would leave out nearly all records.</summary>
     /// <param name="isWhole">No condition is left to the asker.</param>
     public static StatementPart? OfScan(TablePlan table, out bool isWhole)
     {
-        var part = Of(table) is { } all ? all with { Fields = [.. table.Attributes.Select(each => (each.Key, each.Value))], IsInBlocks = true } : null;
+        var part = Of(table) is { } all ? all with { Fields = [.. table.Attributes.Select(each => (each.Key, each.Value))] } : null;
         isWhole = part?.Filter is null || part.Travels(part.Filter);
         if (isWhole) return part?.Written();
         var filter = Conditions.All(Conditions.Split(part!.Filter).Where(part.Travels));
         var tested = filter?.Parts().OfType<Field>().Select(field => field.Name) ?? [];
         var definition = table.Table.Definition;
-        return table.Query.Condition?.Attributes.Except(tested).Any(IsSought) == true ? null : (part with { Filter = filter }).Written();
+        var isNarrow = table.Query.Condition?.Attributes.Except(tested).Any(IsSought) == true
+            && table.Run.Sizes.Of(table, samples: false) is var size && size.Rows * RowsOfRecord < size.Records;
+        return isNarrow ? null : (part with { Filter = filter }).Written();
 
         bool IsSought(string name) =>
             definition.Find(name) is { IsPrimaryKey: true } or { Indexed: true } || definition.Indexes.Any(index => index.Attributes.Contains(name));
@@ -118,17 +125,24 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
             ? new([.. table.Table.Slots.Select(slot => (slot.Key, slot.Value))], table.Filter?.Source, table.Run.Host.Now.ToUnixTimeMilliseconds())
             : null;
 
-    /// <summary>Sub-selects, chance and shapes need what only the asker has. A holder of an older release lacks some functions.</summary>
+    /// <summary>Sub-selects, chance and shapes need what only the asker has.</summary>
     private bool Travels(Expression expression) => DepthOf(expression) <= MostDepth && expression.Parts().All(part => part switch
     {
-        Call { Detail: null, Arguments: [Field, Literal { Value: string pattern }] } like when IsInBlocks && IsTypedLike(like.Name) =>
+        Call { Detail: null, Arguments: [Field, Literal { Value: string pattern }] } like when IsTypedLike(like.Name) =>
             !pattern.Contains('\\') && PlainPattern.Of(pattern, heedsCase: true) is not null,
         Call call => call is { Detail: null, Function: null } && !Formulas.IsRandom(call) && !call.Name.StartsWith("GEO", StringComparison.Ordinal)
-            && !KindFunctions.Has(call.Name) && !WordFunctions.Has(call.Name),
+            && call.Name != KindFunctions.Part && !WordFunctions.Has(call.Name),
         Field field => field.Slot < MostSlots && Array.IndexOf(Fields, (field.Name, field.Slot)) >= 0,
-        _ => part is Literal { Value: null or double or bool or string or SqlDate } literal
-            && Equals(SqlCodec.Decode(SqlCodec.Encode(literal.Value)), literal.Value),
+        Literal { Value: object?[] list } => Array.TrueForAll(list, ArrivesUnchanged),
+        _ => part is Literal literal && ArrivesUnchanged(literal.Value),
     });
+
+    private static bool ArrivesUnchanged(object? value) =>
+        value is null or double or bool or string or SqlDate && Equals(SqlCodec.Decode(SqlCodec.Encode(value)), value);
+
+    /// <summary>The type of a CAST is a list, so a day such as <c>DATE '2020-01-05'</c> has one.</summary>
+    private static bool IsOnlyForBlocks(Expression part) =>
+        part is Literal { Value: object?[] } || (part is Call call && (IsTypedLike(call.Name) || KindFunctions.Has(call.Name)));
 
     private static bool IsTypedLike(string name) => name is CellFormulas.CasedLike or CellFormulas.CasedUnlike or CellFormulas.CaselessLike;
 
@@ -138,9 +152,7 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
     /// <summary>Null: some expression cannot travel.</summary>
     public StatementPart? Written()
     {
-        var values = Array.ConvertAll(Order, term => term.Value);
-        if (!Keys.Concat(Aggregates).Concat(values).Append(Filter).All(each => each is null || Travels(each))) return null;
-        if (Array.Exists(Fields, field => field.Slot >= MostSlots)) return null;
+        if (!Expressions.All(Travels) || Array.Exists(Fields, field => field.Slot >= MostSlots)) return null;
         var bytes = new ArrayBufferWriter<byte>();
         var to = new StoredWriter(bytes);
         to.Double(Now);
@@ -156,7 +168,7 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
         WriteAll(to, Keys);
         WriteAll(to, Aggregates);
         if (IsOfPartitions) WriteAll(to, []);
-        WriteAll(to, values);
+        WriteAll(to, Array.ConvertAll(Order, term => term.Value));
         foreach (var (_, direction) in Order) to.Bytes([direction.Descending ? (byte)1 : (byte)0, direction.NullsLast ? (byte)1 : (byte)0]);
         return bytes.WrittenCount <= MostBytes ? this with { Bytes = bytes.WrittenMemory } : null;
     }

@@ -94,9 +94,10 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
         // A filter that the search does not know may pass over any number of records.
         var expected = plan is { Filter: not null, Query.Condition: null, Query.Sort.IsEmpty: true } ? null : plan.Query.Expected;
         var narrowed = SievedReads.OnHolders(plan, sieves);
+        var statement = page?.ForRecords ?? StatementPart.OfFilter(narrowed);
 
         // A search that only counts gives no record, and a count comes here where it hopes for blocks that it may not get.
-        return narrowed.Query with { IsCounted = false, Needs = _names, Expected = expected, Statement = page ?? StatementPart.OfFilter(narrowed) };
+        return narrowed.Query with { IsCounted = false, Needs = _names, Expected = expected, Statement = statement };
     }
 
     private IEnumerable<Task?> Search(

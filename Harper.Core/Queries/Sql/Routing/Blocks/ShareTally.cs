@@ -15,7 +15,7 @@ internal static class ShareTally
         var (inBlocks, areMany) = await InBlocksAsync(table, sieves, partOf).ConfigureAwait(false);
         if (inBlocks is not null || areMany || table.IsCounted) return inBlocks;
         var narrowed = SievedReads.OnHolders(table, sieves);
-        if ((partOf(narrowed) ?? partOf(table)) is not { } part) return null;
+        if ((partOf(narrowed) ?? partOf(table))?.ForRecords is not { } part) return null;
         var (groups, source) = (new PartialGroups(part), table.Table.Source);
         return await table.Run.Host.TallyAsync(source.Database, source.Table, narrowed.Query, groups).ConfigureAwait(false) is { } records
             ? (groups, records) : null;

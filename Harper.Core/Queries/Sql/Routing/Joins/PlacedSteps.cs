@@ -11,7 +11,8 @@ internal static class PlacedSteps
     {
         if (RuleStaysHere(table)) return ", sent by the replicas and filtered here";
         if (!table.Table.Definition.IsRouted) return "";
-        var isFiltered = table.Filter is not null && (TableReads.IsExact(table) || StatementPart.OfFilter(table) is not null);
+        StatementPart.OfScan(table, out var isWhole);
+        var isFiltered = table.Filter is not null && (TableReads.IsExact(table) || isWhole);
         var done = table.OnHolders is not null || table.IsCounted || StatementPart.OfGroups(plan) is not null ? "grouped"
             : StatementPart.OfPage(plan) is not null ? "cut to the first rows" : null;
         return done is not null ? $", {(isFiltered ? "filtered and " : "")}{done} on the replicas"
