@@ -142,6 +142,9 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
         var areMany = Threshold.RowsForJoinedSubSelect.IsReached(OuterRows, LeastRows);
         if (joined.Searched is not var (table, field)) return areMany || (OuterRows > 1 && TableSizes.IsLarge(records));
         if (!areMany || !joined.StopsEarly || _run.Sizes.Values(table, field) is not (> 0 and var values)) return areMany;
+
+        // The records of other nodes weigh more, but so does each run that asks for them.
+        records *= _run.Sizes.Records(table) / _run.Sizes.Weight(table);
         return records < values * ManyPartners || Math.Min(values, Math.Min(OuterRows, Wanted ?? OuterRows)) * JoinCosts.Run > records;
     }
 }

@@ -25,7 +25,10 @@ internal static class JoinMethods
             if (!link.HasKeys) continue;
             var (filtered, kept) = kinds[step.Table] == JoinKind.Inner && link.Filtered is var (other, share)
                 ? (steps.FindIndex(earlier => earlier.Table == other), Math.Min(1, own[place] * share)) : (0, 1);
-            var spared = (1 - kept) * ((own[filtered] * HoldCost(tables[steps[filtered].Table], isHeld: filtered > 0))
+
+            // The rows that the joins in between drop are not sent anyway, since their keys go to the replicas too.
+            var sending = Math.Min(own[filtered], flowing[place - 1]) * JoinCosts.Sending(tables[steps[filtered].Table]);
+            var spared = (1 - kept) * (sending + (filtered > 0 ? own[filtered] * JoinCosts.Hold : 0)
                 + (flowing[place - 1] * JoinCosts.InBlock * (place - 1 - filtered)));
             var ways = Ways(step, tables[step.Table], sizes[step.Table] with { Rows = own[place] }, flowing[place - 1], kept, mayEndEarly)
                 .OrderBy(way => way.Cost - (way.Method == JoinMethod.RightFirst ? spared : 0)).ToList();
