@@ -3,6 +3,7 @@ using Harper.Actors.Platforms;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
+using Harper.Core.Search;
 using Harper.Core.Storage;
 using Harper.Core.Values;
 
@@ -63,10 +64,10 @@ internal sealed class RecalledColumns(string file, ColumnRoom room, IDatabaseDir
         {
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             using var view = database.OpenView();
-            if (view.Catalog.Find(table.Name) is not { } now || now.Id != table.Id || !now.Allows(TableFeature.IndexAlone)) return;
-            if (view.StoreOf(now) is not { AllRows: var all } store) return;
+            if (view.Catalog.Find(table.Name) is not { } now || now.Id != table.Id || view.StoreOf(now) is not { AllRows: var all } store) return;
+            if (ReadRules.Of(store.Table).Columns(store.Table, attributes) is not { } scanned) return;
             if (place is []) TableSample.Of(store);
-            using var scan = new ColumnScan(store, all with { From = [.. all.From, .. place] }, attributes, room, turn);
+            using var scan = new ColumnScan(store, all with { From = [.. all.From, .. place] }, scanned, room, turn);
             while (!scan.IsOutOfRoom && scan.Stored < BlocksOfView && scan.Next() is not null)
                 await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             place = scan.IsOutOfRoom ? null : scan.Place;

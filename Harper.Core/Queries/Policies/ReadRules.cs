@@ -51,6 +51,9 @@ internal class ReadRules
     /// <summary>How many different values an attribute has in so many records of the table, if it has <paramref name="own"/> in this node's store.</summary>
     public virtual double Values(TableStore store, string attribute, double own, double records) => own;
 
+    /// <summary>The columns that a scan of these attributes keeps in memory. Null: the table is not scanned in blocks.</summary>
+    public virtual string[]? Columns(TableDefinition table, string[] attributes) => attributes;
+
     /// <summary>What each record of the table costs in a scan of these attributes.</summary>
     public virtual double ScanCost(TableStore store, string[] attributes) => store.State.Columns.CostOfRow(attributes, store.Rows);
 

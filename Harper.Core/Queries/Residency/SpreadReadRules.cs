@@ -1,4 +1,5 @@
 using Harper.Core.Reading;
+using Harper.Core.Schema;
 using Harper.Core.Sql.Planning;
 
 namespace Harper.Core.Search;
@@ -15,6 +16,8 @@ internal class SpreadReadRules : ReadRules
     public override double SendCost => JoinCosts.Sent;
 
     public override bool IsSample(TableStore store) => false;
+
+    public override string[]? Columns(TableDefinition table, string[] attributes) => null;
 
     public override SearchPlan Plan(IReadView view, TableStore store, SearchQuery query, SearchPlan rule, StretchSizes sizes, bool readsOthers, bool maySurvey)
     {
@@ -72,8 +75,10 @@ internal class SpreadReadRules : ReadRules
             return records / Math.Max(1, each);
         }
 
-        public override double ScanCost(TableStore store, string[] attributes) =>
-            Asked * base.ScanCost(store, store.Table.Routing is { } routing ? [.. attributes, HoldersColumn.NameOf(routing.Layout)] : attributes);
+        public override string[] Columns(TableDefinition table, string[] attributes) =>
+            table.Routing is { } routing ? [.. attributes, HoldersColumn.NameOf(routing.Layout)] : attributes;
+
+        public override double ScanCost(TableStore store, string[] attributes) => Asked * base.ScanCost(store, Columns(store.Table, attributes));
 
         public override double Estimate(IReadView view, TableStore store, double matches) =>
             view.Count(store.Table, exact: false) * (store.Rows > 0 ? matches / store.Rows : 0.1);
