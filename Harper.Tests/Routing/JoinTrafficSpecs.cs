@@ -31,6 +31,17 @@ public sealed class JoinTrafficSpecs(JoinTrafficSpecs.Trade trade) : IClassFixtu
         Assert.True(answer[0].GetProperty("n").GetInt32() > 0);
     }
 
+    [Theory]
+    [InlineData("SELECT SUM(town) AS n FROM bill WHERE buyer * 86400000 < DATE '1970-01-06'", "filtered and grouped on the replicas")]
+    [InlineData("SELECT town + 7 AS n FROM bill WHERE CAST(buyer AS TEXT) = '2' ORDER BY 1 DESC LIMIT 1", "filtered and cut to the first rows on the replicas")]
+    [InlineData("SELECT SUM(town) AS n FROM bill WHERE CAST(buyer AS INT) < 5 AND town NOT IN (SELECT id + 5 FROM kind)", "filtered on the replicas and here")]
+    public async Task Days_and_casts_should_be_computed_on_the_replicas(string sql, string words)
+    {
+        var answer = await WithinAsync(sql, questions: 2, bytes: 1000);
+        Assert.Equal(9, answer[0].GetProperty("n").GetInt32());
+        await UntilPlanAsync(sql, words);
+    }
+
     [Fact]
     public async Task A_partner_that_lies_here_should_cost_no_question()
     {

@@ -1,13 +1,14 @@
 using System.Text.Json;
 using Harper.Actors.Callers;
+using Harper.Actors.Data;
 using Harper.Actors.Operations;
-using Harper.Actors.Peers;
 using Harper.Core;
 using Harper.Core.Callers;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
+using Harper.Core.Reading;
 using Harper.Core.Residency;
 using Harper.Core.Routing;
 using Harper.Core.Search;
@@ -237,6 +238,18 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
     }
 
     [Fact]
+    public async Task Holders_should_pass_the_values_that_a_guard_accepts_and_leave_the_others_to_the_asker()
+    {
+        var (reader, pages) = (await ReaderAsync("dog"), default(SharePage?[]));
+        await Wait.UntilAsync(async () => (pages = await PagesAsync(reader, "name", Guard(PlainKinds.Texts))) is not null, "the holders answer");
+        Assert.NotEmpty(pages!.SelectMany(page => page!.Pieces));
+        Assert.Null(await PagesAsync(reader, "name", Guard(PlainKinds.WholeNumbers | PlainKinds.Dates)));
+
+        static Call Guard(PlainKinds kinds) =>
+            new(0, "fits", [new Field(0, 0, 0, "name", null)]) { Function = new("fits", 1, 1, (_, _) => true) { Accepts = new(kinds) } };
+    }
+
+    [Fact]
     public async Task A_leaf_should_scan_its_own_writes_and_a_strict_table_in_blocks()
     {
         await using var cluster = await RoutedCluster.StartAsync(2, new { copies = 1 });
@@ -279,6 +292,26 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
         }
 
         Assert.Equal("""[{"c":47,"s":94}]""", (await RunAsync(Sum, "fox")).Answer);
+    }
+
+    [Fact]
+    public async Task A_start_should_scan_the_noted_columns_of_a_share_again_with_their_holders()
+    {
+        await Cluster.CreateAsync("elk", new { copies = 2 });
+        var records = Enumerable.Range(0, 100).Select(id => new { id, n = 2 });
+        await Cluster[1].CallAsync(new { operation = "insert", table = "elk", records, replicatedConfirmation = 1 });
+        var file = Path.GetTempFileName();
+        await Wait.UntilAsync(
+            async () =>
+            {
+                using var view = Cluster[1].Databases.Find(DatabaseName.Data)!.OpenView();
+                var store = view.StoreOf(view.Catalog.Find(new TableName("elk"))!)!;
+                await File.WriteAllTextAsync(file, $"{ColumnName.Of(store.Table, "n")}");
+                await new RecalledColumns(file, Cluster[1].Data.Scans.Room, Cluster[1].Databases, TimeProvider.System).RecallAsync();
+                return store.State.Columns.CostOfRow(["n", HoldersColumn.NameOf(store.Table.Routing!.Layout)], store.Rows) == KeptColumns.KeptCost;
+            },
+            "the columns are back");
+        File.Delete(file);
     }
 
     /// <summary>The next page then begins with several blocks that lie before its first key.</summary>

@@ -19,7 +19,7 @@ namespace Harper.Core.Sql.Sharing;
 internal sealed record StatementPart((string Name, int Slot)[] Fields, Expression? Filter, long Now)
 {
     private const int MostBytes = 64 << 10, MostDepth = 64, MostSlots = 10_000;
-    private const byte OfNothing = 0, OfLiteral = 1, OfField = 2, OfCall = 3;
+    private const byte OfNothing = 0, OfLiteral = 1, OfField = 2, OfCall = 3, OfGuard = 4;
 
     /// <summary>So many rows travel in blocks at the cost of one record that a search sends.</summary>
     private const int RowsOfRecord = 32;
@@ -52,18 +52,20 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
     public static StatementPart? OfFilter(TablePlan table) => TableReads.IsExact(table) ? null : Of(table)?.ForRecords?.Written();
 
     /// <summary>The reading of a table in blocks, with those of its conditions that can travel. Null: an index would leave out nearly all records.</summary>
-    /// <param name="isWhole">No condition is left to the asker.</param>
-    public static StatementPart? OfScan(TablePlan table, out bool isWhole)
+    /// <param name="left">The conditions that are left to the asker.</param>
+    public static StatementPart? OfScan(TablePlan table, out List<Expression> left)
     {
-        var part = Of(table) is { } all ? all with { Fields = [.. table.Attributes.Select(each => (each.Key, each.Value))] } : null;
-        isWhole = part?.Filter is null || part.Travels(part.Filter);
-        if (isWhole) return part?.Written();
-        var filter = Conditions.All(Conditions.Split(part!.Filter).Where(part.Travels));
-        var tested = filter?.Parts().OfType<Field>().Select(field => field.Name) ?? [];
+        left = [.. Conditions.Split(table.Filter?.Source)];
+        if (Of(table) is not { } all) return null;
+        var part = all with { Fields = [.. table.Attributes.Select(each => (each.Key, each.Value))] };
+        var travels = left.ToLookup(part.Travels);
+        left = [.. travels[false]];
+        if (left.Count == 0) return part.Written();
+        var tested = travels[true].Where(condition => !IsGuard(condition)).SelectMany(condition => condition.Parts()).OfType<Field>();
         var definition = table.Table.Definition;
-        var isNarrow = table.Query.Condition?.Attributes.Except(tested).Any(IsSought) == true
+        var isNarrow = table.Query.Condition?.Attributes.Except(tested.Select(field => field.Name)).Any(IsSought) == true
             && table.Run.Sizes.Of(table, samples: false) is var size && size.Rows * RowsOfRecord < size.Records;
-        return isNarrow ? null : (part with { Filter = filter }).Written();
+        return isNarrow ? null : (part with { Filter = Conditions.All(travels[true]) }).Written();
 
         bool IsSought(string name) =>
             definition.Find(name) is { IsPrimaryKey: true } or { Indexed: true } || definition.Indexes.Any(index => index.Attributes.Contains(name));
@@ -130,6 +132,7 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
     {
         Call { Detail: null, Arguments: [Field, Literal { Value: string pattern }] } like when IsTypedLike(like.Name) =>
             !pattern.Contains('\\') && PlainPattern.Of(pattern, heedsCase: true) is not null,
+        Call call when IsGuard(call) => true,
         Call call => call is { Detail: null, Function: null } && !Formulas.IsRandom(call) && !call.Name.StartsWith("GEO", StringComparison.Ordinal)
             && call.Name != KindFunctions.Part && !WordFunctions.Has(call.Name),
         Field field => field.Slot < MostSlots && Array.IndexOf(Fields, (field.Name, field.Slot)) >= 0,
@@ -142,7 +145,19 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
 
     /// <summary>The type of a CAST is a list, so a day such as <c>DATE '2020-01-05'</c> has one.</summary>
     private static bool IsOnlyForBlocks(Expression part) =>
-        part is Literal { Value: object?[] } || (part is Call call && (IsTypedLike(call.Name) || KindFunctions.Has(call.Name)));
+        part is Literal { Value: object?[] } || (part is Call call && (IsGuard(call) || IsTypedLike(call.Name) || KindFunctions.Has(call.Name)));
+
+    /// <summary>The condition by which PostgreSQL's port makes sure that a value fits its column.</summary>
+    private static bool IsGuard(Expression part) => part is Call { Function.Accepts: not null, Detail: null, Arguments: [Field] };
+
+    /// <summary>On a holder a guard leaves the values to the asker that it does not plainly accept.</summary>
+    private static Call Guard(AcceptedValues accepted, Expression column) => new(0, $"(accepts {accepted.Kinds})", [column])
+    {
+        Function = new("accepts", 1, 1, (values, _) => accepted.Has(CellFormulas.Stored(values[0])) ? true : throw HolderHost.Refusal(), TakesNull: true)
+        {
+            Accepts = accepted,
+        },
+    };
 
     private static bool IsTypedLike(string name) => name is CellFormulas.CasedLike or CellFormulas.CasedUnlike or CellFormulas.CaselessLike;
 
@@ -181,7 +196,7 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
 
     private static void Write(StoredWriter to, Expression? expression)
     {
-        to.Byte(expression switch { null => OfNothing, Literal => OfLiteral, Field => OfField, _ => OfCall });
+        to.Byte(expression switch { null => OfNothing, Literal => OfLiteral, Field => OfField, _ => IsGuard(expression) ? OfGuard : OfCall });
         switch (expression)
         {
             case Literal literal:
@@ -192,6 +207,10 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
                 to.Text(field.Name);
                 to.Text(field.Type ?? "");
                 to.Byte((byte)field.Time);
+                break;
+            case Call guard when IsGuard(guard):
+                to.Byte((byte)guard.Function!.Accepts!.Kinds);
+                Write(to, guard.Arguments[0]);
                 break;
             case Call call:
                 to.Text(call.Name);
@@ -221,6 +240,7 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
             case OfCall:
                 var call = new Call(0, from.Text(), ReadAll(ref from, depth + 1));
                 return IsTypedLike(call.Name) ? call with { Function = OnlyPlain } : call;
+            case OfGuard: return Guard(new((PlainKinds)from.Byte()), Read(ref from, depth + 1) as Field ?? throw Malformed());
             default: throw Malformed();
         }
     }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
+using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Postgres;
@@ -55,8 +56,7 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
 
             var mayFit = found?.Sorts is not { } sorts || column.Fits(sorts);
             column.IsDoubted = !mayFit || !(isCertain || isTested);
-            column.Guard = column.IsDoubted || isCertain ? null : new ColumnGuard(
-                value => Check(column, value), new(column.Fits(Sorts.Text), column.Fits(Sorts.Whole), column.Fits(Sorts.Fraction)), summary);
+            column.Guard = column.IsDoubted || isCertain ? null : new ColumnGuard(value => Check(column, value), AcceptedBy(column), summary);
             if (column.Guard is not null && (found?.Sorts is null || found.Commits != _commits)) unproven.Add(column);
         }
 
@@ -73,6 +73,14 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
         var checks = columns.ConvertAll(column => new KindCheck(column.Name, column.ForeignKinds));
         var passed = await asking.Context.Host.Node.PassedAsync(table.Database, table.Definition, checks).ConfigureAwait(false);
         foreach (var column in columns.Where((_, place) => !passed.Contains(checks[place]))) (column.IsDoubted, column.Guard) = (true, null);
+    }
+
+    private static AcceptedValues AcceptedBy(PgColumn column)
+    {
+        return new(If(Sorts.Text, PlainKinds.Texts) | If(Sorts.Whole, PlainKinds.WholeNumbers) | If(Sorts.Fraction, PlainKinds.Fractions)
+            | If(Sorts.Date, PlainKinds.Dates) | If(Sorts.Truth, PlainKinds.Truths));
+
+        PlainKinds If(Sorts sort, PlainKinds kind) => column.Fits(sort) ? kind : PlainKinds.None;
     }
 
     private static bool IsAggregate(PgTerm term) => term is PgTerm.Function call

@@ -1,6 +1,7 @@
 using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Running;
+using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Sharing;
 
@@ -37,14 +38,15 @@ internal sealed class ShareScan
     /// <param name="wanted">How many rows will probably be enough; null: that is not known.</param>
     public static ShareScan? Of(TablePlan table, KeySieve[] sieves, StatementPart? page, int[] carried, long? wanted)
     {
-        var isTested = page is not null;
-        if (ShareChoice.Of(table, sieves, inOrder: true, () => page ?? StatementPart.OfScan(table, out isTested)) is not var (reader, question)) return null;
+        List<Expression> untested = [];
+        if (ShareChoice.Of(table, sieves, inOrder: true, () => page ?? StatementPart.OfScan(table, out untested)) is not var (reader, question)) return null;
         KeySieve[] left = [.. sieves.Where(sieve => !question.Sieves.Contains((sieve.Field.Slot, sieve.Keys)))];
-        var read = carried.Concat(left.Select(sieve => sieve.Field.Slot)).Concat(isTested ? [] : table.Filter!.Slots);
+        var filter = RowFormula.All(untested, new Formulas(table.Run));
+        var read = carried.Concat(left.Select(sieve => sieve.Field.Slot)).Concat(filter?.Slots ?? []);
         int[] sent = [.. read.Distinct().Where(question.Statement.Reads)];
         return new ShareScan(reader, question with { Sent = sent, Limit = LimitOf(Math.Min(wanted ?? FirstRows, FirstRows)) })
         {
-            Untested = isTested ? null : table.Filter,
+            Untested = filter,
             Sieves = left,
         };
     }

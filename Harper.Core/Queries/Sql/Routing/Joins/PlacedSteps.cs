@@ -1,5 +1,7 @@
 using Harper.Core.Search;
+using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Sharing;
 
@@ -11,12 +13,16 @@ internal static class PlacedSteps
     {
         if (RuleStaysHere(table)) return ", sent by the replicas and filtered here";
         if (!table.Table.Definition.IsRouted) return "";
-        StatementPart.OfScan(table, out var isWhole);
-        var isFiltered = table.Filter is not null && (TableReads.IsExact(table) || isWhole);
         var done = table.OnHolders is not null || table.IsCounted || StatementPart.OfGroups(plan) is not null ? "grouped"
             : StatementPart.OfPage(plan) is not null ? "cut to the first rows" : null;
-        return done is not null ? $", {(isFiltered ? "filtered and " : "")}{done} on the replicas"
-            : isFiltered ? ", filtered on the replicas" : $", sent by the replicas{(table.Filter is null ? "" : " and filtered here")}";
+        if (done is not null) return $", {(table.Filter is null ? "" : "filtered and ")}{done} on the replicas";
+        if (table.Filter is null) return ", sent by the replicas";
+        StatementPart.OfScan(table, out var left);
+
+        // What must equal the outer row goes to the replicas as keys.
+        left.RemoveAll(condition => condition is Call { Name: "=", Arguments: [Field, Call { Detail: OuterValue }] or [Call { Detail: OuterValue }, Field] });
+        return left.Count == 0 || TableReads.IsExact(table) ? ", filtered on the replicas"
+            : left.Count < Conditions.Split(table.Filter.Source).Count() ? ", filtered on the replicas and here" : ", sent by the replicas and filtered here";
     }
 
     /// <summary>What becomes of the keys of the left rows.</summary>
