@@ -96,31 +96,6 @@ public sealed class StoredSurveySpecs : IDisposable
         KindVerdict Check(IReadView view) => KindCheck.Step(view.StoreOf(_database.Table)!, [new KindCheck("a", ValueKinds.Texts)])[0];
     }
 
-    [Theory, InlineData(3, true), InlineData("text", false), InlineData(true, false)]
-    public void A_check_that_reads_no_rows_should_take_the_ends_of_an_index_for_a_lacking_survey(object value, bool passes)
-    {
-        _database.Write(Records.Insert("k2", ("b", value)));
-        Assert.Equal(passes, PassesAtOnce("b"));
-        Assert.Null(Known("b"));
-    }
-
-    [Fact]
-    public void A_check_that_reads_no_rows_should_doubt_an_attribute_until_its_survey_is_renewed()
-    {
-        _database.Write(Records.Insert("k2", ("a", "text")));
-        _database.Write(Records.Update("k2", ("a", 2)));
-        Assert.False(PassesAtOnce("a"));
-        using (var view = _database.Engine.OpenView(_database.Now))
-            Assert.Null(view.StoreOf(_database.Table)!.State.Surveys.GoOn(view.StoreOf(_database.Table)!, long.MaxValue));
-        Assert.True(PassesAtOnce("a"));
-    }
-
-    private bool PassesAtOnce(string attribute)
-    {
-        using var view = _database.Engine.OpenView(_database.Now);
-        return new KindCheck(attribute, ValueKinds.Texts | ValueKinds.Booleans).PassesAtOnce(view, view.StoreOf(_database.Table)!);
-    }
-
     private void Survey(string attribute)
     {
         using var view = _database.Engine.OpenView(_database.Now);

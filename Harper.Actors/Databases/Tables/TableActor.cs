@@ -4,6 +4,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Describe;
 using Harper.Actors.Node;
 using Harper.Core.Commit;
+using Harper.Core.Reading;
 using Harper.Core.Schema;
 using static Harper.Actors.Tables.TableProtocol;
 
@@ -97,6 +98,7 @@ internal sealed class TableActor : DescribedActor, IWithTimers
     private void Schedule()
     {
         Look();
+        if (TableSurveys.AreKept(_database.Engine.Counts.Rows.GetValueOrDefault(_definition.Name))) _database.Surveys.Ask(_definition.Name);
         var seconds = EvictionPolicy.ScanIntervalSeconds(_definition, _settings.MinScanInterval.TotalSeconds, _settings.MaxScanInterval.TotalSeconds);
         TimeSpan? interval = seconds is { } value ? TimeSpan.FromSeconds(value) : null;
         if (interval == _interval) return;

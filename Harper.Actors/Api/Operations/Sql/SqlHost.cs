@@ -110,7 +110,7 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
     }
 
     public ValueTask<List<KindCheck>> PassedAsync(DatabaseName database, Core.Schema.TableDefinition table, List<KindCheck> checks) =>
-        KindChecks.PassedAsync(Scope.ViewWithHiddenRows(database), table, checks, Open(database, table.Name).Database.Surveys, _slices, _cancellation);
+        KindChecks.PassedAsync(Scope.ViewWithHiddenRows(database), table, checks, _slices, _cancellation);
 
     public Guid NewId() => Guid.NewGuid();
 

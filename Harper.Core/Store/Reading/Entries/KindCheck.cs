@@ -44,24 +44,6 @@ internal readonly record struct KindCheck(string Attribute, ValueKinds Foreign)
         return verdicts;
     }
 
-    /// <summary>
-    /// Judges without a scan, and leaves the surveys that it begins to be made aside. Until then the ends of an index answer. They miss only lists and
-    /// objects, which equal no value that is sought.
-    /// </summary>
-    public bool PassesAtOnce(IReadView view, TableStore store)
-    {
-        if (store.Table.Find(Attribute) is not { } attribute) return false;
-        var (surveys, foreign) = (store.State.Surveys, Foreign);
-        if (surveys.Known(attribute, store.Commits) is { } known)
-        {
-            if (known.HasChanged && known.Has(foreign)) surveys.Renew(known, store.Table);
-            return !known.Has(foreign);
-        }
-
-        return surveys.Begin(attribute, store.Table)?.Has(foreign) == false && attribute.Indexed
-            && IndexEnds.Of(view, store.Table, attribute).All(end => (AttributeSurvey.KindOf(end) & foreign) == 0);
-    }
-
     private KindVerdict Step(TableStore store, ref bool hasRead)
     {
         if (store.Table.Find(Attribute) is not { } attribute) return KindVerdict.Doubted;

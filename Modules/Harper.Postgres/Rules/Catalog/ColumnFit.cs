@@ -63,8 +63,8 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
         if (unproven.Count > 0) await DoubtMixturesAsync(unproven).ConfigureAwait(false);
 
         // The finding would scan a large table, of which the statement itself may read little.
-        bool WouldWait(PgColumn column) => column.Attribute.Indexed ? table.LacksSurvey(column)
-            : !HasIndex(column) && table.Records > MostScanned && statement.Tables.Count == 1 && tested.Overlaps(Searchable());
+        bool WouldWait(PgColumn column) =>
+            !column.Attribute.Indexed && !HasIndex(column) && table.Records > MostScanned && statement.Tables.Count == 1 && tested.Overlaps(Searchable());
     }
 
     /// <summary>A guard sees only the rows that are taken. That does for a fraction, which compares rightly, but not for a text among numbers.</summary>

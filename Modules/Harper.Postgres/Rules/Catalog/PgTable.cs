@@ -90,10 +90,6 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
 
     public bool MayRead(PgColumn column) => Permission.MayRead(column.Name, column.Attribute.IsPrimaryKey);
 
-    /// <summary>The table is large, and the survey of this column is still to be made aside.</summary>
-    public bool LacksSurvey(PgColumn column) =>
-        Store is { } store && TableSurveys.AreMadeAside(store.Rows) && store.State.Surveys.Known(column.Attribute, store.Commits) is null;
-
     /// <summary>A column that the table gets with the next commit.</summary>
     public PgColumn Add(string name)
     {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Harper.Core.Identity;
+using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
@@ -35,6 +36,7 @@ internal sealed record ValueSample(Dictionary<string, Sorts> Found, int Records,
 
     private static readonly TimeSpan Life = TimeSpan.FromSeconds(5);
     private static readonly ConditionalWeakTable<TableDefinition, ValueSample> Latest = [];
+    private static readonly IndexRange NotNull = new(KeyCodec.FromValue(SqlCodec.Encode(false)).Bytes);
 
     private readonly ConcurrentDictionary<string, (long Commits, Sorts Sorts)> _ends = new();
 
@@ -76,14 +78,20 @@ internal sealed record ValueSample(Dictionary<string, Sorts> Found, int Records,
         _ => Sorts.Nested,
     };
 
-    /// <summary>Those of the sample, and of the <see cref="IndexEnds"/>.</summary>
+    /// <summary>Keys and indexes order values by their sorts, so their two ends show a mixture anywhere in the table.</summary>
     public Sorts Of(AttributeDefinition attribute, TableDefinition table, IReadView view)
     {
         var sorts = Found.GetValueOrDefault(attribute.Name);
         if (Commits is null || attribute is { Indexed: false, IsPrimaryKey: false } || view.StoreOf(table) is not { Commits: var commits }) return sorts;
         if (!_ends.TryGetValue(attribute.Name, out var ends) || (ends.Commits != commits && attribute.Type is null or "Any"))
-            _ends[attribute.Name] = ends = (commits, IndexEnds.Of(view, table, attribute).Aggregate(Sorts.None, (all, end) => all | SortOf(end)));
+            _ends[attribute.Name] = ends = (commits, End(descending: false) | End(descending: true));
         return sorts | ends.Sorts;
+
+        Sorts End(bool descending)
+        {
+            using var records = attribute.IsPrimaryKey ? view.Scan(table, null, descending) : view.ScanIndex(table, attribute, NotNull, descending);
+            return records.MoveNext() && RecordReader.TryFind(records.Current.Record, attribute.Name, out var value) ? SortOf(value) : Sorts.None;
+        }
     }
 
     private static async Task<ValueSample> TakeAsync(DatabaseName database, TableDefinition table, long? commits, ISqlHost host)
