@@ -91,10 +91,12 @@ internal sealed class Arrivals
     }
 
     /// <summary>The keeper has put every row in place up to a position.</summary>
-    public void Clear(double placedTo, double head, double now)
+    /// <param name="areAllPresent">A start forgets which rows were handed over, and a giver that is away cannot drop their twins.</param>
+    public void Clear(double placedTo, double head, bool areAllPresent, double now)
     {
         lock (_lock)
         {
+            if (_hasJustStarted && !areAllPresent) return;
             if (_hasJustStarted) (_unlistedTo, _hasJustStarted) = (Math.Max(_unlistedTo ?? head, head), false);
             if (_unlistedTo <= placedTo) (_unlistedTo, _doubtedAt) = (null, now);
             while (_listed.TryPeek(out var oldest) && oldest.Position <= placedTo)

@@ -97,7 +97,7 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         if (others.Count == 0) await routed.Reunion.StepAsync(routing.Layout, present, cancellation).ConfigureAwait(false);
         if (others.Count == 0) await PlaceTakenAsync(routing, path, notes.Arrivals).ConfigureAwait(false);
         hasMore |= await _lists.StepAsync(definition, routing, notes.Lists).ConfigureAwait(false);
-        Settle(shift, notes, now);
+        Settle(shift, notes, path.AreAllPresent, now);
         var status = table.Status;
         table.Status = shift.Describe(status) with
         {
@@ -125,12 +125,12 @@ internal sealed class RoutedKeeper(RoutedTable routed)
         $"it places records otherwise than {string.Join(", ", others)}: see whether all nodes reach each other, and have the same 'replicateTo'";
 
     /// <param name="now">A time before the step. Every later write of this node has a version above it.</param>
-    private void Settle(KeeperShift shift, KeeperNotes notes, double now)
+    private void Settle(KeeperShift shift, KeeperNotes notes, bool areAllPresent, double now)
     {
         if (IsMoving(notes)) Volatile.Write(ref _movingAt, routed.Table.Now);
         Volatile.Write(ref _placedTo, shift.PlacedTo);
         var head = routed.Table.Database.Engine.Positions.Head;
-        notes.Arrivals.Clear(shift.PlacedTo, head, routed.Table.Now);
+        notes.Arrivals.Clear(shift.PlacedTo, head, areAllPresent, routed.Table.Now);
         var placed = shift.PlacedTo >= head ? now : Math.Min(now, shift.PlacedTo);
         routed.PlacedTo = Math.Max(routed.PlacedTo, Math.Floor(placed / PlacedStepMs) * PlacedStepMs);
         if (!routed.IsProven) return;
