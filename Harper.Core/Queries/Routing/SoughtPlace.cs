@@ -18,6 +18,9 @@ internal sealed record SoughtPlace(ImmutableArray<(ImmutableArray<NodeName> Node
 
     public ImmutableHashSet<NodeName> Nodes { get; } = [.. Shares.SelectMany(share => share.Nodes)];
 
+    /// <summary>False: a record may match both before and after a change that gives it other holders.</summary>
+    public bool HasOneValue { get; private init; }
+
     /// <summary>Null: the records may lie anywhere.</summary>
     /// <param name="listHolders">See <see cref="DecidingLists"/>.</param>
     public static SoughtPlace? Of(Layout layout, TableDefinition table, SearchCondition? condition, IEnumerable<NodeName> listHolders)
@@ -58,9 +61,9 @@ internal sealed record SoughtPlace(ImmutableArray<(ImmutableArray<NodeName> Node
             shares.Add(share);
         }
 
-        if (layout.Rule.By is null || test.IsWhole) return new(shares.DrainToImmutable(), IsCertain: true);
-        foreach (var holder in listHolders.Where(holder => layout.IndexOf(holder) >= 0)) shares.Add(([holder], 1));
-        return new(shares.DrainToImmutable(), !DecidingLists.MayBeWritten(table, name));
+        var findsLists = layout.Rule.By is not null && !test.IsWhole;
+        foreach (var holder in listHolders.Where(holder => findsLists && layout.IndexOf(holder) >= 0)) shares.Add(([holder], 1));
+        return new(shares.ToImmutable(), !findsLists || !DecidingLists.MayBeWritten(table, name)) { HasOneValue = isEqual && shares.Count == 1 };
     }
 
     /// <summary>Records of one value that no place takes lie together.</summary>

@@ -23,8 +23,8 @@ internal sealed class Arrivals
     /// <summary>The log up to here has rows that are not listed; null: it has none.</summary>
     private double? _unlistedTo = 0;
 
-    /// <summary>No row from before the start is listed, and the keeper has yet to say where the log ended then.</summary>
-    private bool _hasJustStarted = true;
+    /// <summary>Rows were handed over that only their givers know of: before the start, or when the list was full.</summary>
+    private bool _hasForgotten = true;
     private double _clearedAt = double.NegativeInfinity, _doubtedAt = double.NegativeInfinity;
     private int _bytes;
 
@@ -65,11 +65,13 @@ internal sealed class Arrivals
         static bool Counts(Row? row) => row is { HasValues: true, IsPassing: false };
     }
 
-    /// <summary>For a row that finds no room, only its giver answers.</summary>
     public void NoteTaken(RecordKey key)
     {
         lock (_lock)
+        {
             if (_taken.Count < MostTaken) _taken.Add(new RecordKey(key.Span.ToArray()));
+            else (_hasForgotten, _unlistedTo) = (true, _unlistedTo ?? 0);
+        }
     }
 
     public List<RecordKey> Taken()
@@ -91,13 +93,13 @@ internal sealed class Arrivals
     }
 
     /// <summary>The keeper has put every row in place up to a position.</summary>
-    /// <param name="areAllPresent">A start forgets which rows were handed over, and a giver that is away cannot drop their twins.</param>
+    /// <param name="areAllPresent">A giver that is away cannot answer for the hand-overs that this node has forgotten.</param>
     public void Clear(double placedTo, double head, bool areAllPresent, double now)
     {
         lock (_lock)
         {
-            if (_hasJustStarted && !areAllPresent) return;
-            if (_hasJustStarted) (_unlistedTo, _hasJustStarted) = (Math.Max(_unlistedTo ?? head, head), false);
+            if (_hasForgotten && !areAllPresent) return;
+            if (_hasForgotten) (_unlistedTo, _hasForgotten) = (Math.Max(_unlistedTo ?? head, head), false);
             if (_unlistedTo <= placedTo) (_unlistedTo, _doubtedAt) = (null, now);
             while (_listed.TryPeek(out var oldest) && oldest.Position <= placedTo)
                 (_bytes, _clearedAt) = (_bytes - BytesOfEntry - _listed.Dequeue().Arrival.Key.Length, now);

@@ -26,6 +26,8 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
 
     private Metrics.TableCounts? Counts { get; init; }
 
+    private SoughtPlace? Place { get; init; }
+
     /// <summary>Null: the table is not calm, or the reader needs more of each record than its values.</summary>
     /// <param name="condition">All that the reader keeps match it.</param>
     public static RoutedShares? Of(RoutedReader reader, SearchCondition? condition, Metrics.TableCounts? counts, Action tick, CancellationToken cancellation)
@@ -43,7 +45,7 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
         var (own, all) = (layout.IndexOf(routed.Self), layout.Nodes.Length);
         foreach (var spared in layout.IsScattered ? [] : nodes.OrderBy(node => (own - layout.IndexOf(node) + all) % all).ToList())
             if (spared != routed.Self && nodes.FindAll(node => node != spared) is [_, ..] rest && Cover(rest)) nodes = rest;
-        return new RoutedShares(reader, layout, nodes, tick, cancellation) { Counts = counts };
+        return new RoutedShares(reader, layout, nodes, tick, cancellation) { Counts = counts, Place = place };
 
         bool Cover(List<NodeName> asked) => place?.IsCoveredBy(asked) == true || layout.IsCoveredBy(node => asked.Contains(node.Name));
     }
@@ -75,7 +77,7 @@ internal sealed class RoutedShares(RoutedReader reader, Layout layout, List<Node
     }
 
     /// <inheritdoc cref="Twins.AreNoneAsync"/>
-    public Task<bool> HaveNoTwinsAsync() => Twins.AreNoneAsync(_routed, layout, nodes, _started, cancellation);
+    public Task<bool> HaveNoTwinsAsync() => Twins.AreNoneAsync(_routed, layout, Place, nodes, _started, cancellation);
 
     public async Task<SharePage?[]?> AskAsync(ShareQuestion?[] questions)
     {

@@ -113,7 +113,8 @@ internal static class RoutedTally
 
         // The size of a large table is an estimate anyway.
         var isEstimate = topic == ReadAnswers.Size && count > StretchWalk.Sample * layout.Nodes.Length;
-        return isEstimate || await Twins.AreNoneAsync(routed, layout, nodes, started, cancellation).ConfigureAwait(false) ? (long)Math.Round(count)
+        return isEstimate || await Twins.AreNoneAsync(routed, layout, place, nodes, started, cancellation).ConfigureAwait(false)
+            ? (long)Math.Round(count)
             : topic == ReadAnswers.Size ? await CountKeysAsync(reader, cancellation).ConfigureAwait(false) : null;
 
         TalliedStretch Read(ReadOnlyMemory<byte> answer) => TalliedStretch.Read(topic == ReadAnswers.Sum ? reader.BodyOf(answer) : answer);

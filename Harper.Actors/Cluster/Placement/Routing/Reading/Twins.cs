@@ -11,9 +11,13 @@ namespace Harper.Actors.Routing;
 internal static class Twins
 {
     /// <summary>Whether these nodes have answered for each record once, ever since a time. A node of an earlier version cannot say so.</summary>
-    public static async Task<bool> AreNoneAsync(RoutedTable routed, Layout layout, List<NodeName> asked, double since, CancellationToken cancellation)
+    public static async Task<bool> AreNoneAsync(
+        RoutedTable routed, Layout layout, SoughtPlace? place, List<NodeName> asked, double since, CancellationToken cancellation)
     {
         if (!layout.IsScattered) return true;
+
+        // Of a hand-over within the place, only its giver may know, and that can be any node.
+        if (place is { HasOneValue: false }) asked = [.. asked.Union(layout.Nodes.Select(node => node.Name).Where(routed.IsPresent))];
         if (await AskAllAsync(default).ConfigureAwait(false) is not { } checks) return false;
 
         // A keeper that has cleared an arrival meanwhile may have dropped its twin from a node that had answered already.
