@@ -17,12 +17,8 @@ internal static class SignInComposition
     {
         var clock = node.Running.Services.Clock;
         var people = new PersonSessions(new AccessDatabase(node.Running.Databases), config.Get<string>(ConfigCatalogue.SignUpRole), clock);
-        if (config.Authentication.Oidc is not { } oidc) return new Passes(users, null, people, clock);
-        var keys = new ProviderKeys(
-            oidc.Issuer, oidc.KeysUrl, Path.Combine(RootFolder.KeysOf(config), "provider-keys.json"),
-            new OutboundPolicy(config.LoadNetworks, ConfigCatalogue.LoadNetworks.Path), loggers.CreateLogger<ProviderKeys>(), stopping);
-        await node.Running.AdoptAsync(SignInActor.Props(keys, oidc.RefreshInterval), NodePaths.SignIn).ConfigureAwait(false);
-        return new Passes(users, new ProviderTokens(oidc, keys, clock), people, clock);
+        var provider = config.Authentication.Oidc is null ? null : await ConnectAsync(config, node, loggers, stopping).ConfigureAwait(false);
+        return new Passes(users, provider, people, clock);
     }
 
     public static void AddPeople(HarperConfig config, ModuleContext node, PersonPasswords passwords)
@@ -35,5 +31,16 @@ internal static class SignInComposition
         node.Operations.Add(new PersonOperations(accounts));
         node.Paths.Add(new PeopleEndpoint(
             node.DataPort, node.Authentication, accounts, check, config.Get<TimeSpan>(ConfigCatalogue.PersonSessionLife), RootFolder.SpoolOf(config)));
+    }
+
+    /// <summary>Stands apart, so that a node without a provider loads none of its libraries.</summary>
+    private static async Task<ProviderTokens> ConnectAsync(HarperConfig config, NodeComposition node, ILoggerFactory loggers, CancellationToken stopping)
+    {
+        var oidc = config.Authentication.Oidc!;
+        var keys = new ProviderKeys(
+            oidc.Issuer, oidc.KeysUrl, Path.Combine(RootFolder.KeysOf(config), "provider-keys.json"),
+            new OutboundPolicy(config.LoadNetworks, ConfigCatalogue.LoadNetworks.Path), loggers.CreateLogger<ProviderKeys>(), stopping);
+        await node.Running.AdoptAsync(SignInActor.Props(keys, oidc.RefreshInterval), NodePaths.SignIn).ConfigureAwait(false);
+        return new ProviderTokens(oidc, keys, node.Running.Services.Clock);
     }
 }

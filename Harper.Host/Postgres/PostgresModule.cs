@@ -1,80 +1,51 @@
 using System.Net;
-using Harper.Actors.Operations.Status;
+using System.Runtime.CompilerServices;
 using Harper.Actors.Postgres;
-using Harper.Core.Configuration;
-using Harper.Core.Postgres;
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
 using Harper.Host.Composition;
 using Harper.Host.Configuration;
 using Harper.Host.Http;
 using Harper.Host.Modules;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.Extensions.Logging;
 
 namespace Harper.Host.Postgres;
 
-/// <summary>Plugs in the ports of PostgreSQL's protocol, and <c>information_schema</c> for both dialects of SQL.</summary>
+/// <summary>
+/// Plugs in the ports of PostgreSQL's protocol, and <c>information_schema</c> for both dialects of SQL. A node without such a port loads the module's library
+/// only when it needs it.
+/// </summary>
 internal sealed class PostgresModule(HarperConfig config) : INodeModule
 {
-    /// <summary>Early connections wait for it. Null: the start has failed.</summary>
-    private readonly TaskCompletionSource<PgServer?> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private PgServer? _server;
+    private readonly PostgresPorts? _ports = config.Postgres is (null, null) ? null : PortsOf(config);
 
     /// <summary>Computes the defaults and checks of declared tables, also on a node that opens no port of this protocol.</summary>
-    public static Core.Constraints.IExpressionDialect Dialect => PgExpressionDialect.Instance;
+    public static IExpressionDialect Dialect { get; } = new LateDialect();
 
     public static bool IsLoopback(EndPoint? remote) =>
         remote is IPEndPoint { Address: var address } && IPAddress.IsLoopback(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
 
-    /// <summary>A client asks for TLS within the protocol, so no listener begins with it.</summary>
-    public IEnumerable<HttpListenerOptions> Listeners(SecurityComposition security, ILoggerFactory loggers)
-    {
-        if (config.Postgres.Port is { } plain)
-            yield return Listener(ConfigCatalogue.PostgresPort, plain, connection => ServeAsync(connection, IsLoopback(connection.RemoteEndPoint), null));
-        if (config.Postgres.SecurePort is not { } secure) yield break;
-        var handshakes = new TlsListener(new TlsListenerOptions(security.Certificates.Tls, "postgres"), loggers.CreateLogger<TlsListener>());
-        yield return Listener(ConfigCatalogue.PostgresSecurePort, secure, connection =>
-            ServeAsync(connection, isPrivate: false, () => handshakes.HandleAsync(connection, secured => ServeAsync(secured, isPrivate: true, null))));
-    }
+    public IEnumerable<HttpListenerOptions> Listeners(SecurityComposition security, ILoggerFactory loggers) => _ports?.Listeners(security, loggers) ?? [];
 
     public void Register(ModuleContext node)
     {
         node.Sql.InformationSchema = static (source, host) => CatalogTable.Standard(source, host);
-        if (config.Postgres is (null, null)) return;
-        node.Status.Add(() => [new PartStatus("postgres")]);
-        node.Monitoring.AddMetrics(reading => _server?.AddTo(reading));
+        _ports?.Register(node);
     }
 
-    public void Serve(ModuleContext node)
+    public void Serve(ModuleContext node) => _ports?.Serve(node);
+
+    public Task MoveClientsAsync(bool isLeaving) => _ports?.MoveClientsAsync() ?? Task.CompletedTask;
+
+    public ValueTask DisconnectAsync() => _ports?.DisconnectAsync() ?? default;
+
+    /// <summary>Compiled into its caller, this would load the library on every node.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static PostgresPorts PortsOf(HarperConfig config) => new(config);
+
+    private sealed class LateDialect : IExpressionDialect
     {
-        if (config.Postgres is (null, null)) return;
-        var idle = TimeSpan.FromMilliseconds(Math.Clamp(config.Get<TimeSpan>(ConfigCatalogue.PostgresIdle).TotalMilliseconds, 1000, int.MaxValue));
-        _started.SetResult(_server = new PgServer(new PgParts(
-            node.Data, node.Sql, new PgLimits { Idle = idle },
-            (user, password) => new PasswordLogIn(node.Authentication, user, password).CallerAsync, () => node.Cluster.Life.WhyNoClients,
-            node.Running.AdoptAsync, node.Loggers.CreateLogger<PgServer>())));
-    }
-
-    public Task MoveClientsAsync(bool isLeaving) => _server?.MoveClientsAsync(isStopping: false) ?? Task.CompletedTask;
-
-    public ValueTask DisconnectAsync()
-    {
-        _started.TrySetResult(null);
-        return new(_server?.MoveClientsAsync(isStopping: true) ?? Task.CompletedTask);
-    }
-
-    private HttpListenerOptions Listener(ConfigKey key, ListenAddress address, ConnectionDelegate serve) =>
-        new(key.Path, address)
-        {
-            Protocol = serve,
-            MaxConnections = config.Get<long>(ConfigCatalogue.PostgresConnections),
-            OwnThreads = 0,
-            UnreadBytes = 64 << 10,
-        };
-
-    private async Task ServeAsync(ConnectionContext connection, bool isPrivate, Func<Task>? secure)
-    {
-        if (await _started.Task.ConfigureAwait(false) is { } server)
-            await server.ServeAsync(new PgSocket(connection.Transport, isPrivate, secure, connection.ConnectionClosed)).ConfigureAwait(false);
+        public IExpressions Open(DatabaseName database, DatabaseSchema schema, double now) => PgExpressionDialect.Instance.Open(database, schema, now);
     }
 }

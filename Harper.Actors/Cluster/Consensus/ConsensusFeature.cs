@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using Akka.Actor;
@@ -54,14 +55,13 @@ internal sealed class ConsensusFeature : IConsensus
 
     public IReadOnlySet<NodeName> KnownVoters => _started?.Keeper.Reach?.Voters ?? [];
 
-    public bool IsCutOff => _started?.Keeper is { } keeper
-        && (keeper is { IsVoter: true, Raft.Log.Voters: var voters } ? 2 * voters.Count(keeper.IsReachable) <= voters.Length : !keeper.HasLeader);
+    public bool IsCutOff => _started?.IsCutOff() == true;
 
-    public IEnumerable<NodeName> OlderVoters => _started?.Keeper is not { Raft.Log.Voters: var voters } keeper ? []
-        : voters.Select(voter => voter.Name).Where(name => name != keeper.Self && _isOlder.GetValueOrDefault(name, true) && keeper.IsVoter);
+    public IEnumerable<NodeName> OlderVoters =>
+        _started is { Keeper.IsVoter: true } started ? started.OtherVoters().Where(name => _isOlder.GetValueOrDefault(name, true)) : [];
 
     /// <summary>What this node tells each peer that it replicates with, which may be cut off again before the voters have greeted it.</summary>
-    public IEnumerable<string> Traits => _started?.Keeper.Raft?.Log.Seat.Weight == LogWeight.Firm ? [WireCapabilities.Seated] : [];
+    public IEnumerable<string> Traits => _started?.IsSeated() == true ? [WireCapabilities.Seated] : [];
 
     private Started Running => _started ?? Begin();
 
@@ -93,14 +93,7 @@ internal sealed class ConsensusFeature : IConsensus
         Running.Requests.AskAsync((byte)topic, request, cancellation, through);
 
     /// <summary>Why the voters would lose their majority if this node stopped now; null: they would not, or have none anyway.</summary>
-    public string? WhyNeeded()
-    {
-        if (_started?.Keeper is not { IsVoter: true, Raft.Log.Voters: var voters } keeper) return null;
-        var away = voters.Where(voter => !keeper.IsReachable(voter)).Select(voter => voter.Name).ToList();
-        return voters.Length - away.Count != (voters.Length / 2) + 1 ? null
-            : $"agreed tables and locks need {(voters.Length / 2) + 1} of {voters.Length} voters"
-                + (away.Count == 0 ? "" : $", and this node does not reach {string.Join(", ", away)}");
-    }
+    public string? WhyNeeded() => _started?.WhyNeeded();
 
     /// <summary>Called before the node stops. A leader lets running requests end and resigns, if the others can elect one without it.</summary>
     public async Task HandOverLeadAsync(CancellationToken cancellation)
@@ -153,7 +146,7 @@ internal sealed class ConsensusFeature : IConsensus
     }
 
     /// <summary>Whether the log of this node names the peer as a voter. A writer's thread asks this.</summary>
-    public bool Votes(NodeName peer) => _started?.Keeper.Raft?.Log.Voters.Any(voter => voter.Name == peer) == true;
+    public bool Votes(NodeName peer) => _started?.Votes(peer) == true;
 
     /// <summary>Notes what a peer has announced.</summary>
     public void Met(NodeName peer, ControlFrame.PeerName name)
@@ -215,5 +208,30 @@ internal sealed class ConsensusFeature : IConsensus
         }
     }
 
-    private sealed record Started(SeatKeeper Keeper, LeaderRequests Requests);
+    /// <summary>A method that names the group loads the library, even if it never gets there. So what every node asks for stands apart, here.</summary>
+    private sealed record Started(SeatKeeper Keeper, LeaderRequests Requests)
+    {
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        public bool IsCutOff() =>
+            Keeper is { IsVoter: true, Raft.Log.Voters: var voters } ? 2 * voters.Count(Keeper.IsReachable) <= voters.Length : !Keeper.HasLeader;
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        public bool IsSeated() => Keeper.Raft?.Log.Seat.Weight == LogWeight.Firm;
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        public bool Votes(NodeName peer) => Keeper.Raft?.Log.Voters.Any(voter => voter.Name == peer) == true;
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        public IEnumerable<NodeName> OtherVoters() => Keeper.Raft?.Log.Voters.Select(voter => voter.Name).Where(name => name != Keeper.Self) ?? [];
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        public string? WhyNeeded()
+        {
+            if (Keeper is not { IsVoter: true, Raft.Log.Voters: var voters }) return null;
+            var away = voters.Where(voter => !Keeper.IsReachable(voter)).Select(voter => voter.Name).ToList();
+            return voters.Length - away.Count != (voters.Length / 2) + 1 ? null
+                : $"agreed tables and locks need {(voters.Length / 2) + 1} of {voters.Length} voters"
+                    + (away.Count == 0 ? "" : $", and this node does not reach {string.Join(", ", away)}");
+        }
+    }
 }
