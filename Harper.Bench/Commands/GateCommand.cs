@@ -1,6 +1,7 @@
 using System.Globalization;
 using Harper.Bench.Measure;
 using Harper.Bench.Results;
+using Harper.Bench.Rivals;
 using Harper.Bench.Rows;
 using Harper.Bench.Systems;
 
@@ -11,12 +12,21 @@ namespace Harper.Bench.Commands;
 /// </summary>
 internal static class GateCommand
 {
-    public static readonly string[] Usual = ["dynamic-1000", "typed-1000", "single-4", RowNames.Visible, RowNames.Start, RowNames.MemoryIdle, RowNames.Memory200K, RowNames.Copy];
+    public static readonly string[] Usual =
+    [
+        "dynamic-1000", "typed-1000", "single-4", "single-64", "read-64",
+        RowNames.Visible, RowNames.Start, RowNames.MemoryIdle, RowNames.Memory200K, RowNames.Copy,
+    ];
+
+    /// <summary>The loads that the main table lacks, such as reads and many connections.</summary>
+    private static readonly RivalRow[] Further = [.. RivalRow.All.ExceptBy(RowNames.All, row => row.Name)];
 
     public static int Execute(BenchSettings settings, string before, string after, IReadOnlyList<string> names, int rounds)
     {
         if (rounds < 2) throw new BenchFailure("one round tells nothing about noise: --rounds 2 at least, 5 is usual");
         var rows = names.Count > 0 ? names : Usual;
+        string[] known = [.. RowNames.All, .. Further.Select(row => row.Name)];
+        if (rows.Except(known).FirstOrDefault() is { } unknown) throw new BenchFailure($"there is no row '{unknown}': {string.Join(", ", known)}");
         SystemUnderTest[] builds =
             [Revision.Build("before", before, settings.Folder, Console.WriteLine), Revision.Build("after", after, settings.Folder, Console.WriteLine)];
         var options = new RunOptions(settings, rows, Quick: true, rounds, OursOnly: true);
@@ -25,6 +35,7 @@ internal static class GateCommand
             foreach (var build in round % 2 == 1 ? builds : [.. builds.Reverse()])
             {
                 RunCommand.RatesOf(recorder, options, build, round, Kinds.GateRow);
+                RunFurther(recorder, options, build, round);
                 RunCommand.VolumeOf(recorder, options, build, round, Kinds.GateRow);
             }
 
@@ -40,12 +51,37 @@ internal static class GateCommand
         return movements.Any(movement => movement.Worse) || recorder.Failures > 0 ? 1 : 0;
     }
 
+    private static void RunFurther(RunRecorder recorder, RunOptions options, SystemUnderTest build, int round)
+    {
+        using var holder = new PairHolder(
+            build, options.Shared.Folder, pair => Array.ForEach(RivalRow.WarmUp, row => row.Run(new HarperContender(pair), options.Scale)));
+        foreach (var row in Further.Where(row => options.Includes(row.Name)))
+        {
+            var title = $"{build.Id}, round {round}: {row.Name}";
+            if (recorder.Log.Has(recorder.RunName, Kinds.GateRow, row.Name, build.Id, round)) recorder.Skip(title);
+            else recorder.Step(title, Kinds.GateRow, row.Name, build, round, TimeSpan.FromMinutes(6), holder.Break, add => Run(row, add));
+        }
+
+        string Run(RivalRow row, Action<Result> add)
+        {
+            var figures = row.Run(new HarperContender(holder.Pair), options.Scale);
+            add(new Result("", "", row.Name, "", 0) { Rival = figures });
+            return RivalRow.Describe(figures);
+        }
+    }
+
     private static IEnumerable<Movement> Movements(IReadOnlyList<Result> measured)
     {
         foreach (var row in RowSpec.All.Select(row => row.Name))
         {
             if (Of($"{row} replicated records/s", true, row, result => result.Throughput?.Replicated) is { } rate) yield return rate;
             if (Of($"{row} CPU of both, us/record", false, row, result => result.Throughput is { } figures ? figures.CpuA + figures.CpuB : null) is { } cpu) yield return cpu;
+        }
+
+        foreach (var row in Further.Select(row => row.Name))
+        {
+            if (Of($"{row} records/s", true, row, result => result.Rival?.PerSecond) is { } rate) yield return rate;
+            if (Of($"{row} CPU of both, us/record", false, row, result => result.Rival?.CpuMicroseconds) is { } cpu) yield return cpu;
         }
 
         if (Of("acknowledged p50, ms", false, RowNames.Visible, result => result.Others?.Acknowledged?.P50) is { } acknowledged) yield return acknowledged;

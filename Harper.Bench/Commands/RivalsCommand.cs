@@ -70,7 +70,7 @@ internal static class RivalsCommand
         {
             var figures = row.Run(contender, scale);
             add(new Result("", "", row.Name, "", 0) { Rival = figures });
-            say($"  {row.Name}: {figures.PerSecond:n0} per second, CPU {figures.CpuMicroseconds:n1} us (load {figures.CpuOfLoad:n1} us), p99 {figures.Answers.P99:n2} ms");
+            say($"  {row.Name}: {RivalRow.Describe(figures)}");
         }
     }
 

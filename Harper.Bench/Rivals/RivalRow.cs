@@ -40,6 +40,9 @@ internal sealed record RivalRow(string Name, string Title, int Batch, int Connec
 
     public string LimitName => Batch == 0 ? ExchangeCeiling.NameFor(Connections) : "rivals-" + Name;
 
+    public static string Describe(RivalFigures figures) =>
+        $"{figures.PerSecond:n0} per second, CPU {figures.CpuMicroseconds:n1} us (load {figures.CpuOfLoad:n1} us), p99 {figures.Answers.P99:n2} ms";
+
     public double Limit(string folder) => Batch switch
     {
         0 => ExchangeCeiling.Run(Connections),
