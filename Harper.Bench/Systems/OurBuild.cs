@@ -16,7 +16,8 @@ internal static class OurBuild
     {
         var program = Path.Combine(Path.GetFullPath(folder), "harper.dll");
         if (!File.Exists(program)) throw new BenchFailure($"there is no harper.dll in {folder}");
-        return new SystemUnderTest(id, FileVersionInfo.GetVersionInfo(program).ProductVersion ?? "?", ["dotnet", program]);
+        string[] command = File.Exists(Path.Combine(folder, "libcoreclr.so")) ? [Path.ChangeExtension(program, null)] : ["dotnet", program];
+        return new SystemUnderTest(id, FileVersionInfo.GetVersionInfo(program).ProductVersion ?? "?", command);
     }
 
     /// <summary>Publishes into a folder beside this program. The folder is emptied first, because files of an older version may be left in it.</summary>
