@@ -1,28 +1,32 @@
 using Harper.Actors.Residency;
+using Harper.Core.Identity;
 using Harper.Core.Reading;
-using Harper.Core.Schema;
 
 namespace Harper.Actors.Data;
 
 /// <summary>Brings each <see cref="KindCheck"/> of a statement to its verdict: in the statement's snapshot, or on the replicas of a spread table.</summary>
 internal static class KindChecks
 {
-    public static async ValueTask<List<KindCheck>> PassedAsync(
-        IReadView view, TableDefinition table, List<KindCheck> open, ReadSlices slices, CancellationToken cancellation)
+    /// <summary>The replicas of all tables are asked at once, so that a join waits for one round trip.</summary>
+    public static async ValueTask JudgeAsync(List<TableChecks> tables, Func<DatabaseName, IReadView> viewOf, ReadSlices slices, CancellationToken cancellation)
     {
-        var (passed, replicas) = (new List<KindCheck>(), table.Residency is null ? null : view as SpreadView);
-        while (open.Count > 0 && view.StoreOf(table) is { } store)
+        while (true)
         {
-            var verdicts = replicas is null ? KindCheck.Step(store, open) : await replicas.CheckAsync(table, open, cancellation).ConfigureAwait(false);
-            passed.AddRange(open.Where((_, place) => verdicts[place] == KindVerdict.Fits));
-            open = [.. open.Where((_, place) => verdicts[place] == KindVerdict.Unfinished)];
-            if (open.Count == 0) break;
+            var verdicts = await Task.WhenAll(tables.ConvertAll(each => StepAsync(viewOf(each.Database), each, cancellation))).ConfigureAwait(false);
+            for (var place = 0; place < tables.Count; place++) tables[place].Take(verdicts[place]);
+            tables = tables.FindAll(each => each.Open.Count > 0);
+            if (tables.Count == 0) return;
 
             // Another statement may have the survey, and then this one can only wait.
             slices.CheckDeadline();
             await Task.Delay(1, cancellation).ConfigureAwait(false);
         }
+    }
 
-        return passed;
+    private static async Task<KindVerdict[]> StepAsync(IReadView view, TableChecks checks, CancellationToken cancellation)
+    {
+        if (view.StoreOf(checks.Table) is not { } store) return [.. checks.Open.Select(_ => KindVerdict.Doubted)];
+        return checks.Table.Residency is not null && view is SpreadView replicas
+            ? await replicas.CheckAsync(checks.Table, checks.Open, cancellation).ConfigureAwait(false) : KindCheck.Step(store, checks.Open);
     }
 }

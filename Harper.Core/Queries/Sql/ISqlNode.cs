@@ -25,8 +25,8 @@ internal interface ISqlNode
     /// <summary>Searches with the node's own rights, since a column has the same type for a role that may only write it.</summary>
     IAsyncEnumerable<VisibleRecord> SampleAsync(DatabaseName database, TableName table, SearchQuery query);
 
-    /// <summary>The checks that all records of a table pass, also those on other nodes and those that a rule hides from the caller.</summary>
-    ValueTask<List<KindCheck>> PassedAsync(DatabaseName database, TableDefinition table, List<KindCheck> checks);
+    /// <summary>Checks all records of the tables, also those on other nodes and those that a rule hides from the caller.</summary>
+    ValueTask JudgeAsync(List<TableChecks> tables);
 
     Guid NewId();
 

@@ -78,7 +78,7 @@ internal sealed class PgExpressionDialect : IExpressionDialect
 
         public IAsyncEnumerable<VisibleRecord> SampleAsync(DatabaseName database, TableName table, SearchQuery query) => throw Unavailable();
 
-        public ValueTask<List<KindCheck>> PassedAsync(DatabaseName database, TableDefinition table, List<KindCheck> checks) => throw Unavailable();
+        public ValueTask JudgeAsync(List<TableChecks> tables) => throw Unavailable();
 
         public Task SleepAsync(double seconds) => throw Unavailable();
 

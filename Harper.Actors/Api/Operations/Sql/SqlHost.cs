@@ -109,8 +109,7 @@ internal sealed class SqlHost(DataSession session, SqlSettings settings, Watched
         while (await records.MoveNextAsync().ConfigureAwait(false)) yield return records.Current;
     }
 
-    public ValueTask<List<KindCheck>> PassedAsync(DatabaseName database, Core.Schema.TableDefinition table, List<KindCheck> checks) =>
-        KindChecks.PassedAsync(Scope.ViewWithHiddenRows(database), table, checks, _slices, _cancellation);
+    public ValueTask JudgeAsync(List<TableChecks> tables) => KindChecks.JudgeAsync(tables, Scope.ViewWithHiddenRows, _slices, _cancellation);
 
     public Guid NewId() => Guid.NewGuid();
 

@@ -1,5 +1,4 @@
 using Harper.Actors.Routing;
-using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Reading;
 using Harper.Core.Residency;
@@ -7,20 +6,14 @@ using Harper.Core.Routing;
 
 namespace Harper.Actors.Residency;
 
-/// <summary>Lets nodes that together have every record judge their own rows by a <see cref="KindCheck"/>. The worst verdict counts.</summary>
+/// <summary>Lets every node that a search may ask judge its own rows by a <see cref="KindCheck"/>. The worst verdict counts.</summary>
 internal static class ReplicaKinds
 {
     public static async Task<KindVerdict[]> AskAsync(RoutedReader reader, List<KindCheck> checks, CancellationToken cancellation)
     {
         var (routed, question) = (reader.Routed, KindCheck.Write(checks));
-
-        // While the table is calm, the few nodes that a scan asks have every record.
-        var shares = RoutedShares.Of(reader, condition: null, counts: null, static () => { }, cancellation);
-        var asked = await AskAllAsync(shares?.Nodes ?? []).ConfigureAwait(false);
-        if (shares is not null && Array.TrueForAll(asked, each => each.Answer is { } answer && RoutedReads.IsCalm(answer.Header, shares.Layout)))
-            return Worst([.. asked.Select(each => each.Answer!.Body.ToArray())], checks);
-
-        asked = [.. asked, .. await AskAllAsync(routed.Members.Where(routed.IsPresent).Except(shares?.Nodes ?? [])).ConfigureAwait(false)];
+        var asked = await Task.WhenAll(routed.Members.Where(routed.IsPresent).Select(node =>
+            routed.AskAsync(node, ReadAnswers.Kinds, question, RowBorrowing.Patience, cancellation, reader.WithOwnWrites(node)))).ConfigureAwait(false);
         var answers = asked.Select(each => each.Answer).OfType<RoutedAnswer>().Where(answer => answer.Header.HasReached).ToList();
 
         // A search also asks nodes of an earlier version, and in the end those that seem to be away, unless it names its place.
@@ -28,9 +21,6 @@ internal static class ReplicaKinds
         var verdicts = Worst(hasEarlier ? [] : answers.ConvertAll(answer => answer.Body.ToArray()), checks);
         if (answers.Count == routed.Members.Length || Completeness.OfTable([.. answers.Select(answer => answer.Header)], areAll: false)) return verdicts;
         return [.. checks.Select((check, place) => check.Attribute == reader.Table.Residency!.Rule.By ? verdicts[place] : KindVerdict.Doubted)];
-
-        Task<(RoutedAnswer? Answer, string? Failure)[]> AskAllAsync(IEnumerable<NodeName> nodes) => Task.WhenAll(nodes.Select(node =>
-            routed.AskAsync(node, ReadAnswers.Kinds, question, RowBorrowing.Patience, cancellation, reader.WithOwnWrites(node))));
     }
 
     /// <summary>For a table that is not routed. No node of ours has the values of a referral.</summary>

@@ -25,7 +25,8 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
     private readonly DateTimeOffset _now = asking.Context.Host.Now;
     private readonly long? _commits = table.Commits;
 
-    public async ValueTask JudgeAsync(PgStatement statement)
+    /// <returns>What the surveys have yet to say; null: nothing.</returns>
+    public async ValueTask<TableChecks?> JudgeAsync(PgStatement statement)
     {
         var tested = TestedBy(statement).Select(name => name.Value).ToHashSet(StringComparer.OrdinalIgnoreCase);
         var summary = SummaryIn(statement, tested);
@@ -60,7 +61,7 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
             if (column.Guard is not null && (found?.Sorts is null || found.Commits != _commits)) unproven.Add(column);
         }
 
-        if (unproven.Count > 0) await DoubtMixturesAsync(unproven).ConfigureAwait(false);
+        return unproven.Count > 0 ? MixturesIn(unproven) : null;
 
         // The finding would scan a large table, of which the statement itself may read little.
         bool WouldWait(PgColumn column) =>
@@ -68,11 +69,15 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
     }
 
     /// <summary>A guard sees only the rows that are taken. That does for a fraction, which compares rightly, but not for a text among numbers.</summary>
-    private async Task DoubtMixturesAsync(List<PgColumn> columns)
+    private TableChecks MixturesIn(List<PgColumn> columns)
     {
-        var checks = columns.ConvertAll(column => new KindCheck(column.Name, column.ForeignKinds));
-        var passed = await asking.Context.Host.Node.PassedAsync(table.Database, table.Definition, checks).ConfigureAwait(false);
-        foreach (var column in columns.Where((_, place) => !passed.Contains(checks[place]))) (column.IsDoubted, column.Guard) = (true, null);
+        return new(table.Database, table.Definition, columns.ConvertAll(column => new KindCheck(column.Name, column.ForeignKinds)), Doubt);
+
+        void Doubt(string name)
+        {
+            var column = columns.Find(each => each.Name == name)!;
+            (column.IsDoubted, column.Guard) = (true, null);
+        }
     }
 
     private static AcceptedValues AcceptedBy(PgColumn column)

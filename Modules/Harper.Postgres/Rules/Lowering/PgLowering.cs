@@ -53,6 +53,7 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
     {
         for (var place = 0; place < types.Length; place++) types[place] = PgColumnTypes.Resolved(types[place], context.Catalog);
         var relations = ViewLowering.RelationsOf(statement, context.Catalog);
+        List<Reading.TableChecks>? unproven = null;
         foreach (var (place, (relation, reader)) in relations.Index())
         {
             if (relation is not PgTable table || relations.FindIndex(one => one.Relation == table && ReferenceEquals(one.Reader, reader)) < place) continue;
@@ -62,10 +63,12 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
                 throw PgError.Of("42501", $"query would be affected by row-level security policy for table \"{table.Name}\"");
             await table.SampleAsync(context.Pending).ConfigureAwait(false);
             if (values is not null && table.IsReadable && !table.Columns.TrueForAll(column => column.IsTrusted)
-                && (!table.IsWhollySampled || table.Columns.Exists(column => column.IsComputed)))
-                await new ColumnFit(table, new PgLowering(context, NewRun(null), [], [])).JudgeAsync(reader).ConfigureAwait(false);
+                && (!table.IsWhollySampled || table.Columns.Exists(column => column.IsComputed))
+                && await new ColumnFit(table, new PgLowering(context, NewRun(null), [], [])).JudgeAsync(reader).ConfigureAwait(false) is { } checks)
+                (unproven ??= []).Add(checks);
         }
 
+        if (unproven is not null) await context.Host.Node.JudgeAsync(unproven).ConfigureAwait(false);
         var run = NewRun(statement is PgStatement.Explain { IsAnalyzed: true } ? new StepNotes() : null);
         run.Hold(statement.Bytes);
         var lowering = new PgLowering(context, run, types, values) { OnlySets = SetsAlone(statement) };
