@@ -40,7 +40,9 @@ public interface IReadView : IDisposable
     /// </summary>
     IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false);
 
-    /// <summary>The keys of the rows that this node keeps only until their holders have them. No index and no scan of records shows these.</summary>
+    /// <summary>
+    /// The keys of the rows that this node keeps only until their holders have them: as of now, and not of the snapshot. No index and no scan shows these.
+    /// </summary>
     internal IEnumerable<RecordKey> PassingKeys(TableDefinition table) => [];
 
     /// <summary>The table's entries and counts; null: the view must see every record that a search passes over.</summary>

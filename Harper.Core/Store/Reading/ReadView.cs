@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Harper.Core.Commit;
 using Harper.Core.Keys;
 using Harper.Core.Records;
-using Harper.Core.Routing;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
@@ -66,7 +65,7 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
     }
 
     public IEnumerable<RecordKey> PassingKeys(TableDefinition table) =>
-        PassingIndex.Read(() => snapshot.Cursor(Family.Index), table.Id, after: 0).Select(entry => entry.Key);
+        state.ById.TryGetValue(table.Id, out var known) ? known.Keeping.Passing.Keys(() => state.Store.Cursor(Family.Index), table.Id, statistics.Commits) : [];
 
     public HeldStretch ReadHeld(ReadOnlyMemory<byte> after, long maxBytes)
     {

@@ -148,7 +148,9 @@ internal sealed class IndexWriting
         var (before, after) = (PassingIndex.VersionOf(row.Stored), PassingIndex.VersionOf(row.Current));
         if (before == after) return;
         if (before is { } gone) AddTimed(row, PassingIndex.Attribute, gone, true, PassingIndex.SpaceOf(row.Table.Id));
-        if (after is { } next) AddTimed(row, PassingIndex.Attribute, next, false, PassingIndex.SpaceOf(row.Table.Id));
+        if (after is not { } next) return;
+        AddTimed(row, PassingIndex.Attribute, next, false, PassingIndex.SpaceOf(row.Table.Id));
+        row.Table.Keeping.Passing.Lower(next, row.Table.ChangedIn);
     }
 
     private void Move(PendingRow row, ushort attribute, double? before, double? after)

@@ -29,6 +29,8 @@ internal sealed class KeeperNotes
 
     public Arrivals Arrivals { get; } = new();
 
+    public PassingFloor Passing { get; } = new();
+
     public DecidingLists Lists { get; } = new();
 
     public Commit.ReplacedRows Replaced { get; } = new();
