@@ -19,6 +19,9 @@ internal sealed class ColumnBinder
     /// <summary>The whole value or condition that is being bound, as it was written.</summary>
     private Expression? _clause;
 
+    /// <summary>The sub-selects outside of ON. A dialect may put one into several places, such as the sum and the count of a mean, and it runs once.</summary>
+    private Dictionary<Call, Call>? _boundQueries;
+
     /// <summary>For values that name no table.</summary>
     public ColumnBinder(SqlRun run) : this([], new SelectScope(new StatementState(run))) { }
 
@@ -169,9 +172,12 @@ internal sealed class ColumnBinder
 
     private Call Bind(Call written, SubQuery query, List<SelectItem>? aliases, int? visible)
     {
+        var bound = visible is null ? _boundQueries ??= new(ReferenceEqualityComparer.Instance) : null;
+        if (bound?.GetValueOrDefault(written) is { } known) return known;
         var compared = Array.ConvertAll(written.Arguments, value => Bind(value, aliases, visible));
         var call = SubSelect.Bind(written.At, query, compared, this, visible ?? Tables.Length);
         if (IsWrite || !SubSelect.IsNeededFor(call)) Array.ForEach(written.Arguments, value => CheckWords(value, aliases));
+        bound?.Add(written, call);
         return call;
     }
 
