@@ -7,7 +7,8 @@ namespace Harper.Core.Sql.Planning;
 /// <param name="NeedsOrder">Rows that are joined in another order than the written one must be sorted back.</param>
 /// <param name="Leader">If this table is read first, the reading ends after <paramref name="Wanted"/> joined rows.</param>
 /// <param name="MayEndEarly">The reader may stop after any row.</param>
-internal readonly record struct JoinWish(bool NeedsOrder, int? Leader, long Wanted, bool MayEndEarly);
+/// <param name="StaysAsWritten">No other order of the tables is allowed.</param>
+internal readonly record struct JoinWish(bool NeedsOrder, int? Leader, long Wanted, bool MayEndEarly, bool StaysAsWritten = false);
 
 /// <param name="Rows">How many the join is expected to give.</param>
 /// <param name="Lookup">The equality by which partners are searched; null: the table is read once.</param>
@@ -61,7 +62,7 @@ internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinCond
         var least = CostOf(best) * Margin;
         // An inner join owns only conditions that must stay where they were written.
         var isFixed = conditions.IsFixed || conditions.Joining.Exists(condition => condition.Owner is { } owner && conditions.Kinds[owner] == JoinKind.Inner);
-        if (isFixed || !Threshold.CostForJoinOrder.IsReached(least, JoinCosts.Slight)) return best;
+        if (isFixed || wish.StaysAsWritten || !Threshold.CostForJoinOrder.IsReached(least, JoinCosts.Slight)) return best;
         var firsts = Enumerable.Range(0, tables.Length).Where(table => conditions.Kinds[table] == JoinKind.Inner);
         foreach (var first in firsts.OrderBy(table => table == wish.Leader ? 0 : sizes[table].Rows).Take(MaxFirsts)
             .Union(firsts.OrderByDescending(table => sizes[table].Rows).Take(large is null ? 0 : 2)))

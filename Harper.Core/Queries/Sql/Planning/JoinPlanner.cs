@@ -42,8 +42,9 @@ internal sealed class JoinPlanner
     {
         var known = _formulas.Run.Sizes;
 
-        // The joins of large tables gather their left rows, which would take locks that a LIMIT spares.
-        var isLarge = TableSizes.IsLarge(_tables.Max(known.Weight)) && !(_formulas.Run.TakesLocks && Array.Exists(_tables, table => table.Rows is not null));
+        // Gathering the left rows, or sorting them back into their order, would take locks that a LIMIT spares.
+        wish = wish with { StaysAsWritten = _formulas.Run.TakesLocks && Array.Exists(_tables, table => table.Rows is not null) };
+        var isLarge = TableSizes.IsLarge(_tables.Max(known.Weight)) && !wish.StaysAsWritten;
         var sizes = Array.ConvertAll(Alone, table => known.Of(table, samples: isLarge));
         var (order, joined) = (new JoinOrder(_tables, sizes, Conditions, wish, isLarge ? known : null), 0UL);
         return [.. order.Choose().Select(step =>

@@ -27,6 +27,9 @@ internal sealed record SelectPlan(
     /// <summary>The rows come in the order of the first term of <see cref="Sort"/>.</summary>
     public bool IsSortedByFirst { get; init; }
 
+    /// <summary>The sort comes before <see cref="AfterJoins"/>, whose conditions take locks that a LIMIT must spare.</summary>
+    public bool SortsEarly { get; init; }
+
     /// <summary>Fills a row with the joined rows that were read before, in a plan without tables; null: such a plan has one row.</summary>
     public Func<Cell[], IEnumerable<Task?>>? Matched { get; init; }
 

@@ -43,6 +43,8 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
         {
             KeySlots = keySlots,
             IsSortedByFirst = joined?.IsSortedByFirst ?? false,
+            SortsEarly = run.TakesLocks && select is { AfterJoins: not null, IsGrouped: false, Distinct: false, HasWindows: false } && tables.Length > 0
+                && order.TrueForAll(term => Kinds.Forms.FieldIn(term.Value) is not null),
             AfterJoins = select.AfterJoins,
             Leading = select is { Ranked: { } ranked, IsGrouped: false } ? Windows.LeadingRows.Of(ranked, _ofRows) : null,
             AfterGroups = afterGroups,

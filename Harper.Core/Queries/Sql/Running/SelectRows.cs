@@ -18,6 +18,9 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
     /// <summary>Begins with the columns of the answer.</summary>
     public Cell[] Answer { get; } = new Cell[plan.Values.Length + 1];
 
+    /// <summary>The slots that the joins fill for later steps.</summary>
+    private IEnumerable<int> Carried => plan.Tables.SelectMany(table => table.Carried ?? [.. table.Table.Slots.Values]);
+
     public static async IAsyncEnumerable<object?[]> Of(SelectPlan plan, SqlRun run)
     {
         while (plan.Final is { } final) plan = await final().ConfigureAwait(false);
@@ -64,8 +67,8 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
         rows = Projected(rows);
         if (plan.Distinct) rows = Noted(new GroupedRows([.. plan.Names.Select((_, column) => KeyOf(column))], [], Answer, run).Of(rows), "distinct");
         var wanted = plan.Offset + plan.Limit;
-        if (plan.IsSortedByFirst && wanted is { } enough) rows = UpToTies(rows, enough);
-        if (plan.Sort.Length > 0)
+        if (plan is { IsSortedByFirst: true, SortsEarly: false } && wanted is { } enough) rows = UpToTies(rows, enough);
+        if (plan is { Sort.Length: > 0, SortsEarly: false })
             rows = Noted(new CellSorter(RowSorter.TermsFirst(plan.Values.Length, plan.Sort.Length), plan.Sort, wanted, run).Of(rows, Answer), "sort");
         if (plan is not { Limit: null, Offset: 0 }) rows = Noted(Page(rows, plan.Offset, plan.Limit ?? long.MaxValue), "limit");
         return plan.AfterPage is not { } afterPage ? rows
@@ -140,14 +143,33 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
         };
         if (plan.Filter is not null) rows = Noted(rows.Where(plan.Filter, _row), "filter");
         if (plan.KeySlots.Length > 0)
-        {
-            var slots = plan.KeySlots.Union(plan.Tables.SelectMany(table => table.Carried ?? [.. table.Table.Slots.Values])).ToArray();
-            rows = Noted(new CellSorter(slots, new Direction[plan.KeySlots.Length], keep: null, run).Of(rows, _row), "keys");
-        }
+            rows = Noted(new CellSorter([.. plan.KeySlots.Union(Carried)], new Direction[plan.KeySlots.Length], keep: null, run).Of(rows, _row), "keys");
+        if (plan is { Sort.Length: > 0, SortsEarly: true }) rows = Noted(SortedEarly(rows, _row), "sort");
         if (plan.AfterJoins is { } afterJoins) rows = Through(afterJoins, rows);
         if (plan.Groups is not { } groups) return rows;
         grouped = new GroupedRows(RowFormula.CellsOf(groups.Key), groups.Aggregates, _row, run) { AnyOrder = groups.AnyOrder, Shown = groups.Shown };
         return Noted(grouped.Of(rows).Where(groups.Having, _row), "group");
+    }
+
+    /// <inheritdoc cref="SelectPlan.SortsEarly"/>
+    private IEnumerable<Task?> SortedEarly(IEnumerable<Task?> rows, Cell[] row)
+    {
+        var terms = RowFormula.CellsOf(plan.Values[^plan.Sort.Length..]);
+        var withTerms = new Cell[row.Length + terms.Length];
+        var sorter = new CellSorter([.. Enumerable.Range(row.Length, terms.Length), .. Carried], plan.Sort, keep: null, run);
+        foreach (var wait in sorter.Of(rows.Select(AddTerms), withTerms))
+        {
+            if (wait is null) Array.Copy(withTerms, row, row.Length);
+            yield return wait;
+        }
+
+        Task? AddTerms(Task? wait)
+        {
+            if (wait is not null) return wait;
+            row.CopyTo(withTerms, 0);
+            for (var term = 0; term < terms.Length; term++) withTerms[row.Length + term] = terms[term].Of(row);
+            return null;
+        }
     }
 
     private IEnumerable<Task?> Counted(TablePlan table, GroupPlan counts, Cell[] row)
