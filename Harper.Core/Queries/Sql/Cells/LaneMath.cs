@@ -13,7 +13,7 @@ internal static class LaneMath
     {
         var lane = block.NewLane(CellKind.Number);
         Span<Vector<double>> one = block.Vectors(left), other = block.Vectors(right), into = block.Vectors(lane);
-        for (var row = 0; sign == '%' && row < block.Count; row++) lane.Values[row] = left.Values[row] % right.Values[row];
+        for (var row = 0; sign == '%' && row < block.Count; row++) lane.Values[row] = Remainder(left.Values[row], right.Values[row]);
         for (var at = 0; at < into.Length; at++)
         {
             var (a, b) = (one[at], other[at]);
@@ -97,4 +97,7 @@ internal static class LaneMath
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Span<Vector<double>> Vectors(this RowBlock block, NumberLane lane) =>
         MemoryMarshal.Cast<double, Vector<double>>(lane.Values.AsSpan(0, block.Count + Vector<double>.Count - 1));
+
+    /// <summary>The test for a fraction is common, and the general remainder is a slow call.</summary>
+    private static double Remainder(double value, double divisor) => divisor == 1 ? value - Math.Truncate(value) : value % divisor;
 }

@@ -55,6 +55,13 @@ internal sealed class RowBlock(int width, SqlRun? run)
 
     public Lane this[int slot] => _lanes[slot] ??= Read(slot);
 
+    /// <summary>The number of each row in the table that the block began with. It counts as the reading of a column.</summary>
+    public ReadOnlySpan<int> ScannedRows()
+    {
+        Work += Count;
+        return _rows[0].AsSpan(0, Count);
+    }
+
     /// <summary>For work that only the thread of the statement may do. On another thread it gives up the block.</summary>
     public SqlRun NeedRun() => Run ?? throw new BlockLeftException();
 

@@ -13,7 +13,8 @@ internal static class InnerSteps
     public static (BoundSelect Select, IEnumerable<object?[]> Steps) Lift(BoundSelect select)
     {
         var binder = select.Binder;
-        var ahead = select.IsProbed || select.Limit < RowsAhead.Few ? RowsAhead.Few : RowsAhead.Usual;
+        var ahead = select.IsProbed || select.Limit < RowsAhead.Few ? RowsAhead.Few
+            : select.Limit is null ? RowsAhead.WorthOf(binder.Scope.State.Tables) : RowsAhead.Usual;
         var (joined, grouped, shown) = (new ComputedSlots(binder, ahead), new ComputedSlots(binder, ahead), new ComputedSlots(binder, ahead));
         var page = new PageValues(select);
         var windows = new WindowSteps(binder, grouped);

@@ -24,7 +24,7 @@ internal sealed class OuterMatching
 
     /// <summary>The keys of the batch at hand, and how many runs it has served.</summary>
     private HashSet<object?> _keys = [];
-    private int _served = RowsAhead.Usual / RowsAhead.Growth;
+    private int _served;
 
     /// <summary>What runs and batches may still cost, in records, before the tables are read for all keys; null: there was no run.</summary>
     private double? _credit;
@@ -37,6 +37,7 @@ internal sealed class OuterMatching
     {
         (_select, _state, _ties) = (select, select.Binder.Scope.State, new OuterTies(select));
         var tables = select.Binder.Tables;
+        _served = RowsAhead.WorthOf(tables) / RowsAhead.Growth;
         var column = _ties.Searched ?? _ties.Equal.Select(pair => pair.Inner).OfType<Field>().FirstOrDefault();
         _part = column is null || tables[column.Table].Source.Join != JoinKind.Inner
             || Array.Exists(tables, table => table.Rows is not null || table.Source.Join.HasFlag(JoinKind.Right))

@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Harper.Core.Operations;
+using Harper.Core.Search;
 using Harper.Core.Sql.Planning;
 
 namespace Harper.Core.Sql.Nesting;
@@ -8,6 +9,10 @@ namespace Harper.Core.Sql.Nesting;
 internal static class RowsAhead
 {
     public const int Growth = 8, Few = 8, Usual = 64, Most = 16_384;
+
+    /// <summary>How many rows a first round over these tables is worth. Asking other nodes costs as much as thousands of rows.</summary>
+    public static int WorthOf(IEnumerable<BoundTable> tables) =>
+        tables.Aggregate(Usual, (most, table) => Math.Max(most, ReadRules.Of(table.Definition).RecordsPerRun / 2));
 
     /// <summary>The same rows. A mistake in reading them is raised only once the reader has come as far.</summary>
     /// <param name="first">How many wait in the first round.</param>

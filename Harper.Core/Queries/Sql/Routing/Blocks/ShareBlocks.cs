@@ -26,6 +26,9 @@ internal sealed class ShareBlocks(ShareQuestion question, IBlockCursor cursor, L
     private ScannedLanes? _lanes;
     private int _blocks;
 
+    /// <summary>What <see cref="Judge"/> says of each list of the current block's holders.</summary>
+    private double[] _verdicts = [];
+
     /// <summary>Those of the statement, and then <see cref="KeySlot"/> and <see cref="RowSlot"/>.</summary>
     public int[] Slots { get; } = SlotsOf(question.Statement);
 
@@ -54,10 +57,9 @@ internal sealed class ShareBlocks(ShareQuestion question, IBlockCursor cursor, L
     public BlockFlow Flow()
     {
         var flow = new BlockFlow(Next, RowSlot + 1, run) { ReadsStore = () => true };
-        flow.Add(Own);
-        flow.Where(
-            question.Statement.Filter is { } filter ? RowFormula.Of(filter, new Formulas(run)) : null,
-            [.. question.Sieves.Select(sieve => new KeySieve(new Field(0, 0, sieve.Slot, "", null), sieve.Keys))]);
+        var condition = question.Statement.Filter is { } filter ? RowFormula.Of(filter, new Formulas(run)) : null;
+        flow.Add(Vouched);
+        flow.Add(new BlockFilter(condition, question.Sieves.Select(sieve => new KeySieve(new Field(0, 0, sieve.Slot, "", null), sieve.Keys)), Own).Of);
         return flow;
     }
 
@@ -86,18 +88,32 @@ internal sealed class ShareBlocks(ShareQuestion question, IBlockCursor cursor, L
         return (this, block.Rows);
     }
 
-    /// <summary>The blocks of the first run and the last block may reach beyond the keys of the question.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private IEnumerable<RowBlock?> Own(RowBlock block)
+    /// <summary>
+    /// Drops the rows that no condition may see: those that are not whole, and those beyond the keys of the question. Most blocks have neither, and there
+    /// <see cref="Own"/> can wait for the tests that drop more.
+    /// </summary>
+    private IEnumerable<RowBlock?> Vouched(RowBlock block)
     {
-        var (first, end) = (PlaceOf(question.From), question.To is { } to ? PlaceOf(to) : block.Count);
-        var (verdicts, places, truths) = (Array.ConvertAll(Holders.Lists, Judge), Holders.Places, block.NewLane(CellKind.Truth));
+        var (first, end) = (question.From is [] ? 0 : PlaceOf(question.From), question.To is { } to ? PlaceOf(to) : block.Count);
+        _verdicts = Array.ConvertAll(Holders.Lists, Judge);
+        if (end - first == block.Count && !_verdicts.AsSpan().Contains(Doubtful) && Array.TrueForAll(Holders.Lists, list => list.IsWhole)) return [block];
+        var truths = Own(block);
         var values = truths.Values.AsSpan(0, block.Count);
-        values.Clear();
-        for (var row = first; row < end; row++) values[row] = verdicts[places[row]];
-        if (verdicts.AsSpan().Contains(Doubtful) && values.Contains(Doubtful)) throw HolderHost.Refusal();
+        values[..first].Clear();
+        values[end..].Clear();
+        if (values.Contains(Doubtful)) throw HolderHost.Refusal();
         block.Keep(truths);
         return [block];
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private NumberLane Own(RowBlock block)
+    {
+        var (verdicts, places, truths) = (_verdicts, Holders.Places, block.NewLane(CellKind.Truth));
+        var rows = block.ScannedRows();
+        var values = truths.Values.AsSpan(0, rows.Length);
+        for (var row = 0; row < rows.Length; row++) values[row] = verdicts[places[rows[row]]];
+        return truths;
     }
 
     /// <summary>1: this node sends such rows. In a scattered table a row on a node that is no holder may be the only one of its record.</summary>

@@ -7,7 +7,8 @@ namespace Harper.Core.Sql.Running;
 /// Drops the rows of a block that fail a condition or lack a key. It learns which test drops most for the least work, and takes that first. No test of a whole
 /// block can fail with an error, so their order changes nothing else.
 /// </summary>
-internal sealed class BlockFilter(RowFormula? condition, IEnumerable<KeySieve> sieves)
+/// <param name="further">Tests that are no part of the statement.</param>
+internal sealed class BlockFilter(RowFormula? condition, IEnumerable<KeySieve> sieves, params Func<RowBlock, NumberLane>[] further)
 {
     private const int BlocksOfRound = 16;
 
@@ -15,6 +16,7 @@ internal sealed class BlockFilter(RowFormula? condition, IEnumerable<KeySieve> s
     private Test[] _tests =
     [
         .. sieves.Select(sieve => new Test(block => sieve.Keys.Test(block[sieve.Field.Slot], block), isNeeded: false)),
+        .. further.Select(test => new Test(test, isNeeded: true)),
         .. from part in condition?.Operators <= RowFormula.MostOperators ? CellCondition.Junction.Split(condition.Cells) : []
            select new Test(part.Test, isNeeded: true),
     ];
