@@ -42,6 +42,25 @@ public sealed class JoinTrafficSpecs(JoinTrafficSpecs.Trade trade) : IClassFixtu
         await UntilPlanAsync(sql, words);
     }
 
+    [Theory]
+    [InlineData("EXPLAIN")]
+    [InlineData("EXPLAIN ANALYZE")]
+    public async Task A_plan_should_not_name_the_replicas_for_work_that_a_search_of_few_records_leaves_here(string explain)
+    {
+        var plan = await Cluster[0].CallAsync(RoutedKennel.Statement($"{explain} SELECT SUM(town) FROM bill WHERE id < 9 AND CAST(buyer AS TEXT) = '2'"));
+        Assert.EndsWith("filtered on the replicas and here", plan[0].GetProperty("how").GetString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_sub_select_for_hundreds_of_rows_should_ask_for_them_in_one_batch()
+    {
+        var answer = await WithinAsync(
+            "SELECT (SELECT b.id FROM bill b WHERE b.buyer = k.id * 20 + o.id ORDER BY b.town, b.id LIMIT 1) AS id FROM kind k CROSS JOIN kind o",
+            questions: 1, bytes: 20_000);
+        var expected = Enumerable.Range(0, Kinds * Kinds).Select(buyer => Enumerable.Range(2 * buyer, 2).MinBy(id => id % 3));
+        Assert.Equal(expected, answer.EnumerateArray().Select(row => row.GetProperty("id").GetInt32()));
+    }
+
     [Fact]
     public async Task A_partner_that_lies_here_should_cost_no_question()
     {

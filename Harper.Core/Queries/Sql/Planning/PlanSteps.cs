@@ -45,7 +45,7 @@ internal static class PlanSteps
             yield return keys == 0 ? Step("group", $"all rows into one{merged}", 1) : Step("group", $"by hash{merged}", rows / 10);
         foreach (var step in plan.InnerSteps) yield return step;
         if (plan.Distinct) yield return Step("distinct", "by hash", rows / 10);
-        var wanted = plan.Offset + plan.Limit;
+        var wanted = plan.SortsEarly ? null : plan.Offset + plan.Limit;
         if (plan.Sort.Length > 0) yield return Step("sort", wanted is null ? "all rows" : $"keeping the first {wanted}", Math.Min(rows, wanted ?? rows));
         if (plan.Limit is not null || plan.Offset > 0)
             yield return Step("limit", $"skip {plan.Offset}, take {plan.Limit?.ToString() ?? "all"}", Math.Clamp(rows - plan.Offset, 0, plan.Limit ?? rows));
@@ -58,7 +58,7 @@ internal static class PlanSteps
     {
         var (source, definition) = table.Table;
         var search = table.Table.Rows is not null ? "its rows" : PlanText.Of(table.Run.Host.Scope, source.Database, definition, table.Query);
-        search += Sharing.PlacedSteps.OfReading(plan, table);
+        search += Sharing.PlacedSteps.OfReading(plan, table, note?.IsInBlocks);
         if (place == 0) return search;
         var once = $"{search}, {(table.LeftKey.Length > 0 ? "matched by hash" : "compared with every row")}";
         if (table.TakesFirst) once += " up to the first partner";

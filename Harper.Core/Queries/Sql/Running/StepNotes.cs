@@ -14,6 +14,9 @@ internal sealed class StepNote
 
     /// <summary>The holders have joined and grouped the rows, as the plan had hoped.</summary>
     public bool IsOfHolders { get; set; }
+
+    /// <summary>The holders of the table were asked for blocks.</summary>
+    public bool IsInBlocks { get; set; }
 }
 
 /// <summary>The figures of EXPLAIN ANALYZE. A step is named by a part of its plan, or by the plan and a word.</summary>

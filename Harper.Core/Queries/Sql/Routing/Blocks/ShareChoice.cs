@@ -22,9 +22,9 @@ internal static class ShareChoice
     /// <param name="statement">Is asked only if blocks pay.</param>
     public static (IShareReader Reader, ShareQuestion Question)? Of(TablePlan table, KeySieve[] sieves, bool inOrder, Func<StatementPart?> statement)
     {
-        if (table.Table is not { Rows: null, Definition.IsRouted: true, Slots.Count: <= ShareQuestion.MostColumns, Source: var source }) return null;
-        if (RangeOf(table, sieves, inOrder) is not var (range, sought) || statement() is not { } part) return null;
-        if (table.Run.Host.SharesOf(source.Database, source.Table, table.Query) is not { } reader) return null;
+        if (RangeOf(table, sieves, inOrder, runs: true) is not var (range, sought) || statement() is not { } part) return null;
+        if (ReaderOf(table) is not { } reader) return null;
+        table.Run.Notes?.Of(table).IsInBlocks = true;
         var (rows, room) = (Stretch.OfRows(0, range), MostSieveBytes);
         return (reader, new ShareQuestion(part)
         {
@@ -37,8 +37,15 @@ internal static class ShareChoice
         bool Fits(KeySieve sieve) => part.Reads(sieve.Field.Slot) && sieve.Keys.Written is { } bytes && (room -= bytes.Length) >= 0;
     }
 
-    private static (IndexRange Range, SoughtKeys? Sought)? RangeOf(TablePlan table, KeySieve[] sieves, bool inOrder)
+    /// <summary>Whether <see cref="Of"/> would choose blocks now. The keys that a join will bring are not known yet.</summary>
+    public static bool IsExpected(TablePlan table, bool inOrder) =>
+        RangeOf(table, table.Sieves, inOrder, runs: false) is not null && ReaderOf(table) is not null;
+
+    private static IShareReader? ReaderOf(TablePlan table) => table.Run.Host.SharesOf(table.Table.Source.Database, table.Table.Source.Table, table.Query);
+
+    private static (IndexRange Range, SoughtKeys? Sought)? RangeOf(TablePlan table, KeySieve[] sieves, bool inOrder, bool runs)
     {
+        if (table.Table is not { Rows: null, Definition.IsRouted: true, Slots.Count: <= ShareQuestion.MostColumns }) return null;
         var (query, (source, definition)) = (table.Query, table.Table);
         if (query is not { Limit: null, Offset: 0, Near: null, Reverse: false, Preferred: null, Sort: [] or [{ IsKey: true, Descending: false }] }) return null;
         var path = SearchPlanner.Plan(definition, query).Path;
@@ -62,7 +69,7 @@ internal static class ShareChoice
         if (isDearer || Threshold.JoinsPassedOver.Detours(1) > 0) return (range, null);
 
         // The columns that are kept here stand for those of all holders.
-        store.State.Columns.Spend(cost * store.Rows / records / PassedRows, store.Rows);
+        if (runs) store.State.Columns.Spend(cost * store.Rows / records / PassedRows, store.Rows);
         return sought?.Keys() is { } keys ? (range, keys) : sought is not null || mustScan ? (range, null) : null;
     }
 }
