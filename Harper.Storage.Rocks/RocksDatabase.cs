@@ -8,6 +8,9 @@ namespace Harper.Storage.Rocks;
 /// </summary>
 internal sealed unsafe class RocksDatabase : IDisposable
 {
+    /// <summary>Smaller write buffers are replayed in no time, and are not worth a file each.</summary>
+    private const long ReplayedBytes = 4 << 20;
+
     private readonly IntPtr[] _all;
     private readonly Lock _compacting = new();
     private int _compactions;
@@ -52,6 +55,20 @@ internal sealed unsafe class RocksDatabase : IDisposable
         var options = new FlushOptions().SetWaitForFlush(wait);
         foreach (var family in Families) Native.Instance.rocksdb_flush_cf(Handle, options.Handle, family);
         GC.KeepAlive(options);
+    }
+
+    /// <summary>Writes large buffers to files before closing. The next start would do that too, after it has rebuilt them from the log.</summary>
+    public void SpareReplay()
+    {
+        try
+        {
+            // A flush would wait for the end of a stall.
+            if (RocksFigures.Of(this) is { WriteBufferBytes: > ReplayedBytes, IsStalled: false }) Flush(wait: true);
+        }
+        catch (RocksDbException)
+        {
+            // The log still has every write.
+        }
     }
 
     /// <summary>Rewrites the lowest files too, because they keep the keys of deletes.</summary>

@@ -220,6 +220,7 @@ public sealed unsafe class RocksStore : IOrderedStore
     {
         _opened?.EndCompaction();
         if (!_users.Close(ClosingPatience)) return;
+        _opened?.SpareReplay();
         Interlocked.Exchange(ref _spare, null)?.Release();
         Interlocked.Exchange(ref _opened, null)?.Dispose();
         _mark.Dispose();

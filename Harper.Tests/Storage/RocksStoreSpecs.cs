@@ -36,6 +36,23 @@ public sealed class RocksStoreSpecs : OrderedStoreSpecs
     }
 
     [Fact]
+    public void A_store_that_closes_with_large_write_buffers_should_leave_no_log_to_replay()
+    {
+        var (folder, value) = (_folder.Below("closed"), new byte[3 << 20]);
+        Family[] families = [Family.Rows, Family.Log];
+        using (var store = _factory.Open(folder))
+        using (var batch = store.CreateBatch())
+        {
+            foreach (var family in families) batch.Put(family, "key"u8, value);
+            store.Write(batch, sync: true);
+        }
+
+        Assert.Equal(0, Directory.GetFiles(folder, "*.log").Sum(log => new FileInfo(log).Length));
+        using var again = _factory.Open(folder);
+        Assert.All(families, family => Assert.True(again.TryGet(family, "key"u8, new ArrayBufferWriter<byte>())));
+    }
+
+    [Fact]
     public void Damaged_files_should_be_reported_and_not_read_as_an_empty_database()
     {
         var folder = _folder.Below("damaged");
