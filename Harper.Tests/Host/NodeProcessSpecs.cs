@@ -37,6 +37,19 @@ public sealed class NodeProcessSpecs
     }
 
     [Fact]
+    public async Task A_node_should_not_load_the_libraries_of_features_that_it_does_not_use()
+    {
+        await using var node = await new HostProcess(Loopback.TakePrefix() + ".1").StartAndWaitAsync();
+        await node.CallAsync(new { operation = "create_table", table = "dog", primary_key = "id" });
+        await node.CallAsync(new { operation = "insert", table = "dog", records = new[] { new { id = 1 } } });
+        await node.CallAsync(new { operation = "cluster_status" });
+        var loaded = File.ReadLines($"/proc/{node.Id}/maps").Select(Path.GetFileName).ToHashSet();
+        Assert.Contains("Harper.Core.dll", loaded);
+        Assert.Empty(loaded.Intersect(
+            ["DotNext.Net.Cluster.dll", "Harper.Postgres.dll", "Microsoft.IdentityModel.Protocols.OpenIdConnect.dll", "ClearScript.V8.dll", "AWSSDK.S3.dll"]));
+    }
+
+    [Fact]
     public async Task A_node_should_hold_only_its_ports_and_keep_its_root_folder_to_itself_until_its_terminal_is_closed()
     {
         await using var node = await new HostProcess("127.0.40.12", ("HTTP_PORT", "null")).StartAndWaitAsync();
