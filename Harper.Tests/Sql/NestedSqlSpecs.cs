@@ -134,11 +134,20 @@ public sealed class NestedSqlSpecs(ShopFixture shop) : IClassFixture<ShopFixture
     [InlineData("SELECT * FROM (", ") t", 40, "nested at most 32 deep")]
     [InlineData("(", ")", 5000, "nested at most 32 deep")]
     [InlineData("", " UNION SELECT 1", 1000, "at most 1000 SELECTs")]
-    [InlineData("SELECT 1 IS DISTINCT FROM (", ")", 30, "at most 200000")]
     public async Task A_statement_that_multiplies_itself_should_be_refused(string before, string after, int times, string cause)
     {
         var answer = await shop.Sql.CallAsync($"{string.Concat(Enumerable.Repeat(before, times))}SELECT 1{string.Concat(Enumerable.Repeat(after, times))}");
         Assert.Contains(cause, answer.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_sub_select_in_many_places_should_be_bound_once_and_what_it_compares_should_count_each_time()
+    {
+        var nested = Enumerable.Range(0, 30).Aggregate("SELECT 1", (inner, _) => $"SELECT 1 IS DISTINCT FROM ({inner})");
+        Assert.Equal(200, (await shop.Sql.CallAsync(nested)).Status);
+        var cases = string.Concat(Enumerable.Repeat(" WHEN TRUE THEN 1", 100));
+        var compared = Enumerable.Range(0, 4).Aggregate("1", (inner, _) => $"(CASE {inner}{cases} END IN (SELECT 1))");
+        Assert.Contains("at most 200000", (await shop.Sql.CallAsync($"SELECT {compared}")).Error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -173,7 +173,7 @@ internal sealed class ColumnBinder
     private Call Bind(Call written, SubQuery query, List<SelectItem>? aliases, int? visible)
     {
         var bound = visible is null ? _boundQueries ??= new(ReferenceEqualityComparer.Instance) : null;
-        if (bound?.GetValueOrDefault(written) is { } known) return known;
+        if (bound?.GetValueOrDefault(written) is { } known) return (Call)Again(known);
         var compared = Array.ConvertAll(written.Arguments, value => Bind(value, aliases, visible));
         var call = SubSelect.Bind(written.At, query, compared, this, visible ?? Tables.Length);
         if (IsWrite || !SubSelect.IsNeededFor(call)) Array.ForEach(written.Arguments, value => CheckWords(value, aliases));
