@@ -230,7 +230,10 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
     {
         var (reader, pages) = (await ReaderAsync("dog"), default(SharePage?[]));
         Assert.True(reader.Holders > 1);
-        await Wait.UntilAsync(async () => (pages = await PagesAsync(reader, "name", Like("name"))) is not null, "the holders answer");
+
+        // A page ends early while its blocks come from the store, and each question brings more of them into memory.
+        await Wait.UntilAsync(
+            async () => (pages = await PagesAsync(reader, "name", Like("name")))?.All(page => page!.Horizon is null) == true, "one page has all rows");
         Assert.Equal(rows, pages!.Sum(page => page!.Pieces.Sum(piece => piece.Rows.Length)));
         Assert.Null(await PagesAsync(reader, "tags", Like("tags")));
 
