@@ -47,6 +47,8 @@ public sealed partial class PostgresLockSpecs(Voters voters) : IClassFixture<Vot
     [InlineData("SELECT a.id FROM job a JOIN generate_series(101, 130) g ON g = a.id WHERE pg_try_advisory_lock(a.id) LIMIT 1", "101")]
     [InlineData("SELECT a.id FROM job a JOIN job b ON b.n = a.id WHERE b.id BETWEEN 101 AND 130 AND pg_try_advisory_lock(a.id) ORDER BY a.id LIMIT 1", "101")]
     [InlineData("SELECT g FROM generate_series(101, 130) g JOIN job ON id = 231 - g WHERE pg_try_advisory_lock(g) ORDER BY n DESC, g LIMIT 1", "101")]
+    [InlineData("SELECT a.id FROM job a JOIN job b ON b.id = a.n WHERE a.id > 100 AND pg_try_advisory_lock(a.id) ORDER BY a.id, b.n LIMIT 1", "101")]
+    [InlineData("SELECT id FROM job WHERE id BETWEEN 101 AND 130 AND pg_try_advisory_lock(id) ORDER BY n::text LIMIT 1", "101")]
     [InlineData("SELECT g FROM LOCKED JOIN job a ON a.n = g JOIN job b ON b.n = a.id WHERE b.id BETWEEN 101 AND 103 LIMIT 1", "101")]
     public async Task A_join_should_take_no_advisory_lock_for_rows_that_a_limit_spares(string sql, string row)
     {

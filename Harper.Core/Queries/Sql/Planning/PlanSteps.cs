@@ -58,7 +58,7 @@ internal static class PlanSteps
     {
         var (source, definition) = table.Table;
         var search = table.Table.Rows is not null ? "its rows" : PlanText.Of(table.Run.Host.Scope, source.Database, definition, table.Query);
-        search += Sharing.PlacedSteps.OfReading(plan, table, note?.IsInBlocks);
+        search += Sharing.PlacedSteps.OfReading(plan, table, note);
         if (place == 0) return search;
         var once = $"{search}, {(table.LeftKey.Length > 0 ? "matched by hash" : "compared with every row")}";
         if (table.TakesFirst) once += " up to the first partner";

@@ -104,6 +104,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
             var tallying = ShareTally.OfAsync(
                 table, table.Sieves, reading => ReferenceEquals(reading, table) ? part : StatementPart.OfGroups(plan with { Tables = [reading] }));
             yield return tallying;
+            run.Notes?.Of(table).IsOfHolders = tallying.Result is not null;
             if (tallying.Result is var (_, records)) run.Notes?.Of(table).Rows = records;
             foreach (var wait in tallying.Result is var (groups, _) ? Noted(Merged(groups).Where(plan.Groups!.Having, row), "group") : Here(row))
                 yield return wait;
@@ -144,32 +145,40 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
         if (plan.Filter is not null) rows = Noted(rows.Where(plan.Filter, _row), "filter");
         if (plan.KeySlots.Length > 0)
             rows = Noted(new CellSorter([.. plan.KeySlots.Union(Carried)], new Direction[plan.KeySlots.Length], keep: null, run).Of(rows, _row), "keys");
-        if (plan is { Sort.Length: > 0, SortsEarly: true }) rows = Noted(SortedEarly(rows, _row), "sort");
+        if (plan is { Sort.Length: > 0, SortsEarly: true }) rows = Noted(SortedEarly(rows, _row, _row = new Cell[_row.Length + plan.Sort.Length]), "sort");
         if (plan.AfterJoins is { } afterJoins) rows = Through(afterJoins, rows);
         if (plan.Groups is not { } groups) return rows;
         grouped = new GroupedRows(RowFormula.CellsOf(groups.Key), groups.Aggregates, _row, run) { AnyOrder = groups.AnyOrder, Shown = groups.Shown };
         return Noted(grouped.Of(rows).Where(groups.Having, _row), "group");
     }
 
-    /// <inheritdoc cref="SelectPlan.SortsEarly"/>
-    private IEnumerable<Task?> SortedEarly(IEnumerable<Task?> rows, Cell[] row)
+    /// <summary>Rows that come in the order of the first term are sorted only among their ties, so that a LIMIT ends the reading.</summary>
+    /// <param name="sorted">Gets each row, with its terms behind it.</param>
+    private IEnumerable<Task?> SortedEarly(IEnumerable<Task?> rows, Cell[] row, Cell[] sorted)
     {
-        var terms = RowFormula.CellsOf(plan.Values[^plan.Sort.Length..]);
-        var withTerms = new Cell[row.Length + terms.Length];
-        var sorter = new CellSorter([.. Enumerable.Range(row.Length, terms.Length), .. Carried], plan.Sort, keep: null, run);
-        foreach (var wait in sorter.Of(rows.Select(AddTerms), withTerms))
+        var (terms, next) = (RowFormula.CellsOf(plan.Values[^plan.Sort.Length..]), new Cell[sorted.Length]);
+        int[] slots = [.. Enumerable.Range(row.Length, terms.Length), .. Carried];
+        var (sorter, tie) = (new CellSorter(slots, plan.Sort, keep: null, run), default(Cell));
+        foreach (var wait in rows)
         {
-            if (wait is null) Array.Copy(withTerms, row, row.Length);
-            yield return wait;
+            if (wait is not null)
+            {
+                yield return wait;
+                continue;
+            }
+
+            row.CopyTo(next, 0);
+            for (var term = 0; term < terms.Length; term++) next[row.Length + term] = terms[term].Of(row);
+            if (plan.IsSortedByFirst && CellOrder.Compare(next[row.Length], tie) != 0)
+            {
+                foreach (var each in sorter.InOrder(sorted)) yield return each;
+                (sorter, tie) = (new CellSorter(slots, plan.Sort, keep: null, run), next[row.Length].Copy());
+            }
+
+            sorter.Add(next);
         }
 
-        Task? AddTerms(Task? wait)
-        {
-            if (wait is not null) return wait;
-            row.CopyTo(withTerms, 0);
-            for (var term = 0; term < terms.Length; term++) withTerms[row.Length + term] = terms[term].Of(row);
-            return null;
-        }
+        foreach (var each in sorter.InOrder(sorted)) yield return each;
     }
 
     private IEnumerable<Task?> Counted(TablePlan table, GroupPlan counts, Cell[] row)

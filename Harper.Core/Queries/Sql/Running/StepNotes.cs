@@ -12,10 +12,10 @@ internal sealed class StepNote
     /// <summary>A join has read its table once, whether it began by searching or not.</summary>
     public bool IsHashed { get; set; }
 
-    /// <summary>The holders have joined and grouped the rows, as the plan had hoped.</summary>
+    /// <summary>The holders have grouped the rows of the table or of the join, as the plan had hoped.</summary>
     public bool IsOfHolders { get; set; }
 
-    /// <summary>The holders of the table were asked for blocks.</summary>
+    /// <summary>The holders of the table have answered in blocks.</summary>
     public bool IsInBlocks { get; set; }
 }
 

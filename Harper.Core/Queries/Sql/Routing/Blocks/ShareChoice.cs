@@ -24,7 +24,6 @@ internal static class ShareChoice
     {
         if (RangeOf(table, sieves, inOrder, runs: true) is not var (range, sought) || statement() is not { } part) return null;
         if (ReaderOf(table) is not { } reader) return null;
-        table.Run.Notes?.Of(table).IsInBlocks = true;
         var (rows, room) = (Stretch.OfRows(0, range), MostSieveBytes);
         return (reader, new ShareQuestion(part)
         {

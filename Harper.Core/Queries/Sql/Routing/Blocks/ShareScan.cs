@@ -59,6 +59,7 @@ internal sealed class ShareScan
     {
         var (one, rest, hasRow) = (new OneRow(_merged.Slots), default(IEnumerator<Task?>), false);
         if (Fill() is { } first) yield return first;
+        note?.IsInBlocks = !_isBroken;
         var flow = new BlockFlow(Next, row.Length, run) { ReadsStore = () => true, Awaits = Awaits };
         var filter = new BlockFilter(Untested, Sieves);
         flow.Add(block => _isBroken ? [block] : filter.Of(block));
