@@ -60,10 +60,78 @@ public sealed class WordSearchSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Spellings_of_other_keyboards_should_find_each_other()
+    {
+        string[][] groups =
+        [
+            ["\u0643تاب", "\u06A9تاب"], ["عل\u064A", "عل\u06CC", "عل\u0649"], ["خان\u0647", "خان\u06C0", "خان\u06C1", "خان\u0629"],
+            ["12", "۱۲", "١٢", "१२", "১২", "๑๒", "၁၂", "１２", "𝟙𝟚"], ["90", "۹۰", "௯௦"],
+            ["hawaii", "Hawaiʻi", "Hawai‘i"], ["o'zbekiston", "Oʻzbekiston", "O`zbekiston", "O´zbekiston"], ["okina", "ʻokina"],
+            ["quran", "Qurʾān"], ["sanaa", "Ṣanʿaa"], ["gorkii", "Gorʹkiĭ"], ["mephaa", "Meꞌphaa"],
+        ];
+        var records = groups.SelectMany(group => group).Select((title, at) => new { id = 1000 + at, title }).ToList();
+        await FillAsync();
+        foreach (var table in (string[])["t", "plain"])
+        {
+            await _node.FillAsync(table, JsonSerializer.Serialize(records));
+            foreach (var group in groups)
+            {
+                var ids = string.Join(' ', records.Where(record => group.Contains(record.title)).Select(record => record.id));
+                foreach (var word in group) Assert.Equal((word, ids), (word, await _node.UrlAsync(table, $"title=matches={Uri.EscapeDataString(word)}")));
+            }
+        }
+    }
+
+    [Fact]
+    public void An_index_of_release_0_3_0_should_be_rebuilt_once()
+    {
+        using var database = new TestDatabase();
+        database.Write(Records.Insert("k", ("a", "Hawaiʻi")));
+        database.Commit(new CommitRequest.Schema([new SchemaEdit.WantIndex(TestDatabase.Dogs, DeclaredIndex.Of(["a"], isOfWords: true), IsWanted: true)]));
+        var (table, space) = (database.Table.Id, DeclaredIndex.SpaceOf(database.Table.Id));
+        StoreAsReleased(database.Table.Indexes[0] with { Recipe = DeclaredIndex.FirstWordsRecipe });
+        Assert.Equal(["hawaiʻi"], StoredWords());
+
+        database.Reopen();
+        var rebuilt = Assert.Single(database.Table.Indexes);
+        Assert.Equal((DeclaredIndex.WordsRecipe, true), (rebuilt.Recipe, rebuilt.IsOwn));
+        Assert.Equal(["hawai", "hawaii", "i"], StoredWords());
+        var format = new ByteBuilder(16);
+        Assert.True(database.Store.TryGet(Family.Meta, [(byte)MetaKind.Format], format));
+        Assert.Equal(MetaKeys.WordsFormat, format.Written[0]);
+        database.Reopen();
+        Assert.Equal(rebuilt.Id, Assert.Single(database.Table.Indexes).Id);
+
+        void StoreAsReleased(DeclaredIndex index)
+        {
+            var (key, value, prefix) = (new ByteBuilder(16), new ByteBuilder(256), StoreKeys.Attribute(space, index.Id));
+            MetaKeys.Write(key, MetaKind.Table, table);
+            Assert.True(database.Store.TryGet(Family.Meta, key.Written, value));
+            var stored = TableCodec.Read(table, value.Written[..^4]);
+            TableCodec.Write(value.Clear(), stored with { Definition = stored.Definition with { Indexes = [index] } });
+            using var batch = database.Store.CreateBatch();
+            MetaKeys.Put(batch, key.Written, value);
+            GroupSealing.WriteFormat(batch, 8);
+            batch.DeleteRange(Family.Index, prefix, StoreKeys.After(prefix));
+            batch.Put(Family.Index, [.. prefix, .. "hawaiʻi\0\0k"u8], []);
+            database.Store.Write(batch, sync: true);
+        }
+
+        List<string> StoredWords()
+        {
+            var (prefix, words) = (StoreKeys.Table(space), new List<string>());
+            using var cursor = database.Store.Cursor(Family.Index);
+            for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+                words.Add(Encoding.UTF8.GetString(cursor.Key[StoreKeys.Attribute(space, 1).Length..]).Split('\0')[0]);
+            return words;
+        }
+    }
+
+    [Fact]
     public void The_table_of_letters_should_stay_as_stored_indexes_know_it()
     {
         var items = $"{LetterTable.Kinds} {LetterTable.Folds}".Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
-        Assert.Equal("5E121AA63606160F", Convert.ToHexString(SHA256.HashData(Encoding.ASCII.GetBytes(string.Join(' ', items))))[..16]);
+        Assert.Equal("C06373116298958C", Convert.ToHexString(SHA256.HashData(Encoding.ASCII.GetBytes(string.Join(' ', items))))[..16]);
     }
 
     [Fact]

@@ -27,6 +27,15 @@ public sealed class SieveSpecs
     public void An_alternative_that_a_holder_cannot_test_should_leave_no_sieve() => Assert.Null(Sieve.Of(new Or([Range, OnlyHere])));
 
     [Fact]
+    public void A_word_condition_of_release_0_3_0_should_be_left_to_the_querying_node()
+    {
+        var bytes = Sieve.Of(new Words(["name"], SoughtWords.Of(Comparator.Matches, "milk")))!.Bytes.ToArray();
+        Assert.Equal(5, Sieve.Read(bytes).Bytes.Span[0]);
+        bytes[0] = 4;
+        Assert.Equal(Sieve.Unknown, Assert.Throws<InvalidDataException>(() => Sieve.Read(bytes)).Message);
+    }
+
+    [Fact]
     public void Bytes_that_are_cut_off_or_nested_without_end_should_be_refused()
     {
         var bytes = Sieve.Of(Range)!.Bytes;

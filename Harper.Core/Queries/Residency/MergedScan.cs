@@ -33,7 +33,8 @@ internal abstract class MergedScan : IPlaceOrder
     /// <summary>A node passes over no more records to find where it had stopped, since each question would pass over them again.</summary>
     private const int MostPassed = 10_000;
 
-    private const byte OfDeclared = 1, OfVectors = 2, OfWords = 3;
+    /// <summary>3 stands for the words of release 0.3.0, which this version cannot look up.</summary>
+    private const byte OfDeclared = 1, OfVectors = 2, OfWords = 4;
 
     /// <summary>The place of the record on which this node's cursor stands, which need not be computed again.</summary>
     private IndexPlace? _current;

@@ -20,7 +20,10 @@ public sealed class Sieve
     private const int MaxRoutedBytes = 256 * 1024;
 
     private const int MaxDepth = 16;
-    private const byte OfComparison = 0, OfAll = 1, OfAny = 2, OfNear = 3, OfWords = 4;
+    private const byte OfComparison = 0, OfAll = 1, OfAny = 2, OfNear = 3, OfWords = 5;
+
+    /// <summary>Release 0.3.0 folds words differently. Each side refuses the other's kind, and the querying node then tests the records itself.</summary>
+    private const byte OfFirstWords = 4;
 
     /// <summary>What a holder answers to a sieve that it cannot read, as one of an earlier version does for words.</summary>
     internal const string Unknown = "The condition is none that this node can test.";
@@ -138,7 +141,7 @@ public sealed class Sieve
     private static SearchCondition Read(ref StoredReader from, int depth)
     {
         var (kind, count) = (from.Byte(), from.Count());
-        if (depth > MaxDepth || kind > OfWords) throw Malformed();
+        if (depth > MaxDepth || kind is > OfWords or OfFirstWords) throw Malformed();
         if (kind == OfWords) return ReadWords(ref from, count);
         if (kind == OfNear) return new Near(Vectors.DistanceTo.Read(ref from), from.Double(), IsInclusive: count != 0);
         if (kind != OfComparison)

@@ -83,9 +83,9 @@ internal static class DatabaseLoading
         {
             case MetaKind.Format:
                 var format = state.Format = parser.Byte();
-                if (format is >= MetaKeys.Format and <= MetaKeys.DeclaredFormat) break;
+                if (format is >= MetaKeys.Format and <= MetaKeys.LatestFormat) break;
                 throw new StoreException(StoreFault.UnknownFormat,
-                    $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} to {MetaKeys.DeclaredFormat}");
+                    $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} to {MetaKeys.LatestFormat}");
             case MetaKind.Table:
                 state.ById[first] = new TableState(TableCodec.Read(first, value), state.Origins).WatchedIn(state.Name);
                 state.LastTableId = Math.Max(state.LastTableId, first);

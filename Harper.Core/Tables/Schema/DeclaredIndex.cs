@@ -11,7 +11,10 @@ internal sealed record DeclaredIndex(int Id, ImmutableArray<string> Attributes, 
     public const int MaxAttributes = 8, MaxOfTable = 32;
 
     /// <summary>The recipe of every index of words. Its number is that of the rules by which texts become words.</summary>
-    public const string WordsRecipe = "words-1";
+    public const string WordsRecipe = "words-2";
+
+    /// <summary>The recipe of release 0.3.0. Such an index is rebuilt when its database opens.</summary>
+    public const string FirstWordsRecipe = "words-1";
 
     /// <summary>Stands in an entry for a missing value, before all others.</summary>
     public const byte Missing = 0x01;
@@ -31,7 +34,7 @@ internal sealed record DeclaredIndex(int Id, ImmutableArray<string> Attributes, 
     public static DeclaredIndex Of(ImmutableArray<string> attributes, bool isOfWords = false) => new(0, attributes, isOfWords ? WordsRecipe : "", IsOwn: false);
 
     /// <summary>A record has an entry for each word of the attributes, and not one for their values.</summary>
-    public bool IsOfWords => Recipe == WordsRecipe;
+    public bool IsOfWords => Recipe is WordsRecipe or FirstWordsRecipe;
 
     public string Name => IsOfWords ? $"words({string.Join(", ", Attributes)})" : string.Join('+', Attributes);
 

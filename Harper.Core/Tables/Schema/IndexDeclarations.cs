@@ -78,7 +78,7 @@ internal static partial class IndexDeclarations
     public static string? RecipeOf(TableDefinition table, DeclaredIndex index)
     {
         if (Problem(table, index) is not null) return null;
-        if (index.IsOfWords) return index.Recipe;
+        if (index.IsOfWords) return DeclaredIndex.WordsRecipe;
         return string.Concat(index.Attributes.Select(name => table.Derived.Find(name) is { Expression: { } expression } derived
             ? $"({expression} of {Read(expression)}){(DeclaredForm.ConvertsComputed(derived) ? derived.Type : "")}" : "(stored)"));
 

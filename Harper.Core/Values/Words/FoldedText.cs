@@ -8,7 +8,7 @@ namespace Harper.Core.Words;
 
 /// <summary>
 /// Texts as their words, without case and accents, each between two spaces: "Ann's Café!" becomes " ann s anns cafe ". A run of letters of a script without
-/// spaces stands as one word. Indexes store these words, so these rules must not change (ADR 34).
+/// spaces stands as one word. Indexes store these words, so a change of these rules needs a new index recipe (ADR 34).
 /// </summary>
 internal sealed class FoldedText
 {
@@ -81,7 +81,7 @@ internal sealed class FoldedText
 
     private static LetterKind KindOf(Rune sign) => !sign.IsAscii ? Letters.KindOf(sign.Value)
         : char.IsAsciiLetterOrDigit((char)sign.Value) ? LetterKind.Spaced
-        : sign.Value == Apostrophe ? LetterKind.Apostrophe : LetterKind.Separator;
+        : sign.Value is Apostrophe or '`' ? LetterKind.Apostrophe : LetterKind.Separator;
 
     private void AddNumber(double number)
     {

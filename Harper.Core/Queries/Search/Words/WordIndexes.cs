@@ -12,7 +12,8 @@ internal static class WordIndexes
     /// <summary>The smallest index that has the words of all the attributes; null: there is none.</summary>
     /// <param name="mayRead">The number of entries would tell a caller of words in an attribute that it may not read.</param>
     public static DeclaredIndex? For(TableDefinition table, ImmutableArray<string> attributes, Func<string, bool>? mayRead = null) => table.Indexes
-        .Where(index => index.IsOfWords && attributes.All(index.Attributes.Contains) && (mayRead is null || index.Attributes.All(mayRead)))
+        .Where(index => index.Recipe == DeclaredIndex.WordsRecipe
+            && attributes.All(index.Attributes.Contains) && (mayRead is null || index.Attributes.All(mayRead)))
         .MinBy(index => index.Attributes.Length);
 
     /// <summary>Null: no index helps.</summary>

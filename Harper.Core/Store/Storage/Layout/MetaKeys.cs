@@ -73,14 +73,20 @@ internal static class MetaKeys
     /// <summary>The format of a database that has had a table with <c>@rows</c>. Earlier versions would serve all its rows to everybody.</summary>
     public const byte RuledFormat = 7;
 
-    /// <summary>The format of a database that has had an index of words. Earlier versions would take it for an index over values.</summary>
-    public const byte WordsFormat = 8;
-
     /// <summary>
     /// The format of a database in which SQL has declared something, or an attribute was renamed. Earlier versions would break the constraints, and miss the
     /// values under former names.
     /// </summary>
     public const byte DeclaredFormat = 9;
+
+    /// <summary>
+    /// The format of a database that has had an index of words. Earlier versions would take it for an index over values. Release 0.3.0 folded words
+    /// differently, and wrote format 8.
+    /// </summary>
+    public const byte WordsFormat = 10;
+
+    /// <summary>The highest format that this version opens.</summary>
+    public const byte LatestFormat = WordsFormat;
 
     public static void Write(ByteBuilder to, MetaKind kind, int first = 0, int second = 0)
     {
