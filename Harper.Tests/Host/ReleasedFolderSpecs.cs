@@ -10,6 +10,7 @@ using Harper.Host.Configuration;
 using Harper.Storage.Rocks;
 using Harper.Tests.Components;
 using Harper.Tests.Support;
+using Npgsql;
 using Xunit;
 
 namespace Harper.Tests.Host;
@@ -17,6 +18,7 @@ namespace Harper.Tests.Host;
 /// <summary>
 /// What released builds stored opens, and gives the answers that it gave there. Each archive holds the root folder of such a node, questions to its operations
 /// API or its REST port, and what it answered, with the status if that was a refusal. A question with a login is asked as that user.
+/// The answer to a PostgreSQL statement is what <c>psql -At</c> prints in UTC, or its SQLSTATE.
 /// </summary>
 public sealed class ReleasedFolderSpecs
 {
@@ -24,7 +26,14 @@ public sealed class ReleasedFolderSpecs
         ["__createdtime__", "__updatedtime__", "birthtime", "db_audit_size", "db_size", "last_updated_record", "mtime", "table_size"];
 
     /// <summary>A voter and a strict place are stored under the name of their node, so such a folder opens under that name.</summary>
-    private static readonly Dictionary<string, string> Names = new() { ["355cc100.tar.gz"] = "127.0.0.41", ["c0d05b8a.tar.gz"] = "127.0.0.41" };
+    private static readonly Dictionary<string, string> Names = new()
+    {
+        ["355cc100.tar.gz"] = "127.0.0.41", ["c0d05b8a.tar.gz"] = "127.0.0.41", ["c732892a.tar.gz"] = "127.0.0.41",
+    };
+
+    /// <summary>The archives have no configuration file, so the settings that their answers depend on are given here.</summary>
+    private static string[] FlagsOf(string archive) =>
+        archive == "c732892a.tar.gz" ? ["--POSTGRES_PORT", "5432", "--AUTHENTICATION_SIGNUP_ROLE", "person"] : [];
 
     private static string Folder => Path.Combine(Repository.Root, "Harper.Tests", "Storage", "Released");
 
@@ -34,7 +43,7 @@ public sealed class ReleasedFolderSpecs
     [MemberData(nameof(Archives))]
     public async Task A_folder_of_a_released_build_should_give_the_same_answers(string archive)
     {
-        await using var node = new ComponentNode(Names.GetValueOrDefault(archive) ?? $"{Loopback.TakePrefix()}.1");
+        await using var node = new ComponentNode(Names.GetValueOrDefault(archive) ?? $"{Loopback.TakePrefix()}.1", FlagsOf(archive));
         using var recorded = AnswersIn(await UnpackAsync(archive, node.Folder.Below("hdb")));
         await CompareAsync(await node.StartAsync(), recorded);
 
@@ -42,12 +51,13 @@ public sealed class ReleasedFolderSpecs
         await CompareAsync(await node.StartAsync(), recorded);
     }
 
-    [Fact]
-    public async Task A_bucket_of_a_released_build_should_restore_whole_and_give_the_answers_of_its_folder()
+    [Theory, InlineData("c0d05b8a", 16), InlineData("c732892a", 22)]
+    public async Task A_bucket_of_a_released_build_should_restore_whole_and_give_the_answers_of_its_folder(string commit, int objects)
     {
-        await using var node = new ComponentNode(Names["c0d05b8a.tar.gz"]);
-        using var recorded = AnswersIn(await UnpackAsync("c0d05b8a.tar.gz", node.Folder.Below("lost")));
-        var url = $"file://{await UnpackAsync("c0d05b8a.bucket.tgz", node.Folder.Path)}/bucket";
+        var archive = $"{commit}.tar.gz";
+        await using var node = new ComponentNode(Names[archive], FlagsOf(archive));
+        using var recorded = AnswersIn(await UnpackAsync(archive, node.Folder.Below("lost")));
+        var url = $"file://{await UnpackAsync($"{commit}.bucket.tgz", node.Folder.Path)}/bucket";
         var environment = new Dictionary<string, string>
         {
             ["ROOTPATH"] = node.Folder.Below("hdb"),
@@ -60,7 +70,7 @@ public sealed class ReleasedFolderSpecs
             new RestoreWish(new NodeName(node.Address), null), joins: false, said);
 
         await restore.CheckAsync(TestContext.Current.CancellationToken);
-        Assert.Contains("all 16 objects are whole", said.ToString(), StringComparison.Ordinal);
+        Assert.Contains($"all {objects} objects are whole", said.ToString(), StringComparison.Ordinal);
         await restore.RunAsync(TestContext.Current.CancellationToken);
         await CompareAsync(await node.StartAsync(), recorded);
     }
@@ -80,6 +90,13 @@ public sealed class ReleasedFolderSpecs
     {
         foreach (var question in recorded.RootElement.EnumerateArray())
         {
+            if (question.TryGetProperty("postgres", out var statement))
+            {
+                var printed = await QueryAsync(node, $"{question.GetProperty("database")}", $"{statement}");
+                Assert.Equal($"{statement}\n{question.GetProperty("answer")}", $"{statement}\n{printed}");
+                continue;
+            }
+
             var isRest = question.TryGetProperty("path", out var asked);
             if (!isRest) asked = question.GetProperty("operation");
             var login = question.TryGetProperty("login", out var user) ? TestNode.Basic($"{user[0]}", $"{user[1]}")
@@ -95,6 +112,25 @@ public sealed class ReleasedFolderSpecs
         }
 
         static string Some(List<string> rows, List<string> without) => string.Join('\n', rows.Except(without).Take(3));
+    }
+
+    private static async Task<string> QueryAsync(ComponentNode node, string database, string statement)
+    {
+        await using var connection = new NpgsqlConnection(
+            $"Host={node.Address};Database={database};Username=admin;Password={SecuredNode.Password};Timezone=UTC;Pooling=false;Timeout={Wait.Seconds}");
+        await connection.OpenAsync();
+        await using var command = new NpgsqlCommand(statement, connection) { AllResultTypesAreUnknown = true };
+        try
+        {
+            await using var reader = await command.ExecuteReaderAsync();
+            var lines = new List<string>();
+            while (await reader.ReadAsync()) lines.Add(string.Join('|', Enumerable.Range(0, reader.FieldCount).Select(reader.GetValue)));
+            return string.Join('\n', lines).Trim();
+        }
+        catch (PostgresException refused)
+        {
+            return $"ERROR:  {refused.SqlState}";
+        }
     }
 
     /// <summary>The rows without times and sizes, in an order of their own: so they were recorded.</summary>

@@ -21,6 +21,7 @@ public sealed partial class ClientSampleSpecs
     [InlineData("edfe713", 8, """["Fly"]""", "Rex is 5 and gets a bone", Rex, "Put rex")]
     [InlineData("355cc100", 13, """["Fly"]""", "Rex is 5 and gets a bone", Rex, "Put rex", "Records in the table: 2.", "door: Knock { Times = 3 }")]
     [InlineData("c0d05b8a", 14, Rex, "Put rex", "Records in the table: 2.", "door: Knock { Times = 3 }")]
+    [InlineData("c732892a", 14, Rex, "Put rex", "door: Knock { Times = 3 }")]
     public async Task The_samples_of_a_release_should_compile_and_print_what_they_did(string commit, int count, params string[] expected)
     {
         var release = await ClientRelease.OfAsync(commit);
