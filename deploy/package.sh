@@ -6,17 +6,19 @@
 #   deploy/package.sh native archive           only in these forms: archive, and for Linux image and deb. The form folder is the program, not packed
 #   deploy/package.sh -o FOLDER                into another folder
 #   deploy/package.sh --from FOLDER            compiles no C#, and takes it from this output of `dotnet build Harper.Host`
+#   deploy/package.sh --runtime VERSION        bundles this .NET runtime instead of the one that runtimes.txt pins
 set -euo pipefail
 umask 022
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 deploy=$(realpath "$(dirname "$0")")
 source "$deploy/facts.sh"
 
-output=$repository/packages compiled= platforms=() forms=()
+output=$repository/packages compiled= runtime= platforms=() forms=()
 while [ $# -gt 0 ]; do
   case $1 in
     -o) output=$(realpath -m "${2:?-o needs a folder}"); shift;;
     --from) compiled=$(realpath -m "${2:?--from needs a folder}"); shift;;
+    --runtime) runtime=${2:?--runtime needs a version}; shift;;
     native) platforms+=("$(platform_of /proc/self/exe)");;
     linux-x64 | linux-arm64 | win-x64 | osx-arm64 | osx-x64) platforms+=("$1");;
     archive | image | deb | folder) forms+=("$1");;
@@ -48,6 +50,16 @@ done
 [ ${#wanted[@]} -gt 0 ] || fail "only Linux has an image and a Debian package"
 need dotnet
 
+pinned() { awk -v name="$1" '$1 == name { print $2 }' "$deploy/runtimes.txt"; }
+floor=$(pinned floor)
+declare -A runtime_of=()
+for platform in "${wanted[@]}"; do
+  bundled=${runtime:-$(pinned "$platform")}
+  [[ $bundled =~ ^10\.0\.[0-9]+$ ]] || fail "'$bundled' is not a version of .NET 10, such as $floor"
+  printf '%s\n' "$floor" "$bundled" | sort -CV || fail ".NET $bundled has published security advisories: bundle $floor or newer"
+  runtime_of[$platform]=$bundled
+done
+
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$output" "$work/downloads"
@@ -62,10 +74,15 @@ fi
 
 without_v8=()
 for platform in "${wanted[@]}"; do
-  echo "Compiling ahead for $platform"
+  bundled=${runtime_of[$platform]}
+  echo "Compiling ahead for $platform, with .NET $bundled"
   program=$work/harper-$version-$platform
   dotnet publish "${options[@]}" -r "$platform" --self-contained -p:PublishReadyToRun=true -p:CompiledFolder="$compiled" \
-    -p:ProduceReferenceAssembly=false --artifacts-path "$work/publish" -o "$program"
+    -p:BundledRuntime="$bundled" -p:ProduceReferenceAssembly=false --artifacts-path "$work/publish" -o "$program"
+  for framework in NETCore AspNetCore; do
+    grep -qF "Microsoft.$framework.App.Runtime.$platform/$bundled\"" "$program/harper.deps.json" \
+      || fail "the SDK did not bundle Microsoft.$framework.App $bundled for $platform"
+  done
   cp LICENSE NOTICE "$program"
   set_modes "$program"
   compgen -G "$program/ClearScriptV8.$platform.*" >/dev/null || without_v8+=("$platform")
