@@ -13,6 +13,14 @@ public sealed class CertificateLifeSpecs : IAsyncDisposable
     private readonly List<ClusterNode> _nodes = [];
 
     [Fact]
+    public async Task The_certificate_of_a_new_node_should_be_short_enough_for_Apple_devices()
+    {
+        var node = await StartAsync($"{Loopback.TakePrefix()}.1");
+        var shown = node.Certificates!.View.Current.Shown("https", null, DateTimeOffset.UtcNow)!.Certificate;
+        Assert.InRange((shown.NotAfter - shown.NotBefore).TotalDays, 800, 825);
+    }
+
+    [Fact]
     public async Task A_revoked_certificate_should_lose_its_sockets_on_every_member_and_get_them_back_when_the_list_is_taken_back()
     {
         var a = await StartAsync("127.0.36.1");

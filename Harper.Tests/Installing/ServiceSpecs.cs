@@ -91,17 +91,22 @@ public sealed class ServiceSpecs : IDisposable
         await Wait.UntilAsync(async () => (await AskAsync()).StartsWith("200", StringComparison.Ordinal), "it is ready", ask: AskAsync);
     }
 
+    private const string Waiting = "Waiting for the clock to be synchronized, until two minutes after boot\n";
+    private const string Unsynchronized = "The clock follows no time server, so writes may get wrong times\n";
+
     [Theory, StartsProcesses]
-    [InlineData(5, "waits\nwaits\n")]
-    [InlineData(120, "The clock follows no time server, so writes may get wrong times\n")]
-    public async Task The_service_should_wait_for_a_right_clock_only_shortly_after_a_boot(int uptime, string said)
+    [InlineData(5, "yes", Waiting + "waits\nwaits\n")]
+    [InlineData(120, "yes", Waiting + Unsynchronized)]
+    [InlineData(5, "no", Unsynchronized)]
+    public async Task The_service_should_wait_for_a_right_clock_only_shortly_after_a_boot(int uptime, string hasTimeService, string said)
     {
         var unit = File.ReadAllText(Path.Combine(Repository.Root, "deploy", "systemd", "harper.service")).Replace("\\\n", " ", StringComparison.Ordinal);
         Assert.Equal(said, await Shell.RunAsync(_folder.Path, $"""
-            echo 'echo >> asked; [ $(wc -l < asked) = 3 ] && echo NTPSynchronized=yes || echo NTPSynchronized=no' > timedatectl
+            echo 'echo >> asked; [ $(wc -l < asked) = 5 ] && is=yes || is=no' > timedatectl
+            echo 'printf "NTP={hasTimeService}\nNTPSynchronized=$is\n"' >> timedatectl
             echo 'echo {uptime}' > cut; echo 'echo waits' > sleep
             chmod +x timedatectl cut sleep
-            PATH=$PWD:$PATH {unit.Split("ExecStartPre=")[1].Split('\n')[0]}
+            PATH=$PWD:$PATH {unit.Split("ExecStartPre=")[1].Split('\n')[0].Replace("$$", "$", StringComparison.Ordinal)}
             """));
     }
 

@@ -163,7 +163,8 @@ internal sealed class CertificateKeeper(CertificateSettings settings, Certificat
     {
         var key = keys.Own(settings.Timings.KeyBits);
         var authority = CertificateMaker.MakeAuthority(CertificateProfile.AuthorityOf(settings.Self), key, now(), settings.Timings.Lifetime);
-        var node = CertificateMaker.MakeNode(OwnProfile, key.Generator.PublicKey, authority, key, now(), settings.Timings.Lifetime);
+        var lifetime = settings.Timings.Lifetime < LongestOwnLifetime ? settings.Timings.Lifetime : LongestOwnLifetime;
+        var node = CertificateMaker.MakeNode(OwnProfile, key.Generator.PublicKey, authority, key, now(), lifetime);
         ImmutableArray<CertificateRow> rows =
         [
             new(settings.Self.Value, CertificateReader.ToPem(node)) { Uses = [CertificateRow.ReplicationUse] },
@@ -176,6 +177,9 @@ internal sealed class CertificateKeeper(CertificateSettings settings, Certificat
         Read();
         return [.. rows.Select(row => row.Name)];
     }
+
+    /// <summary>Apple's systems reject a server certificate that is valid for more than 825 days, even from an authority that the user trusts.</summary>
+    private static TimeSpan LongestOwnLifetime => TimeSpan.FromDays(820);
 
     private CertificateProfile OwnProfile => CertificateProfile.OfNode(settings.Self, settings.Url);
 
