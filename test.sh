@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
 # Builds, and runs specs. Run by root, it installs what they need on a bare Debian machine with the .NET SDK.
 #
-#   ./test.sh            every spec that runs inside the process, and three with real processes: ten minutes on two cores.
-#                        Simulations take a sample of their histories
-#   ./test.sh --slow     the rest: all those histories, and the specs that start nodes, originals, servers or a browser. Builds every project, with analyzers
+#   ./test.sh            the first tier: the cheap specs, cluster specs of every subject, and three with real processes. At most seven minutes on two cores
+#   ./test.sh --slow     the rest: the costly specs, all generated histories, and the specs that start programs. Builds every project, with analyzers
 #   ./test.sh NAME...    all specs of a module (Mqtt, Bucket, Postgres) or of a folder of Harper.Tests, for example Sql or Core/Wire
 #   ./test.sh --core     the pure core and the simulation
 #   ./test.sh --quick    only the specs that start no process; needs only the SDK
 #   ./test.sh --long     all specs and the soaks (a million histories, 100 kills, ...): hours
+#   ./test.sh --races    in random order, and with messages between nodes delayed. HARPER_SHUFFLE=SEED repeats an order
 #   ./test.sh -- ARGS    ARGS go to the test runner, for example -- --filter-class '*DialPlannerSpecs'
 #
-# These can be combined. Ends with the slowest classes, a line "N passed, N failed" and a non-zero exit when anything failed or was skipped.
+# These can be combined. Prints progress and the specs that failed, and ends with a line "N passed, N failed". A skipped spec counts as failed.
 set -uo pipefail
 cd "$(dirname "$0")"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 MSBUILDDISABLENODEREUSE=1
@@ -40,6 +40,7 @@ while [ $# -gt 0 ]; do case $1 in
   --quick) tier=quick; shift;;
   --slow) tier=slow; shift;;
   --long) export HARPER_LONG=1; shift;;
+  --races) export HARPER_SHUFFLE=${HARPER_SHUFFLE:-$RANDOM} HARPER_SLOW_LINKS=${HARPER_SLOW_LINKS:-4}; shift;;
   --) shift; break;;
   -*) echo "unknown argument $1; see the head of $0" >&2; exit 2;;
   *) choose "$1"; shift;;
@@ -48,8 +49,8 @@ esac; done
 case $tier in
   quick) selection+=(--filter-not-trait Starts=Processes --filter-not-trait Starts=Smoke);;
   # Without processes the nodes wait more than they work, so it takes more classes at a time to keep two cores busy.
-  first) selection+=(--filter-not-trait Starts=Processes --max-threads 8); export HARPER_SAMPLE=1;;
-  slow) selection+=(--filter-trait Starts=Processes --filter-trait Histories=Sampled);;
+  first) selection+=(--filter-not-trait Starts=Processes --filter-not-trait Cost=Slow --max-threads 8); export HARPER_SAMPLE=1;;
+  slow) selection+=(--filter-trait Starts=Processes --filter-trait Histories=Sampled --filter-trait Cost=Slow);;
 esac
 [ -n "${HARPER_LONG:-}" ] || [ $# != 0 ] || selection+=(--filter-not-trait Run=Long)
 
@@ -66,6 +67,7 @@ tools=${XDG_CACHE_HOME:-$HOME/.cache}/harper-deploy-tools
 install() {
   local missing=()
   needs 'Harper\.Console' && ! command -v "${CHROMIUM:-chromium}" >/dev/null && missing+=(chromium)
+  needs nginx && ! PATH=$PATH:/usr/sbin command -v nginx >/dev/null && missing+=(nginx-light)
   needs curl && ! command -v curl >/dev/null && missing+=(curl)
   needs '\bgit\b' && ! command -v git >/dev/null && missing+=(git)
   needs 'npm|OriginalNode|MixedCluster|MixedPair|ObjectServer|OidcProvider|(run|lint)\.sh' && ! command -v npm >/dev/null && missing+=(npm)
@@ -125,47 +127,33 @@ build() {
   wait $installing && return $built
 }
 
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-# run ARGS: runs specs. Sets code, and leaves a line for each spec in $work/specs: result, seconds, class, method, type of the exception.
-# Specs of the long run that ARGS have selected in another run get no line.
-run() {
-  : > "$work/report.xml"
-  # By default calls are counted only once no new method has run for 100 ms, and among specs that start all the time, hot code stays unoptimized.
-  DOTNET_TC_CallCountingDelayMs=0 dotnet "$project/bin/Release/net10.0/${project##*/}.dll" --ansi off --results-directory "$work" \
-    --report-xunit-xml --report-xunit-xml-filename report.xml "$@" 2>&1 | tee -a "$work/log"
-  code=${PIPESTATUS[0]}
-  awk -v RS='<' '
-    function value(name) { return match($0, " " name "=\"[^\"]*") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : "-" }
-    /^test / { printf "%s%s %s %s %s", end, value("result"), value("time"), value("type"), value("method"); end = "\n" }
-    /^failure / && end { printf " %s", value("exception-type") }
-    END { printf "%s", end }' "$work/report.xml" | grep -v '^NotRun ' > "$work/specs"
-}
-count() { grep -c "^$1 " "$work/specs"; }
-failures() { awk '$1 == "Fail" { print $3 "." $4 }' "$work/specs" | sort -u; }
+results=$project/bin/results
+log=$results/specs.log
+rm -rf "$results"
+mkdir -p "$results"
 
+progress() {
+  local ticks=0
+  while sleep 1 && kill -0 $$ 2>/dev/null; do
+    (( ++ticks % 15 == 0 )) || continue
+    awk -v seconds=$SECONDS '
+      /^passed Harper/ { passed++; split($2, name, /[.(]/); subject = name[3] }
+      /^failed Harper/ { failed++ }
+      END { printf "%5d s  %5d specs done%s  %s\n", seconds, passed + failed, failed ? " (" failed " failed)" : "", subject }' "$log"
+  done
+}
+
+echo "Building"
 build "$@" || { echo "0 passed, 1 failed"; exit 1; }
 built=$SECONDS
-run "${selection[@]}" "$@"
-total=$(wc -l < "$work/specs"); passed=$(count Pass); failed=$(count Fail)
-slowest=$(awk '{ sub(/^Harper.Tests./, "", $3); time[$3] += $2 } END { for (class in time) printf "%6.1f s  %s\n", time[class], class }' "$work/specs" | sort -rn | head -n 20)
 
-# A missed deadline is how a stuck cluster looks, so it counts as a failure. Up to three such specs run once more by themselves, which tells where to look.
-first=$(failures)
-late=$(grep -cE '^Fail .* (Harper.Tests.Support.MissedDeadlineException|System.TimeoutException)$' "$work/specs")
-if [ "$late" -gt 0 ] && [ "$late" -le 3 ] && [ "$late" = "$failed" ] && [ $# = 0 ]; then
-  echo; echo "once more, by themselves:" $first
-  run $(printf -- '--filter-method %s ' $first)
-  [ "$code" != 0 ] || echo "They pass by themselves: look for a race, or for state that specs share."
-fi
+echo "Running the specs${HARPER_SHUFFLE:+ in the order HARPER_SHUFFLE=$HARPER_SHUFFLE}. Their whole output goes to $log"
+progress & reporter=$!
+# By default calls are counted only once no new method has run for 100 ms, and among specs that start all the time, hot code stays unoptimized.
+DOTNET_TC_CallCountingDelayMs=0 dotnet "$project/bin/Release/net10.0/${project##*/}.dll" --ansi off --output Detailed --results-directory "$results" \
+  --report-xunit-xml --report-xunit-xml-filename report.xml "${selection[@]}" "$@" > "$log" 2>&1
+code=$?
+kill $reporter
 
-# The reasons stand at the end once more, where a shortened log still has them.
-grep -a -A 24 '^failed Harper' "$work/log" | grep -av '^ *at ' | cut -c 1-300 | head -n 80
-printf '\nThe slowest classes:\n%s\n\n' "$slowest"
-[ -z "$first" ] || echo "failed:" $first
 echo "$built s for the build, $((SECONDS - built)) s for the specs"
-# A skipped spec proves nothing, so it counts as failed. A run has also failed when the runner failed or when no spec ran.
-failed=$((total - passed))
-[ "$code" = 0 ] && [ "$passed" != 0 ] || [ "$failed" != 0 ] || failed=1
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+perl Harper.Tests/summary.pl "$results" "$code"

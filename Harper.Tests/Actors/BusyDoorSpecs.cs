@@ -18,6 +18,7 @@ namespace Harper.Tests.Actors;
 /// <summary>
 /// Proves R-SEC-09 and R-CLU-04 for a node that is too busy to look at credentials: whoever brings them is told that, and not that they are wrong.
 /// </summary>
+[Slow]
 public sealed class BusyDoorSpecs
 {
     private const string Address = "127.0.0.2:9933";

@@ -11,6 +11,7 @@ namespace Harper.Tests.Actors;
 /// Proves R-CLU-01..18, 26, 27, R-XGN-06..09, R-P2P-10, 12, R-IP-03, R-SEC-09, 10, D24..D26, D36, D37 over a network in memory, with connections
 /// that carry no data: what nodes know of each other, whom they dial and whom they close.
 /// </summary>
+[Slow]
 public sealed class IntroductionSpecs : IAsyncLifetime
 {
     private static readonly object Credentials = new { username = ClusterNode.Administrator, password = ClusterNode.Password };

@@ -12,6 +12,7 @@ namespace Harper.Tests.Agreement;
 public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice>
 {
     [Fact]
+    [Slow]
     public async Task A_leader_that_is_cut_off_should_only_serve_reads_and_ordinary_tables_while_the_others_go_on()
     {
         var alone = await office.LeaderAsync();
@@ -94,6 +95,7 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
     }
 
     [Fact]
+    [Slow]
     public async Task A_leader_whose_clock_is_an_hour_ahead_should_free_only_the_keys_that_have_expired_for_the_others()
     {
         var leader = await office.LeaderAsync();
@@ -118,6 +120,7 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
     }
 
     [Fact]
+    [Slow]
     public async Task A_leader_that_lacks_the_table_should_leave_the_lead_to_a_node_that_has_it()
     {
         // After its next start such a node refuses current reads, so other specs must not meet it.
@@ -130,6 +133,7 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
     }
 
     [Fact]
+    [Slow]
     public async Task A_node_that_starts_with_new_records_for_an_agreed_table_should_load_them_once_it_has_a_majority()
     {
         var (leader, node) = (await office.LeaderAsync(), office.Nodes[2]);
@@ -145,6 +149,7 @@ public sealed class AgreedFaultSpecs(BoxOffice office) : IClassFixture<BoxOffice
     }
 
     [Fact]
+    [Slow]
     public async Task A_node_alone_should_load_records_decide_over_starts_and_keep_nothing_of_a_dropped_database()
     {
         await using var node = new RealNode('a', $"{Loopback.TakePrefix()}.2", new MovedClock());

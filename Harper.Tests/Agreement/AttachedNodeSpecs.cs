@@ -8,6 +8,7 @@ using static Harper.Tests.Agreement.BoxOffice;
 namespace Harper.Tests.Agreement;
 
 /// <summary>Agreed tables and locks beside nodes that do not vote or are away, and from them.</summary>
+[Slow]
 public sealed class AttachedNodeSpecs(BoxOffice office) : IClassFixture<BoxOffice>
 {
     private static readonly object Administrator = new { username = "admin", password = SecuredNode.Password };

@@ -1,11 +1,13 @@
 using Harper.Tests.Buckets;
 using Harper.Tests.Postgres;
+using Harper.Tests.Support;
 using Xunit;
 using static Harper.Tests.Buckets.TestBucket;
 
 namespace Harper.Tests.Agreement;
 
 /// <summary>The bucket has what SQL declares, because declarations are rows of the log.</summary>
+[Slow]
 public sealed class DeclaredBucketSpecs : BucketNodes
 {
     [Fact]

@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Certificates;
 
 /// <summary>Certificates end: taken back by serial number, everywhere and at once (R-REV-02, 04, 06, 07, 09, R-SEC-10), or replaced before time takes them.</summary>
+[Slow]
 public sealed class CertificateLifeSpecs : IAsyncDisposable
 {
     private readonly List<ClusterNode> _nodes = [];
@@ -16,7 +17,7 @@ public sealed class CertificateLifeSpecs : IAsyncDisposable
     public async Task The_certificate_of_a_new_node_should_be_short_enough_for_Apple_devices()
     {
         var node = await StartAsync($"{Loopback.TakePrefix()}.1");
-        var shown = node.Certificates!.View.Current.Shown("https", null, DateTimeOffset.UtcNow)!.Certificate;
+        var shown = node.Certificates!.View.Current!.Shown("https", null, DateTimeOffset.UtcNow)!.Certificate;
         Assert.InRange((shown.NotAfter - shown.NotBefore).TotalDays, 800, 825);
     }
 

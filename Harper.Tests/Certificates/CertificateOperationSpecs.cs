@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Certificates;
 
 /// <summary>Proves R-CRT-01, 04 to 07, R-XGN-12, R-SEC-12, 14, R-INS-03..05, D50: certificates by operations.</summary>
+[Slow]
 public sealed class CertificateOperationSpecs : IAsyncLifetime
 {
     private static readonly TestAuthority Authority = new("Private Authority");

@@ -18,6 +18,7 @@ public sealed class SecureJoinSpecs : IAsyncDisposable
     private readonly List<ClusterNode> _nodes = [];
 
     [Fact]
+    [Slow]
     public async Task Two_fresh_nodes_should_become_a_secure_cluster_by_one_call_and_stay_one_after_a_restart()
     {
         var a = await StartAsync("127.0.30.1");
@@ -160,6 +161,7 @@ public sealed class SecureJoinSpecs : IAsyncDisposable
     }
 
     [Fact]
+    [Slow]
     public async Task A_renamed_node_should_raise_an_alarm_until_it_has_a_certificate_for_its_new_name()
     {
         var prefix = Loopback.TakePrefix();

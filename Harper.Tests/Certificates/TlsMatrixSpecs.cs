@@ -13,6 +13,7 @@ namespace Harper.Tests.Certificates;
 /// Everything that a stranger may show, one by one, against the real listener: nobody gets in, and each is told why (R-SEC-02..06, R-IP-06, R-REV-01, R-P2P-05, the TLS matrix of hostile
 /// peers); and those who never finish a handshake.
 /// </summary>
+[Slow]
 public sealed class TlsMatrixSpecs : IAsyncLifetime
 {
     private const string Member = "node-b";

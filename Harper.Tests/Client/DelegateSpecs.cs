@@ -11,6 +11,7 @@ namespace Harper.Tests.Client;
 
 /// <summary>What a node runs as an expression, it also runs as a delegate, however that was compiled.</summary>
 [Collection(nameof(ClientNode))]
+[Slow]
 public sealed class DelegateSpecs(ClientNode node)
 {
     [Theory]

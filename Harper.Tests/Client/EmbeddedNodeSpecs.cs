@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Client;
 
 /// <summary>Nodes inside a program, loaded apart from it as its users get them.</summary>
+[Slow]
 public sealed class EmbeddedNodeSpecs : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

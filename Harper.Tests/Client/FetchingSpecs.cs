@@ -11,6 +11,7 @@ namespace Harper.Tests.Client;
 
 /// <summary>No operator of the framework takes all that a query finds without a notice.</summary>
 [Collection(nameof(ClientNode))]
+[Slow]
 public sealed class FetchingSpecs(ClientNode node)
 {
     [Fact]

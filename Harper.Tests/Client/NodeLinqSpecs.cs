@@ -9,6 +9,7 @@ namespace Harper.Tests.Client;
 
 /// <summary>A node answers a query as LINQ does on a list, and sends no more than the answer.</summary>
 [Collection(nameof(ClientNode))]
+[Slow]
 public sealed class NodeLinqSpecs(ClientNode node)
 {
     [Fact]

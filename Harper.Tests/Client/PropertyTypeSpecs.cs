@@ -10,6 +10,7 @@ namespace Harper.Tests.Client;
 
 /// <summary>Whatever type a property has, a query gives what LINQ in memory gives. It runs on the node if the stored form has the order of C#.</summary>
 [Collection(nameof(ClientNode))]
+[Slow]
 public sealed class PropertyTypeSpecs(ClientNode node)
 {
     /// <summary>Odd, so that a sample has types with and without null.</summary>

@@ -57,6 +57,7 @@ public sealed class TypedClientSpecs(ClientNode node)
     }
 
     [Theory, MemberData(nameof(Ways))]
+    [Slow]
     public async Task A_query_should_find_what_the_same_predicate_finds_in_a_list(Way way)
     {
         var random = new Random(21);
@@ -117,6 +118,7 @@ public sealed class TypedClientSpecs(ClientNode node)
     }
 
     [Theory, MemberData(nameof(Ways))]
+    [Slow]
     public async Task A_long_answer_should_arrive_whole_and_may_be_left_early(Way way)
     {
         var dogs = await node.NewTableAsync<Dog>(way);

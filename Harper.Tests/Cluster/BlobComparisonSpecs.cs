@@ -16,6 +16,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Rows with blobs that a comparison brings have their contents, and contents that never came are found by it (rules 24 and 28).</summary>
+[Slow]
 public sealed class BlobComparisonSpecs : ClusterSpecBase
 {
     private static readonly NodeName Gone = new("gone");

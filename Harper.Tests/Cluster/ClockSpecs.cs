@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Proves of rules 8, 24 and 28 what an operator sees of clocks that differ: in cluster_status and in a comparison.</summary>
+[Slow]
 public sealed class ClockSpecs : ClusterSpecBase
 {
     private static readonly NodeName Self = new("here"), Peer = new("there");

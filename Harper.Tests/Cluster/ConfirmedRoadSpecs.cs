@@ -12,6 +12,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary><c>replication.confirmation</c> holds on every road, from a node's first start.</summary>
+[Slow]
 public sealed class ConfirmedRoadSpecs : IAsyncDisposable
 {
     private const string TooFew = "Cannot confirm replication to more nodes (1) than replicate 'data.Parcel' (0)", Taken = "taken";

@@ -10,6 +10,7 @@ namespace Harper.Tests.Cluster;
 /// Proves for the control plane between whole nodes, over real Kestrel listeners: it knows the peers that the data plane knows, it shows other nodes' actors,
 /// and when a member is gone nothing stops.
 /// </summary>
+[Slow]
 public sealed class ControlPlaneSpecs : ClusterSpecBase
 {
     private static readonly TimeSpan Deadline = Wait.Deadline;

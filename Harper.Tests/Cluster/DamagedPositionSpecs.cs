@@ -11,6 +11,7 @@ namespace Harper.Tests.Cluster;
 /// Proves R-SYN-08 and R-SYN-12 against disks that lie (rules 12, 13, 17, 21): positions with a wrong checksum, of another incarnation or lost with a copy half way
 /// are not believed; a copy heals what they spoke of, and writes of every node go on to reach every other.
 /// </summary>
+[Slow]
 public sealed class DamagedPositionSpecs : ClusterSpecBase
 {
     private readonly TransportFaults _faults = new();

@@ -9,6 +9,7 @@ namespace Harper.Tests.Cluster;
 /// Proves R-NRP-05 between whole nodes: what was dropped stays away from the node that dropped it as long as others still have it, and comes back to everybody once it was made again, whoever
 /// dropped it and whoever made it.
 /// </summary>
+[Slow]
 public sealed class DroppedNameSpecs : ClusterSpecBase
 {
     [Theory]

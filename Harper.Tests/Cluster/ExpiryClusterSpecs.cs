@@ -9,6 +9,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Rules 10 and 34 on whole nodes.</summary>
+[Slow]
 public sealed class ExpiryClusterSpecs : ClusterSpecBase
 {
     private static readonly TableName Dog = new("dog");

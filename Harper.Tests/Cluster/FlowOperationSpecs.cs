@@ -11,6 +11,7 @@ namespace Harper.Tests.Cluster;
 /// <summary>
 /// Proves R-SUB-01..10, R-CLU-07, R-FLO-09, 10, 12, 13 and rule 20 between whole nodes over a network in memory: what operations open and close, at once and over a restart.
 /// </summary>
+[Slow]
 public sealed class FlowOperationSpecs : ClusterSpecBase
 {
     [Fact]

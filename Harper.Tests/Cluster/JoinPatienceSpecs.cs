@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Proves that a node which joins a cluster tries again when it is told to, and that a clone says when it is whole.</summary>
+[Slow]
 public sealed class JoinPatienceSpecs : ScriptedPeerSpecBase
 {
     [Fact]

@@ -5,6 +5,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>What keeps a node cheap among many: a newcomer restarts no stream between the others, and connections with nothing to do have no timers.</summary>
+[Slow]
 public sealed class ManyNodesSpecs : ClusterSpecBase
 {
     /// <summary>A node stops serving while it takes its first copy, and may be relayed for that moment. So this one has copied before.</summary>

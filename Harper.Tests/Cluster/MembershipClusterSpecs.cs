@@ -15,6 +15,7 @@ public sealed class MembershipClusterSpecs : ClusterSpecBase
     private readonly string _prefix = Loopback.TakePrefix();
 
     [Fact]
+    [Slow]
     public async Task Three_nodes_with_one_introduction_each_should_become_one_database()
     {
         var (a, b, c) = (await StartAsync(1), await StartAsync(2), await StartAsync(3));
@@ -43,6 +44,7 @@ public sealed class MembershipClusterSpecs : ClusterSpecBase
     }
 
     [Fact]
+    [Slow]
     public async Task Routes_to_one_member_should_be_enough_to_meet_all()
     {
         var a = await StartAsync(1, $"{_prefix}.2", $"{_prefix}.3", $"{_prefix}.1");
@@ -54,6 +56,7 @@ public sealed class MembershipClusterSpecs : ClusterSpecBase
     }
 
     [Fact]
+    [Slow]
     public async Task A_removed_node_should_be_cut_off_everywhere_and_flow_again_after_it_rejoined()
     {
         var (a, b, c) = (await StartAsync(1), await StartAsync(2), await StartAsync(3));
@@ -99,6 +102,7 @@ public sealed class MembershipClusterSpecs : ClusterSpecBase
     [InlineData("a member")]
     [InlineData("itself")]
     [InlineData("a route of a member")]
+    [Slow]
     public async Task A_node_that_was_removed_while_it_was_away_should_bring_nothing_back_whoever_adds_it_again(string by)
     {
         var (a, c) = (await StartAsync(1), await StartAsync(2));
@@ -214,6 +218,7 @@ public sealed class MembershipClusterSpecs : ClusterSpecBase
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Slow]
     public async Task A_peer_that_cannot_be_reached_should_be_heard_of_through_another_unless_fail_over_is_off(bool failOver)
     {
         // Nobody listens on port 1: the two know of each other, and each reaches the third only.
@@ -240,6 +245,7 @@ public sealed class MembershipClusterSpecs : ClusterSpecBase
 
     /// <summary>Rule 9, R-NRP-05.</summary>
     [Fact]
+    [Slow]
     public async Task A_node_that_dropped_a_table_should_still_pass_on_what_others_write_to_it()
     {
         var (a, b, c) = ($"{_prefix}.1", $"{_prefix}.2", $"{_prefix}.3");

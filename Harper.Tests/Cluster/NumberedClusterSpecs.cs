@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Nodes that share 127.0.0.1 are a cluster like any other.</summary>
+[Slow]
 public sealed class NumberedClusterSpecs
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

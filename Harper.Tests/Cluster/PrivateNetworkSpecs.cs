@@ -5,6 +5,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Two nodes of one private network. Each has two ways to it: its replication port, and a link that the spec can cut.</summary>
+[Slow]
 public sealed class PrivateNetworkSpecs : IAsyncLifetime
 {
     private readonly string _prefix = Loopback.TakePrefix();

@@ -10,6 +10,7 @@ namespace Harper.Tests.Cluster;
 /// Proves R-SEC-09 for who hangs up and dials again at once: the actor of a peer without a record ends with its last socket, and the next socket may reach it just then. It must not be
 /// left without an answer.
 /// </summary>
+[Slow]
 public sealed class ReturningGuestSpecs : ScriptedPeerSpecBase
 {
     private const string A = "127.0.0.36", Guest = "127.0.0.37";

@@ -8,6 +8,7 @@ namespace Harper.Tests.Cluster;
 /// Proves R-CFG-34..37, R-FLO-03, 06, 07, 12, 13, R-SYN-14 and R-SUB-01, 02, 05 between whole nodes that know each other by routes alone: what each form of a route lets flow, and
 /// that the other end, which has a plain route, gets and gives no more than that.
 /// </summary>
+[Slow]
 public sealed class RouteFlowSpecs : ClusterSpecBase
 {
     private const string Told = "127.0.0.2", Plain = "127.0.0.3";

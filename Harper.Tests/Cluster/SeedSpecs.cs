@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Nodes with the same settings become one cluster with the same users, in any order of starts and lost disks.</summary>
+[Slow]
 public sealed class SeedSpecs
 {
     [Fact]

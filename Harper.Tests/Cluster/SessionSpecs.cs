@@ -9,6 +9,7 @@ namespace Harper.Tests.Cluster;
 /// Proves R-SYN-01..04, 08, R-P2P-06, 14, 15, 16 and R-TXN-01..04 between whole nodes over sockets in memory: what one node takes, all hold, whatever
 /// happens to the sockets.
 /// </summary>
+[Slow]
 public sealed class SessionSpecs : ClusterSpecBase
 {
     private readonly TransportFaults _faults = new();

@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Sockets that carry no replication stand in the actor tree too, and end with their actors.</summary>
+[Slow]
 public sealed class SocketOwnerSpecs : ScriptedPeerSpecBase
 {
     private const string Here = "127.0.0.2", There = "127.0.0.3", Calls = "node/peers/~calls";

@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Proves R-SYN-05..07, R-CLU-06 and D26 between whole nodes over a network in memory.</summary>
+[Slow]
 public sealed class StartTimeSpecs : ClusterSpecBase
 {
     [Theory]

@@ -9,6 +9,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Proves docs/operate/hubs-and-leaves.md on whole nodes. Leaves do not listen here, so whatever reaches one came over a socket that it has dialled.</summary>
+[Slow]
 public sealed class TreeSpecs : ClusterSpecBase
 {
     private const string A = "127.0.0.1", B = "127.0.0.2", OfA = "127.0.0.11", OfB = "127.0.0.12";

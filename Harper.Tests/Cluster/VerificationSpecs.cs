@@ -11,6 +11,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Proves rule 28: what no log can show any more is found by comparing digests and merged both ways, counted; and rule 26 between nodes.</summary>
+[Slow]
 public sealed class VerificationSpecs : ClusterSpecBase
 {
     [Fact]

@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.CommandLine;
 
 /// <summary><c>harper import</c> and <c>harper export</c>, with the operations behind them.</summary>
+[Slow]
 public sealed class FileCommandSpecs(CommandNode fixture) : IClassFixture<CommandNode>
 {
     [Fact]

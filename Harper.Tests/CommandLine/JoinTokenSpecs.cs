@@ -8,6 +8,7 @@ using Xunit;
 
 namespace Harper.Tests.CommandLine;
 
+[Slow]
 public sealed class JoinTokenSpecs
 {
     private readonly string _prefix = Loopback.TakePrefix();

@@ -8,6 +8,7 @@ namespace Harper.Tests.Comparing;
 /// comparisons.txt records what each road finds for each type, stored value, constant and operator.
 /// With HARPER_WRITE_DOCS=1 this spec writes it anew, and its diff shows all that a change does.
 /// </summary>
+[Slow]
 public sealed class ComparisonTableSpecs
 {
     private const string Legend = """

@@ -5,6 +5,7 @@ using Xunit;
 namespace Harper.Tests.Components;
 
 /// <summary>The application of docs/guides/applications.md as it stands there, the template, and resources in C#.</summary>
+[Slow]
 public sealed partial class ApplicationSpecs(OneNode fixture) : IClassFixture<OneNode>
 {
     private const string Probe = """

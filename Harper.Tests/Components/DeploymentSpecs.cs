@@ -9,6 +9,7 @@ using Xunit;
 namespace Harper.Tests.Components;
 
 /// <summary>Proves R-CMP-02 and R-CMP-03: the parts of a component, and that a deployment is whole or nothing.</summary>
+[Slow]
 public sealed class DeploymentSpecs(OneNode fixture) : IClassFixture<OneNode>
 {
     private const string AllParts = "static: {files: web/**}\nroles: {files: roles.yaml}\ndataLoader: {files: 'data/*.{json,yaml}'}\ndotnetResource: {files: '*.dll'}\n";

@@ -29,6 +29,7 @@ public sealed class TwoNodes : IAsyncLifetime
 }
 
 /// <summary><c>replicated: true</c> is carried out or refused, and the answer, the exit code and the alarms say what happened on each node.</summary>
+[Slow]
 public sealed class ReplicatedFlagSpecs(TwoNodes nodes) : IClassFixture<TwoNodes>
 {
     private readonly ComponentNode _a = nodes.A, _b = nodes.B;

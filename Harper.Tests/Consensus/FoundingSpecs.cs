@@ -8,6 +8,7 @@ using static Harper.Tests.Consensus.VoterCluster;
 namespace Harper.Tests.Consensus;
 
 /// <summary>What nodes do while they cannot reach a majority of their voters (ADR 22). Each refusal takes its ten seconds.</summary>
+[Slow]
 public sealed class FoundingSpecs
 {
     [Fact]

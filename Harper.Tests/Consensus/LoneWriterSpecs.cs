@@ -4,6 +4,7 @@ using Xunit;
 namespace Harper.Tests.Consensus;
 
 /// <summary>A client at the leader is answered once a bare majority has its write.</summary>
+[Slow]
 public sealed class LoneWriterSpecs
 {
     [Fact]

@@ -6,6 +6,7 @@ using static Harper.Tests.Consensus.VoterCluster;
 namespace Harper.Tests.Consensus;
 
 /// <summary>Three voters: founded across a cut, without their leader, with a lost log and with an old one, and without a majority for good.</summary>
+[Slow]
 public sealed class VoterSpecs
 {
     [Fact]

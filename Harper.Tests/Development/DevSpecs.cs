@@ -10,6 +10,7 @@ using Xunit;
 namespace Harper.Tests.Development;
 
 /// <summary><c>harper new</c> and <c>harper dev</c>, as an author uses them.</summary>
+[Slow]
 public sealed class DevSpecs(OneNode fixture) : IClassFixture<OneNode>, IDisposable
 {
     private readonly TemporaryFolder _folder = new();

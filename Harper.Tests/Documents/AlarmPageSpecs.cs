@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Documents;
 
 /// <summary>An operator who searches docs/reference/alarms.md for the words of a warning finds them, and a link to what to do.</summary>
+[Slow]
 public sealed partial class AlarmPageSpecs
 {
     /// <summary>A message with fewer words of its own only passes on a text that is made elsewhere.</summary>

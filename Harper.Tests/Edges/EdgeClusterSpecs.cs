@@ -17,6 +17,7 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
     private const string Hub = "127.0.0.2", Edge = "127.0.0.3", Third = "127.0.0.4";
 
     [Fact]
+    [Slow]
     public async Task An_edge_should_get_and_give_only_its_rows_while_they_move_and_its_filter_changes_and_ends()
     {
         var (hub, edge, third) = (await StartAsync(Hub), await StartAsync(Edge), await StartAsync(Third));
@@ -60,6 +61,7 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
     }
 
     [Fact]
+    [Slow]
     public async Task A_peer_should_confirm_only_the_writes_that_it_gets()
     {
         var (hub, edge, third) = (await StartAsync(Hub), await StartAsync(Edge), await StartAsync(Third));
@@ -192,6 +194,7 @@ public sealed class EdgeClusterSpecs : ClusterSpecBase
     }
 
     [Fact]
+    [Slow]
     public async Task Hubs_that_replicate_through_a_third_node_should_end_alike_without_an_operator()
     {
         var (hub, edge, third, middle) = (await OfChainAsync(Hub), await OfChainAsync(Edge), await OfChainAsync(Third), await OfChainAsync("127.0.0.77"));

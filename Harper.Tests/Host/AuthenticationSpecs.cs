@@ -16,6 +16,7 @@ using Xunit;
 namespace Harper.Tests.Host;
 
 /// <summary>Proves R-OPS-05, 06, 12, R-USR-06, 08, D28, D38: who is let in, and how soon a change of a user holds.</summary>
+[Slow]
 public sealed class AuthenticationSpecs : IDisposable
 {
     private readonly MemoryDatabases _databases = new(new NodeName("127.0.0.2"));

@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Host;
 
 /// <summary>Proves R-OPS-01..09, 12 and the carrier's part of R-USR-01 over a real node: what an HTTP client of the operations port sees.</summary>
+[Slow]
 public sealed class HttpCarrierSpecs : IAsyncLifetime
 {
     private readonly LocalNode _node = new("127.0.40.71");

@@ -20,6 +20,7 @@ namespace Harper.Tests.Host;
 /// API or its REST port, and what it answered, with the status if that was a refusal. A question with a login is asked as that user.
 /// The answer to a PostgreSQL statement is what <c>psql -At</c> prints in UTC, or its SQLSTATE.
 /// </summary>
+[Slow]
 public sealed class ReleasedFolderSpecs
 {
     private static readonly string[] Changing =

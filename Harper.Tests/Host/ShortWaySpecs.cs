@@ -6,6 +6,7 @@ using static Harper.Tests.Host.RawClient;
 namespace Harper.Tests.Host;
 
 /// <summary>Proves that a repeated request, which skips Kestrel and the dispatcher, is allowed, run and answered just as if it had not.</summary>
+[Slow]
 public sealed partial class ShortWaySpecs(ShortWaySpecs.Running running) : IClassFixture<ShortWaySpecs.Running>
 {
     private const int SecurePort = 9935;

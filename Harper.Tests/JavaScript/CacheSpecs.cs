@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.JavaScript;
 
 /// <summary>Tables that are <c>sourcedFrom</c> something.</summary>
+[Slow]
 public sealed class CacheSpecs(OneScriptNode fixture) : IClassFixture<OneScriptNode>
 {
     private readonly ComponentNode _node = fixture.Node;

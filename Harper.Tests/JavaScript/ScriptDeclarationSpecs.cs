@@ -37,6 +37,7 @@ public sealed class ScriptDeclarationSpecs(OneScriptNode fixture) : IClassFixtur
     [InlineData("'kilos', (jar) => Object.values(jar)", "must name each attribute")]
     [InlineData("'kilos', async (jar) => jar.grams", "async")]
     [InlineData("'grams', (jar) => 1", "declares grams as @computed")]
+    [Slow]
     public Task A_function_that_could_not_compute_should_fail_the_deployment(string arguments, string reason) =>
         _node.RefusesAsync(Files($"const unit = 1000;\ntables.Jar.setComputedAttribute({arguments});", Jars).Deployment("jars"), 400, reason);
 
@@ -145,6 +146,7 @@ public sealed class ScriptDeclarationSpecs(OneScriptNode fixture) : IClassFixtur
     }
 
     [Fact]
+    [Slow]
     public async Task TypeScript_should_run_without_a_build_and_its_errors_should_name_the_lines_of_the_source()
     {
         var application = new Application

@@ -21,6 +21,7 @@ public sealed class OneScriptNode : IAsyncLifetime
 }
 
 /// <summary>Modules, the parts of Node.js and the interface of resources behave as authors know them from the original.</summary>
+[Slow]
 public sealed class ScriptPlatformSpecs(OneScriptNode fixture) : IClassFixture<OneScriptNode>
 {
     private readonly ComponentNode _node = fixture.Node;

@@ -49,6 +49,7 @@ public sealed class DrainSpecs
 
     [Theory]
     [InlineData(true), InlineData(false)]
+    [Slow]
     public async Task Nodes_that_leave_together_should_hand_over_records_of_which_they_have_the_only_copy(bool routes)
     {
         await using var cluster = await StartAsync(3, routes ? new { copies = 1 } : null, routes);
@@ -68,6 +69,7 @@ public sealed class DrainSpecs
     }
 
     [Fact]
+    [Slow]
     public async Task Nodes_that_were_removed_while_away_should_stop_and_hand_in_once_what_only_they_have()
     {
         await using var cluster = await StartAsync(4, new { copies = 1 });
@@ -108,6 +110,7 @@ public sealed class DrainSpecs
 
     [Theory]
     [InlineData(null), InlineData(false), InlineData(true)]
+    [Slow]
     public async Task A_hand_in_should_revive_no_deleted_record_and_ask_where_the_log_cannot_tell(bool? revive)
     {
         await using var cluster = await StartAsync(2, null);

@@ -9,6 +9,7 @@ using Xunit;
 namespace Harper.Tests.Life;
 
 /// <summary>The life of whole nodes, as their clients and a load balancer see it.</summary>
+[Slow]
 public sealed class NodeLifeSpecs : IAsyncDisposable
 {
     private const string Schema = "type Dog @table @export { id: Int @primaryKey, name: String }";

@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.Model;
 
 /// <summary>The histories of the model, with clients of MQTT that publish and listen between their steps.</summary>
+[Slow]
 public sealed class DeviceModelSpecs(Searcher searcher) : IClassFixture<Searcher>
 {
     [Fact]

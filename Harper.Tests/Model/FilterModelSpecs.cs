@@ -4,6 +4,7 @@ using Xunit;
 namespace Harper.Tests.Model;
 
 /// <summary>The histories of the model, with an edge that reads and writes between their steps.</summary>
+[Slow]
 public sealed class FilterModelSpecs(Searcher searcher) : IClassFixture<Searcher>
 {
     private static readonly int Rounds = int.TryParse(Environment.GetEnvironmentVariable("HARPER_MODEL_EDGES"), out var asked) ? asked : LongRun.Scale(1, 300);

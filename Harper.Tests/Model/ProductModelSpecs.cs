@@ -5,6 +5,7 @@ using Xunit;
 namespace Harper.Tests.Model;
 
 /// <summary>Generated histories run against a model of the whole product and against real nodes (docs/internals/model.md).</summary>
+[Slow]
 public sealed partial class ProductModelSpecs(Searcher searcher) : IClassFixture<Searcher>
 {
     [Fact]

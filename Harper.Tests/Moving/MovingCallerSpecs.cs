@@ -60,6 +60,7 @@ public sealed class MovingCallerSpecs(ThreeNodes nodes) : IClassFixture<ThreeNod
     }
 
     [Fact]
+    [Slow]
     public async Task A_full_token_should_be_met_only_by_a_node_that_has_what_it_may_have_lost()
     {
         await AskAsync(nodes.A, Upsert(_key, 1));
@@ -214,6 +215,7 @@ public sealed class MovingCallerSpecs(ThreeNodes nodes) : IClassFixture<ThreeNod
     }
 
     [Fact]
+    [Slow]
     public async Task Without_the_node_of_its_last_write_the_client_should_say_what_it_cannot_know_and_go_on_writing()
     {
         using var client = ClientOf(_wires, [nodes.A, nodes.B], options => (options.LearnMembers, options.SessionTimeout) = (false, Timeout.InfiniteTimeSpan));
@@ -253,6 +255,7 @@ public sealed class MovingCallerSpecs(ThreeNodes nodes) : IClassFixture<ThreeNod
     }
 
     [Fact]
+    [Slow]
     public async Task The_client_should_leave_a_silent_node_for_one_that_it_has_learned_of_and_come_back()
     {
         using var client = ClientOf(
@@ -289,6 +292,7 @@ public sealed class MovingCallerSpecs(ThreeNodes nodes) : IClassFixture<ThreeNod
     }
 
     [Fact]
+    [Slow]
     public async Task A_repeat_on_an_agreed_table_should_count_once_although_its_first_node_cannot_be_asked()
     {
         await nodes.A.CallAsync("""

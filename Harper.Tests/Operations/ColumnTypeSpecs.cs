@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.Operations;
 
 /// <summary>Each column of a load gets one type (R-BLK-06), the job names the cells that do not fit, and it asks only what makes a difference.</summary>
+[Slow]
 public sealed class ColumnTypeSpecs : IDisposable
 {
     private readonly LoadNode _node = new();

@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Operations;
 
 /// <summary>Proves R-BLK-04, R-BLK-07, R-BLK-08 and R-TXN-08: exports to files and objects, loads of objects, and that what goes out comes back the same.</summary>
+[Slow]
 public sealed class ExportSpecs : IAsyncDisposable
 {
     private const string Rows = """

@@ -11,6 +11,7 @@ namespace Harper.Tests.Operations;
 /// Files as people save them (R-BLK-01, 02, 05, 06): whatever the separator, encoding, line ends, titles and spelling of numbers, the records are those that were meant, or the job says what is
 /// unclear and which option tells.
 /// </summary>
+[Slow]
 public sealed class FileLoadSpecs : IDisposable
 {
     private const string People = """[{"id":1,"name":"José","price":2.5},{"id":2,"name":"Zoë Müller","price":3}]""";

@@ -44,6 +44,7 @@ public sealed class PeopleSpecs(TeamCluster cluster)
     }
 
     [Fact]
+    [Slow]
     public async Task A_name_should_be_given_once_also_at_a_node_that_is_cut_off()
     {
         var old = await cluster.SignUpAsync("old");
@@ -117,6 +118,7 @@ public sealed class PeopleSpecs(TeamCluster cluster)
     }
 
     [Fact]
+    [Slow]
     public async Task CSharp_should_veto_and_set_a_password_and_a_node_should_stay_shut_until_its_role_and_its_check_are_there()
     {
         await using var node = await new LocalNode(

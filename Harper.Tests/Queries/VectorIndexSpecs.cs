@@ -14,6 +14,7 @@ using Xunit;
 namespace Harper.Tests.Queries;
 
 /// <summary>An index of vectors gives what measuring every record gives, and reads few records for it.</summary>
+[Slow]
 public sealed class VectorIndexSpecs : IDisposable
 {
     private readonly Dictionary<int, double[]> _expected = [];

@@ -14,6 +14,7 @@ using Xunit;
 namespace Harper.Tests.Residency;
 
 /// <summary>Proves rule 32 with scripted nodes of v5. <c>Interop/ChangeSpecs</c> has the same with 4.7.</summary>
+[Slow]
 public sealed class ReferralSpecs : ClusterSpecBase
 {
     private const string Here = "127.23.0.1", Later = "127.23.0.2", Holder = "127.23.0.5", Other = "127.23.0.6";

@@ -32,6 +32,7 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
     [SlowData(false)]
     [InlineData(true)]
     [Sampled]
+    [Slow]
     public async Task Every_node_should_answer_as_if_it_held_every_record(bool routes)
     {
         var a = await StartClusterAsync(4, new { replicateTo = 1 }, Quick with { RouteToHolders = routes });
@@ -62,6 +63,7 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
     }
 
     [Fact]
+    [Slow]
     public async Task The_share_of_a_lost_node_should_be_copied_again_and_go_back_when_it_returns()
     {
         var a = await StartClusterAsync(4, null, Quick with { ReplicateTo = _ => 1, RepairAfter = TimeSpan.FromMilliseconds(500) });
@@ -130,6 +132,7 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
 
     [Theory]
     [InlineData(false), InlineData(true)]
+    [Slow]
     public async Task A_write_should_say_where_its_records_lie(bool routes)
     {
         var a = await StartClusterAsync(3, routes ? new { copies = 3 } : null, Quick with { RouteToHolders = routes });
@@ -154,6 +157,7 @@ public sealed class ResidencySpecs : ScriptedPeerSpecBase
 
     [Theory]
     [InlineData(false), InlineData(true)]
+    [Slow]
     public async Task A_record_should_move_whole_when_what_decides_its_place_changes(bool routes)
     {
         object[] places = [new { prefix = "dog", nodes = new[] { NameOf(2) } }, new { value = "cat", shard = 1 }];

@@ -17,6 +17,7 @@ using Xunit;
 namespace Harper.Tests.Residency;
 
 /// <summary>A search of a spread table is complete or fails, fetches in batches, and waits for holders without a thread.</summary>
+[Slow]
 public sealed class SpreadSearchSpecs : ClusterSpecBase
 {
     private const int Rows = 120;

@@ -9,6 +9,7 @@ using Xunit;
 namespace Harper.Tests.Rest;
 
 /// <summary>A subscriber follows the records that a read would show, or hears that it cannot.</summary>
+[Slow]
 public sealed class FollowedRecordSpecs
 {
     private const string Schema = "type Dog @table @export { id: Any @primaryKey  name: String }";

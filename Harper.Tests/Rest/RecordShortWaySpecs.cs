@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.Rest;
 
 /// <summary>A repeated request for a record skips Kestrel. It must be allowed, run and answered as if it had not.</summary>
+[Slow]
 public sealed partial class RecordShortWaySpecs(RecordShortWaySpecs.Running running) : IClassFixture<RecordShortWaySpecs.Running>
 {
     private static readonly string[] Keys = ["1", "2", "007", "a-b", "-", "1.n", "1.json", "%31", "a/b", "2?select(n)", ""];

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Harper.Tests.Support;
 using Harper.Tests.Support.Transcripts;
 using Xunit;
 
@@ -10,6 +11,7 @@ namespace Harper.Tests.Rest;
 /// The recorded requests to the original's data port, sent in their order to a node of ours with the same schema and rows. What differs is exactly what the checked-in list
 /// says, with the reason.
 /// </summary>
+[Slow]
 public sealed class RestTranscriptSpecs
 {
     /// <summary>Rows that were there before the recording began.</summary>

@@ -21,6 +21,7 @@ public sealed class RevocationClusterSpecs : IAsyncDisposable
     }
 
     [Fact]
+    [Slow]
     public async Task A_peer_should_be_believed_until_its_authority_lists_it_and_be_refused_both_ways_from_then_on_even_in_fail_open()
     {
         _server.Serve("/list", Authority.List());

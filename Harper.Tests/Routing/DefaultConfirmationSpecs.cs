@@ -5,6 +5,7 @@ using Xunit;
 namespace Harper.Tests.Routing;
 
 /// <summary>What <c>replication.confirmation</c> means where only some nodes get a write.</summary>
+[Slow]
 public sealed class DefaultConfirmationSpecs
 {
     private const string First = "127.0.0.1", Second = "127.0.0.2", Third = "127.0.0.3";

@@ -14,6 +14,7 @@ using static Harper.Tests.Support.Records;
 namespace Harper.Tests.Routing;
 
 /// <summary>The writer of one node takes, drops and settles rows of a routed table. Keys that begin with b lie on b, and all others here.</summary>
+[Slow]
 public sealed class HandOverSpecs : IDisposable
 {
     private const string ByKey = """{"nodes":["self"],"places":[{"prefix":"b","nodes":["b"]}]}""";

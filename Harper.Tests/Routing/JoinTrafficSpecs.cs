@@ -12,6 +12,7 @@ using Xunit;
 namespace Harper.Tests.Routing;
 
 /// <summary>What a join of spread tables asks of the other nodes, in questions and in bytes.</summary>
+[Slow]
 public sealed class JoinTrafficSpecs(JoinTrafficSpecs.Trade trade) : IClassFixture<JoinTrafficSpecs.Trade>
 {
     private const int Bills = 2100, Lines = 2 * Bills, Kinds = 20;

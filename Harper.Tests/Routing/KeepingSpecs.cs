@@ -16,6 +16,7 @@ using static Harper.Tests.Routing.RoutedCluster;
 namespace Harper.Tests.Routing;
 
 /// <summary>Rows of a routed table come to lie on their holders and nowhere else, also where no stream brings them.</summary>
+[Slow]
 public sealed class KeepingSpecs
 {
     private static readonly object OnTheFirstTwo = new { nodes = new[] { "127.0.0.1", "127.0.0.2" } };

@@ -10,6 +10,7 @@ using Xunit;
 namespace Harper.Tests.Routing;
 
 /// <summary>A search of a spread table finds each record once, and in its order, although the values by which it goes change meanwhile.</summary>
+[Slow]
 public sealed class MovingRecordSpecs(MovingRecordSpecs.Nodes nodes) : IClassFixture<MovingRecordSpecs.Nodes>
 {
     private const int Size = 600;

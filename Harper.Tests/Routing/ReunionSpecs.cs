@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.Routing;
 
 /// <summary>A replica that is back answers questions before the changes that it has missed are there.</summary>
+[Slow]
 public sealed class ReunionSpecs
 {
     [Fact]

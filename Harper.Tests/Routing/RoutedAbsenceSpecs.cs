@@ -10,6 +10,7 @@ using static Harper.Tests.Routing.RoutedKennel;
 namespace Harper.Tests.Routing;
 
 /// <summary>Reads of a routed table are whole or fail while nodes come and go, and while their own node writes.</summary>
+[Slow]
 public sealed class RoutedAbsenceSpecs
 {
     private static readonly string Count = Statement("SELECT COUNT(*) AS n FROM data.TABLE");

@@ -77,6 +77,7 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
     private RoutedCluster Cluster => kennel.Cluster;
 
     [Fact]
+    [Slow]
     public async Task Every_search_and_statement_should_answer_as_on_a_table_that_is_whole_everywhere()
     {
         await AllShouldAnswerAlikeAsync(Cluster[3]);
@@ -85,6 +86,7 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
     }
 
     [Fact]
+    [Slow]
     public async Task The_answers_should_be_the_same_while_a_holder_is_behind()
     {
         foreach (var table in Tables) RoutedCluster.Routed(Cluster[1], table).IsBehind = true;
@@ -99,6 +101,7 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
     }
 
     [Fact]
+    [Slow]
     public async Task Only_results_should_travel()
     {
         foreach (var table in Tables)
@@ -164,6 +167,7 @@ public sealed class RoutedReadSpecs(RoutedKennel kennel) : IClassFixture<RoutedK
     }
 
     [Fact]
+    [Slow]
     public async Task A_session_should_learn_what_holders_have_shown_and_be_refused_by_those_that_lack_what_it_has_seen()
     {
         var (reader, origin) = (Cluster[1], new NodeName(Cluster[0].Name));

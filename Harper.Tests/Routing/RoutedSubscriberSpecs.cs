@@ -16,6 +16,7 @@ using Xunit;
 namespace Harper.Tests.Routing;
 
 /// <summary>What reads the log of a routed table, of which each node has only its share.</summary>
+[Slow]
 public sealed class RoutedSubscriberSpecs
 {
     private static readonly int[] Dogs = [.. Enumerable.Range(0, 12)];

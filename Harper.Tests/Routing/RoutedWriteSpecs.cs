@@ -172,6 +172,7 @@ public sealed class RoutedWriteSpecs(RoutedWriteSpecs.Three three) : IClassFixtu
     }
 
     [Fact]
+    [Slow]
     public async Task A_node_that_has_lost_its_disk_should_get_its_share_back_and_count_no_key_again()
     {
         await using var cluster = await StartAsync(3, new { replicateTo = 1 });

@@ -11,6 +11,7 @@ using Xunit;
 namespace Harper.Tests.Routing;
 
 /// <summary>How a table becomes routed and stops being so, and how its layout follows the nodes.</summary>
+[Slow]
 public sealed class RoutingLifeSpecs
 {
     private const int Rows = 120;

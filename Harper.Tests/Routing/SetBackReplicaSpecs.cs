@@ -11,6 +11,7 @@ using Xunit;
 namespace Harper.Tests.Routing;
 
 /// <summary>Replicas lose rows that they have had, as on a disk that was put back or that lies about its syncs (rule 47).</summary>
+[Slow]
 public sealed class SetBackReplicaSpecs
 {
     private const string Folders = "/databases", Gone = "Records may be gone for good";

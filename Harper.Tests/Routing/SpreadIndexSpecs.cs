@@ -11,6 +11,7 @@ using Xunit;
 namespace Harper.Tests.Routing;
 
 /// <summary>Composite and computed indexes, and those of words and of vectors, give a spread table the answers of a plain table without them.</summary>
+[Slow]
 public sealed class SpreadIndexSpecs(SpreadIndexSpecs.Shop shop) : IClassFixture<SpreadIndexSpecs.Shop>
 {
     private const string Target = "'target':[3,4,5],'distance':'euclidean'";

@@ -10,6 +10,7 @@ using Xunit;
 namespace Harper.Tests.Routing;
 
 /// <summary>A table of which a member has not heard may be strict, so the member logs nothing of its records.</summary>
+[Slow]
 public sealed class UnknownTableLogSpecs
 {
     [Fact]

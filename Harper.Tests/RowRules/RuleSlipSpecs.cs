@@ -9,6 +9,7 @@ using Xunit;
 namespace Harper.Tests.RowRules;
 
 /// <summary>No slip of an author, second token or restart opens rows in silence.</summary>
+[Slow]
 public sealed class RuleSlipSpecs(TransferNode shared) : IClassFixture<TransferNode>
 {
     private readonly ComponentNode _node = shared.Node;

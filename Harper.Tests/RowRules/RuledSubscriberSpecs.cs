@@ -9,6 +9,7 @@ namespace Harper.Tests.RowRules;
 
 /// <summary>A row that leaves a rule is a delete for those who had seen it, and nothing for others.</summary>
 [Collection(nameof(RuledShop))]
+[Slow]
 public sealed class RuledSubscriberSpecs(RuledShop shop)
 {
     [Theory]

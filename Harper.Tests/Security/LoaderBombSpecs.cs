@@ -14,6 +14,7 @@ namespace Harper.Tests.Security;
 /// <summary>
 /// Proves that CSV texts and configuration files which are made to break their reader soon end with an error that says what to do, and are not held in memory.
 /// </summary>
+[Slow]
 public sealed class LoaderBombSpecs
 {
     private const int Gigabyte = 1 << 30;

@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.Security;
 
 /// <summary>Proves that no name, however long or odd, makes the node fail, before or after a log-in.</summary>
+[Slow]
 public sealed class OddNameSpecs(KennelNode kennel) : IClassFixture<KennelNode>
 {
     private static readonly string Long = new('n', 4000);

@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.Security;
 
 /// <summary><c>replicated: true</c> on users and roles, between two nodes that allow it and one that does not.</summary>
+[Slow]
 public sealed class ReplicatedUserSpecs : IAsyncLifetime
 {
     private const string First = "first-clear-password", Second = "second-clear-password";

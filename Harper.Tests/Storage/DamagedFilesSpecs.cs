@@ -7,6 +7,7 @@ using static Harper.Tests.Support.Records;
 namespace Harper.Tests.Storage;
 
 /// <summary>What a store says of files that are not what was written: never less than was acknowledged without a word.</summary>
+[Slow]
 public sealed class DamagedFilesSpecs : IDisposable
 {
     private const int Rows = 60;

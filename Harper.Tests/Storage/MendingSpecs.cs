@@ -9,6 +9,7 @@ using static Harper.Tests.Support.Records;
 namespace Harper.Tests.Storage;
 
 /// <summary>What is left of a database when its files are damaged: every row as it was, or its name in the report.</summary>
+[Slow]
 public sealed class MendingSpecs : IDisposable
 {
     private const int Rows = 90;

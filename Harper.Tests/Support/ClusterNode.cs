@@ -210,6 +210,7 @@ public sealed class ClusterNode : IAsyncDisposable
     {
         if (_stopping.IsCancellationRequested) return;
         Wait.Forget(this);
+        SpecOutput.Attach(Name, Log.Lines);
         await _stopping.CancelAsync();
         _options.Network?.StopListening($"{Name}:9933");
         if (_listener is { } listener)

@@ -139,6 +139,7 @@ internal abstract class TestNode : IAsyncDisposable
     public virtual async ValueTask DisposeAsync()
     {
         Wait.Forget(this);
+        SpecOutput.Attach(Address, _lines);
         Client.Dispose();
         await EndNowAsync();
         _folder.Dispose();

@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Transport;
 
 /// <summary>Proves that a socket with a thread of its own does all that the others do, and that its thread ends with it.</summary>
+[Slow]
 public sealed class ThreadStreamSpecs : WebSocketTransportSpecs
 {
     protected override bool BringsData => true;

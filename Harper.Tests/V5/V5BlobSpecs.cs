@@ -11,6 +11,7 @@ using Xunit;
 namespace Harper.Tests.V5;
 
 /// <summary>Rows with blobs from v5 and to v5: pieces with the transfer that they belong to, before or after the record (rule 24).</summary>
+[Slow]
 public sealed class V5BlobSpecs : ClusterSpecBase
 {
     private const string V5 = "127.0.0.5", Second = "127.0.0.6", Here = "127.0.0.9";

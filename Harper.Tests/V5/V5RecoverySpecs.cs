@@ -12,6 +12,7 @@ using Xunit;
 namespace Harper.Tests.V5;
 
 /// <summary>What one side lost or never had comes back from the other, and what both have makes no noise (rules 14, 16, 18, 23 towards v5).</summary>
+[Slow]
 public sealed class V5RecoverySpecs : ClusterSpecBase
 {
     private const string V5 = "127.0.0.5", Second = "127.0.0.6", Third = "127.0.0.7", Here = "127.0.0.9";

@@ -313,6 +313,7 @@ public sealed class V5StepSpecs : ClusterSpecBase
     }
 
     [Fact]
+    [Slow]
     public async Task Directions_of_an_introduction_by_v5_should_be_the_callers_own()
     {
         var peer = new V5Node(V5).Listen(Network);

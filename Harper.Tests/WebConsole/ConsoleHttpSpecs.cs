@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.WebConsole;
 
 /// <summary>What the operations port gives the console, as a script sees it.</summary>
+[Slow]
 public sealed class ConsoleHttpSpecs : IDisposable
 {
     private const string Address = "127.16.1.1";

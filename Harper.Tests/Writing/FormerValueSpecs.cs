@@ -12,6 +12,7 @@ using Xunit;
 namespace Harper.Tests.Writing;
 
 /// <summary>A table whose types have changed answers like its twin, which has had the new types from the start.</summary>
+[Slow]
 public sealed class FormerValueSpecs
 {
     private const string Before = "id: ID @primaryKey  n: String #  day: String #  on: String #  word: Int #  list: [String] #  home: Any  tag: Int";

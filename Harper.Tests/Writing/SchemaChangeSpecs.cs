@@ -7,6 +7,7 @@ namespace Harper.Tests.Writing;
 
 /// <summary>The rules of a table are those of the schema that runs, and its data stays.</summary>
 [Collection(nameof(WritingNode))]
+[Slow]
 public sealed class SchemaChangeSpecs(WritingNode node)
 {
     [Fact]

@@ -8,6 +8,7 @@ using static Harper.Tests.Buckets.TestBucket;
 namespace Harper.Tests.Buckets;
 
 /// <summary>What a message of the bucket advises works, and a sound bucket raises no doubt.</summary>
+[Slow]
 public sealed partial class BucketAdviceSpecs : BucketNodes
 {
     private const string Sales = "SELECT id, owner FROM shop.sale ORDER BY id";

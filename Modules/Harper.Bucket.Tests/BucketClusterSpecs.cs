@@ -69,6 +69,7 @@ public sealed class BucketClusterSpecs : BucketNodes
     }
 
     [Fact]
+    [Slow]
     public async Task Both_sides_of_a_pause_should_count_and_no_survivor_should_reach_the_restored_node()
     {
         var nodes = await StartAsync(2);
@@ -113,6 +114,7 @@ public sealed class BucketClusterSpecs : BucketNodes
     [InlineData("true")]
     [SlowData("false")]
     [Sampled]
+    [Slow]
     public async Task A_record_that_moved_between_two_bases_should_be_restored_and_a_lacking_share_refused(string routes)
     {
         var nodes = await StartAsync(2, ("REPLICATION_ROUTETOHOLDERS", routes));
@@ -139,6 +141,7 @@ public sealed class BucketClusterSpecs : BucketNodes
     }
 
     [Fact]
+    [Slow]
     public async Task A_strict_table_should_go_only_to_a_bucket_of_its_place_and_only_to_a_node_there()
     {
         var inside = await Node(("REPLICATION_SHARD", "1")).StartAndWaitAsync();
@@ -240,6 +243,7 @@ public sealed class BucketClusterSpecs : BucketNodes
     }
 
     [Fact]
+    [Slow]
     public async Task An_undo_should_wait_for_a_member_that_is_briefly_out_of_reach()
     {
         var nodes = await StartAsync(2);
@@ -263,6 +267,7 @@ public sealed class BucketClusterSpecs : BucketNodes
     }
 
     [Fact]
+    [Slow]
     public async Task What_a_node_does_not_share_should_be_undone_from_no_other_and_a_restricted_peer_should_get_no_passphrase()
     {
         var nodes = await StartAsync(2, ("REPLICATION_DATABASES", "[\"data\"]"));

@@ -11,6 +11,7 @@ using static Harper.Tests.Buckets.TestBucket;
 namespace Harper.Tests.Buckets;
 
 /// <summary>One node and its bucket (ADR 25).</summary>
+[Slow]
 public sealed class BucketNodeSpecs : BucketNodes
 {
     private const string Dogs = "SELECT id, name FROM data.dog ORDER BY id";

@@ -8,6 +8,7 @@ using static Harper.Tests.Buckets.TestBucket;
 namespace Harper.Tests.Buckets;
 
 /// <summary>An undo looks at what has become of its table before it writes, and says where it stands if it stops all the same.</summary>
+[Slow]
 public sealed class UndoCheckSpecs : BucketNodes
 {
     private const string Sales = "SELECT id, owner FROM data.Sale ORDER BY id", Agreed = """(consistency: "cluster")""";

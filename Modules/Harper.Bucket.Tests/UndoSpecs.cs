@@ -9,6 +9,7 @@ using static Harper.Tests.Buckets.TestBucket;
 namespace Harper.Tests.Buckets;
 
 /// <summary>An undo gives records back as readers had them, with their attributes and their times of expiry.</summary>
+[Slow]
 public sealed class UndoSpecs : BucketNodes
 {
     [Fact]

@@ -10,6 +10,7 @@ using static Harper.Tests.Buckets.TestBucket;
 namespace Harper.Tests.Buckets;
 
 /// <summary>A generated key is not given again, whatever has become of its record, its table, its database or its node.</summary>
+[Slow]
 public sealed class UsedKeySpecs : BucketNodes
 {
     private readonly HashSet<(string Table, long Key)> _given = [];

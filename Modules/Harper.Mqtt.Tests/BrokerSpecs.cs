@@ -288,6 +288,7 @@ public sealed class BrokerSpecs(BrokerNode broker) : IClassFixture<BrokerNode>
     }
 
     [Fact]
+    [Slow]
     public async Task A_certificate_over_TLS_and_a_token_over_a_WebSocket_should_log_in()
     {
         using var certificate = (await broker.CertifyAsync("admin")).WithKey();

@@ -9,6 +9,7 @@ using static Harper.Tests.Mqtt.MqttProbe;
 namespace Harper.Tests.Mqtt;
 
 /// <summary>What one node delivers: the bytes that were published, once, and whatever was refused before them.</summary>
+[Slow]
 public sealed class DeliverySpecs(BrokerNode broker) : IClassFixture<BrokerNode>
 {
     [Theory]

@@ -7,6 +7,7 @@ using static Harper.Tests.Mqtt.MqttProbe;
 namespace Harper.Tests.Mqtt;
 
 /// <summary>A publisher of QoS 2 that finds an earlier state of its session, as after a kill or at a node that lags.</summary>
+[Slow]
 public sealed class OnceSpecs(BrokerClusterSpecs.Pair pair) : IClassFixture<BrokerClusterSpecs.Pair>
 {
     [Theory]

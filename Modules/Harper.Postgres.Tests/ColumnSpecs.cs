@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.Postgres;
 
 /// <summary>The types of the columns that SQL declares, in indexes and on the other roads.</summary>
+[Slow]
 public sealed class ColumnSpecs(Kennel kennel) : IClassFixture<Kennel>
 {
     private const string Key = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11";

@@ -8,6 +8,7 @@ using static Harper.Tests.Postgres.PgProbe;
 namespace Harper.Tests.Postgres;
 
 /// <summary>What SQL declares holds for writes that come by other roads, at any node, and for several writers at once.</summary>
+[Slow]
 public sealed class ConstrainedRoadSpecs(Voters voters) : IClassFixture<Voters>
 {
     [Fact]

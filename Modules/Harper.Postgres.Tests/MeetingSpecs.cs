@@ -5,6 +5,7 @@ using static Harper.Tests.Postgres.ConstraintSpecs;
 namespace Harper.Tests.Postgres;
 
 /// <summary>What SQL has declared, between nodes that have not had the same past or do not have the same rows (rule 54).</summary>
+[Slow]
 public sealed class MeetingSpecs : IAsyncLifetime
 {
     private static readonly object Credentials = new { username = "admin", password = SecuredNode.Password };

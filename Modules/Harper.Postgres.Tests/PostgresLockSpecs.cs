@@ -6,6 +6,7 @@ using static Harper.Tests.Postgres.PgProbe;
 namespace Harper.Tests.Postgres;
 
 /// <summary>Transactions on three nodes, which wait for each other as those of one PostgreSQL do.</summary>
+[Slow]
 public sealed partial class PostgresLockSpecs(Voters voters) : IClassFixture<Voters>
 {
     private const string Refill = "DELETE FROM job; INSERT INTO job VALUES (1, 10), (2, 20), (3, 30)";

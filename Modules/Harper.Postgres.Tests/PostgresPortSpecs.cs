@@ -16,6 +16,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     private readonly LocalNode _node = kennel.Node;
 
     [Fact]
+    [Slow]
     public Task Npgsql_with_Dapper_should_list_read_and_write_inside_TLS() => UseDapperAsync(_node);
 
     [LongRunFact]
@@ -62,6 +63,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    [Slow]
     public async Task A_connection_should_have_the_rights_that_its_user_has_now()
     {
         await _node.CallAsync(RoleOf("add_role", "name"));
@@ -185,6 +187,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("half", "Int", "700.5")]
     [InlineData("nested", "Long @indexed", "@[700]")]
     [InlineData("big", "BigInt", "'many'")]
+    [Slow]
     public async Task A_misfit_beyond_the_sample_should_be_an_error_until_it_is_corrected(string table, string? type, string misfit)
     {
         var isIndexed = type is null or "Long @indexed";
@@ -288,6 +291,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("joined", "SELECT count(b.n) FROM dog a LEFT JOIN joined b ON b.id = a.id + 1049 WHERE a.id = 1")]
     [InlineData("beside", "SELECT count(n) FROM beside, generate_series(id, id) g WHERE id > 1000")]
     [InlineData("deleted", "DELETE FROM deleted WHERE n IS NOT NULL")]
+    [Slow]
     public async Task A_misfit_that_a_spread_table_takes_after_its_check_should_be_an_error_at_once(string table, string sql)
     {
         await _node.CallAsync(new { operation = "create_table", table, primary_key = "id", residency = new { replicateTo = 0 } });
@@ -339,6 +343,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     [Theory]
     [InlineData("true")]
     [InlineData("false")]
+    [Slow]
     public async Task A_search_should_not_pass_over_a_misfit_that_only_another_node_holds(string routes)
     {
         var (prefix, routing) = (Loopback.TakePrefix(), ("REPLICATION_ROUTETOHOLDERS", routes));
@@ -361,6 +366,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    [Slow]
     public async Task A_search_that_names_its_place_should_answer_while_another_place_is_down()
     {
         var prefix = Loopback.TakePrefix();
@@ -384,6 +390,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    [Slow]
     public async Task A_summary_should_find_the_misfits_that_its_condition_leaves_out_and_run_on_the_holders()
     {
         var prefix = Loopback.TakePrefix();
@@ -593,6 +600,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    [Slow]
     public async Task Garbage_and_huge_messages_should_meet_their_limits()
     {
         using PgProbe stranger = await ConnectAsync(_node.Address), probe = await LogInAsync(_node.Address);
@@ -606,6 +614,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    [Slow]
     public async Task A_draining_node_should_let_a_transaction_end_and_send_its_clients_away()
     {
         await using var node = await new LocalNode(Loopback.TakePrefix() + ".1", ("POSTGRES_PORT", "5432"), ("POSTGRES_IDLETIMEOUT", "5s")).StartAndWaitAsync();

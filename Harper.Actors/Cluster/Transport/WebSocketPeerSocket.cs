@@ -61,6 +61,9 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
         _clock.Change(dialled ? 0 : UntilTick(), Timeout.Infinite);
     }
 
+    /// <summary>Specs set this to delay received messages.</summary>
+    internal static Func<Task>? BeforeDelivery { get; set; }
+
     public string Description { get; }
 
     public Task<PeerClose> Ended => _ended.Task;
@@ -101,6 +104,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
             }
             Interlocked.Add(ref _bytesReceived, message.Value.Length);
             Interlocked.Increment(ref _messagesReceived);
+            if (BeforeDelivery is { } delay) await delay();
             return message;
         }
         catch (PeerTransportException fault)

@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.Core.Consensus;
 
 /// <summary>What a leader commits with a bare majority holds, whoever is cut off or elected next.</summary>
+[Slow]
 public sealed class ShortRoundSpecs
 {
     [Theory]

@@ -21,6 +21,7 @@ using static Harper.Tests.Support.Records;
 namespace Harper.Tests.Core.Engine;
 
 /// <summary>Proves rule 33: a change counts once although its row has forgotten it, and an old change that was never here is taken.</summary>
+[Slow]
 public sealed class ReplayedChangeSpecs : IDisposable
 {
     private static readonly NodeName Origin = new("origin"), Relay = new("relay"), Other = new("other");

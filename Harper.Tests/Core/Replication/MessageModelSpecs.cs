@@ -5,6 +5,7 @@ using Xunit;
 namespace Harper.Tests.Core.Replication;
 
 /// <summary>Proves rules 35 and 36 on the real engine and the real state machines, among ours and beside scripted originals. What fails is a seed.</summary>
+[Slow]
 public sealed class MessageModelSpecs
 {
     private static readonly PeerKind[][] Mixes =

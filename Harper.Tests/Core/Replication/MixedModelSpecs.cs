@@ -5,6 +5,7 @@ using Xunit;
 namespace Harper.Tests.Core.Replication;
 
 /// <summary>Proves rules 13 to 15, 18, 22, 26 and 33 beside scripted originals, on the real engine and the real state machines. What fails is a seed.</summary>
+[Slow]
 public sealed class MixedModelSpecs
 {
     private static readonly PeerKind[][] Mixes = [[PeerKind.Original4], [PeerKind.Original5], [PeerKind.Original4, PeerKind.Original5]];

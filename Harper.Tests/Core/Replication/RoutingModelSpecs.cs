@@ -10,6 +10,7 @@ namespace Harper.Tests.Core.Replication;
 /// <c>HARPER_SEED=first,count</c> sets the seeds.
 /// </summary>
 [Sampled]
+[Slow]
 public sealed class RoutingModelSpecs
 {
     private static readonly string[] ByKey = ["""{"copies":2}""", """{"copies":3}""", """{"copies":2,"nodes":["127.0.0.3"]}"""];

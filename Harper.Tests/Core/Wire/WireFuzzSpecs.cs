@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Core.Wire;
 
 /// <summary>A hundred thousand damaged frames (ten million in the soak): each is read or refused with a typed error, and none costs more memory than it has bytes. Invariant 9.</summary>
+[Slow]
 public sealed class WireFuzzSpecs
 {
     private static readonly int Rounds = int.TryParse(Environment.GetEnvironmentVariable("HARPER_FUZZ_ROUNDS"), out var rounds)
