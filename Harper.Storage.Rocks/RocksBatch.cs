@@ -26,6 +26,16 @@ internal sealed unsafe class RocksBatch(RocksStore store, IntPtr[] families) : I
         }
     }
 
+    public bool DeletesBlobs { get; private set; }
+
+    /// <summary>Valid until the batch changes.</summary>
+    public BatchPuts Puts(Family family)
+    {
+        var data = Native.Instance.rocksdb_writebatch_data(Handle, out var length);
+        var id = Native.Instance.rocksdb_column_family_handle_get_id(families[(int)family]);
+        return new BatchPuts(new ReadOnlySpan<byte>((void*)data, checked((int)length)), id);
+    }
+
     public void Put(Family family, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         fixed (byte* keyBytes = key, valueBytes = value)
@@ -61,13 +71,14 @@ internal sealed unsafe class RocksBatch(RocksStore store, IntPtr[] families) : I
         fixed (byte* fromBytes = from, toBytes = to)
             Native.Instance.rocksdb_writebatch_delete_range_cf(
                 Handle, families[(int)family], fromBytes, (UIntPtr)from.Length, toBytes, (UIntPtr)to.Length);
+        DeletesBlobs |= family == Family.Blobs;
         Count(from.Length + to.Length);
     }
 
     public void Clear()
     {
         Native.Instance.rocksdb_writebatch_clear(Handle);
-        Bytes = 0;
+        (Bytes, DeletesBlobs) = (0, false);
     }
 
     /// <summary>

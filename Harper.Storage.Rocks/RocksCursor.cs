@@ -1,75 +1,232 @@
+using Harper.Core.Records;
 using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
 using RocksDbSharp;
 
 namespace Harper.Storage.Rocks;
 
-/// <summary>Walks one family. It throws when an error ends the walk, because damaged files must not look like the end of the data.</summary>
-internal sealed unsafe class RocksCursor(RocksStore store, IntPtr iterator) : IStoreCursor
+/// <summary>
+/// Walks one family. It throws when an error ends the walk, because damaged files must not look like the end of the data.
+/// A move over rows or index entries gives up after a few deleted keys. The slow path then reads only between the ranges
+/// that are known to be empty, and adds the range that it has crossed (ADR 42).
+/// </summary>
+internal sealed class RocksCursor(RocksSnapshot snapshot, Family family) : IStoreCursor
 {
-    private IntPtr _iterator = iterator;
+    /// <summary>Skipping this many keys costs about as much as entering the slow path.</summary>
+    private const int MaxSkipped = 128;
 
-    public bool Valid { get; private set; }
+    /// <summary>A range is read a second time before it is cached, which a long scan should not pay for each of its gaps.</summary>
+    private const int MaxAddedRanges = 16;
 
-    public ReadOnlySpan<byte> Key => new((void*)Native.Instance.rocksdb_iter_key(Current, out var length), (int)length);
+    /// <summary>Ends the cached range when a cursor without bounds finds no more keys.</summary>
+    private static readonly byte[] HighKey = [0xFF, 0xFF, 0xFF, 0xFF, 0xFF];
 
-    public ReadOnlySpan<byte> Value => new((void*)Native.Instance.rocksdb_iter_value(Current, out var length), (int)length);
+    private readonly RocksSnapshot _snapshot = snapshot.Retain();
 
-    private IntPtr Current => _iterator != 0 ? _iterator : throw new ObjectDisposedException(nameof(RocksCursor));
+    /// <summary>Where the move began. It looks for the first key at or after this one, or backward for the last key before it.</summary>
+    private readonly ByteBuilder _origin = new(64);
+    private RocksIterator? _fast, _slow, _current;
+    private byte[] _from = [];
+    private byte[]? _to;
+    private int _addedRanges;
+    private int _disposed;
+
+    public bool FillsCache { get; init; } = true;
+
+    public bool HidesTombstones { get; init; }
+
+    public Action? OnTombstone { get; init; }
+
+    public bool Valid => _current is not null;
+
+    public ReadOnlySpan<byte> Key => Current.Key;
+
+    public ReadOnlySpan<byte> Value => Current.Value;
+
+    private RocksIterator Current => _current
+        ?? throw (_disposed != 0 ? new ObjectDisposedException(nameof(RocksCursor)) : new InvalidOperationException("the cursor is on no key"));
+
+    /// <summary>The empty ranges of rows may hold tombstones, so a cursor that returns those cannot use them.</summary>
+    private bool UsesEmptyRanges => HidesTombstones || family == Family.Index;
+
+    private KeyRangeSet EmptyRanges => UsesEmptyRanges ? _snapshot.EmptyRanges(family) : KeyRangeSet.Empty;
+
+    private RocksIterator Fast => _fast ??= new RocksIterator(_snapshot, family, FillsCache, UsesEmptyRanges ? MaxSkipped : 0);
+
+    private RocksIterator Slow => _slow ??= new RocksIterator(_snapshot, family, FillsCache, maxSkipped: 0);
+
+    public void SetBounds(byte[] from, byte[] to)
+    {
+        ObjectDisposedException.ThrowIf(_disposed != 0, this);
+        (_from, _to, _current) = (from, to, null);
+        Fast.SetBounds(from, to);
+    }
 
     public void Seek(ReadOnlySpan<byte> key)
     {
-        fixed (byte* bytes = key) Native.Instance.rocksdb_iter_seek(Current, bytes, (UIntPtr)key.Length);
-        Settle();
+        _origin.Clear().Bytes(key.SequenceCompareTo(_from) < 0 ? _from : key);
+        Move(backward: false, isStep: false);
     }
 
     public void SeekForPrevious(ReadOnlySpan<byte> key)
     {
-        fixed (byte* bytes = key) Native.Instance.rocksdb_iter_seek_for_prev(Current, bytes, (UIntPtr)key.Length);
-        Settle();
+        if (IsBelowUpperBound(key)) _origin.Clear().Bytes(key).Byte(0);
+        else _origin.Clear().Bytes(_to);
+        Move(backward: true, isStep: false);
     }
 
     public void SeekToLast()
     {
-        Native.Instance.rocksdb_iter_seek_to_last(Current);
-        Settle();
+        ObjectDisposedException.ThrowIf(_disposed != 0, this);
+        try
+        {
+            _current = null;
+            if (!IsBelowUpperBound(_from)) return;
+            Slow.SetBounds(_from, _to);
+            Slow.SeekToLast();
+            if (SkipTombstones(Slow, backward: true, long.MaxValue)) _current = Slow;
+        }
+        catch (RocksDbException exception)
+        {
+            throw Failure(exception);
+        }
     }
 
     public void Next()
     {
-        if (!Valid) return;
-        Native.Instance.rocksdb_iter_next(Current);
-        Settle();
+        if (_current is null) return;
+        _origin.Clear().Bytes(_current.Key).Byte(0);
+        Move(backward: false, isStep: _current == _fast);
     }
 
     public void Previous()
     {
-        if (!Valid) return;
-        Native.Instance.rocksdb_iter_prev(Current);
-        Settle();
+        if (_current is null) return;
+        _origin.Clear().Bytes(_current.Key);
+        Move(backward: true, isStep: _current == _fast);
     }
 
     public void Dispose()
     {
-        var open = Interlocked.Exchange(ref _iterator, 0);
-        if (open == 0) return;
-        Valid = false;
-        Native.Instance.rocksdb_iter_destroy(open);
-        store.Leave();
+        if (Interlocked.Exchange(ref _disposed, 1) != 0) return;
+        _current = null;
+        _fast?.Dispose();
+        _slow?.Dispose();
+        _snapshot.Release();
     }
 
-    private void Settle()
+    private void Move(bool backward, bool isStep)
     {
-        Valid = Native.Instance.rocksdb_iter_valid(Current) != 0;
-        if (Valid) return;
+        ObjectDisposedException.ThrowIf(_disposed != 0, this);
         try
         {
-            Native.Instance.rocksdb_iter_get_error(Current);
+            _current = null;
+            var fast = Fast;
+            if (isStep) fast.Step(backward);
+            else if (!TrySeek(fast, backward)) return;
+            if (SkipTombstones(fast, backward, MaxSkipped)) _current = fast;
+            else if (fast.Valid || fast.GaveUp) MoveSlowly(backward);
         }
         catch (RocksDbException exception)
         {
-            // When the first step of a new scan fails, the caller never gets the cursor and cannot dispose it. The store would then never close.
-            Dispose();
-            throw store.Failure(exception);
+            throw Failure(exception);
         }
+        catch (StoreException)
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>False: no key within the bounds can follow.</summary>
+    private bool TrySeek(RocksIterator iterator, bool backward)
+    {
+        var target = backward ? JumpBackward(_origin.Written) : JumpForward(_origin.Written);
+        if (backward ? target.SequenceCompareTo(_from) <= 0 : !IsBelowUpperBound(target)) return false;
+        if (backward) iterator.SeekBefore(target);
+        else iterator.Seek(target);
+        return true;
+    }
+
+    /// <summary>Returns whether the iterator is on a key that the cursor returns.</summary>
+    private bool SkipTombstones(RocksIterator iterator, bool backward, long limit)
+    {
+        for (; HidesTombstones && iterator.Valid && RowCodec.IsTombstone(iterator.Value); iterator.Step(backward))
+        {
+            if (limit-- == 0) return false;
+            OnTombstone?.Invoke();
+        }
+
+        return iterator.Valid;
+    }
+
+    private void MoveSlowly(bool backward)
+    {
+        var origin = _origin.Written.ToArray();
+        var found = backward ? FindBackward(origin) : FindForward(origin);
+        if (backward) AddEmptyRange(found ? [.. Slow.Key, 0] : _from, origin);
+        else AddEmptyRange(origin, found ? Slow.Key.ToArray() : _to ?? HighKey);
+        if (found) _current = Slow;
+    }
+
+    private bool FindForward(ReadOnlySpan<byte> start)
+    {
+        for (start = JumpForward(start); IsBelowUpperBound(start); start = JumpForward(start))
+        {
+            var end = EmptyRanges.AtOrAfter(start) is { } next && IsBelowUpperBound(next.From) ? next.From : _to;
+
+            // Another cursor of the snapshot may just have added a range.
+            if (end is not null && start.SequenceCompareTo(end) >= 0) continue;
+            Slow.SetBounds(start, end);
+            Slow.Seek(start);
+            if (SkipTombstones(Slow, backward: false, long.MaxValue)) return true;
+            if (end is null) break;
+            start = end;
+        }
+
+        return false;
+    }
+
+    private bool FindBackward(ReadOnlySpan<byte> end)
+    {
+        for (end = JumpBackward(end); end.SequenceCompareTo(_from) > 0; end = JumpBackward(end))
+        {
+            var start = EmptyRanges.Before(end) is { } next && next.To.AsSpan().SequenceCompareTo(_from) > 0 ? next.To : _from;
+            if (end.SequenceCompareTo(start) <= 0) continue;
+            Slow.SetBounds(start, end.ToArray());
+            Slow.SeekBefore(end);
+            if (SkipTombstones(Slow, backward: true, long.MaxValue)) return true;
+            end = start;
+        }
+
+        return false;
+    }
+
+    private ReadOnlySpan<byte> JumpForward(ReadOnlySpan<byte> start) =>
+        EmptyRanges.Containing(start) is { } range ? Use(range).To : start;
+
+    private ReadOnlySpan<byte> JumpBackward(ReadOnlySpan<byte> end) =>
+        EmptyRanges.Before(end) is { } range && end.SequenceCompareTo(range.To) <= 0 ? Use(range).From : end;
+
+    private CachedRange Use(CachedRange range)
+    {
+        range.LastUsed = _snapshot.Store.EmptyRanges(family).Now;
+        return range;
+    }
+
+    private void AddEmptyRange(byte[] from, byte[] to)
+    {
+        if (_addedRanges == MaxAddedRanges || EmptyRanges.Covers(from, to)) return;
+        _addedRanges++;
+        _snapshot.AddEmptyRange(family, [.. from], [.. to]);
+    }
+
+    private bool IsBelowUpperBound(ReadOnlySpan<byte> key) => _to is null || key.SequenceCompareTo(_to) < 0;
+
+    private StoreException Failure(RocksDbException exception)
+    {
+        // When the first step of a new scan fails, the caller never gets the cursor and cannot dispose it. The store would then never close.
+        Dispose();
+        return _snapshot.Store.Failure(exception);
     }
 }

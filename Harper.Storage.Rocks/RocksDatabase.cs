@@ -35,9 +35,15 @@ internal sealed unsafe class RocksDatabase : IDisposable
         GC.KeepAlive(options);
         GC.KeepAlive(families);
         Families = _all[1..];
+        Blobs = new BlobCollector(this, folder);
+
+        // The last run may have ended before it collected what it had deleted.
+        if (Blobs.FileBytes > 0) Blobs.NoteDeletes();
     }
 
     public IntPtr Handle { get; }
+
+    public BlobCollector Blobs { get; }
 
     public SpacedDeletes Deletes { get; } = new();
 
@@ -83,6 +89,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
             Flush(wait: true);
             var failedBefore = Figure("background-errors", _all[0]);
             foreach (var family in Families) Native.Instance.rocksdb_compact_range_cf_opt(Handle, family, options, (byte*)null, 0, (byte*)null, 0);
+            Blobs.Purge();
 
             // The call itself reports no failure.
             if (Volatile.Read(ref _hasEndedCompaction) || Figure("background-errors", _all[0]) > failedBefore)
@@ -95,13 +102,27 @@ internal sealed unsafe class RocksDatabase : IDisposable
         }
     }
 
-    public void Compact(IntPtr family, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    /// <summary>Compacts a range. An empty key leaves its end open.</summary>
+    /// <param name="oldestBlobFiles">The share of the blob files that is rewritten too.</param>
+    public void Compact(IntPtr family, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, double oldestBlobFiles = 0)
     {
         // What a snapshot has kept in an earlier run lies in the last level already.
         const byte unlessJustWritten = 3;
-        lock (_compacting) _compactions++;
+        const int forceBlobCollection = 0;
+        lock (_compacting)
+        {
+            if (_hasEndedCompaction) return;
+            _compactions++;
+        }
+
         var options = Native.Instance.rocksdb_compactoptions_create();
         Native.Instance.rocksdb_compactoptions_set_bottommost_level_compaction(options, unlessJustWritten);
+        if (oldestBlobFiles > 0)
+        {
+            Native.Instance.rocksdb_compactoptions_set_blob_garbage_collection_policy(options, forceBlobCollection);
+            Native.Instance.rocksdb_compactoptions_set_blob_garbage_collection_age_cutoff(options, oldestBlobFiles);
+        }
+
         fixed (byte* start = from, end = to)
             Native.Instance.rocksdb_compact_range_cf_opt(Handle, family, options, start, (nuint)from.Length, end, (nuint)to.Length);
         Native.Instance.rocksdb_compactoptions_destroy(options);
@@ -113,9 +134,8 @@ internal sealed unsafe class RocksDatabase : IDisposable
     {
         lock (_compacting)
         {
-            if (_compactions == 0) return;
             _hasEndedCompaction = true;
-            Native.Instance.rocksdb_disable_manual_compaction(Handle);
+            if (_compactions > 0) Native.Instance.rocksdb_disable_manual_compaction(Handle);
         }
     }
 

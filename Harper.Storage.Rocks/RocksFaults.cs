@@ -39,7 +39,8 @@ internal static partial class RocksFaults
         // When a table file contradicts the manifest, RocksDB adds that the manifest may be damaged. That part is cut off, because the manifest was checked
         // before the store was opened.
         var stated = message.Split("  The file ", 2)[0];
-        var file = File().Match(stated) is { Success: true } named ? named.Value : "a table file (.sst)";
+        var unnamed = stated.Contains("blob", StringComparison.OrdinalIgnoreCase) ? "a blob file (.blob)" : "a table file (.sst) or a blob file (.blob)";
+        var file = File().Match(stated) is { Success: true } named ? named.Value : unnamed;
         if (IsMissingFile(message)) return new(file, "it is missing");
         if (message.Contains("file size mismatch", StringComparison.OrdinalIgnoreCase)) return new(file, "it is not as long as it was written");
         if (Block().Match(message) is { Success: true } block)
@@ -51,7 +52,7 @@ internal static partial class RocksFaults
         return new(file, stated);
     }
 
-    [GeneratedRegex(@"\d{6,}\.(?:sst|log)|MANIFEST-\d+|CURRENT")]
+    [GeneratedRegex(@"\d{6,}\.(?:sst|log|blob)|MANIFEST-\d+|CURRENT")]
     private static partial Regex File();
 
     [GeneratedRegex(@"checksum mismatch.* offset (\d+) size (\d+)")]

@@ -18,6 +18,18 @@ public sealed record RocksSettings
     /// <summary>LZ4 on all levels: half the bytes for little CPU.</summary>
     public bool Compression { get; init; } = true;
 
+    /// <summary>What the block cache shrinks to when the node becomes idle; null: it keeps its content.</summary>
+    internal long? IdleBlockCacheBytes { get; init; }
+
+    /// <summary>For each database.</summary>
+    internal int MaxOpenFiles { get; init; } = 512;
+
+    /// <summary>For all databases together.</summary>
+    internal int CompactionThreads { get; init; } = 2;
+
+    /// <summary>False during a repair, when a compaction would fail on damaged files or remove those that the repair needs.</summary>
+    internal bool CompactsAutomatically { get; init; } = true;
+
     /// <summary>The host gives that of its system.</summary>
     internal IStorePlatform Platform { get; init; } = AnyPlatform.Instance;
 }

@@ -4,54 +4,85 @@ using RocksDbSharp;
 
 namespace Harper.Storage.Rocks;
 
-/// <summary>A database at one moment. Its cursors must be disposed before it.</summary>
+/// <summary>A database at one moment. It is released when it and all its cursors are disposed.</summary>
 internal sealed class RocksSnapshot : IStoreSnapshot
 {
     /// <summary>The options of the last snapshot that this thread closed. New ones would each need the finalizer.</summary>
     [ThreadStatic]
     private static ReadOptions? _spare;
 
-    private readonly RocksStore _store;
     private readonly ReadOptions _options;
     private readonly IntPtr _database;
-    private IntPtr _snapshot;
+    private KeyRangeSet _emptyRows, _emptyIndex;
+    private int _references = 1;
+    private int _disposed;
 
     public RocksSnapshot(RocksStore store, IntPtr database)
     {
-        (_store, _database, _snapshot) = (store, database, Native.Instance.rocksdb_create_snapshot(database));
+        (Store, _database) = (store, database);
+        var (rows, index) = (store.EmptyRanges(Family.Rows), store.EmptyRanges(Family.Index));
+        while (true)
+        {
+            // Only ranges that were current at the very moment of the snapshot are true of it.
+            (_emptyRows, _emptyIndex) = (rows.Current, index.Current);
+            Handle = Native.Instance.rocksdb_create_snapshot(database);
+            Interlocked.MemoryBarrier();
+            if (_emptyRows == rows.Current && _emptyIndex == index.Current) break;
+            Native.Instance.rocksdb_release_snapshot(database, Handle);
+        }
+
         (_options, _spare) = (_spare ?? new ReadOptions(), null);
-        Native.Instance.rocksdb_readoptions_set_snapshot(_options.Handle, _snapshot);
+        Native.Instance.rocksdb_readoptions_set_snapshot(_options.Handle, Handle);
     }
+
+    public RocksStore Store { get; }
+
+    public IntPtr Handle { get; }
 
     public bool TryGet(Family family, ReadOnlySpan<byte> key, IBufferWriter<byte> value)
     {
-        ObjectDisposedException.ThrowIf(_snapshot == 0, this);
-        return _store.Get(_options.Handle, family, key, value);
+        ObjectDisposedException.ThrowIf(_disposed != 0, this);
+        return Store.Get(_options.Handle, family, key, value);
     }
 
-    public IStoreCursor Cursor(Family family)
+    public IStoreCursor Cursor(Family family) => new RocksCursor(this, family);
+
+    IStoreCursor IStoreSnapshot.SweepingCursor(Family family) => new RocksCursor(this, family) { FillsCache = false };
+
+    IStoreCursor IStoreSnapshot.LiveRows(bool sweeps, Action? onTombstone) =>
+        new RocksCursor(this, Family.Rows) { HidesTombstones = true, FillsCache = !sweeps, OnTombstone = onTombstone };
+
+    public KeyRangeSet EmptyRanges(Family family) => family == Family.Rows ? _emptyRows : _emptyIndex;
+
+    /// <summary>Notes a range without live keys in this snapshot. If two threads do so at once, one range may be forgotten.</summary>
+    public void AddEmptyRange(Family family, byte[] from, byte[] to)
     {
-        ObjectDisposedException.ThrowIf(_snapshot == 0, this);
-        return _store.Cursor(family, _options);
+        var cache = Store.EmptyRanges(family);
+        ref var ranges = ref family == Family.Rows ? ref _emptyRows : ref _emptyIndex;
+        ranges = ranges.With(from, to, cache.Now);
+        cache.Add(from, to);
     }
 
-    IStoreCursor IStoreSnapshot.SweepingCursor(Family family)
+    public RocksSnapshot Retain()
     {
-        ObjectDisposedException.ThrowIf(_snapshot == 0, this);
-        // The options are not shared, because a helper of a scan calls this on another thread. An iterator copies them.
-        var options = new ReadOptions().SetFillCache(false);
-        Native.Instance.rocksdb_readoptions_set_snapshot(options.Handle, _snapshot);
-        var cursor = _store.Cursor(family, options);
-        GC.KeepAlive(options);
-        return cursor;
+        while (true)
+        {
+            var references = Volatile.Read(ref _references);
+            ObjectDisposedException.ThrowIf(references == 0 || _disposed != 0, this);
+            if (Interlocked.CompareExchange(ref _references, references + 1, references) == references) return this;
+        }
+    }
+
+    public void Release()
+    {
+        if (Interlocked.Decrement(ref _references) > 0) return;
+        Native.Instance.rocksdb_release_snapshot(_database, Handle);
+        _spare = _options;
+        Store.Leave();
     }
 
     public void Dispose()
     {
-        var snapshot = Interlocked.Exchange(ref _snapshot, 0);
-        if (snapshot == 0) return;
-        Native.Instance.rocksdb_release_snapshot(_database, snapshot);
-        _spare = _options;
-        _store.Leave();
+        if (Interlocked.Exchange(ref _disposed, 1) == 0) Release();
     }
 }

@@ -29,6 +29,7 @@ public sealed unsafe class RocksStore : IOrderedStore
     private readonly WriteOptions _unsyncedSmall = new();
     private readonly RocksUsers _users = new();
     private readonly LogPadding _padding;
+    private readonly EmptyRangeCache _emptyRows, _emptyIndex;
     private WrittenMark _mark;
     private int _damaged;
     private RocksBatch? _spare;
@@ -38,6 +39,7 @@ public sealed unsafe class RocksStore : IOrderedStore
         (_open, _opened, Folder, TornEnd) = (open, open(), folder, tornEnd);
         _families = _opened.Families;
         _mark = WrittenMark.Open(folder, Last);
+        (_emptyRows, _emptyIndex) = (new EmptyRangeCache(this, Family.Rows), new EmptyRangeCache(this, Family.Index));
         _padding = new LogPadding(folder, settings.Platform.PadsLogs);
     }
 
@@ -61,7 +63,8 @@ public sealed unsafe class RocksStore : IOrderedStore
             var found = StoreInspection.Of(folder);
             if (found.Damage.Count > 0) throw RocksFaults.Damaged(folder, found.Damage);
             return new RocksStore(
-                () => new RocksDatabase(RocksOptions.ForDatabase(memory), folder, RocksOptions.ForFamilies(settings, memory)), folder, found.TornEnd, settings);
+                () => new RocksDatabase(RocksOptions.ForDatabase(settings, memory), folder, RocksOptions.ForFamilies(settings, memory)),
+                folder, found.TornEnd, settings);
         }
         catch (RocksDbException exception)
         {
@@ -84,7 +87,8 @@ public sealed unsafe class RocksStore : IOrderedStore
         {
             return new RocksStore(
                 () => new RocksDatabase(
-                    RocksOptions.ForDatabase(memory).SetWalRecoveryMode(Recovery.SkipAnyCorruptedRecords), folder, RocksOptions.ForFamilies(settings, memory)),
+                    RocksOptions.ForDatabase(settings, memory).SetWalRecoveryMode(Recovery.SkipAnyCorruptedRecords),
+                    folder, RocksOptions.ForFamilies(settings with { CompactsAutomatically = false }, memory)),
                 folder, null, settings);
         }
         catch (RocksDbException exception)
@@ -96,20 +100,23 @@ public sealed unsafe class RocksStore : IOrderedStore
     /// <summary>Makes a store in which each family has a table file. The file holds nothing but the deletion of a key that never existed.</summary>
     internal static void MakeFamilies(string folder, RocksSettings settings, RocksSharedMemory memory)
     {
-        using var store = Open(folder, settings, memory);
+        using var store = Open(folder, settings with { CompactsAutomatically = false }, memory);
         using var batch = store.CreateBatch();
         foreach (var family in Enum.GetValues<Family>()) batch.Delete(family, []);
         store.Write(batch, sync: false);
         store.Database.Flush(wait: true);
     }
 
-    /// <summary>Reads every block of every table file and throws at the first that is not what was written.</summary>
+    /// <summary>Reads every block of every table file, and every blob, and throws at the first that is not what was written.</summary>
     internal void VerifyFiles()
     {
         _users.Enter();
         try
         {
             Native.Instance.rocksdb_verify_checksum(Database.Handle);
+            using var blobs = Cursor(Family.Blobs);
+            blobs.Seek([]);
+            while (blobs.Valid) blobs.Next();
         }
         catch (RocksDbException exception)
         {
@@ -126,6 +133,18 @@ public sealed unsafe class RocksStore : IOrderedStore
     public IStoreSnapshot Snapshot()
     {
         _users.Enter();
+        return SnapshotOfUser();
+    }
+
+    /// <summary>A new snapshot for a caller that holds an older one.</summary>
+    internal RocksSnapshot NestedSnapshot()
+    {
+        _users.Reenter();
+        return SnapshotOfUser();
+    }
+
+    private RocksSnapshot SnapshotOfUser()
+    {
         try
         {
             return new RocksSnapshot(this, Database.Handle);
@@ -145,19 +164,22 @@ public sealed unsafe class RocksStore : IOrderedStore
 
     private void Write(IStoreBatch batch, bool sync, bool showsEarly)
     {
+        var rocks = (RocksBatch)batch;
         _users.Enter();
         try
         {
             // A power loss could leave zeros in the place of a write that was not synced, and RocksDB would read on behind them.
             var durable = sync || _padding.IsAhead;
-            var rocks = (RocksBatch)batch;
             if (!durable) rocks.MarkUnsynced();
             var options = rocks.Bytes >= SmallBatchBytes ? (durable ? _synced : _unsynced) : durable && !showsEarly ? _syncedSmall : _unsyncedSmall;
+            _emptyRows.BeginWrite(rocks);
+            _emptyIndex.BeginWrite(rocks);
             Native.Instance.rocksdb_write(Database.Handle, options.Handle, rocks.Handle);
             if (showsEarly) Native.Instance.rocksdb_flush_wal(Database.Handle, 1);
             _mark.Set(Last, durable);
             _padding.Wrote(rocks.LoggedBytes, sync);
             Database.Deletes.Wrote(rocks.Bytes, Folder);
+            if (rocks.DeletesBlobs) Database.Blobs.NoteDeletes();
         }
         catch (RocksDbException exception)
         {
@@ -165,18 +187,25 @@ public sealed unsafe class RocksStore : IOrderedStore
         }
         finally
         {
+            _emptyRows.EndWrite(rocks);
+            _emptyIndex.EndWrite(rocks);
             _users.Leave();
         }
     }
 
-    public IStoreCursor Cursor(Family family) => Cursor(family, _read);
+    public IStoreCursor Cursor(Family family)
+    {
+        using var snapshot = Snapshot();
+        return snapshot.Cursor(family);
+    }
 
     public long ApproximateBytes(Family family)
     {
         _users.Enter();
         try
         {
-            return Database.Figure("live-sst-files-size", _families[(int)family]) + Database.Figure("cur-size-all-mem-tables", _families[(int)family]);
+            return Database.Figure("live-sst-files-size", _families[(int)family]) + Database.Figure("cur-size-all-mem-tables", _families[(int)family])
+                + (family == Family.Blobs ? Database.Blobs.FileBytes : 0);
         }
         finally
         {
@@ -226,29 +255,25 @@ public sealed unsafe class RocksStore : IOrderedStore
         _mark.Dispose();
     }
 
-    public void Rest()
+    public void Rest() => Maintain(database => database.Flush(wait: false));
+
+    void IOrderedStore.Compact() => Maintain(database => database.Compact());
+
+    bool IOrderedStore.PollBlobGarbage()
     {
-        _users.Enter();
-        try
-        {
-            Database.Flush(wait: false);
-        }
-        catch (RocksDbException exception)
-        {
-            throw Failure(exception);
-        }
-        finally
-        {
-            _users.Leave();
-        }
+        var isDue = false;
+        Maintain(database => isDue = database.Blobs.Poll());
+        return isDue;
     }
 
-    void IOrderedStore.Compact()
+    void IOrderedStore.CollectBlobGarbage() => Maintain(database => database.Blobs.Collect());
+
+    private void Maintain(Action<RocksDatabase> work)
     {
         _users.Enter();
         try
         {
-            Database.Compact();
+            work(Database);
         }
         catch (RocksDbException exception)
         {
@@ -333,6 +358,8 @@ public sealed unsafe class RocksStore : IOrderedStore
             Interlocked.Exchange(ref _spare, null)?.Release();
             Interlocked.Exchange(ref _opened, null)?.Dispose();
             _mark.Dispose();
+            _emptyRows.Clear();
+            _emptyIndex.Clear();
             _opened = _open();
             _families = _opened.Families;
             _mark = WrittenMark.Open(Folder, Last);
@@ -375,19 +402,10 @@ public sealed unsafe class RocksStore : IOrderedStore
         }
     }
 
-    internal IStoreCursor Cursor(Family family, ReadOptions options)
-    {
-        _users.Enter();
-        try
-        {
-            return new RocksCursor(this, Native.Instance.rocksdb_create_iterator_cf(Database.Handle, options.Handle, _families[(int)family]));
-        }
-        catch
-        {
-            _users.Leave();
-            throw;
-        }
-    }
+    internal IntPtr CreateIterator(Family family, IntPtr options) =>
+        Native.Instance.rocksdb_create_iterator_cf(Database.Handle, options, _families[(int)family]);
+
+    internal EmptyRangeCache EmptyRanges(Family family) => family == Family.Rows ? _emptyRows : _emptyIndex;
 
     internal void Leave() => _users.Leave();
 

@@ -58,6 +58,11 @@ public sealed class RocksStoreFactory(RocksSettings settings) : IStoreFactory, I
 
     public void Remove(string folder) => Settings.Platform.DeleteFolder(folder);
 
+    /// <summary>Loads the native library, which the first factory would otherwise wait for.</summary>
+    internal static void LoadLibrary() => GC.KeepAlive(RocksDbSharp.Native.Instance);
+
+    internal void TrimCache() => _memory.Trim();
+
     /// <summary>Must be called after the last store is disposed.</summary>
     public void Dispose() => _memory.Dispose();
 

@@ -49,6 +49,12 @@ internal sealed class RocksUsers
         return false;
     }
 
+    /// <summary>Enters for a caller that is a user already, and so must not wait for a pause that waits for it.</summary>
+    public void Reenter()
+    {
+        lock (_gate) _users++;
+    }
+
     public void Resume() => _open.Set();
 
     public void Leave()

@@ -41,6 +41,7 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
     private EngineGuard? _engine;
     private (long Commits, int Looks) _idle;
     private DroppedRows? _dropped;
+    private DeletedData? _deleted;
     private LogTail? _tail;
     private DatabaseHandle? _handle;
     private IActorRef _commit = ActorRefs.Nobody;
@@ -62,7 +63,7 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         Receive<CommitResult>(_ => { });
         Receive<Freed>(freed =>
         {
-            if (freed.Failure is { } why && _state == "open") _log.Warning("Database [{0}] could not free the files of a dropped table: {1}", _name, why);
+            if (freed.Failure is { } why && _state == "open") _log.Warning("Database [{0}] could not free the files of dropped tables or deleted rows: {1}", _name, why);
         });
     }
 
@@ -154,6 +155,7 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         if (_left is { } left) TakeOver(left, engine);
         if (_name.IsSystem) MakeSystemTables(engine);
         (_engine, _dropped) = (new EngineGuard(engine), new DroppedRows(engine, store));
+        _deleted = new DeletedData(engine, store, () => _services.Stores.RoomOf(_folder)?.Free);
         if (engine.Statistics.UnreadablePositions is var unreadable and > 0)
             _log.Warning("Database [{0}]: {1} entries of what it knew of its position were damaged; what they spoke of is fetched again", _name, unreadable);
         _tail = new LogTail(_tails, engine.Positions.Head);
@@ -181,7 +183,9 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         if (_state == "open" && _engine!.Statistics.QuarantinedTransactions > 0)
             _handle!.CommitAsync(new CommitRequest.ReleaseQuarantine()).PipeTo(Self);
         if (_state == "open") RestWhenIdle(_engine!.Statistics.Commits);
-        if (_state == "open") _dropped!.Look()?.PipeTo(Self, success: () => new Freed(null), failure: error => new Freed(error.GetBaseException().Message));
+        if (_state != "open") return;
+        foreach (var work in (Task?[])[_dropped!.Look(), _deleted!.Poll()])
+            work?.PipeTo(Self, success: () => new Freed(null), failure: error => new Freed(error.GetBaseException().Message));
     }
 
     /// <summary>

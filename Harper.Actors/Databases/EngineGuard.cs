@@ -85,6 +85,8 @@ internal sealed class EngineGuard(IDatabaseEngine engine) : IDatabaseEngine
 
     IEnumerable<Core.Storage.Layout.StoredTable> IDatabaseEngine.StoredTables => engine.StoredTables;
 
+    IEnumerable<TableState> IDatabaseEngine.TableStates => engine.TableStates;
+
     double IDatabaseEngine.GeneratedTo(TableDefinition table, double first) => engine.GeneratedTo(table, first);
 
     IEnumerable<UsedKey> IDatabaseEngine.GeneratedKeys(double now) => engine.GeneratedKeys(now);

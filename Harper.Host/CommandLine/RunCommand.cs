@@ -94,7 +94,7 @@ internal static class RunCommand
                 var host = await HarperHost.StartAsync(HarperConfigLoader.OfThisProcess(flags), output, errors, starting.Token).ConfigureAwait(false);
                 await using (host.ConfigureAwait(false))
                 {
-                    using var trimming = QuietTrim.Start(host.Databases);
+                    using var trimming = QuietTrim.Start(host.Databases, host.Stores);
                     service?.Serves(host.AnswersWithinAsync);
                     var ended = await Task.WhenAny(stop.Task, host.Lost, host.RestartAsked).ConfigureAwait(false);
                     service?.Ends(startsAgain: ended == host.RestartAsked);

@@ -95,13 +95,15 @@ internal sealed partial class HarperHost : IAsyncDisposable
     /// <summary>Completes with the reason when the node cannot go on.</summary>
     public Task<string> Lost => _lost.Task;
 
+    internal RocksStoreFactory? Stores { get; private set; }
+
     /// <summary>Starts a node.</summary>
     /// <param name="errors">Receives the warnings if the configuration is bad, since no log is open then.</param>
     /// <exception cref="HostStartException">The node cannot start, for a reason that its operator can fix.</exception>
     public static async Task<HarperHost> StartAsync(HarperConfigLoader loader, TextWriter output, TextWriter errors, CancellationToken cancellation)
     {
         // Loading the store's library takes as long as everything else, so it runs in parallel.
-        var stores = Task.Run(StoreLibrary.Load, CancellationToken.None);
+        var library = Task.Run(StoreLibrary.Load, CancellationToken.None);
         _ = Task.Run(HoconOverlay.Prepare, CancellationToken.None);
         var report = loader.Load();
         if (report.Config is not { } config)
@@ -111,10 +113,12 @@ internal sealed partial class HarperHost : IAsyncDisposable
         }
         // Refused before the root folder is made, so that a start that was only tried leaves nothing behind.
         if (LacksAdministrator(loader, config)) throw UserStore.NoAdministrator();
+        var stores = StoreLibrary.CreateFactoryAsync(library, ProcessMemory.Stores(config.Values!));
         var host = new HarperHost(config);
         try
         {
             await host.StartAsync(loader, report, stores, output, cancellation).ConfigureAwait(false);
+            host.Stores = await stores.ConfigureAwait(false);
             return host;
         }
         catch

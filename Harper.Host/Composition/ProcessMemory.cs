@@ -1,5 +1,7 @@
 using Harper.Actors.Platforms;
+using Harper.Core.Configuration;
 using Harper.Core.Memory;
+using Harper.Host.Configuration;
 using Harper.Storage.Rocks;
 
 namespace Harper.Host.Composition;
@@ -12,12 +14,24 @@ internal static class ProcessMemory
 
     public static MemoryPlan Plan { get; } = Measure(GC.GetGCMemoryInfo());
 
-    public static RocksSettings Stores => new()
+    public static RocksSettings Stores(ConfigValues values)
     {
-        BlockCacheBytes = Plan.CacheOf(RocksSettings.Default.BlockCacheBytes),
-        WriteBuffersBytes = Plan.CacheOf(RocksSettings.Default.WriteBuffersBytes),
-        Platform = Platform.Current,
-    };
+        var usual = RocksSettings.Default;
+        var cache = Given(ConfigCatalogue.BlockCacheSize);
+        var buffers = Given(ConfigCatalogue.WriteBuffersSize) ?? Plan.CacheOf(usual.WriteBuffersBytes);
+        return new RocksSettings
+        {
+            BlockCacheBytes = cache ?? Plan.BlockCacheOf(usual.BlockCacheBytes),
+            IdleBlockCacheBytes = cache ?? Plan.CacheOf(usual.BlockCacheBytes),
+            WriteBuffersBytes = buffers,
+            WriteBufferBytes = Math.Clamp(buffers / 6, usual.WriteBufferBytes, 8 * usual.WriteBufferBytes),
+            MaxOpenFiles = (int)(Given(ConfigCatalogue.MaxOpenFiles) ?? Plan.OpenFiles(Platform.Current.OpenFileLimit)),
+            CompactionThreads = (int)(Given(ConfigCatalogue.CompactionThreads) ?? Plan.CompactionThreads(Environment.ProcessorCount)),
+            Platform = Platform.Current,
+        };
+
+        long? Given(ConfigKey key) => values.Get<long?>(key) is > 0 and var value ? value : null;
+    }
 
     private static MemoryPlan Measure(GCMemoryInfo memory) =>
         new(memory.TotalAvailableMemoryBytes, Math.Max(memory.TotalAvailableMemoryBytes, memory.HighMemoryLoadThresholdBytes / HighLoadTenths * 10));

@@ -2,6 +2,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Platforms;
 using Harper.Core.Operations;
 using Harper.Core.Storage;
+using Harper.Storage.Rocks;
 
 namespace Harper.Host.Composition;
 
@@ -18,9 +19,9 @@ internal sealed class QuietTrim : IDisposable
 
     private readonly CancellationTokenSource _stopping = new();
 
-    private QuietTrim(IDatabaseDirectory? databases) => _ = RunAsync(databases);
+    private QuietTrim(IDatabaseDirectory? databases, RocksStoreFactory? stores) => _ = RunAsync(databases, stores);
 
-    public static QuietTrim Start(IDatabaseDirectory? databases) => new(databases);
+    public static QuietTrim Start(IDatabaseDirectory? databases, RocksStoreFactory? stores) => new(databases, stores);
 
     public static void WriteOutBuffers(IEnumerable<IDatabaseHandle> databases)
     {
@@ -43,7 +44,7 @@ internal sealed class QuietTrim : IDisposable
         _stopping.Dispose();
     }
 
-    private async Task RunAsync(IDatabaseDirectory? databases)
+    private async Task RunAsync(IDatabaseDirectory? databases, RocksStoreFactory? stores)
     {
         // The compiler has freed much during the start, and giving that back needs no collection.
         Platform.Current.TrimHeap();
@@ -55,6 +56,7 @@ internal sealed class QuietTrim : IDisposable
             {
                 (plan, var trim) = plan.Next(GC.GetTotalAllocatedBytes());
                 if (trim) WriteOutBuffers(databases?.All ?? []);
+                if (trim) stores?.TrimCache();
                 if (trim) GC.Collect(2, GCCollectionMode.Aggressive, blocking: true, compacting: true);
                 else if (plan.LooksLeft > 0) GC.WaitForPendingFinalizers();
                 else continue;

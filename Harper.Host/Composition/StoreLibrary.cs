@@ -7,12 +7,19 @@ namespace Harper.Host.Composition;
 /// <summary>RocksDB's native library. A build has it for one platform, so a program that was copied to another finds none.</summary>
 internal static class StoreLibrary
 {
+    /// <param name="loading">Runs <see cref="Load"/>.</param>
+    public static async Task<RocksStoreFactory> CreateFactoryAsync(Task loading, RocksSettings settings)
+    {
+        await loading.ConfigureAwait(false);
+        return new RocksStoreFactory(settings);
+    }
+
     /// <exception cref="HostStartException">The library is missing, or this system cannot load it.</exception>
-    public static RocksStoreFactory Load()
+    public static void Load()
     {
         try
         {
-            return new RocksStoreFactory(ProcessMemory.Stores);
+            RocksStoreFactory.LoadLibrary();
         }
         catch (TypeInitializationException failure) when (failure.GetBaseException() is NativeLoadException)
         {

@@ -12,7 +12,7 @@ internal static class RocksRemains
         var found = StoreInspection.Of(folder);
         var damage = found.Damage.ToList();
         if (found.TornEnd is { } torn) damage.Add(torn);
-        var store = OpenClone(StoreClone.Make(folder, into, settings.Platform), into, settings, memory, damage);
+        var (store, isRebuilt) = OpenClone(StoreClone.Make(folder, into, settings.Platform), into, settings, memory, damage);
         var isReadable = true;
         try
         {
@@ -25,16 +25,29 @@ internal static class RocksRemains
             isReadable = false;
         }
 
+        try
+        {
+            // A rebuilt manifest lacks the blob files, so a compaction of the keys that refer to them would fail.
+            isReadable &= !isRebuilt || !StoreFiles.Blobs(folder).Any();
+            if (!isReadable) BlobSalvage.Restore(folder, store);
+        }
+        catch
+        {
+            store.Dispose();
+            throw;
+        }
+
         return new StoreRemains(store, isReadable, damage, [.. found.Holes.SelectMany(hole => DamagedBatch.Rows(hole.File, hole.Piece))]);
     }
 
-    private static RocksStore OpenClone(bool hasManifest, string into, RocksSettings settings, RocksSharedMemory memory, List<StoreDamage> damage)
+    private static (RocksStore Store, bool IsRebuilt) OpenClone(
+        bool hasManifest, string into, RocksSettings settings, RocksSharedMemory memory, List<StoreDamage> damage)
     {
         if (hasManifest)
         {
             try
             {
-                return RocksStore.OpenRemains(into, settings, memory);
+                return (RocksStore.OpenRemains(into, settings, memory), false);
             }
             catch (StoreException refused) when (refused.Fault == StoreFault.Corrupt)
             {
@@ -43,7 +56,7 @@ internal static class RocksRemains
         }
 
         Repair(into, settings, memory);
-        return RocksStore.OpenRemains(into, settings, memory);
+        return (RocksStore.OpenRemains(into, settings, memory), true);
     }
 
     /// <summary>Lets RocksDB make a new manifest from the table files that it finds. It leaves out a file that it cannot read to its end.</summary>
@@ -52,7 +65,7 @@ internal static class RocksRemains
         AddFamilies(into, settings, memory);
         try
         {
-            var options = RocksOptions.ForDatabase(memory);
+            var options = RocksOptions.ForDatabase(settings, memory);
             using var path = new RocksSafePath(into);
             Native.Instance.rocksdb_repair_db(options.Handle, path.Handle);
             GC.KeepAlive(options);

@@ -11,11 +11,13 @@ internal static class StoreFiles
 
     /// <summary>Whether the folder has files of a store. Without the file CURRENT, which names the manifest, the store is damaged but still counts.</summary>
     public static bool Any(string folder) =>
-        File.Exists(CurrentOf(folder)) || (Directory.Exists(folder) && (Manifests(folder).Any() || Logs(folder).Any() || Tables(folder).Any()));
+        File.Exists(CurrentOf(folder)) || (Directory.Exists(folder) && (Manifests(folder).Any() || Logs(folder).Any() || Tables(folder).Concat(Blobs(folder)).Any()));
 
     public static IEnumerable<string> Manifests(string folder) => Directory.EnumerateFiles(folder, "MANIFEST-*");
 
     public static IEnumerable<string> Tables(string folder) => Directory.EnumerateFiles(folder, "*.sst");
+
+    public static IEnumerable<string> Blobs(string folder) => Directory.EnumerateFiles(folder, "*.blob");
 
     /// <summary>The write-ahead logs, the oldest first.</summary>
     public static IEnumerable<string> Logs(string folder) => Directory.EnumerateFiles(folder, "*.log").Where(log => NumberOf(log) > 0).OrderBy(NumberOf);

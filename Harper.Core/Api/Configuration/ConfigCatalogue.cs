@@ -276,6 +276,30 @@ public static class ConfigCatalogue
     public static readonly ConfigKey Engine = Add(new("storage.engine", Choice) { Default = "rocksdb", Choices = ["rocksdb", "lmdb"], Says = "RocksDB, whatever stands here" });
     public static readonly ConfigKey BackupPath = Add(new("storage.backupPath", ConfigKind.Path) { Default = RootMark + "/backup", Says = "Where backups go, and the previous configuration file before a change" });
 
+    internal static readonly ConfigKey BlockCacheSize = Add(new("storage.rocks.blockCacheSize", Size)
+    {
+        Says = "The read cache of all databases. Unset or 0: 32 MiB plus an eighth of the memory above 1 GiB, which an idle node gives back",
+    });
+
+    internal static readonly ConfigKey WriteBuffersSize = Add(new("storage.rocks.writeBufferManagerSize", Size)
+    {
+        Says = "The write buffers of all databases. Unset or 0: 48 MiB, and less below 1 GB of memory",
+    });
+
+    internal static readonly ConfigKey MaxOpenFiles = Add(new("storage.rocks.maxOpenFiles", Whole)
+    {
+        Min = 32,
+        Max = 1_000_000,
+        Says = "How many files one database keeps open. Unless set: 512 to 16,384, by the memory and the limit of the process. Not in the original",
+    });
+
+    internal static readonly ConfigKey CompactionThreads = Add(new("storage.rocks.compactionThreads", Whole)
+    {
+        Min = 1,
+        Max = 64,
+        Says = "The compaction threads of all databases. Unless set: half of the cores, from 2 to 8. Not in the original",
+    });
+
     public static readonly ConfigKey BackupSchedule = Add(new("storage.backupSchedule", Text) { Says = "When the node takes and checks a backup: a cron expression in UTC, such as `30 2 * * *` or `@daily`: [backups.md](../operate/backups.md). Not in the original" });
     public static readonly ConfigKey BackupKeep = Add(new("storage.backupKeep", Whole) { Default = "7", Min = 1, Max = 10_000, Says = "How many scheduled backups are kept. Not in the original" });
     internal static readonly ConfigKey BucketUrl = Add(new("storage.bucket.url", Text)

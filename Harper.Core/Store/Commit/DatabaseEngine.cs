@@ -110,6 +110,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
     /// <summary>Every table that the database ever had, with the dropped ones.</summary>
     internal IEnumerable<Storage.Layout.StoredTable> StoredTables => _state.ById.Values.Select(table => table.Stored);
 
+    IEnumerable<TableState> IDatabaseEngine.TableStates => _state.ById.Values;
+
     IEnumerable<Storage.Layout.StoredTable> IDatabaseEngine.StoredTables => _tables;
 
     Journal.JournalMark? IDatabaseEngine.Journal => _state.Journal;

@@ -87,7 +87,7 @@ internal static class DatabaseLoading
                 throw new StoreException(StoreFault.UnknownFormat,
                     $"database '{state.Name}' was written in format {format}; this program reads format {MetaKeys.Format} to {MetaKeys.LatestFormat}");
             case MetaKind.Table:
-                state.ById[first] = new TableState(TableCodec.Read(first, value), state.Origins).WatchedIn(state.Name);
+                state.ById[first] = new TableState(TableCodec.Read(first, value), state.Origins).WatchedIn(state);
                 state.LastTableId = Math.Max(state.LastTableId, first);
                 break;
             case MetaKind.Origin:

@@ -85,6 +85,8 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
     /// <summary>The stored mark of <see cref="DeclaredIndexing"/>; null: there is none.</summary>
     public Guid? IndexMark { get; set; }
 
+    public DirtyTables DirtyTables { get; } = new();
+
     public StoredSurveys Surveys { get; } = new();
 
     public bool HasDeclaredIndexes { get; set; }

@@ -39,7 +39,7 @@ internal sealed class FormerValueWatch(TableState table)
     public static CommitResult Resolve(CommitGroup group, CommitRequest.HearOfFormerValues request)
     {
         if (group.State.Tables.GetValueOrDefault(request.Table)?.FormerValues is { } watch && watch.Types.Hash == request.Types)
-            watch._now = watch._now with { OnPeers = request.OnPeers };
+            watch.Hear(request);
         return new CommitResult.Maintained(0);
     }
 
@@ -89,9 +89,16 @@ internal sealed class FormerValueWatch(TableState table)
         MetaKeys.Put(group.Batch, key.Written, value);
     }
 
+    private void Hear(CommitRequest.HearOfFormerValues request)
+    {
+        _now = _now with { OnPeers = request.OnPeers };
+        table.MarkDirty();
+    }
+
     /// <summary>Goes on from each place at which attributes stand. True: there are more rows to look at.</summary>
     private bool Look(IOrderedStore store)
     {
+        table.MarkDirty();
         var hasMore = false;
         try
         {
@@ -133,6 +140,7 @@ internal sealed class FormerValueWatch(TableState table)
     /// <summary>Numbers in an ID are no fault that anybody will mend, so no look waits for them to go.</summary>
     private void See(string name, byte[] from)
     {
+        table.MarkDirty();
         if (Types.ByName[name].Name == "ID") _from.Remove(name);
         else _from[name] = from;
         if (!_now.Seen.Contains(name)) (_now, _last) = (_now with { Here = _now.Here.Add(name), Seen = _now.Seen.Add(name) }, null);

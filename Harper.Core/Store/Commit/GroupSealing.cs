@@ -160,6 +160,7 @@ internal sealed class GroupSealing
 
     private void Count(PendingRow row)
     {
+        if (row.Current is not { HasValues: true }) row.Table.DeletedBytes += row.Stored?.Value.Values.Length ?? 0;
         var difference = (row.Current is { IsListed: true } ? 1 : 0) - (row.Stored is { IsListed: true } ? 1 : 0);
         if (difference == 0 && !row.Table.KeyMarks.HaveMoved) return;
         row.Table.Rows += difference;
@@ -213,10 +214,10 @@ internal sealed class GroupSealing
 
         group.State.Origins.Added.Clear();
 
-        // Each TRUNCATE leaves a dropped table behind, so only those that the group has touched are looked at.
-        foreach (var table in group.State.Tables.Values) WriteNames(group, table);
-        foreach (var table in group.ChangedTables)
-            if (table.IsDropped) WriteNames(group, table);
+        // A dirty table may have been dropped earlier, or made by a transaction that was undone.
+        foreach (var table in group.State.DirtyTables.Take())
+            if (group.State.Tables.GetValueOrDefault(table.Name) == table) WriteNames(group, table);
+        foreach (var table in group.ChangedTables) WriteNames(group, table);
         if (group.LoggedDropped is not { } logged) return;
         foreach (var table in logged) WriteNames(group, table);
     }

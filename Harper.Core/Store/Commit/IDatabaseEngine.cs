@@ -76,6 +76,9 @@ public interface IDatabaseEngine : IDisposable
     /// </summary>
     internal double GeneratedTo(TableDefinition table, double first) => 0;
 
+    /// <summary>Dropped tables too. Other threads than the writer may use only the members that say so.</summary>
+    internal IEnumerable<TableState> TableStates => [];
+
     /// <summary>The same for all ranges and all tables, also dropped ones. It can still be asked after the database was closed.</summary>
     internal IEnumerable<UsedKey> GeneratedKeys(double now) => [];
 

@@ -105,6 +105,7 @@ internal sealed class Receipts(CommitGroup group)
         var start = StartOf(origin).Written.ToArray();
         var end = StartOf(origin).Double(Math.BitIncrement(upTo)).Written;
         using var cursor = group.State.Store.Cursor(Family.Index);
+        cursor.SetPrefix(start);
         cursor.SeekForPrevious(end);
         if (!cursor.Valid || !cursor.Key.StartsWith(start)) return 0;
         return BinaryPrimitives.ReadDoubleBigEndian(cursor.Key[start.Length..]);

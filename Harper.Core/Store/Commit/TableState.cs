@@ -26,6 +26,7 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     private Shape? _lastShape;
     private ShapePlan? _lastPlan;
     private ExpiryRule? _expiry;
+    private DirtyTables? _dirtyTables;
 
     // The greatest key, or that of a deleted row: no stored row has a greater one.
     private byte[] _greatest = [];
@@ -92,6 +93,12 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     /// <summary>How many rows were written since the start. Any thread may read this.</summary>
     public long Changes { get; private set; }
 
+    /// <summary>The size of the values that were deleted since the start. Any thread may read this.</summary>
+    public long DeletedBytes { get; set; }
+
+    /// <summary>What <see cref="DeletedBytes"/> was when the table was last compacted. The writer does not use it.</summary>
+    public long ReclaimedBytes { get; set; }
+
     /// <summary>The number of the last commit that wrote a row, from before any view shows it. Any thread may read this.</summary>
     public long ChangedIn { get; set; }
 
@@ -121,11 +128,17 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     public bool HadNoTimes { get; set; }
 
     /// <summary>Must come before the first change of the definition.</summary>
-    public TableState WatchedIn(DatabaseName database)
+    public TableState WatchedIn(DatabaseState database)
     {
-        FormerValues = database.IsSystem ? null : new FormerValueWatch(this);
+        FormerValues = database.Name.IsSystem ? null : new FormerValueWatch(this);
+        _dirtyTables = database.DirtyTables;
+        StoredShapes.OnAdded = Surveys.OnNews = MarkDirty;
+        MarkDirty();
         return this;
     }
+
+    /// <summary>Lets the next commit store its shapes, surveys and former values. Any thread may call this.</summary>
+    public void MarkDirty() => _dirtyTables?.Add(this);
 
     /// <summary>
     /// True when no row can have the key: it comes after all keys of the table, or shortly before the greatest and is new. This saves most inserts a look-up.
@@ -165,7 +178,7 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
         {
             using var cursor = store.Cursor(Family.Rows);
             var prefix = StoreKeys.Table(Id);
-            cursor.Seek(prefix);
+            cursor.SeekPrefix(prefix);
             _holdsNumbers = cursor.Valid && cursor.Key.StartsWith(prefix) && cursor.Key[StoreKeys.TablePrefix] < FirstOfText;
         }
 
@@ -186,6 +199,7 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     {
         using var cursor = store.Cursor(Family.Rows);
         var prefix = StoreKeys.Table(Id);
+        cursor.SetPrefix(prefix);
         cursor.SeekForPrevious(StoreKeys.After(prefix));
         if (cursor.Valid && cursor.Key.SequenceEqual(StoreKeys.After(prefix))) cursor.Previous();
         _greatestKnown = true;

@@ -17,7 +17,7 @@ internal sealed record UnloggedChange(TableName Table, bool IsDelete, double At)
     {
         var (prefix, found) = (StoreKeys.Table(Owner), new List<UnloggedChange>());
         using var cursor = store.Cursor(Family.Index);
-        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        for (cursor.SeekPrefix(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             var key = new ByteParser(cursor.Key[prefix.Length..]);
             found.Add(new UnloggedChange(new TableName(key.Name()), key.Number() == 1, new ByteParser(cursor.Value).Double()));

@@ -70,7 +70,7 @@ internal sealed class KeptConflicts
     {
         var (entries, prefix) = (new List<Entry>(), StoreKeys.Table(Owner));
         using var cursor = store.Cursor(Family.Index);
-        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        for (cursor.SeekPrefix(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
             entries.Add(new Entry(cursor.Key.ToArray(), cursor.Value.Length));
         return entries;
     }

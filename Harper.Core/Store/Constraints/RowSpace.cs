@@ -99,7 +99,7 @@ internal abstract class RowSpace
     protected static IEnumerable<RecordKey> KeysBehind(byte[] prefix, Func<IStoreCursor> open)
     {
         using var cursor = open();
-        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        for (cursor.SeekPrefix(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
             yield return new RecordKey(cursor.Key[prefix.Length..].ToArray());
     }
 

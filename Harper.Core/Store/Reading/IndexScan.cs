@@ -34,6 +34,8 @@ internal sealed class IndexScan : IRecordCursor
     {
         (_view, _cursor, _table, _attribute, _range, _descending) = (view, cursor, table, attribute, range, descending);
         _prefix = StoreKeys.Attribute(table.Id, attribute.Id);
+        var bounds = Stretch.OfIndex(attribute.Name, _prefix, range with { FromInclusive = true, ToInclusive = true });
+        cursor.SetBounds(bounds.From, range.To is null ? StoreKeys.After(_prefix) : bounds.To);
         Position();
     }
 

@@ -40,11 +40,15 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
 
     public IRecordCursor Scan(TableDefinition table, RecordKey? after = null, bool descending = false) => Scan(table, after, descending, watch: null);
 
-    public IRecordCursor Scan(TableDefinition table, RecordKey? after, bool descending, ScanWatch? watch) =>
-        new RecordScan(new RowScan(snapshot.Cursor(Family.Rows), table, Names(table), after, descending), table, new VisibleRecords(now), watch);
+    public IRecordCursor Scan(TableDefinition table, RecordKey? after, bool descending, ScanWatch? watch)
+    {
+        var names = Names(table);
+        var rows = new RowScan(snapshot.LiveRows(onTombstone: watch?.Tick), table, names, after, descending);
+        return new RecordScan(rows, table, new VisibleRecords(now), watch);
+    }
 
     public IRowCursor ScanRows(TableDefinition table, RecordKey? after = null) =>
-        new RowScan(snapshot.Cursor(Family.Rows), table, Names(table), after, descending: false);
+        new RowScan(snapshot.SweepingCursor(Family.Rows), table, Names(table), after, descending: false);
 
     public IRecordCursor ScanIndex(TableDefinition table, AttributeDefinition attribute, IndexRange range, bool descending = false) =>
         new IndexScan(this, snapshot.Cursor(Family.Index), table, attribute, range, descending);
@@ -57,7 +61,8 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
     {
         if (!exact) return statistics.Rows.GetValueOrDefault(table.Name);
         var count = 0L;
-        using var rows = ScanRows(table);
+        var names = Names(table);
+        using var rows = new RowScan(snapshot.LiveRows(sweeps: true), table, names, after: null, descending: false);
         while (rows.MoveNext())
             if (rows.Row.IsSeen(now) && !rows.Row.IsPassing)
                 count++;

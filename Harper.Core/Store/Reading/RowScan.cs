@@ -12,6 +12,7 @@ internal sealed class RowScan : IRowCursor
     private readonly IStoreCursor _cursor;
     private readonly IRowDictionary _names;
     private readonly byte[] _prefix;
+    private readonly RecordKey? _after;
     private readonly bool _descending;
     private readonly ByteBuilder _bytes = new(1024);
     private bool _started;
@@ -21,7 +22,8 @@ internal sealed class RowScan : IRowCursor
     {
         (_cursor, _names, _descending) = (cursor, names, descending);
         _prefix = StoreKeys.Table(table.Id);
-        Position(after);
+        _after = after is { } key ? new RecordKey(key.Span.ToArray()) : null;
+        cursor.SetPrefix(_prefix);
     }
 
     public RecordKey Key { get; private set; }
@@ -40,6 +42,7 @@ internal sealed class RowScan : IRowCursor
     public bool MoveNext(out ReadOnlyMemory<byte> stored)
     {
         if (_started) Step();
+        else Position(_after);
         (_started, stored) = (true, default);
         var key = _cursor.Valid ? _cursor.Key : default;
         if (!key.StartsWith(_prefix)) return false;

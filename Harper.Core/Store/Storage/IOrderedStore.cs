@@ -56,6 +56,14 @@ public interface IOrderedStore : IDisposable
     {
     }
 
+    /// <summary>Called every few seconds. Returns whether <see cref="CollectBlobGarbage"/> is due.</summary>
+    internal bool PollBlobGarbage() => false;
+
+    /// <summary>Frees the space of deleted blobs. Blocks, while reads and writes go on.</summary>
+    internal void CollectBlobGarbage()
+    {
+    }
+
     /// <summary>Saves the store as it is now to a new folder, as files that can be opened as a store. Reads and writes go on.</summary>
     void SaveTo(string folder) => throw new NotSupportedException("this store has no files");
 
@@ -94,6 +102,11 @@ public interface IStoreSnapshot : IDisposable
 
     /// <summary>A cursor that passes many entries once, and so should not push those of other readers out of the store's cache.</summary>
     internal IStoreCursor SweepingCursor(Family family) => Cursor(family);
+
+    /// <summary>A cursor over rows for a reader that ignores tombstones. The store may leave them out, and so need not step over each (ADR 42).</summary>
+    /// <param name="sweeps">See <see cref="SweepingCursor"/>.</param>
+    /// <param name="onTombstone">Called for each tombstone that the cursor steps over. It may throw to end the scan.</param>
+    internal IStoreCursor LiveRows(bool sweeps = false, Action? onTombstone = null) => Cursor(Family.Rows);
 }
 
 public interface IStoreBatch : IDisposable
@@ -127,6 +140,14 @@ public interface IStoreCursor : IDisposable
     ReadOnlySpan<byte> Key { get; }
 
     ReadOnlySpan<byte> Value { get; }
+
+    /// <summary>
+    /// Limits the cursor to the keys from <paramref name="from"/> (inclusive) to <paramref name="to"/> (exclusive), so that it does not step over deleted
+    /// keys outside of them. A seek must follow. Callers still check the keys, because a store of another assembly ignores this.
+    /// </summary>
+    internal void SetBounds(byte[] from, byte[] to)
+    {
+    }
 
     /// <summary>Moves to the first key at or after the given one.</summary>
     void Seek(ReadOnlySpan<byte> key);

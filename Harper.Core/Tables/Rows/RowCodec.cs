@@ -70,6 +70,14 @@ public static class RowCodec
         return dictionary.Renaming?.Apply(row) ?? row;
     }
 
+    /// <summary>True: the row was deleted or evicted, so no reader sees it at any time.</summary>
+    internal static bool IsTombstone(ReadOnlySpan<byte> stored)
+    {
+        if (stored is [PassingMark, ..]) stored = stored[1..];
+        if (stored.IsEmpty) return false;
+        return (stored[0] & IsEvicted) != 0 || (stored[0] & (Alive | HasBase | HasPatched | HasAdds)) == HasBase;
+    }
+
     /// <summary>True: the row lives and never expires. False: only <see cref="Read"/> can tell.</summary>
     internal static bool IsPlainlySeen(ReadOnlySpan<byte> stored) => !stored.IsEmpty && (stored[0] & (Alive | HasExpiry | IsEvicted)) == Alive;
 

@@ -46,6 +46,15 @@ public sealed record MemoryPlan(long HeapBytes, long ProcessBytes)
     /// <summary>A cache of the store has its whole size from a gigabyte on. Below half of that size, the filters of large files would not stay in it.</summary>
     internal long CacheOf(long whole) => (long)(whole * Math.Clamp(LimitBytes / 1e9, 0.5, 1));
 
+    /// <summary>The block cache also gets an eighth of the memory beyond the first gibibyte. It takes that only as reads fill it.</summary>
+    internal long BlockCacheOf(long whole) => CacheOf(whole) + Math.Max(0, LimitBytes - (1L << 30)) / 8;
+
+    /// <summary>Half of the cores, as far as there is memory for the buffers of each compaction.</summary>
+    internal int CompactionThreads(int cores) => (int)Math.Clamp(Math.Min(cores / 2, LimitBytes >> 29), 2, 8);
+
+    /// <summary>How many files one database keeps open. Each takes memory, and other databases and sockets need descriptors too.</summary>
+    internal int OpenFiles(long? processLimit) => (int)Math.Clamp(Math.Min(LimitBytes >> 21, (processLimit ?? long.MaxValue) / 16), 512, 16_384);
+
     public static long CostOf(long bytes, long records) => bytes + records * RecordBytes;
 
     /// <summary>The limit from harper.hocon, or the working memory divided by <paramref name="part"/> if that is less.</summary>

@@ -10,7 +10,7 @@ internal sealed class EntriesCursor(AccessPath.Entries path, bool descending, bo
     /// <summary>A step backwards costs about twice as much as one forwards.</summary>
     private const double FarShare = 0.7;
 
-    private readonly IStoreCursor _cursor = path.Store.Snapshot.Cursor(path.Parts[0].Family);
+    private readonly IStoreCursor _cursor = path.Parts[0].Family == Family.Rows ? path.Store.Snapshot.LiveRows() : path.Store.Snapshot.Cursor(Family.Index);
     private RowFetcher? _rows;
     private EntryWalk? _walk;
     private KeyList? _expired;

@@ -50,7 +50,7 @@ internal sealed class UniqueValues(CommitGroup group)
         var (prefix, value, alike) = (StoreKeys.Attribute(table.Id, attribute.Id), new ByteBuilder(), new List<RecordKey>());
         byte[] before = [];
         using var cursor = group.State.Store.Cursor(Family.Index);
-        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        for (cursor.SeekPrefix(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             var key = new RecordKey(IndexKeys.Split(cursor.Key, value).ToArray());
             if (!value.Written.SequenceEqual(before)) (before, alike) = (value.Written.ToArray(), []);
@@ -104,7 +104,7 @@ internal sealed class UniqueValues(CommitGroup group)
         IndexKeys.Escape(_scratch, IndexKeys.Cut(value.Span));
         var prefix = _scratch.UInt16(0).Written;
         using var cursor = group.State.Store.Cursor(Family.Index);
-        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        for (cursor.SeekPrefix(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
             candidates.Add(group.Find(table, new RecordKey(cursor.Key[prefix.Length..].ToArray())));
         return candidates;
     }

@@ -142,6 +142,9 @@ internal sealed class BlobContents(DatabaseState state)
         if (!BlobValue.IsDigest(file) || !snapshot.TryGet(Family.Blobs, BlobKeys.KnownKey(file), value)) return null;
         var known = KnownBlob.Read(value.Written);
         if (offset >= known.Length) return new BlobPart(default, known.Length);
+
+        // With too small a buffer the store would read the piece twice, and it does not cache blob files.
+        value = new ByteBuilder((int)Math.Min(known.Length, MaxPieceBytes));
         if (snapshot.TryGet(Family.Blobs, BlobKeys.Piece(known.Id, offset), value.Clear())) return new BlobPart(value.Written.ToArray(), known.Length);
 
         // A range of a file may begin within a piece.

@@ -20,7 +20,7 @@ internal sealed class IncomingBlob(Guid id) : IDisposable
     {
         var (blob, prefix) = (new IncomingBlob(id), BlobKeys.ContentPrefix(id));
         using var cursor = store.Cursor(Family.Blobs);
-        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next()) blob.Add(cursor.Value);
+        for (cursor.SeekPrefix(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next()) blob.Add(cursor.Value);
         if (isComplete) blob.End();
         return blob;
     }

@@ -83,7 +83,7 @@ internal sealed class KeptProperties(CommitGroup group)
         if (table.HasProperties is { } known) return known;
         var prefix = PrefixOf(table.Id);
         using var cursor = group.State.Store.Cursor(Family.Index);
-        cursor.Seek(prefix);
+        cursor.SeekPrefix(prefix);
         return (table.HasProperties = cursor.Valid && cursor.Key.StartsWith(prefix)).Value;
     }
 }

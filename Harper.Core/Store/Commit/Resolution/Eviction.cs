@@ -38,7 +38,7 @@ internal static class Eviction
         if (table.HadNoTimes && !table.GotTimes) return false;
         var prefix = StoreKeys.Attribute(table.Id, StoreKeys.ExpiryAttribute);
         using var cursor = store.Cursor(Family.Index);
-        cursor.Seek(prefix);
+        cursor.SeekPrefix(prefix);
         if (cursor.Valid && cursor.Key.StartsWith(prefix)) return StoreKeys.TimeOf(cursor.Key) + GraceMs(table) <= now;
         table.HadNoTimes = true;
         return false;

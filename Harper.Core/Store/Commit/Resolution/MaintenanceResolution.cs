@@ -117,7 +117,7 @@ internal static class MaintenanceResolution
         var due = new List<RecordKey>();
         var prefix = StoreKeys.Attribute(table.Id, attribute);
         using var cursor = group.State.Store.Cursor(Family.Index);
-        for (cursor.Seek(prefix); due.Count < max && cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        for (cursor.SeekPrefix(prefix); due.Count < max && cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             if (StoreKeys.TimeOf(cursor.Key) > upTo) break;
             var key = new RecordKey(StoreKeys.KeyOfTimed(cursor.Key).ToArray());

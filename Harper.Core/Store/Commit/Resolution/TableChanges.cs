@@ -55,7 +55,7 @@ internal static class TableChanges
         var table = new TableState(new StoredTable(WithOptions(definition, spec), declared, attributes.Length, [], null), state.Origins)
         {
             MadeAgainAt = state.Dropped.ContainsKey(spec.Name) ? group.Now : 0,
-        }.WatchedIn(state.Name);
+        }.WatchedIn(state);
         state.ById[table.Id] = table;
         state.Tables.Add(spec.Name, table);
         state.NewestTable = Math.Max(state.NewestTable, spec.Born);

@@ -86,7 +86,7 @@ internal sealed class WriterScope(CommitGroup group) : RuleScope(group.Now, grou
         IndexKeys.Escape(prefix, IndexKeys.Cut(value.Span));
         prefix.UInt16(0);
         using var cursor = group.State.Store.Cursor(Family.Index);
-        for (cursor.Seek(prefix.Written); cursor.Valid && cursor.Key.StartsWith(prefix.Written); cursor.Next())
+        for (cursor.SeekPrefix(prefix.Written); cursor.Valid && cursor.Key.StartsWith(prefix.Written); cursor.Next())
             yield return new RecordKey(cursor.Key[prefix.Length..].ToArray());
     }
 }

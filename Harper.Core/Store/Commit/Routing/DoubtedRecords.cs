@@ -4,7 +4,6 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Storage;
-using Harper.Core.Storage.Layout;
 
 namespace Harper.Core.Routing;
 
@@ -27,11 +26,7 @@ internal static class DoubtedRecords
         byte[] prefix = [.. PrefixOf(table), (byte)doubt];
         var keys = new List<RecordKey>();
         using var cursor = store.Cursor(Family.Index);
-
-        // A seek forwards that finds none would step over the deleted entries of all rows that have passed.
-        cursor.SeekForPrevious(StoreKeys.After(prefix));
-        if (!cursor.Valid || cursor.Key.SequenceCompareTo(prefix) < 0) return keys;
-        for (cursor.Seek(prefix); keys.Count < most && cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        for (cursor.SeekPrefix(prefix); keys.Count < most && cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
             keys.Add(new RecordKey(cursor.Key[prefix.Length..].ToArray()));
         return keys;
     }

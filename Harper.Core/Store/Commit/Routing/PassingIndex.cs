@@ -24,6 +24,7 @@ internal static class PassingIndex
         using var cursor = open();
         var (prefix, start) = (PrefixOf(table), new ByteBuilder(16));
         StoreKeys.Timed(start, SpaceOf(table), Attribute, Math.BitIncrement(after), default);
+        cursor.SetPrefix(prefix);
         for (cursor.Seek(start.Written); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
             yield return (StoreKeys.TimeOf(cursor.Key), new RecordKey(StoreKeys.KeyOfTimed(cursor.Key).ToArray()));
     }

@@ -63,7 +63,8 @@ internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attrib
         if (Place is not { } place) return null;
         var left = rows with { From = [.. _prefix, .. place] };
         if (!Threshold.RowsForSecondCore.IsReached(store.Guess(left), leastRows)) return null;
-        using var cursor = store.Snapshot.Cursor(Family.Rows);
+        using var cursor = store.Snapshot.LiveRows();
+        cursor.SetBounds(left.From, left.To);
         cursor.SeekForPrevious(left.To);
         if (cursor.Valid && cursor.Key.SequenceEqual(left.To)) cursor.Previous();
         if (!cursor.Valid || cursor.Key.SequenceCompareTo(left.From) <= 0) return null;
@@ -98,8 +99,9 @@ internal sealed class ColumnScan(TableStore store, Stretch rows, string[] attrib
 
     private ColumnBlock Read(byte[] first, byte[]? end, int most)
     {
-        var (cursor, writer) = (_cursor ??= store.Snapshot.SweepingCursor(Family.Rows), _writer ??= new BlockWriter(store, Copied));
+        var (cursor, writer) = (_cursor ??= store.Snapshot.LiveRows(sweeps: true), _writer ??= new BlockWriter(store, Copied));
         var (weight, limit) = (1, end is null ? StoreKeys.After(_prefix) : [.. _prefix, .. end]);
+        cursor.SetBounds(_prefix, limit);
         for (cursor.Seek([.. _prefix, .. first]); cursor.Valid; cursor.Next())
         {
             var key = cursor.Key;

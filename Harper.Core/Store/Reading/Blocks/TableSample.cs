@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Harper.Core.Keys;
-using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 
 namespace Harper.Core.Reading;
@@ -23,8 +22,9 @@ internal sealed class TableSample
     private TableSample(TableStore store)
     {
         (_changes, _records, _now) = (store.State.Changes, store.Rows, store.Now);
-        using var cursor = store.Snapshot.Cursor(Family.Rows);
+        using var cursor = store.Snapshot.LiveRows();
         var (all, bytes) = (store.AllRows, 0L);
+        cursor.SetBounds(all.From, all.To);
         cursor.SeekForPrevious(all.To);
         var last = IsWithin() ? cursor.Key[StoreKeys.TablePrefix..].ToArray() : [];
         cursor.Seek(all.From);

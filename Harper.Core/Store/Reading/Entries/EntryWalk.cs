@@ -30,6 +30,7 @@ internal sealed class EntryWalk(IStoreCursor cursor, Stretch stretch, bool desce
     private void Begin()
     {
         _hasBegun = true;
+        cursor.SetBounds(stretch.From, stretch.To);
         if (descending) SeekBefore(stretch.To);
         else cursor.Seek(stretch.From);
     }

@@ -44,7 +44,7 @@ internal sealed class RowFetcher(TableStore store) : IDisposable
 
     private bool Walk()
     {
-        var rows = _rows ??= store.Snapshot.Cursor(Family.Rows);
+        var rows = _rows ??= OpenRows();
         var order = Order(rows);
         for (var steps = 0; order < 0 && steps < MostSteps; steps++, order = Order(rows)) rows.Next();
         if (order == 0) (_misses, _pause) = (0, 16);
@@ -57,6 +57,13 @@ internal sealed class RowFetcher(TableStore store) : IDisposable
 
         _row.Bytes(rows.Value);
         return true;
+    }
+
+    private IStoreCursor OpenRows()
+    {
+        var rows = store.Snapshot.LiveRows();
+        rows.SetPrefix(StoreKeys.Table(store.Table.Id));
+        return rows;
     }
 
     private int Order(IStoreCursor rows) => rows.Valid ? rows.Key.SequenceCompareTo(_address.Written) : 1;

@@ -8,7 +8,7 @@ internal sealed class StoreCursors(TableStore store) : IDisposable
     private IStoreCursor? _rows, _index;
 
     public IStoreCursor Of(Stretch stretch) =>
-        stretch.Family == Family.Rows ? _rows ??= store.Snapshot.Cursor(Family.Rows) : _index ??= store.Snapshot.Cursor(Family.Index);
+        stretch.Family == Family.Rows ? _rows ??= store.Snapshot.LiveRows() : _index ??= store.Snapshot.Cursor(Family.Index);
 
     public void Dispose()
     {

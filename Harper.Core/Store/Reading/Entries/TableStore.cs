@@ -38,7 +38,7 @@ internal sealed record TableStore(IOrderedStore Store, IStoreSnapshot Snapshot, 
     {
         var (expired, prefix) = (new KeyList(), StoreKeys.Attribute(Table.Id, StoreKeys.ExpiryAttribute));
         using var cursor = Snapshot.Cursor(Family.Index);
-        for (cursor.Seek(prefix); cursor.Valid && cursor.Key.StartsWith(prefix) && StoreKeys.TimeOf(cursor.Key) <= Now; cursor.Next())
+        for (cursor.SeekPrefix(prefix); cursor.Valid && cursor.Key.StartsWith(prefix) && StoreKeys.TimeOf(cursor.Key) <= Now; cursor.Next())
         {
             if (expired.IsFull) return null;
             expired.Add(StoreKeys.KeyOfTimed(cursor.Key));
@@ -52,7 +52,7 @@ internal sealed record TableStore(IOrderedStore Store, IStoreSnapshot Snapshot, 
     {
         var prefix = StoreKeys.Attribute(Table.Id, StoreKeys.ExpiryAttribute);
         using var cursor = Snapshot.Cursor(Family.Index);
-        cursor.Seek(prefix);
+        cursor.SeekPrefix(prefix);
         return cursor.Valid && cursor.Key.StartsWith(prefix);
     }
 

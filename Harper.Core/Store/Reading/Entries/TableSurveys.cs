@@ -30,6 +30,9 @@ internal sealed class TableSurveys
     /// <summary>A survey was completed, changed or dropped since the last commit.</summary>
     public bool HasNews => _hasNews;
 
+    /// <summary>Called on any thread, after <see cref="HasNews"/> was set.</summary>
+    public Action? OnNews { get; set; }
+
     public bool HasUnfinished => Array.Exists(Volatile.Read(ref _all), static survey => !survey.IsComplete);
 
     public static bool AreKept(long rows) => Threshold.RowsForKeptSurveys.IsReached(rows, LeastRows);
@@ -51,10 +54,10 @@ internal sealed class TableSurveys
             foreach (var survey in told.Surveys) survey.HasChanged = true;
 
             // A complete survey knows the stored form already.
-            if (_tellsStored && told.Note(row.Key.Span, row.Stored)) _hasNews = true;
+            if (_tellsStored && told.Note(row.Key.Span, row.Stored)) AnnounceNews();
         }
 
-        if (visible is { } record && told.Note(row.Key.Span, record.Shape, record.Values.Span, row.Current!.ExpiresAt is not null)) _hasNews = true;
+        if (visible is { } record && told.Note(row.Key.Span, record.Shape, record.Values.Span, row.Current!.ExpiresAt is not null)) AnnounceNews();
     }
 
     /// <summary>Called by the committer before it asks for the <see cref="Complete"/> ones.</summary>
@@ -201,7 +204,14 @@ internal sealed class TableSurveys
 
     private void Keep(Predicate<AttributeSurvey> stays)
     {
-        lock (_lock) (_all, _hasNews) = (Array.FindAll(_all, stays), true);
+        lock (_lock) _all = Array.FindAll(_all, stays);
+        AnnounceNews();
+    }
+
+    private void AnnounceNews()
+    {
+        _hasNews = true;
+        OnNews?.Invoke();
     }
 
     private int Beside(AttributeDefinition attribute) => _all.Count(survey => HasOrder(survey.Attribute) == HasOrder(attribute));

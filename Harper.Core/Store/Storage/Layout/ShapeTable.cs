@@ -22,6 +22,8 @@ internal sealed class ShapeTable(OriginTable origins) : IRowDictionary
     /// <summary>The numbers that were given since the last were stored.</summary>
     public List<int> Added { get; } = [];
 
+    public Action? OnAdded { get; set; }
+
     public int OriginId(NodeName origin) => origins.Id(origin);
 
     public NodeName Origin(int id) => origins.Name(id);
@@ -36,6 +38,7 @@ internal sealed class ShapeTable(OriginTable origins) : IRowDictionary
             id = _last + 1;
             Load(id, shape);
             Added.Add(id);
+            OnAdded?.Invoke();
         }
 
         (_lastShape, _lastShapeId) = (shape, id);

@@ -1,0 +1,62 @@
+using Harper.Core.Commit;
+using Harper.Core.Storage;
+using Harper.Core.Storage.Layout;
+
+namespace Harper.Actors.Databases;
+
+/// <summary>
+/// Frees the disk space of deleted rows and files. A delete overwrites its row with a small tombstone, so the store sees
+/// no reason to compact. Only the actor of the database calls it.
+/// </summary>
+/// <param name="freeBytes">The free space on the disk; null: unknown.</param>
+internal sealed class DeletedData(IDatabaseEngine engine, IOrderedStore store, Func<long?> freeBytes)
+{
+    private const long MinDeletedBytes = 4 << 20;
+
+    private Task _running = Task.CompletedTask;
+
+    /// <summary>Returns the work that it has started, on a thread of its own; null: none is due.</summary>
+    public Task? Poll()
+    {
+        if (!_running.IsCompleted) return null;
+        try
+        {
+            var tables = engine.TableStates.Where(IsDue).ToList();
+            var hasBlobGarbage = store.PollBlobGarbage();
+            if (tables.Count == 0 && !hasBlobGarbage) return null;
+            return _running = Task.Factory.StartNew(
+                () => Reclaim(tables, hasBlobGarbage), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+        catch (StoreException)
+        {
+            // The store is closed until its disk can be written, which the writer reports.
+            return null;
+        }
+    }
+
+    /// <summary>A table is rewritten once half of its size was deleted, so the cost is proportional to the deletes.</summary>
+    private bool IsDue(TableState table)
+    {
+        var deleted = table.DeletedBytes - table.ReclaimedBytes;
+        if (deleted < MinDeletedBytes || table.IsDropped) return false;
+        var prefix = StoreKeys.Table(table.Id);
+        var stored = store.ApproximateBytes(Family.Rows, prefix, StoreKeys.After(prefix));
+        if (deleted < stored / 2) return false;
+
+        // A compaction that fills the disk would stop all writes.
+        var needed = Math.Min(store.ApproximateBytes(Family.Rows), DiskPlan.MostHeadroom);
+        return (freeBytes() ?? long.MaxValue) >= needed;
+    }
+
+    private void Reclaim(List<TableState> tables, bool hasBlobGarbage)
+    {
+        foreach (var table in tables)
+        {
+            table.ReclaimedBytes = table.DeletedBytes;
+            var prefix = StoreKeys.Table(table.Id);
+            store.Reclaim(Family.Rows, prefix, StoreKeys.After(prefix));
+        }
+
+        if (hasBlobGarbage) store.CollectBlobGarbage();
+    }
+}

@@ -1,0 +1,120 @@
+using System.Runtime.InteropServices;
+using Harper.Core.Storage;
+using RocksDbSharp;
+
+namespace Harper.Storage.Rocks;
+
+/// <summary>A native iterator over a snapshot, with its read options and the memory of its bounds.</summary>
+internal sealed unsafe class RocksIterator : IDisposable
+{
+    private readonly RocksSnapshot _snapshot;
+    private readonly Family _family;
+    private readonly IntPtr _options = Native.Instance.rocksdb_readoptions_create();
+    private IntPtr _iterator;
+    private byte* _bounds;
+    private bool _hasUpperBound;
+    private IntPtr _key, _value;
+    private UIntPtr _keyLength, _valueLength;
+
+    /// <param name="maxSkipped">A move gives up after this many deleted or overwritten entries; 0: never.</param>
+    public RocksIterator(RocksSnapshot snapshot, Family family, bool fillsCache, int maxSkipped)
+    {
+        (_snapshot, _family) = (snapshot, family);
+        Native.Instance.rocksdb_readoptions_set_snapshot(_options, snapshot.Handle);
+        Native.Instance.rocksdb_readoptions_set_fill_cache(_options, Convert.ToByte(fillsCache));
+        Native.Instance.rocksdb_readoptions_set_max_skippable_internal_keys(_options, (ulong)maxSkipped);
+    }
+
+    public bool Valid { get; private set; }
+
+    /// <summary>The last move skipped too many entries, so there may be more keys although the iterator is not valid.</summary>
+    public bool GaveUp { get; private set; }
+
+    public ReadOnlySpan<byte> Key => new((void*)_key, (int)_keyLength);
+
+    public ReadOnlySpan<byte> Value
+    {
+        get
+        {
+            if (_value == 0) _value = Native.Instance.rocksdb_iter_value(_iterator, out _valueLength);
+            return new((void*)_value, (int)_valueLength);
+        }
+    }
+
+    private IntPtr Handle => _iterator != 0 ? _iterator : _iterator = _snapshot.Store.CreateIterator(_family, _options);
+
+    /// <summary>
+    /// A seek must follow. The native iterator points to the bounds in its options, so it sees new values, but not a
+    /// bound that it was created without.
+    /// </summary>
+    public void SetBounds(ReadOnlySpan<byte> from, byte[]? to)
+    {
+        var hasUpperBound = to is not null;
+        if (_bounds is null || _hasUpperBound != hasUpperBound) Close();
+        (_hasUpperBound, Valid) = (hasUpperBound, false);
+        var toLength = to?.Length ?? 0;
+        _bounds = (byte*)NativeMemory.Realloc(_bounds, (nuint)(from.Length + toLength));
+        var upper = _bounds + from.Length;
+        from.CopyTo(new Span<byte>(_bounds, from.Length));
+        to.AsSpan().CopyTo(new Span<byte>(upper, toLength));
+        Native.Instance.rocksdb_readoptions_set_iterate_lower_bound(_options, _bounds, (nuint)from.Length);
+        Native.Instance.rocksdb_readoptions_set_iterate_upper_bound(_options, hasUpperBound ? upper : null, (nuint)toLength);
+    }
+
+    public void Seek(ReadOnlySpan<byte> key)
+    {
+        fixed (byte* bytes = key) Native.Instance.rocksdb_iter_seek(Handle, bytes, (UIntPtr)key.Length);
+        ReadPosition();
+    }
+
+    /// <summary>Moves to the last key that is less than the given one.</summary>
+    public void SeekBefore(ReadOnlySpan<byte> key)
+    {
+        fixed (byte* bytes = key) Native.Instance.rocksdb_iter_seek_for_prev(Handle, bytes, (UIntPtr)key.Length);
+        ReadPosition();
+        if (Valid && Key.SequenceEqual(key)) Step(backward: true);
+    }
+
+    public void SeekToLast()
+    {
+        Native.Instance.rocksdb_iter_seek_to_last(Handle);
+        ReadPosition();
+    }
+
+    public void Step(bool backward)
+    {
+        if (backward) Native.Instance.rocksdb_iter_prev(_iterator);
+        else Native.Instance.rocksdb_iter_next(_iterator);
+        ReadPosition();
+    }
+
+    public void Dispose()
+    {
+        Close();
+        Native.Instance.rocksdb_readoptions_destroy(_options);
+        NativeMemory.Free(_bounds);
+    }
+
+    private void Close()
+    {
+        if (_iterator != 0) Native.Instance.rocksdb_iter_destroy(_iterator);
+        _iterator = 0;
+    }
+
+    private void ReadPosition()
+    {
+        (Valid, GaveUp, _value) = (Native.Instance.rocksdb_iter_valid(_iterator) != 0, false, 0);
+        if (Valid)
+        {
+            _key = Native.Instance.rocksdb_iter_key(_iterator, out _keyLength);
+            return;
+        }
+
+        Native.Instance.rocksdb_iter_get_error(_iterator, out var error);
+        if (error == 0) return;
+        var message = Marshal.PtrToStringUTF8(error)!;
+        GaveUp = message.Contains("Too many internal keys skipped", StringComparison.Ordinal);
+        if (!GaveUp) throw new RocksDbException(error);
+        Native.Instance.rocksdb_free(error);
+    }
+}
