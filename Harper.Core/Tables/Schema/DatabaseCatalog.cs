@@ -23,6 +23,8 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
 
     internal bool HasStrictTables { get; } = Tables.Values.Any(table => table.IsStrict);
 
+    internal TableDefinition[] DroppedAlone { get; } = [.. Tables.Values.Where(table => table.WasDroppedAlone)];
+
     internal bool HasRoutedTables { get; } = Tables.Values.Any(table => table.IsRouted);
 
     internal bool HasFormerNames { get; } = Tables.Values.Any(table => FormerNames.RenamingOf(table) is not null);

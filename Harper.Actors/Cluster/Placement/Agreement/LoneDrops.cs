@@ -16,8 +16,8 @@ internal static class LoneDrops
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3), DigestDeadline = TimeSpan.FromMinutes(1);
 
-    public static IEnumerable<TableDefinition> InDoubt(AgreementParts parts, IDatabaseHandle database) => database.Engine.Catalog.Tables.Values
-        .Where(table => table is { IsAgreed: true, WasDroppedAlone: true } && Witnesses(parts, database, table).Any());
+    public static IEnumerable<TableDefinition> InDoubt(AgreementParts parts, IDatabaseHandle database) => database.Engine.Catalog.DroppedAlone
+        .Where(table => table.IsAgreed && Witnesses(parts, database, table).Any());
 
     public static string Describe(IDatabaseHandle database, TableDefinition table) =>
         $"has dropped '{database.Name}.{table.Name}' alone, and may lack records of it: run verify_database on it while all voters run and the table is quiet";

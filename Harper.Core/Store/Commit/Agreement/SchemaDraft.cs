@@ -30,7 +30,7 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
         var earlier = group.State.Schema;
         var declarations = writes.Take(proposed.Count).Where(write => write.Mode == WriteMode.Put);
         SchemaFollowing.Precede(group, declarations.Select(write => new Change(write.Table, write.Key, ChangeKind.Put, write.Value)), stamp);
-        if (group.State.Schema.Dangling().Except(earlier.Dangling()).FirstOrDefault() is { } missing)
+        if (group.State.Schema.DanglingSince(earlier).FirstOrDefault() is { } missing)
             return Overtaken($"What the transaction relies on, {missing},");
         Changed.AddRange(before.Select(table => (table.Definition, group.State.Tables[table.Name])));
         foreach (var (_, table) in Changed) DeclaredIndexing.BuildAhead(group, table);

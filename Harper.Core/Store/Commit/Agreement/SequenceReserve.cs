@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Harper.Core.Constraints;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
@@ -23,10 +25,16 @@ internal sealed record SequenceReserve(SequenceDeclaration Sequence, SequenceCou
     private SequenceCounter Stored => Given.Following(Sequence).Take(Left).LastOrDefault(Given);
 
     /// <summary>That of a sequence whose stored counter is exact.</summary>
+    /// <summary>By the name of a sequence. Every draw asks, and a schema may have thousands of tables.</summary>
+    private static readonly ConditionalWeakTable<DatabaseSchema, ConcurrentDictionary<string, bool>> DrawnInRounds = [];
+
     public static SequenceReserve None(SequenceDeclaration sequence, long nowMs) => new(sequence, default, 0, 0, nowMs);
 
     /// <summary>Whether a round may draw from a sequence by itself, for the default of a column that a write lacks. Such a draw would pass a reserve.</summary>
-    public static bool IsDrawnInRounds(SequenceDeclaration sequence, DatabaseSchema schema) => schema.Tables.Any(table => table.Columns.Any(column =>
+    public static bool IsDrawnInRounds(SequenceDeclaration sequence, DatabaseSchema schema) =>
+        DrawnInRounds.GetOrCreateValue(schema).GetOrAdd(sequence.Name, _ => HasDrawingColumn(sequence, schema));
+
+    private static bool HasDrawingColumn(SequenceDeclaration sequence, DatabaseSchema schema) => schema.Tables.Any(table => table.Columns.Any(column =>
         column.Sequence is not null ? column.Sequence == sequence.Name && column.Name != table.Key
         : column.MayDraw && column.Default!.Contains(sequence.Name, StringComparison.OrdinalIgnoreCase)));
 

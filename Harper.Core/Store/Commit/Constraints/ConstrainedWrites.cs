@@ -144,7 +144,7 @@ internal sealed class ConstrainedWrites
     }
 
     /// <summary>A node that has not yet heard of a restart would count on under the former id.</summary>
-    private bool HasEnded(string id) => !_rows.Schema.Sequences.Any(sequence => sequence.Id == id);
+    private bool HasEnded(string id) => !_rows.Schema.HasSequenceWithId(id);
 
     private EncodedRecord Draw(PendingRow row, EncodedRecord value)
     {

@@ -13,6 +13,8 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
     /// <summary>Every update and delete asks, and a schema may have thousands of tables.</summary>
     private static readonly ConditionalWeakTable<DatabaseSchema, ILookup<string, (TableDeclaration, ForeignKeyDeclaration)>> References = [];
 
+    private static readonly ConditionalWeakTable<DatabaseSchema, HashSet<string>> SequenceIds = [];
+
     public DatabaseDeclaration Database => Declared.GetValueOrDefault("database") as DatabaseDeclaration ?? new();
 
     /// <summary>The schemas within the database.</summary>
@@ -29,6 +31,9 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
     public TableDeclaration? Table(string name) => Declared.GetValueOrDefault($"table/{name}") as TableDeclaration;
 
     public SequenceDeclaration? Sequence(string name) => Declared.GetValueOrDefault($"sequence/{name}") as SequenceDeclaration;
+
+    public bool HasSequenceWithId(string id) =>
+        SequenceIds.GetOrAdd(this, static schema => [.. schema.Sequences.Select(sequence => sequence.Id)]).Contains(id);
 
     public EnumDeclaration? Enum(string name) => Declared.GetValueOrDefault($"enum/{name}") as EnumDeclaration;
 
@@ -64,17 +69,49 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
     /// What declarations name and what does not exist. Two transactions can bring that about, such as one that drops a table and one that adds a foreign
     /// key to it. So can a direction that lets only one of the two tables in.
     /// </summary>
-    public IEnumerable<string> Dangling() => (
-        from table in Tables
+    /// <param name="earlier">What was missing in this schema already is left out.</param>
+    public IEnumerable<string> DanglingSince(DatabaseSchema earlier)
+    {
+        // Declarations that are only added take nothing away from the other tables.
+        var changes = ChangesSince(earlier);
+        var suspects = changes.Exists(change => change.Before is not null)
+            ? Tables
+            : changes.Select(change => change.After).OfType<TableDeclaration>().Where(table => table.StagedAs is null);
+        var dangling = Dangling([.. suspects]).ToList();
+        return dangling.Count == 0 ? dangling : dangling.Except(earlier.Dangling([.. earlier.Tables]));
+    }
+
+    /// <summary>The declarations that differ, in the order of their keys. Null: it does not exist on that side.</summary>
+    public List<(Declaration? Before, Declaration? After)> ChangesSince(DatabaseSchema earlier)
+    {
+        var changes = new List<(Declaration?, Declaration?)>();
+        using var left = earlier.Declared.GetEnumerator();
+        using var right = Declared.GetEnumerator();
+        var (hasLeft, hasRight) = (left.MoveNext(), right.MoveNext());
+        while (hasLeft || hasRight)
+        {
+            var order = !hasLeft ? 1 : !hasRight ? -1 : string.CompareOrdinal(left.Current.Key, right.Current.Key);
+            var before = order <= 0 ? left.Current.Value : null;
+            var after = order >= 0 ? right.Current.Value : null;
+            if (before != after) changes.Add((before, after));
+            if (order <= 0) hasLeft = left.MoveNext();
+            if (order >= 0) hasRight = right.MoveNext();
+        }
+
+        return changes;
+    }
+
+    private IEnumerable<string> Dangling(List<TableDeclaration> tables) => (
+        from table in tables
         from key in table.ForeignKeys
         let unique = Table(key.Table)?.Indexes.Where(index => index.IsUnique) ?? []
         where !unique.Any(index => index.Parts.Select(part => part.Column!).ToHashSet().SetEquals(key.ParentColumns))
         select $"the key of '{key.Table}' to which '{key.Name}' refers").Concat(
-        from table in Tables
+        from table in tables
         from column in table.Columns
         where column.Sequence is not null && Sequence(column.Sequence) is null
         select $"the sequence '{column.Sequence}'").Concat(
-        from table in Tables
+        from table in tables
         from column in table.Columns
         where column.Type.Family == TypeFamily.Enum && Enum(column.Type.EnumName)?.Labels.SequenceEqual(column.Type.Labels) != true
         select $"the type '{column.Type.EnumName}' as '{table.Name}' has it");

@@ -42,9 +42,7 @@ internal sealed class RowConsequences
 
     /// <summary>What the statement changes or rewrites. Any other transaction must keep away from these names until this one has ended.</summary>
     public IEnumerable<string> Names =>
-        _draft.Before.Declared.Keys.Union(_draft.Schema.Declared.Keys)
-            .Select(key => (Before: _draft.Before.Declared.GetValueOrDefault(key), After: _draft.Schema.Declared.GetValueOrDefault(key)))
-            .Where(pair => pair.Before != pair.After).Select(pair => (pair.After ?? pair.Before)!.Name)
+        _draft.Schema.ChangesSince(_draft.Before).OrderBy(pair => pair.Before is null).Select(pair => (pair.After ?? pair.Before)!.Name)
             .Concat(Rewritten.Select(change => change.After.Name))
             .Concat(Changed.SelectMany(change => NamesOfIndexes(change.After).Except(NamesOfIndexes(change.Before))))
             .Distinct();
