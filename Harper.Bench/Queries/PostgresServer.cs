@@ -17,7 +17,7 @@ internal sealed class PostgresServer : IDisposable
     private readonly Process _server;
 
     /// <param name="folder">A server that was stopped in it goes on with its data.</param>
-    public PostgresServer(SystemUnderTest system, string folder)
+    public PostgresServer(SystemUnderTest system, string folder, bool syncs = false)
     {
         var (asUser, data) = (PostgresPair.AsUser, Path.Combine(Directory.CreateDirectory(folder).FullName, "data"));
         if (Environment.IsPrivilegedProcess) Tool.Run("chown", "postgres", folder);
@@ -27,12 +27,14 @@ internal sealed class PostgresServer : IDisposable
         string[] command =
         [
             .. asUser, system.Program, "-D", data, $"--listen_addresses={Address}", $"--port={Port}", "--unix_socket_directories=", "--shared_buffers=512MB",
-            "--max_parallel_workers_per_gather=0", "--jit=off", "--fsync=off",
+            "--max_parallel_workers_per_gather=0", "--jit=off", syncs ? "--fsync=on" : "--fsync=off",
         ];
         _server = RunningNodes.Start(data + ".log", folder, command);
         Wait.Until("PostgreSQL answers", TimeSpan.FromMinutes(2),
             () => _server.HasExited ? throw new BenchFailure($"PostgreSQL stopped: see {data}.log") : Opens(), pauseMs: 100);
     }
+
+    public int ProcessId => _server.Id;
 
     public NpgsqlConnection Connection { get; } =
         new($"Host={Address};Port={Port};Username=postgres;Pooling=false;SSL Mode=Disable;GSS Encryption Mode=Disable;Command Timeout=3600");

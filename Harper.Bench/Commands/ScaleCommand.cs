@@ -1,0 +1,67 @@
+using System.CommandLine;
+using Harper.Bench.Rivals;
+using Harper.Bench.Scale;
+using Harper.Bench.Systems;
+
+namespace Harper.Bench.Commands;
+
+/// <summary>Prints what operations cost at one size and at ten times that, on one node and on PostgreSQL.</summary>
+internal static class ScaleCommand
+{
+    private static readonly IScaleScenario[] Scenarios =
+    [
+        new KeyAccess(), new QueueHead(), new SpaceAfterDeletes(), new FileUploads(), new ManyTables(), new IndexBuild(), new AddedColumn(),
+    ];
+
+    private static readonly Option<int> Size = new("--size")
+    {
+        Description = "The smaller size, in rows. Each scenario derives its own from it",
+        DefaultValueFactory = _ => 1_000_000,
+    };
+
+    private static readonly Option<string[]> Chosen = new Option<string[]>("--scenario")
+    {
+        Description = "Runs only these",
+        AllowMultipleArgumentsPerToken = true,
+    }.AcceptOnlyFromAmong([.. Scenarios.Select(scenario => scenario.Name)]);
+
+    public static Command Create() =>
+        new("scale", "CPU, memory and stalls at one size and at ten times that, beside PostgreSQL") { Size, Chosen };
+
+    public static int Execute(BenchSettings settings, ParseResult parse)
+    {
+        var size = (long)(parse.GetValue(Size) * settings.Trial);
+        if (size < 1) throw new BenchFailure("--size must be at least 1");
+        var postgres = PostgresPair.Find() ?? throw new BenchFailure("PostgreSQL is missing: install the package postgresql");
+        var ours = settings.Build(Console.WriteLine);
+        var folder = Path.Combine(settings.Folder, "scale");
+        var chosen = parse.GetValue(Chosen) ?? [];
+        Console.WriteLine(ScaleMeter.Header);
+        foreach (var scenario in Scenarios.Where(each => chosen.Length == 0 || chosen.Contains(each.Name)))
+        {
+            foreach (var rows in (long[])[size, 10 * size])
+            {
+                Run(scenario, rows, folder, () => new HarperTarget(ours, folder));
+                Run(scenario, rows, folder, () => new PostgresTarget(postgres, folder));
+            }
+        }
+
+        return 0;
+    }
+
+    /// <summary>Each run has a new server, so that it inherits no memory and no files.</summary>
+    private static void Run(IScaleScenario scenario, long size, string folder, Func<IScaleTarget> start)
+    {
+        try
+        {
+            using var target = start();
+            using var sql = new ScaleConnection(target);
+            scenario.Run(new ScaleMeter(target, sql), sql, size);
+        }
+        finally
+        {
+            RunningNodes.KillAll();
+            if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
+        }
+    }
+}

@@ -1,0 +1,50 @@
+using System.Globalization;
+using Npgsql;
+
+namespace Harper.Bench.Scale;
+
+internal sealed class ScaleConnection : IDisposable
+{
+    private const int BatchRows = 2000;
+
+    private readonly NpgsqlConnection _connection;
+
+    public ScaleConnection(IScaleTarget target)
+    {
+        _connection = new NpgsqlConnection(target.ConnectionString);
+        _connection.Open();
+    }
+
+    public void Execute(string statement)
+    {
+        using var command = new NpgsqlCommand(statement, _connection);
+        command.ExecuteNonQuery();
+    }
+
+    /// <summary>Fails unless the first value is the expected one, so that no figure stands for a wrong answer.</summary>
+    public void Expect(long expected, string query)
+    {
+        using var command = new NpgsqlCommand(query, _connection);
+        var value = command.ExecuteScalar();
+        if (value is null || Convert.ToInt64(value, CultureInfo.InvariantCulture) != expected)
+            throw new BenchFailure($"{query} returned {value ?? "no row"} instead of {expected}");
+    }
+
+    /// <summary>Inserts the rows with the ids from one (inclusive) to another (exclusive).</summary>
+    public void Insert(string table, long from, long to, Func<long, string> otherValues)
+    {
+        for (var first = from; first < to; first += BatchRows)
+        {
+            var ids = Enumerable.Sequence(first, Math.Min(first + BatchRows, to) - 1, 1L);
+            Execute($"INSERT INTO {table} VALUES {string.Join(',', ids.Select(id => $"({id}, {otherValues(id)})"))}");
+        }
+    }
+
+    public void CreateOrders(long rows)
+    {
+        Execute("CREATE TABLE orders (id bigint PRIMARY KEY, customer int, cents int, note text)");
+        Insert("orders", 0, rows, id => $"{id % 1000}, {id % 9973}, 'note {id}'");
+    }
+
+    public void Dispose() => _connection.Dispose();
+}

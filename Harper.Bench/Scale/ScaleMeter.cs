@@ -1,0 +1,51 @@
+using Harper.Bench.Measure;
+
+namespace Harper.Bench.Scale;
+
+/// <summary>Measures operations on one server, and prints a row for each. The CPU includes that of the bystander's writes.</summary>
+internal sealed class ScaleMeter
+{
+    public const string Header =
+        "| Operation | System | CPU for each | Peak memory | Longest stall of a bystander | Disk |\n|---|---|---|---|---|---|";
+
+    private const int BystanderPauseMs = 50, MemoryPauseMs = 250;
+
+    public ScaleMeter(IScaleTarget target, ScaleConnection sql)
+    {
+        Target = target;
+        Bystander.CreateTable(sql);
+    }
+
+    public IScaleTarget Target { get; }
+
+    /// <summary>Measures a short operation, after as many runs again to warm up. It gets the number of its run.</summary>
+    public void Repeat(string name, int times, Action<int> operation)
+    {
+        for (var run = 0; run < times; run++) operation(run);
+        Measure(name, times, () =>
+        {
+            for (var run = times; run < 2 * times; run++) operation(run);
+        });
+    }
+
+    public void Measure(string name, long operations, Action work, Func<string>? disk = null)
+    {
+        using var bystander = new Bystander(Target);
+        var process = Target.ProcessId;
+        var peak = 0L;
+        var cpuBefore = ProcessUsage.CpuSecondsWithChildren(process);
+        var running = Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var sampling = Task.Run(() => Poll(running, MemoryPauseMs, () => peak = Math.Max(peak, ProcessTree.MemoryBytes(process))));
+        Poll(running, BystanderPauseMs, bystander.Write);
+        Task.WhenAll(running, sampling).GetAwaiter().GetResult();
+        var cpuMs = 1000 * (ProcessUsage.CpuSecondsWithChildren(process) - cpuBefore) / operations;
+        var stall = $"{bystander.LongestWait.TotalMilliseconds:n0} ms" + (bystander.Failures > 0 ? $", {bystander.Failures} failed" : "");
+        Console.WriteLine($"| {name} | {Target.Name} | {cpuMs:n3} ms | {peak >> 20:n0} MiB | {stall} | {disk?.Invoke()} |");
+    }
+
+    private static void Poll(Task running, int pauseMs, Action probe)
+    {
+        probe();
+        while (Task.WaitAny([running], pauseMs) < 0) probe();
+    }
+}
