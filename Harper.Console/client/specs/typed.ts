@@ -18,6 +18,12 @@ await connect().table('Any').patch(1, { a: add(1), b: 'text' });
 export const loose: number = (await connect().table('Any').find({ where: { a: { gt: 1 } }, sort: '-a', select: ['a'] }))[0]!.a;
 await harper.table('Picture').patch(await harper.table('Picture').insert({ file: new File([], 'a') }), { file: new Blob() });
 export const link: string | undefined = await harper.table('Picture').link('a', 'file');
+const stored = (await harper.table('Picture').get('a'))?.file;
+export const fileName: string | undefined = stored?.name;
+export const chosenAt: number = stored instanceof File ? stored.lastModified : 0;
+for (const file of [stored, 'text', { contentType: 'image/png', base64: '' }]) await harper.table('Picture').patch('a', { file });
+// The album is required, and has a default.
+export const album: string = (await harper.table('Picture').get(await harper.table('Picture').insert({})))!.album;
 
 // @ts-expect-error Only a Blob attribute has a file.
 await harper.table('Picture').file('a', 'title');

@@ -10,6 +10,15 @@ internal sealed class TypeScriptTypes
 {
     private const string Index = "Tables";
 
+    /// <summary>The intersection lets <c>file?.name</c> compile for every form. A table may be named File, hence <c>globalThis</c>.</summary>
+    private const string BlobForms = """
+        { name?: string; contentType?: string; size?: number; tag?: string } & (
+          | { name: string; contentType: string; size: number; tag: string } // an uploaded file
+          | globalThis.File // a file that waits on this device
+          | string | { contentType: string; base64: string } | { description: string } // a value that was not uploaded as a file
+        )
+        """;
+
     private readonly IReadOnlyList<DeclaredTable> _tables;
     private readonly HashSet<string> _taken = [Index];
     private readonly Dictionary<string, string> _names = [];
@@ -31,7 +40,9 @@ internal sealed class TypeScriptTypes
 
     private string Entry(TableSpec table, string name)
     {
-        var filled = table.Attributes.Where(IsFilled).Select(attribute => Quoted(attribute.Name));
+        var defaults = AttributeDefaults.In(table.NestedTypes);
+        var filled = table.Attributes.Where(attribute => IsFilled(attribute) || defaults.ContainsKey(attribute.Name))
+            .Select(attribute => Quoted(attribute.Name));
         var derived = string.Concat(table.Derived.Items.Select(one => $" {Derived(table, one, mayLack: false)};"));
         var fields = FullTextFields.In(table.NestedTypes);
         var fullText = fields.Length == 0 ? "" : $"; fullText: {string.Join(" | ", fields.Select(field => Quoted(field.Name)))}";
@@ -73,8 +84,7 @@ internal sealed class TypeScriptTypes
         { Name: "Int" or "Long" or "Float" } => "number",
         { Name: "BigInt" } => "number | bigint",
         { Name: "Boolean" } => "boolean",
-        { Name: "Blob" } => "{ name: string; contentType: string; size: number; tag: string } | string | { contentType: string; base64: string } "
-            + "| { description: string }",
+        { Name: "Blob" } => Name("Blob", "BlobValue", name => $"export type {name} = {BlobForms};\n"),
         _ => "unknown",
     };
 
