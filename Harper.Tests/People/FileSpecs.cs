@@ -31,7 +31,8 @@ public sealed class FileSpecs(TeamCluster cluster)
                 cluster.SendAsync(node, Admin, method, $"{record}.picture", null, [session, .. headers]);
             var whole = (await ReadAsync("GET")).Expect(200);
             Assert.True(bytes.AsSpan().SequenceEqual(whole.Bytes));
-            Assert.Equal(("image/png", "inline; filename*=utf-8''cat.png"), (whole.Headers["Content-Type"], whole.Headers["Content-Disposition"]));
+            Assert.Equal(
+                ("image/png", "inline; filename=\"cat.png\"; filename*=utf-8''cat.png"), (whole.Headers["Content-Type"], whole.Headers["Content-Disposition"]));
             Assert.Equal($"\"{(await ReadAsync("GET", ("Accept", "application/json")))["tag"]}\"", whole.Headers["ETag"]);
             Assert.Equal($"{size}", (await ReadAsync("HEAD")).Headers["Content-Length"]);
             (await ReadAsync("GET", ("If-None-Match", whole.Headers["ETag"]))).Expect(304);
@@ -132,6 +133,16 @@ public sealed class FileSpecs(TeamCluster cluster)
     }
 
     [Theory]
+    [InlineData("audio/wav", "sandbox allow-same-origin"), InlineData("video/mp4", "sandbox allow-same-origin"), InlineData("video/x+xml", "sandbox")]
+    public async Task Only_sound_and_video_should_keep_their_origin(string type, string policy)
+    {
+        (await cluster.SendAsync(A, Admin, "PUT", "/Photo/media", JsonContent.Create(new { }))).Expect(204);
+        (await cluster.SendAsync(A, Admin, "PUT", "/Photo/media.picture", Raw(Bytes(100), type))).Expect(204);
+
+        Assert.Equal(policy, (await cluster.SendAsync(A, Admin, "GET", "/Photo/media.picture")).Expect(200).Headers["Content-Security-Policy"]);
+    }
+
+    [Theory]
     [InlineData("text/html"), InlineData("image/svg+xml")]
     public async Task A_page_should_never_run_and_its_name_should_stay_text(string type)
     {
@@ -144,7 +155,7 @@ public sealed class FileSpecs(TeamCluster cluster)
             Assert.Equal(Name, (await cluster.SendAsync(A, Admin, "GET", path)).Expect(200).Json.GetProperty("picture").GetProperty("name").GetString());
             var headers = (await cluster.SendAsync(A, Admin, "GET", $"{path}.picture")).Expect(200).Headers;
             Assert.Equal(
-                [type, "sandbox", "nosniff", $"attachment; filename*=utf-8''{Uri.EscapeDataString(Name)}"],
+                [type, "sandbox", "nosniff", $"attachment; filename=\"_.__ _x____Set-Cookie_ _b__41.html\"; filename*=utf-8''{Uri.EscapeDataString(Name)}"],
                 ((string[])["Content-Type", "Content-Security-Policy", "X-Content-Type-Options", "Content-Disposition"]).Select(name => headers[name]));
             (await cluster.SendAsync(A, Admin, "GET", $"{path}.picture", null, ("Sec-Fetch-Dest", "script"))).Expect(403);
         }

@@ -41,11 +41,21 @@ internal static partial class FileAnswer
             throw new OperationError(403, "A stored file does not run as a script or a style: deploy it as a static file of the application");
         response.ContentType = MultipartRecord.IsMediaType(type.MediaType) ? type.MediaType : UploadedType.Unknown;
         response.Headers.XContentTypeOptions = "nosniff";
-        response.Headers.ContentSecurityPolicy = "sandbox";
+
+        // The browser's player fetches the file again, which fails from an opaque origin. Scripts stay forbidden.
+        response.Headers.ContentSecurityPolicy = Playable().IsMatch(type.MediaType) ? "sandbox allow-same-origin" : "sandbox";
         response.Headers["Referrer-Policy"] = "no-referrer";
         var disposition = isDownload || !Passive().IsMatch(type.MediaType) ? "attachment" : "inline";
-        response.Headers.ContentDisposition = type.Name.Length == 0 ? disposition : $"{disposition}; filename*=utf-8''{Uri.EscapeDataString(type.Name)}";
+        response.Headers.ContentDisposition = type.Name.Length == 0 ? disposition
+            : $"{disposition}; filename=\"{UnsafeInName().Replace(type.Name, "_")}\"; filename*=utf-8''{Uri.EscapeDataString(type.Name)}";
     }
+
+    /// <summary>Clients such as curl read only <c>filename</c>, and save under it. So it names no folder and no hidden file.</summary>
+    [GeneratedRegex(@"^[. -]|[^A-Za-z0-9 ._()+-]")]
+    private static partial Regex UnsafeInName();
+
+    [GeneratedRegex(@"^(audio|video)/[a-z0-9-]+\z")]
+    private static partial Regex Playable();
 
     /// <summary>The types that hold no code, and so may be shown when their URL is opened.</summary>
     [GeneratedRegex(@"^(image/(png|jpeg|gif|webp|avif|bmp)|(audio|video)/[a-z0-9-]+|text/plain(; ?charset=[a-zA-Z0-9-]+)?)\z")]
