@@ -8,6 +8,7 @@ using Harper.Core.Configuration;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Storage;
+using Harper.Core.Unicode;
 using Harper.Host.Composition;
 using Harper.Host.Configuration;
 using Harper.Host.Modules;
@@ -50,7 +51,7 @@ internal sealed class BucketModule : INodeModule
     {
         var address = BucketAddress.Parse(naming.Url!);
         IBucket objects = address.Bucket is null ? new FolderBucket(address.Path) : new S3Bucket(address, naming);
-        return new SealedBucket(objects, PassphraseForms.Of(naming.Passphrase!)) { Cache = cache };
+        return new SealedBucket(objects, Normalization.FormsOf(naming.Passphrase!)) { Cache = cache };
     }
 
     /// <summary>Nothing is synced until the end, because a database whose restore is cut off begins anew.</summary>

@@ -73,7 +73,8 @@ internal sealed class OperationsComposition
                 RightsOf = caller => LastingRights.Of(users, sessions, caller),
             },
         };
-        var parts = new UserParts(users, new UserChanges(), tokens, sessions, name => Dispatcher.Catalog.Has(name));
+        var changes = new UserChanges { IsHeldByPeople = authentication.Passes.People.Roles.IsHeld };
+        var parts = new UserParts(users, changes, tokens, sessions, name => Dispatcher.Catalog.Has(name));
         Resumable = new ResumableJobs(node.Running.Jobs, Path.Combine(RootFolder.KeysOf(config), "jobs")) { Users = users };
         Sql = new SqlSettings(settings, RootFolder.SpoolOf(config), new PlaneShapes(), TimeProvider.System);
         JobData = data.With(settings with { ReadDeadline = LongestExport });

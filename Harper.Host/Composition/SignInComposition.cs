@@ -25,10 +25,12 @@ internal static class SignInComposition
     {
         var passes = node.Authentication.Passes;
         passes.People.Database.Data = node.Data;
+        var policy = new PasswordPolicy(
+            passes.People.Database, config.Get<long>(ConfigCatalogue.MinPasswordLength), config.Get<bool?>(ConfigCatalogue.RefuseCommonPasswords));
         var accounts = new PersonAccounts(
-            passes.People.Database, passwords, node.Users, config.Get<long>(ConfigCatalogue.SignUpsPerHour), node.Running.Services.Clock);
+            passes.People.Database, passwords, policy, node.Users, config.Get<long>(ConfigCatalogue.SignUpsPerHour), node.Running.Services.Clock);
         var check = config.Get<string>(ConfigCatalogue.SignUpCheck) is { } path ? new SignUpCheck(path, node.Components.Resources, node.Data) : null;
-        node.Operations.Add(new PersonOperations(accounts));
+        node.Operations.Add(new PersonOperations(accounts, passes.People.Roles, node.Users));
         node.Paths.Add(new PeopleEndpoint(
             node.DataPort, node.Authentication, accounts, check, config.Get<TimeSpan>(ConfigCatalogue.PersonSessionLife), RootFolder.SpoolOf(config)));
     }

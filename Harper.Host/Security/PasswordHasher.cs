@@ -12,13 +12,17 @@ internal enum PasswordAlgorithm { Pbkdf2, Argon2id }
 
 /// <summary>
 /// Salted, slow hashes of passwords (R-USR-06). A hash names its algorithm and cost, so that older hashes can be checked after these settings were raised:
-/// <c>pbkdf2-sha512$210000$salt$hash</c>, <c>argon2id$19456$2$1$salt$hash</c> (KiB, passes, lanes; the costs that OWASP asks for).
+/// <c>pbkdf2-sha512$220000$salt$hash</c>, <c>argon2id$19456$2$1$salt$hash</c> (KiB, passes, lanes; the costs that OWASP asks for).
 /// </summary>
 internal static class PasswordHasher
 {
     private const string Pbkdf2 = "pbkdf2-sha512";
     private const string Argon2 = "argon2id";
     private const int MaxRounds = 10_000_000;
+
+    /// <summary>What releases up to 0.3.0 store. A seed with such a hash must still be able to prove itself.</summary>
+    private const int MinRounds = 210_000;
+
     private const int MemoryKiB = 19_456;
     private const int MaxMemoryKiB = 262_144;
     private const int Passes = 2;
@@ -27,7 +31,7 @@ internal static class PasswordHasher
     private const int HashBytes = 32;
 
     /// <summary>The cost of new hashes. No setting changes it; only the specs lower it, for the hundreds of nodes in their own process.</summary>
-    public static int Rounds { get; set; } = 210_000;
+    public static int Rounds { get; set; } = 220_000;
 
     public static string Hash(string password, PasswordAlgorithm algorithm = PasswordAlgorithm.Pbkdf2)
     {
@@ -58,15 +62,20 @@ internal static class PasswordHasher
         return CryptographicOperations.FixedTimeEquals(derived, expected[..hashLength]);
     }
 
-    /// <summary>Whether the hash has another algorithm or a lower cost than new ones.</summary>
+    /// <summary>Whether the hash has another algorithm than new ones, or too low a cost.</summary>
     public static bool IsOutdated(string stored, PasswordAlgorithm algorithm)
     {
         var parts = stored.Split('$');
         if (!TryReadCost(parts, out var cost)) return true;
         return algorithm == PasswordAlgorithm.Argon2id
             ? parts[0] != Argon2 || cost[0] < MemoryKiB || cost[1] < Passes
-            : parts[0] != Pbkdf2 || cost[0] < Rounds;
+            : parts[0] != Pbkdf2 || cost[0] < Math.Min(Rounds, MinRounds);
     }
+
+    /// <summary>Whether a new hash would be stronger. Argon2id is never given up, so nodes with different settings do not undo each other's work.</summary>
+    public static bool IsWeakerThanNew(string stored, PasswordAlgorithm algorithm) => algorithm == PasswordAlgorithm.Argon2id
+        ? IsOutdated(stored, algorithm)
+        : AlgorithmOf(stored) == Pbkdf2 && TryReadCost(stored.Split('$'), out var cost) && cost[0] < Rounds;
 
     /// <summary>The algorithm, cost and salt of a hash, which say nothing about the password.</summary>
     public static string RecipeOf(string stored) => stored[..(stored.LastIndexOf('$') + 1)];

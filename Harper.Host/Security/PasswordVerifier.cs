@@ -41,8 +41,10 @@ internal sealed class PasswordVerifier(TimeSpan memory, TimeProvider time, Passw
     public Task<string> HashAsync(string password, CancellationToken cancellation) =>
         InTurnAsync(() => PasswordHasher.Hash(password, algorithm), cancellation);
 
-    /// <summary>Whether a hash has another algorithm or a lower cost than new ones.</summary>
+    /// <summary>Whether a hash has another algorithm than new ones, or too low a cost.</summary>
     public bool IsOutdated(string stored) => PasswordHasher.IsOutdated(stored, algorithm);
+
+    public bool IsWeakerThanNew(string stored) => PasswordHasher.IsWeakerThanNew(stored, algorithm);
 
     private async Task<T> InTurnAsync<T>(Func<T> compute, CancellationToken cancellation)
     {

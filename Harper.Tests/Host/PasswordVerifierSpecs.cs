@@ -13,7 +13,7 @@ public sealed class PasswordVerifierSpecs
     private readonly HandMovedTime _time = new();
 
     [Fact]
-    public void A_node_should_hash_with_the_rounds_that_OWASP_asks_for() => Assert.Equal(210_000, CheapPasswords.RealRounds);
+    public void A_node_should_hash_with_the_rounds_that_OWASP_asks_for() => Assert.Equal(220_000, CheapPasswords.RealRounds);
 
     /// <summary>A client that comes again and again is not stalled by a hash every time the memory would have ended.</summary>
     [Fact]

@@ -267,8 +267,13 @@ public sealed class PeopleSpecs(TeamCluster cluster)
 
     [Theory]
     [InlineData("Ann", "@ann"), InlineData(" @A.n-n_1 ", "@a.n-n_1")]
-    [InlineData("\u212Aim", null), InlineData("\u0430nn", null), InlineData("jose\u0301", null), InlineData("key:ann", null), InlineData("@@ann", null)]
-    [InlineData("a", null), InlineData("ann/bob", null), InlineData("ann@example.com", null), InlineData("", null)]
+    [InlineData("\u212Aim", "@kim"), InlineData("\u0430nn", null), InlineData("key:ann", null), InlineData("@@ann", null)]
+    [InlineData("a", null), InlineData("ann/bob", null), InlineData("", null)]
+    [InlineData("jose\u0301", "@jos\u00e9"), InlineData("ZOË", "@zoë"), InlineData("ΝΊΚΟΣ", "@νίκος"), InlineData("İpek", "@ipek")]
+    [InlineData("Иван", "@иван"), InlineData("山田たろう", "@山田たろう"), InlineData("अनिल", "@अनिल")]
+    [InlineData("an\u200Dn", null), InlineData("an\u202En", null), InlineData("\u0251nn", null), InlineData("ａｎｎ", null), InlineData("an n", null)]
+    [InlineData("Ann+x@Example.com", "@ann+x@example.com"), InlineData("@o'neil@example.com", "@o'neil@example.com")]
+    [InlineData("ann@example", null), InlineData("ann@example..com", null), InlineData("a@b@example.com", null), InlineData("ann@ex\u0430mple.com", null)]
     public void A_name_should_have_one_spelling(string name, string? user) => Assert.Equal(user, PersonName.UserOf(name));
 
     [Theory]

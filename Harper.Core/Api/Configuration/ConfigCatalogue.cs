@@ -182,6 +182,17 @@ public static class ConfigCatalogue
         Max = 1_000_000,
         Says = "How many people may sign up at this node",
     });
+    internal static readonly ConfigKey MinPasswordLength = Add(new("authentication.signUp.minPasswordLength", Whole)
+    {
+        Default = "8",
+        Min = 8,
+        Max = 64,
+        Says = "The minimum length of a person's new password",
+    });
+    internal static readonly ConfigKey RefuseCommonPasswords = Add(new("authentication.signUp.refuseCommonPasswords", Flag)
+    {
+        Says = "Refuse a new password that is common or is the person's name. On by default, unless people signed up under release 0.3.0",
+    });
     internal static readonly ConfigKey PersonSessionLife = Add(new("authentication.signUp.sessionTimeout", TokenLife)
     {
         Default = "30d",

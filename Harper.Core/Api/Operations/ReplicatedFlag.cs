@@ -16,7 +16,7 @@ internal static class ReplicatedFlag
         StringComparer.Ordinal,
         "insert", "update", "upsert", "delete", "transaction", "sql", "csv_data_load", "csv_file_load", "csv_url_load", "import_from_s3", "import_upload",
         "search_by_id", "search_by_value", "search_by_conditions", "describe_all", "describe_database", "describe_table",
-        "read_blob", "list_people", "set_person_password", "drop_person",
+        "read_blob", "list_people", "count_people", "set_person_password", "set_person_role", "drop_person",
         "publish", "read_messages", "create_database", "create_table", "create_attribute", "set_residency",
         "add_node", "update_node", "remove_node", "cluster_network", "cluster_overview", "component_status", "verify_database",
         "get_conflicts", "restore_conflict",

@@ -1,5 +1,4 @@
 using Harper.Core.Identity;
-using Harper.Core.Operations;
 using Harper.Core.Permissions;
 
 namespace Harper.Core.SignIn;
@@ -11,16 +10,9 @@ namespace Harper.Core.SignIn;
 /// <param name="KeptSession">The session that has changed the password, and so goes on.</param>
 internal sealed record Person(string Id, double Created, string? Password, double Changed, string? KeptSession = null)
 {
-    public const int ShortestPassword = 8, LongestPassword = 1024;
-
     public const string NamesStay = "The nodes keep 'hdb_access' themselves, so that no name passes to another person with its rows: use drop_person";
 
     public static readonly TableName Table = new("person");
-
-    /// <exception cref="OperationError">400: it is too short or too long.</exception>
-    public static string RequirePassword(string password) => password.Length is >= ShortestPassword and <= LongestPassword
-        ? password
-        : throw OperationError.Bad($"A password has {ShortestPassword} to {LongestPassword} characters");
 
     /// <summary>Whether strangers may be given a role: it has rights on records, and on nothing else.</summary>
     public static bool MayHave(RolePermission role) =>

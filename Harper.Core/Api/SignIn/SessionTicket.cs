@@ -30,6 +30,6 @@ internal sealed partial record SessionTicket(string User, string Hash, string Or
             : null;
     }
 
-    [GeneratedRegex(@"^hp_([0-9a-f]{64})_([A-Za-z0-9_-]{1,512})\z")]
+    [GeneratedRegex(@"^hp_([0-9a-f]{64})_([A-Za-z0-9_-]{1,1024})\z")]
     private static partial Regex TokenForm();
 }

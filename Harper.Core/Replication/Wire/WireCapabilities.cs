@@ -57,6 +57,9 @@ public static class WireCapabilities
     /// <summary>The node holds its users to the rules by row of schema files, and judges those that come with a write.</summary>
     internal const string Rows = "rows-1";
 
+    /// <summary>The node applies the roles that are assigned to people.</summary>
+    internal const string PersonRoles = "person-roles-1";
+
     /// <summary>The node takes the run of a replica with its confirmations.</summary>
     internal const string Runs = "runs-1";
 
@@ -73,6 +76,6 @@ public static class WireCapabilities
     public static readonly System.Collections.Immutable.ImmutableArray<string> All =
     [
         Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain, Rows, Runs,
-        Schemas,
+        Schemas, PersonRoles,
     ];
 }

@@ -29,7 +29,7 @@ public static class OperationGroups
         ["add_user", "alter_user", "drop_user", "add_role", "alter_role", "drop_role", "set_configuration", "add_certificate", "csv_file_load", "export_local", "export_to_s3", "get_backup", "add_ssh_key",
             "set_ssh_known_hosts", "deploy_component", "add_component", "set_component_file", "drop_component", "get_deployment_payload",
             "export_records", "create_join_token", "replace_node", "hand_in_writes", "take_writes", "set_bucket", "undo_table",
-            "create_api_key", "drop_api_key", "set_person_password"], StringComparer.Ordinal);
+            "create_api_key", "drop_api_key", "set_person_password", "set_person_role"], StringComparer.Ordinal);
 
     public static bool IsGroup(string name) => Groups.ContainsKey(name);
 

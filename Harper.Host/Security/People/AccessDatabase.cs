@@ -31,6 +31,11 @@ internal sealed class AccessDatabase(IDatabaseDirectory databases)
     /// <summary>Ordinary, so that people can sign in at a node that is cut off.</summary>
     public static readonly TableSpec Sessions = Table("session", ("changed", "Float"), ("ends", "Float"));
 
+    /// <summary>Separate from <see cref="Persons"/>, whose rows release 0.3.0 rewrites without the attributes that it does not know.</summary>
+    public static readonly TableSpec Roles = Table("person_role", ("role", "String")) with { IsAgreed = true };
+
+    public static readonly TableSpec Defaults = Table("default_setting", ("enabled", "Boolean"));
+
     public static readonly TableSpec LinkKeys = Table("link_key", ("secret", "String"));
 
     /// <summary>How long a request waits for what another node has written.</summary>
@@ -83,6 +88,17 @@ internal sealed class AccessDatabase(IDatabaseDirectory databases)
     }
 
     public bool IsContested(Person person) => SignUp.IsContested(person, SignUpsOf(person.Id));
+
+    /// <summary>
+    /// Rules out contested names without reading a row. Each person is committed with one sign-up, so a contested name leaves more
+    /// sign-ups than people. Only a copy in progress delivers the two tables separately.
+    /// </summary>
+    public bool MayHaveContestedNames()
+    {
+        if (Handle?.Engine is not { Positions.Copy: null } engine) return true;
+        var rows = engine.Counts.Rows;
+        return !rows.TryGetValue(Persons.Name, out var people) || !rows.TryGetValue(SignUps.Name, out var signUps) || people != signUps;
+    }
 
     /// <summary>Commits what <paramref name="write"/> adds to a session, as one transaction.</summary>
     public Task<Stamp> WriteAsync(TableSpec table, Action<DataSession, TableAccess> write, CancellationToken cancellation) =>

@@ -11,7 +11,8 @@ using Harper.Core.Transactions;
 namespace Harper.Host.Security.People;
 
 /// <summary>Adds people, checks and changes their passwords, and drops them. The cluster decides each change, so it needs a quorum.</summary>
-internal sealed class PersonAccounts(AccessDatabase database, PersonPasswords passwords, UserStore users, long signUpsPerHour, IClock clock)
+internal sealed class PersonAccounts(
+    AccessDatabase database, PersonPasswords passwords, PasswordPolicy policy, UserStore users, long signUpsPerHour, IClock clock)
 {
     private const double HourMs = 3_600_000;
 
@@ -21,7 +22,7 @@ internal sealed class PersonAccounts(AccessDatabase database, PersonPasswords pa
     /// <param name="check">Throws to veto. It runs after the hashing, which so bounds how fast a stranger can try it.</param>
     public async Task<Person> AddAsync(string user, string password, Func<Task> check, CancellationToken cancellation)
     {
-        Person.RequirePassword(password);
+        policy.Require(password, user);
         if (users.Find(user) is not null || Find(user) is not null) throw Taken(user);
         if (_signUps.Take("", clock.NowMs) is > 0 and var wait) throw PersonPasswords.TooMany("people have signed up", wait);
         try
@@ -29,6 +30,7 @@ internal sealed class PersonAccounts(AccessDatabase database, PersonPasswords pa
             var now = Math.Floor(clock.NowMs);
             var person = new Person(user, now, await passwords.HashAsync(password, cancellation).ConfigureAwait(false), now);
             await check().ConfigureAwait(false);
+            await policy.StoreDefaultAsync(cancellation).ConfigureAwait(false);
             await WriteAsync(person, WriteCondition.New, isNewOwner: true, cancellation).ConfigureAwait(false);
             return person;
         }
@@ -50,13 +52,13 @@ internal sealed class PersonAccounts(AccessDatabase database, PersonPasswords pa
     /// <returns>The hash of the new password.</returns>
     public async Task<string> ChangePasswordAsync(SessionTicket session, string old, string password, IPAddress? address, CancellationToken cancellation)
     {
-        Person.RequirePassword(password);
+        policy.Require(password, session.User);
         var verified = await VerifyAsync(new Guesser(session.User, address, session.Id), old, cancellation).ConfigureAwait(false) ?? throw Wrong();
         var hash = await passwords.HashAsync(password, cancellation).ConfigureAwait(false);
         await ChangeAsync(session.User, Changed, isByOperator: false, cancellation).ConfigureAwait(false);
         return hash;
 
-        Person Changed(Person person) => person == verified ? person.WithPassword(hash, clock.NowMs, session.Id) : throw Wrong();
+        Person Changed(Person person) => person.Changed == verified.Changed ? person.WithPassword(hash, clock.NowMs, session.Id) : throw Wrong();
 
         static OperationError Wrong() => new OperationError(403, "The present password is wrong");
     }
@@ -64,7 +66,8 @@ internal sealed class PersonAccounts(AccessDatabase database, PersonPasswords pa
     /// <summary>Ends all sessions of the person. Of two who have signed up with this name, it goes to the one who is told the password.</summary>
     public async Task SetPasswordAsync(string user, string password, CancellationToken cancellation)
     {
-        var hash = await passwords.HashAsync(Person.RequirePassword(password), cancellation).ConfigureAwait(false);
+        policy.Require(password, user);
+        var hash = await passwords.HashAsync(password, cancellation).ConfigureAwait(false);
         await ChangeAsync(user, person => person.WithPassword(hash, clock.NowMs), isByOperator: true, cancellation).ConfigureAwait(false);
     }
 
@@ -75,10 +78,20 @@ internal sealed class PersonAccounts(AccessDatabase database, PersonPasswords pa
         (Find(user) ?? await FindCurrentAsync(user, cancellation).ConfigureAwait(false))?.Password is not null;
 
     /// <param name="after">Null: from the first.</param>
-    public IEnumerable<Person> List(string? after) =>
-        database.Scan<Person>(AccessDatabase.Persons, after).Where(person => person.Password is not null || IsContested(person));
+    /// <param name="prefix">What the users start with.</param>
+    public IEnumerable<Person> List(string? after, string prefix)
+    {
+        // A scan starts behind its key, so the person whose user is the prefix itself is read separately.
+        var startsAtPrefix = string.CompareOrdinal(after, prefix) < 0;
+        var people = database.Scan<Person>(AccessDatabase.Persons, startsAtPrefix ? prefix : after);
+        if (startsAtPrefix && Find(prefix) is { } exact) people = people.Prepend(exact);
+        return people.TakeWhile(person => person.Id.StartsWith(prefix, StringComparison.Ordinal))
+            .Where(person => person.Password is not null || IsContested(person));
+    }
 
     public bool IsContested(Person person) => database.IsContested(person);
+
+    public static OperationError Unknown(string user) => OperationError.NotFound($"There is no person {user}: see list_people");
 
     private static OperationError Taken(string user) => new(409, $"The name {user} is taken: choose another");
 
@@ -87,12 +100,33 @@ internal sealed class PersonAccounts(AccessDatabase database, PersonPasswords pa
     private async Task<Person?> VerifyAsync(Guesser guesser, string password, CancellationToken cancellation)
     {
         Person? person = null;
-        return await passwords.VerifyAsync(guesser, password, FindHashAsync, cancellation).ConfigureAwait(false) ? person : null;
+        if (await passwords.VerifyAsync(guesser, password, FindHashAsync, cancellation).ConfigureAwait(false) is not { } form) return null;
+        return passwords.NeedsRehash(person!.Password!) ? await RehashAsync(person, form, cancellation).ConfigureAwait(false) : person;
 
         async Task<string?> FindHashAsync()
         {
             person = await FindCurrentAsync(guesser.User, cancellation).ConfigureAwait(false);
             return person is not null && IsContested(person) ? throw SignUp.Contested(person.Id) : person?.Password;
+        }
+    }
+
+    /// <summary>Stores a stronger hash of the same password, which ends no session.</summary>
+    private async Task<Person> RehashAsync(Person person, string password, CancellationToken cancellation)
+    {
+        try
+        {
+            var rehashed = person with { Password = await passwords.RehashAsync(password, cancellation).ConfigureAwait(false) };
+            var (stored, unchanged) = database.Read<Person>(AccessDatabase.Persons, person.Id);
+            if (stored != person) return person;
+            using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            late.CancelAfter(AccessDatabase.Patience);
+            await WriteAsync(rehashed, unchanged, isNewOwner: false, late.Token).ConfigureAwait(false);
+            return rehashed;
+        }
+        catch (Exception failure) when (failure is OperationError or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            // Signing in must work without a quorum. The next sign-in tries again.
+            return person;
         }
     }
 
@@ -114,7 +148,7 @@ internal sealed class PersonAccounts(AccessDatabase database, PersonPasswords pa
 
         // The row of a dropped person may have replaced that of a namesake, who can still be given the name.
         var endsContest = isByOperator && person is not null && IsContested(person);
-        if (person is null || (person.Password is null && !endsContest)) throw OperationError.NotFound($"There is no person {user}: see list_people");
+        if (person is null || (person.Password is null && !endsContest)) throw Unknown(user);
         await WriteAsync(change(person), unchanged, isNewOwner: endsContest, cancellation).ConfigureAwait(false);
     }
 

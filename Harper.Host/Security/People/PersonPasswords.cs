@@ -2,6 +2,7 @@ using System.Net;
 using Harper.Core.Operations;
 using Harper.Core.SignIn;
 using Harper.Core.Time;
+using Harper.Core.Unicode;
 
 namespace Harper.Host.Security.People;
 
@@ -40,12 +41,19 @@ internal sealed class PersonPasswords(PasswordVerifier verifier, IClock clock) :
     public void Dispose() => _turn.Dispose();
 
     public Task<string> HashAsync(string password, CancellationToken cancellation) =>
-        InTurnAsync(() => verifier.HashAsync(password, cancellation), PlacesOfStrangers, cancellation);
+        InTurnAsync(() => verifier.HashAsync(Normalization.ToNfc(password), cancellation), PlacesOfStrangers, cancellation);
+
+    public bool NeedsRehash(string stored) => verifier.IsWeakerThanNew(stored);
+
+    /// <summary>Keeps the Unicode form, since nodes of release 0.3.0 try no other.</summary>
+    public Task<string> RehashAsync(string matchedForm, CancellationToken cancellation) =>
+        InTurnAsync(() => verifier.HashAsync(matchedForm, cancellation), PlacesOfStrangers, cancellation);
 
     /// <summary>Takes as long for a name that nobody has.</summary>
     /// <param name="findHash">Gives the stored hash, or null. It is not called for a guess beyond the limits.</param>
+    /// <returns>The Unicode form of the password that matches the hash; null: the password is wrong.</returns>
     /// <exception cref="OperationError">429: too many wrong passwords. 503: too many wait.</exception>
-    public async Task<bool> VerifyAsync(Guesser guesser, string password, Func<Task<string?>> findHash, CancellationToken cancellation)
+    public async Task<string?> VerifyAsync(Guesser guesser, string password, Func<Task<string?>> findHash, CancellationToken cancellation)
     {
         var giveBack = CountGuess(guesser);
         var isWrong = false;
@@ -53,8 +61,13 @@ internal sealed class PersonPasswords(PasswordVerifier verifier, IClock clock) :
         {
             var hash = await findHash().ConfigureAwait(false);
             var places = guesser.Device is null ? PlacesOfStrangers : Places;
-            isWrong = !await InTurnAsync(() => verifier.VerifyAsync(hash, password, cancellation).AsTask(), places, cancellation).ConfigureAwait(false);
-            return !isWrong;
+            foreach (var form in Normalization.FormsOf(password))
+            {
+                isWrong = !await InTurnAsync(() => verifier.VerifyAsync(hash, form, cancellation).AsTask(), places, cancellation).ConfigureAwait(false);
+                if (!isWrong) return form;
+            }
+
+            return null;
         }
         finally
         {

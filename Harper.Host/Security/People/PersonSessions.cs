@@ -26,11 +26,13 @@ internal sealed class PersonSessions(AccessDatabase database, string? role, IClo
 
     public string? Role => role;
 
+    public PersonRoles Roles { get; } = new(database, role);
+
     /// <summary>Whether names with <see cref="PersonName.Mark"/> belong to people, here or on other nodes.</summary>
     public bool IsInUse => role is not null || database.Has(AccessDatabase.Persons);
 
     /// <summary>Whether somebody has this name, and nobody else had it.</summary>
-    public bool IsOwned(string user) => Find(user) is { Password: not null } person && !database.IsContested(person);
+    public bool IsOwned(string user) => Find(user) is { Password: not null } person && !IsContested(person);
 
     public async Task<(string Token, double Ends)> BeginAsync(Person person, TimeSpan life, CancellationToken cancellation)
     {
@@ -51,10 +53,10 @@ internal sealed class PersonSessions(AccessDatabase database, string? role, IClo
     public Task EndAsync(SessionTicket ticket, CancellationToken cancellation) =>
         database.WriteAsync(AccessDatabase.Sessions, (session, table) => session.Delete(table, KeyCodec.FromText(ticket.Id)), cancellation);
 
-    /// <returns>When the session ends, and whether it still holds.</returns>
+    /// <returns>When the session ends, the person's role, and whether both still hold.</returns>
     /// <exception cref="TokenRefusal">It has ended, or never was.</exception>
     /// <exception cref="OperationError">503: it has not reached this node.</exception>
-    public async ValueTask<(DateTimeOffset Ends, Func<bool> Holds)> ProveAsync(SessionTicket ticket, CancellationToken cancellation)
+    public async ValueTask<(DateTimeOffset Ends, string? Role, Func<bool> Holds)> ProveAsync(SessionTicket ticket, CancellationToken cancellation)
     {
         if (Math.Abs(clock.NowMs - ticket.Version) < AwaitedMs)
             await database.WaitUntilAsync(() => Judge(ticket).Standing != SessionStanding.Behind, cancellation).ConfigureAwait(false);
@@ -64,13 +66,14 @@ internal sealed class PersonSessions(AccessDatabase database, string? role, IClo
         if (standing == SessionStanding.Contested) throw new TokenRefusal("two people have its name") { Answer = SignUp.Contested(ticket.User) };
         if (standing == SessionStanding.Behind)
             throw new OperationError(503, "This node has not received the session yet: try again, or ask another node") { RetryAfterSeconds = 1 };
-        return (DateTimeOffset.FromUnixTimeMilliseconds((long)session!.Ends), Holds);
+        var held = Roles.Of(ticket.User);
+        return (DateTimeOffset.FromUnixTimeMilliseconds((long)session!.Ends), held, Holds);
 
         bool Holds()
         {
             var version = database.Version;
             if (ReferenceEquals(version, checkedAt)) return true;
-            if (!IsStillHolding(ticket)) return false;
+            if (!IsStillHolding(ticket, held)) return false;
             checkedAt = version;
             return true;
         }
@@ -78,11 +81,13 @@ internal sealed class PersonSessions(AccessDatabase database, string? role, IClo
 
     private Person? Find(string user) => database.Find<Person>(AccessDatabase.Persons, user);
 
-    private bool IsStillHolding(SessionTicket ticket)
+    private bool IsContested(Person person) => database.MayHaveContestedNames() && database.IsContested(person);
+
+    private bool IsStillHolding(SessionTicket ticket, string? held)
     {
         try
         {
-            return Judge(ticket).Standing == SessionStanding.Holds;
+            return Judge(ticket).Standing == SessionStanding.Holds && Roles.Of(ticket.User) == held;
         }
         catch (OperationError)
         {
@@ -99,6 +104,6 @@ internal sealed class PersonSessions(AccessDatabase database, string? role, IClo
         if (database.Find<PersonSession>(AccessDatabase.Sessions, ticket.Id) is not { } session)
             return (hasArrived ? SessionStanding.Ended : SessionStanding.Behind, null);
         var person = Find(ticket.User);
-        return (person is not null && database.IsContested(person) ? SessionStanding.Contested : session.StandingWith(person, clock.NowMs), session);
+        return (person is not null && IsContested(person) ? SessionStanding.Contested : session.StandingWith(person, clock.NowMs), session);
     }
 }

@@ -126,6 +126,7 @@ internal sealed partial class AccountIntake(bool isAllowed, IUserStore users, Us
     {
         if (step.Action == AccountAction.Remove)
         {
+            changes.RequireNoPeople(merged.Name);
             return users.List().FirstOrDefault(user => user.Role == merged.Name) is null
                 ? table.RemoveAsync(merged)
                 : throw new OperationError(409, $"users there still have the {merged.Subject}: drop them, or give them another role");

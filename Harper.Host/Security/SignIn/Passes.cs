@@ -56,7 +56,7 @@ internal sealed class Passes(UserStore users, ProviderTokens? provider, PersonSe
         try
         {
             return user.StartsWith(ApiKey.UserPrefix, StringComparison.Ordinal) ? OfKey(user, null)
-                : user.StartsWith(PersonName.Mark) && people.IsOwned(user) ? OfPerson(user, null, null, null)
+                : user.StartsWith(PersonName.Mark) && people.IsOwned(user) ? OfPerson(user, people.Roles.Of(user), null, null, null)
                 : provider is not null && OfClaims(provider.Config.Rules, JsonElement.Parse(claims), null, null) is var caller && caller.User == user ? caller
                 : null;
         }
@@ -80,28 +80,28 @@ internal sealed class Passes(UserStore users, ProviderTokens? provider, PersonSe
     }
 
     /// <summary>Null: this node lets people in.</summary>
-    public string? WhyNoPeople() => WhyNoPeople(people.Role is { } role ? RightsOf(role) : null);
-
-    private string? WhyNoPeople(RolePermission? rights) =>
+    public string? WhyNoPeople() =>
         people.Role is not { } role ? "this node has no authentication.signUp.role"
-        : rights is null ? $"this node lacks the role '{role}', which authentication.signUp.role names"
+        : RightsOf(role) is not { } rights ? $"this node lacks the role '{role}', which authentication.signUp.role names"
         : Person.MayHave(rights) ? null
         : $"the role '{role}' allows more than work on records: name another in authentication.signUp.role";
 
     private async ValueTask<Caller> OfSessionAsync(SessionTicket session, CancellationToken cancellation)
     {
         if (WhyNoPeople() is { } reason) throw new TokenRefusal(reason);
-        var (ends, holds) = await people.ProveAsync(session, cancellation).ConfigureAwait(false);
-        return OfPerson(session.User, session, ends, holds);
+        var (ends, role, holds) = await people.ProveAsync(session, cancellation).ConfigureAwait(false);
+        return OfPerson(session.User, role, session, ends, holds);
     }
 
-    private Caller OfPerson(string user, SessionTicket? session, DateTimeOffset? ends, Func<bool>? holds)
+    private Caller OfPerson(string user, string? role, SessionTicket? session, DateTimeOffset? ends, Func<bool>? holds)
     {
         if (users.Find(user) is not null) throw new TokenRefusal($"'{user}' is also the name of a user of this node: drop that user");
-        var caller = Admit(user, people.Role ?? throw new TokenRefusal(WhyNoPeople()!), null, ends, account => account is null, holds, session);
+        if (WhyNoPeople() is { } reason) throw new TokenRefusal(reason);
+        var caller = Admit(user, role!, null, ends, account => account is null, holds, session);
 
         // The rights are judged as they were given, since the role may have changed meanwhile.
-        return WhyNoPeople(caller.Role) is { } reason ? throw new TokenRefusal(reason) : caller;
+        return Person.MayHave(caller.Role!) ? caller
+            : throw new TokenRefusal($"the role '{role}' allows more than work on records: assign another with set_person_role");
     }
 
     private Caller OfClaims(ClaimRules rules, JsonElement claims, DateTimeOffset? ends, Func<bool>? hasKey)

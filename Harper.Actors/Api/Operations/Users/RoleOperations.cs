@@ -52,6 +52,7 @@ public sealed class RoleOperations(IUserStore users, UserChanges changes, IDatab
                 throw new OperationError(409, $"Cannot drop role {role.Name} as it has active user(s) tied to this role");
             if (users.List().FirstOrDefault(account => account.Role == id) is { } key)
                 throw new OperationError(409, $"Cannot drop role {role.Name} as {key.Username} has it: see drop_api_key");
+            changes.RequireNoPeople(id);
             await users.RemoveRoleAsync(id, cancellation).ConfigureAwait(false);
             return OperationAnswer.Message($"{role.Name} successfully deleted");
         }, cancellation).ConfigureAwait(false);

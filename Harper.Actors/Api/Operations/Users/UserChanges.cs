@@ -13,7 +13,17 @@ public sealed class UserChanges : IDisposable
 
     private readonly SemaphoreSlim _one = new(1);
 
+    /// <summary>Whether people who have signed up hold the role with this id.</summary>
+    internal Func<string, bool> IsHeldByPeople { get; init; } = static _ => false;
+
     public void Dispose() => _one.Dispose();
+
+    /// <exception cref="OperationError">409: dropping the role would lock people out.</exception>
+    internal void RequireNoPeople(string role)
+    {
+        if (IsHeldByPeople(role))
+            throw new OperationError(409, $"Cannot drop role {role} as people have it: use set_person_role, or change authentication.signUp.role");
+    }
 
     public async Task<OperationAnswer> RunAsync(Func<Task<OperationAnswer>> change, CancellationToken cancellation)
     {

@@ -33,6 +33,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
     private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Polling> _polls = new();
     private readonly ConcurrentDictionary<NodeName, bool> _attaching = new(), _keeping = new(), _ruling = new(), _older = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _ignoringRoles = new();
     private long _meetings;
 
     public NodeName Self => view.Settings.Self;
@@ -56,6 +57,10 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _older[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Schemas) == false;
         _attaching[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Attached) == true;
         _keeping[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.KeepsAll) == true;
+
+        // Releases before the one with schemas let no person in.
+        _ignoringRoles[peer] = name.Announcement?.Capabilities is { } announced
+            && announced.Contains(WireCapabilities.Schemas) && !announced.Contains(WireCapabilities.PersonRoles);
         Interlocked.Increment(ref _meetings);
     }
 
@@ -63,6 +68,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     /// <summary>The members that were met, and would serve all rows of a table whose schema has a rule.</summary>
     public List<NodeName> WithoutRules() => [.. _ruling.Where(peer => !peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key).Order()];
+
+    /// <summary>The members that were met, and would give every person the sign-up role.</summary>
+    public List<NodeName> WithoutPersonRoles() => [.. _ignoringRoles.Where(peer => peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key).Order()];
 
     /// <summary>The originals, and the peers of ours that know no former names.</summary>
     internal List<NodeName> WithoutRenames() => [.. _original.Where(peer => peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key), .. WithoutSchemas()];

@@ -41,7 +41,7 @@ internal static class NodePages
           permission! object as for add_role, whole
           + replicated
           > {"id": "builder", "permission": {"structure_user": ["data"]}}
-        drop_role: Removes a role that no user has.
+        drop_role: Removes a role that no user or person has.
           id! text the role
           + replicated
           > {"id": "builder"}
@@ -58,9 +58,15 @@ internal static class NodePages
           + key
           replicated boolean false: on this node alone
           > {"name": "billing"}
-        list_people: Lists the people who have signed up.
+        list_people: Lists the people who have signed up, with their roles.
+          prefix text only names that start with this
           after text the last name of the page before
           limit number without it, 1000
+        count_people: Counts the people who have each role.
+        set_person_role: Gives a person another role, also in open sessions.
+          name! text the person
+          role! text a role that has rights on records only
+          > {"name": "ann", "role": "supervisor"}
         set_person_password: Gives a person a new password, and ends all sessions.
           name! text the person
           password! text the new one
