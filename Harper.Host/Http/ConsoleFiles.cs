@@ -14,7 +14,7 @@ internal static class ConsoleFiles
 {
     /// <summary>The page runs only its own files, talks only to this node and its provider, and cannot turn text into markup or be framed.</summary>
     private const string Policy =
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; font-src 'self'; base-uri 'none'; form-action 'none'; "
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; media-src blob:; font-src 'self'; base-uri 'none'; form-action 'none'; "
         + "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'; connect-src 'self'";
 
     private const string Page = "console/index.html";

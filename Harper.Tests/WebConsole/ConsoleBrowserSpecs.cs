@@ -14,6 +14,10 @@ public sealed class ConsoleBrowserSpecs
     [Fact]
     public async Task An_operator_should_build_use_and_mend_a_cluster_in_the_browser() => Assert.Matches(@"pass [1-9]\d+\s", await RunAsync("test"));
 
+    [Fact]
+    public async Task An_operator_should_manage_people_and_files() =>
+        Assert.Matches(@"pass [1-9]", await RunAsync("people-and-files", ("PREFIX", Loopback.TakePrefix())));
+
     [LongRunFact]
     public async Task People_should_sign_in_by_a_provider_and_the_administrator_without_it() => Assert.Matches(@"pass 1\s", await RunAsync("sign-in"));
 

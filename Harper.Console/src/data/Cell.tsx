@@ -1,11 +1,14 @@
-import { moment } from '../format';
+import { Paperclip } from 'lucide-preact';
+import { bytes, moment } from '../format';
 import { asText, own, type Row, type Value } from '../node/json';
 import type { Column } from '../parts/Table';
+import { isStoredFile } from './blobs';
 import { type Attribute, isAssigned, shownTypeOf } from './schema';
 
 const mostCharacters = 200;
 
 export function Cell({ value = null }: { value?: Value }) {
+  if (isStoredFile(value)) return <span class="cut file-cell"><Paperclip /> {value.name} <span class="muted">{bytes(value.size)}</span></span>;
   const text = asText(value).slice(0, mostCharacters);
   // Only decimals may be cut short: without its last digits or its exponent a number would read as another.
   const kind = value === null ? 'null' : typeof value === 'number' && /^-?\d{1,6}\.\d+$/.test(text) ? 'decimal' : typeof value;

@@ -37,7 +37,8 @@ export function RecordEditor({ table, access, records, others, onClose, onChange
   async function save() {
     const twice = drafts.find((draft, index) => draft.added && draft.edited && drafts.findIndex(({ name }) => name === draft.name) < index);
     if (twice) throw new Error(`The attribute ${twice.name} stands here twice.`);
-    const changes = Object.fromEntries(drafts.filter(draft => draft.edited && (!isNew || draft.text !== '')).map(draft => [draft.name, valueOf(draft)]));
+    const edited = drafts.filter(draft => draft.edited && (!isNew || draft.text !== '' || draft.file));
+    const changes = Object.fromEntries(await Promise.all(edited.map(async draft => [draft.name, await valueOf(draft)] as const)));
     if (!isNew && Object.keys(changes).length === 0) return onClose();
     if (!isNew && Object.hasOwn(changes, table.primary_key)) throw new Error(`The key ${table.primary_key} cannot be changed.`);
     const written = isNew ? [changes] : keys.map(key => ({ [table.primary_key]: key, ...changes }));
@@ -71,6 +72,7 @@ export function RecordEditor({ table, access, records, others, onClose, onChange
           <div class="drafts">
             {drafts.map((draft, index) => (
               <DraftField draft={draft} locked={!draft.added && !mayEdit(draft.name)} isKey={draft.name === table.primary_key} first={index === first}
+                address={key === undefined ? undefined : { ...placeOf(table), id: key, attribute: draft.name }}
                 onEdit={change => setDrafts(all => all.with(index, { ...all[index]!, ...change, edited: true }))} />
             ))}
           </div>

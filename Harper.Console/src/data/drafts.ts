@@ -1,9 +1,10 @@
 // Attributes as they are typed, and the values that they stand for.
 import { moment } from '../format';
 import { own, parse, type Row, stringify, type Value } from '../node/json';
+import { blobValueOf } from './blobs';
 import { type Attribute, attributeOf, type Description, inOrder, isAssigned } from './schema';
 
-export type Kind = 'Text' | 'Number' | 'Boolean' | 'Date' | 'JSON' | 'Null';
+export type Kind = 'Text' | 'Number' | 'Boolean' | 'Date' | 'JSON' | 'File' | 'Null';
 
 export interface Draft {
   name: string;
@@ -17,13 +18,15 @@ export interface Draft {
   differs?: boolean;
   /** The text is that of a stored value, so an empty one is not null. */
   stored?: boolean;
+  /** The file that was chosen for upload. */
+  file?: File;
   edited?: boolean;
   added?: boolean;
 }
 
 const anyKind: Kind[] = ['Text', 'Number', 'Boolean', 'JSON', 'Null'];
 const ofTypes: Record<string, Kind[]> = {
-  String: ['Text'], ID: ['Text'], Bytes: ['Text'], Blob: ['Text', 'JSON'], Boolean: ['Boolean'], Date: ['Date'],
+  String: ['Text'], ID: ['Text'], Bytes: ['Text'], Blob: ['File', 'Text', 'JSON'], Boolean: ['Boolean'], Date: ['Date'],
   Int: ['Number'], Long: ['Number'], Float: ['Number'], BigInt: ['Number'],
 };
 const aNumber = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
@@ -51,7 +54,7 @@ export function kindOfText(text: string): Kind {
 
 /** A stored value keeps its kind, also where the schema has changed since. Dates are typed in UTC, as the node shows them. */
 export function withValue(draft: Draft, value: Value): Draft {
-  if (value === null) return { ...draft, text: '', stored: false, kind: draft.kind === 'Text' ? 'Null' : draft.kind };
+  if (value === null) return { ...draft, text: '', file: undefined, stored: false, kind: draft.kind === 'Text' ? 'Null' : draft.kind };
   const kind = kindOf(value, draft.kinds);
   const text = kind === 'Date' ? new Date(value as string).toISOString().slice(0, -1) : typeof value === 'string' ? value : stringify(value, 2);
   return { ...draft, kind, text, guesses: false, differs: false, stored: true };
@@ -69,11 +72,14 @@ export function draftsOf(table: Description, records: Row[], others: Row[]): Dra
     const isOpen = (attribute.type ?? 'Any') === 'Any';
     const empty: Draft = { name, kinds, text: '', kind: isOpen && example != null ? kindOf(example, kinds) : kinds[0]!, guesses: isOpen && example == null };
     if (records.some(record => stringify(own(record, name) ?? null) !== stringify(value))) return { ...empty, differs: true };
+    if (kinds.includes('File') && value !== null && typeof value === 'object') return { ...withValue(empty, value), kind: 'File' };
     return value === null ? empty : withValue(empty, value);
   });
 }
 
-export function valueOf({ name, text, kind }: Draft): Value {
+export async function valueOf({ name, text, kind, file }: Draft): Promise<Value> {
+  if (kind === 'File' && file) return blobValueOf(file);
+  if (kind === 'File') throw new Error(`Choose a file for ${name}, or the type Null to remove it.`);
   if (kind === 'Text') return text;
   if (kind === 'Null' || text.trim() === '') return null;
   if (kind === 'Date') return new Date(`${text}Z`).toISOString();

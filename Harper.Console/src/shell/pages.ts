@@ -1,5 +1,6 @@
 import {
-  Archive, Bell, Blocks, Database, GitMerge, ListChecks, ListTree, type LucideIcon, Radio, Rocket, ScrollText, ShieldCheck, SquareCode, Users, Waypoints,
+  Archive, Bell, Blocks, Contact, Database, GitMerge, ListChecks, ListTree, type LucideIcon, Radio, Rocket, ScrollText, ShieldCheck, SquareCode, Users,
+  Waypoints,
 } from 'lucide-preact';
 import type { FunctionComponent } from 'preact';
 import { Applications } from '../applications/Applications';
@@ -18,6 +19,7 @@ import { Logs } from '../pages/Logs';
 import { Mqtt } from '../pages/Mqtt';
 import { Start } from '../pages/Start';
 import { SqlPage } from '../sql/SqlPage';
+import { PeoplePage } from '../users/PeoplePage';
 import { UsersPage } from '../users/UsersPage';
 
 export const groups = ['Build', 'Operate'] as const;
@@ -41,6 +43,7 @@ const pages: PageEntry[] = [
   { path: 'data', title: 'Data', needs: ['describe_all'], View: DataPage, menu: build(Database) },
   { path: 'sql', title: 'SQL', needs: ['sql'], View: SqlPage, menu: build(SquareCode) },
   { path: 'applications', title: 'Applications', needs: ['component_status'], View: Applications, menu: build(Blocks) },
+  { path: 'people', title: 'People', needs: ['list_people'], View: PeoplePage, menu: build(Contact) },
   { path: 'users', title: 'Users and roles', needs: ['list_users'], View: UsersPage, menu: build(Users) },
   { path: 'cluster', title: 'Cluster', needs: ['cluster_overview'], View: ClusterPage, menu: operate(Waypoints) },
   { path: 'alarms', title: 'Alarms', needs: ['get_quarantine'], View: Alarms, menu: operate(Bell) },

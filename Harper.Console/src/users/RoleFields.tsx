@@ -104,12 +104,15 @@ export function RoleFields({ permission: stored }: { permission: Permission }) {
         <Choice label="Super user" hint="Everything, also users, applications and the cluster." {...flag('super_user')} />
         {!permission.super_user && <>
           <Choice label="Makes and drops tables" hint={structure} {...flag('structure_user')} />
-          <Answer of={described}>{databases => <OnTables all={tablesOf(databases)} permission={permission} onChange={setPermission} />}</Answer>
+          <Answer of={described}>{databases => <OnTables all={tablesOf(databases).filter(isGrantable)} permission={permission} onChange={setPermission} />}</Answer>
         </>}
       </>}
     </>
   );
 }
+
+/** The nodes keep these tables themselves. */
+const isGrantable = (table: Description): boolean => table.schema !== 'hdb_access' && table.name !== 'hdb_device';
 
 function OnTables({ all, permission, onChange }: { all: Description[]; permission: Permission; onChange(permission: Permission): void }) {
   const [wanted, setWanted] = useState('');

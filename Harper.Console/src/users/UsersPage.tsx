@@ -10,6 +10,7 @@ import { Page } from '../parts/Page';
 import { Table } from '../parts/Table';
 import { change, Reach } from './change';
 import { Keys } from './Keys';
+import { usePeopleCounts } from './people';
 import { permissionOf, type Role, RoleFields, summaryOf } from './RoleFields';
 
 interface User { username: string; active: boolean; role?: Role; __updatedtime__: number }
@@ -87,6 +88,12 @@ function UserFields({ user, roles }: { user?: User; roles: Role[] }) {
 }
 
 function Roles({ users, roles, mayChange, refresh }: Lists) {
+  const counts = usePeopleCounts();
+  function holdersOf({ id }: Role): string {
+    const people = counts.data?.roles.find(({ role }) => role === id)?.people ?? 0;
+    const { length } = users.filter(user => user.role?.id === id);
+    return [(length > 0 || people === 0) && plural(length, 'user'), people > 0 && plural(people, 'person', 'people')].filter(Boolean).join(', ');
+  }
   const add = mayChange && (
     <Command label="New role" Icon={Plus} side submit="Add the role" onDone={refresh}
       action={field => change({ operation: 'add_role', role: field('name'), permission: permissionOf(field) }, field, `${field('name')} is added.`)}>
@@ -103,7 +110,7 @@ function Roles({ users, roles, mayChange, refresh }: Lists) {
     </Command>
     <Command label="Remove" name={`Remove the role ${role}`} look="quiet" title={`Remove ${role}?`} submit="Remove the role" danger onDone={refresh}
       action={field => change({ operation: 'drop_role', id }, field, `${role} is removed.`)}>
-      <p>A role can be removed only while no user and no key has it.</p>
+      <p>A role can be removed only while no user, person or key has it.</p>
       <Reach />
     </Command>
   </>;
@@ -112,7 +119,7 @@ function Roles({ users, roles, mayChange, refresh }: Lists) {
       <Table label="Roles" stacks rows={roles} keyOf={role => role.id} columns={[
         { title: 'Name', cell: ({ role }) => <strong>{role}</strong> },
         { title: 'Allows', kind: 'prose', cell: ({ permission }) => summaryOf(permission) },
-        { title: 'Held by', kind: 'number', cell: ({ id }) => plural(users.filter(user => user.role?.id === id).length, 'user') },
+        { title: 'Held by', kind: 'number', cell: holdersOf },
         { title: 'Actions', kind: 'buttons', cell: buttons },
       ]} />
     </Card>

@@ -3,7 +3,7 @@
 export const find = (selector, within = document) => within.querySelector(selector);
 
 /** Makes an event handler that does the work, one at a time, and shows on the page why it has failed. */
-export const action = (work) => async (event) => {
+export const action = (work, describe = (error) => error.message) => async (event) => {
   const target = event.currentTarget;
   if (event.type === 'submit' || target.ariaBusy) event.preventDefault();
   if (target.ariaBusy) return;
@@ -12,7 +12,7 @@ export const action = (work) => async (event) => {
   try {
     await work(event);
   } catch (error) {
-    find('#problem').textContent = error.message;
+    find('#problem').textContent = describe(error);
   }
   target.ariaBusy = null;
 };
