@@ -50,6 +50,7 @@ public sealed class TableWrites(IDatabaseDirectory databases, NodeName self, Ope
         {
             if ((field = value) is not { } tables) return;
             Agreed?.OlderMembers = tables.Peers.WithoutSchemas;
+            Agreed?.LacksReplicaRole = tables.Peers.LacksReplicaRole;
             var routed = new RoutedWrites(tables.Of, _keys);
             Pipeline.Add(routed);
             Pipeline.Add(new SpreadWrites(tables));

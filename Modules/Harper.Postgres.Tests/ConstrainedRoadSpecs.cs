@@ -101,13 +101,15 @@ public sealed class ConstrainedRoadSpecs(Voters voters) : IClassFixture<Voters>
     public async Task A_write_that_runs_again_at_the_commit_should_keep_its_currval()
     {
         using var probe = await DeclaredAsync("""
-            CREATE TABLE rack (id int PRIMARY KEY); CREATE TABLE box (rack int REFERENCES rack ON DELETE CASCADE); INSERT INTO rack VALUES (1);
-            CREATE TABLE label (n serial)
+            CREATE TABLE rack (id int PRIMARY KEY, n int) WITH (consistency = 'eventual');
+            CREATE TABLE label (n int PRIMARY KEY) WITH (consistency = 'eventual'); CREATE SEQUENCE labels
             """);
-        await probe.AskAsync("BEGIN; SELECT nextval('label_n_seq'); INSERT INTO label VALUES (currval('label_n_seq'))");
-        await probe.AskAsync("INSERT INTO label DEFAULT VALUES; DELETE FROM rack WHERE id = 1");
-        Assert.Equal(200, (await WriteAsync(2, "insert", "box", """{"rack": 1}""")).Status);
+        await probe.AskAsync("INSERT INTO rack VALUES (1, 0)");
+        await probe.AskAsync("BEGIN; SELECT nextval('labels'); INSERT INTO label VALUES (currval('labels'))");
+        await probe.AskAsync("INSERT INTO label VALUES (nextval('labels')); UPDATE rack SET n = n + 1");
+        Assert.Equal(200, (await WriteAsync(0, "update", "rack", """{"id": 1, "n": 5}""")).Status);
         Assert.Equal("COMMIT; 1; 2; SELECT 2", await AnswerAsync(probe, "COMMIT; SELECT n FROM label ORDER BY n"));
+        Assert.Equal("6", await probe.RowsAsync("SELECT n FROM rack"));
     }
 
     [Fact]
@@ -179,10 +181,10 @@ public sealed class ConstrainedRoadSpecs(Voters voters) : IClassFixture<Voters>
         Assert.Equal("BEGIN; DELETE 1; 0; SELECT 1", await deleting);
         Assert.Equal("COMMIT", await AnswerAsync(other, "COMMIT"));
 
-        // A child of another road takes no lock, so the statement that has missed it runs again at the commit.
         await other.AskAsync("BEGIN; DELETE FROM shelf WHERE id = 2");
-        Assert.Equal(200, (await WriteAsync(2, "insert", "book", """{"shelf": 2}""")).Status);
+        var inserting = await voters.BlockedAsync(() => WriteAsync(2, "insert", "book", """{"shelf": 2}"""));
         Assert.Equal("COMMIT; 0; SELECT 1", await AnswerAsync(other, "COMMIT; SELECT count(*) FROM book"));
+        Assert.Equal(409, await inserting);
     }
 
     [Fact]

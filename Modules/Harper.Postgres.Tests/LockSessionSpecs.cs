@@ -89,6 +89,36 @@ public sealed class LockSessionSpecs
     }
 
     [Fact]
+    public void Waiters_should_search_for_a_deadlock_once_and_only_behind_a_holder_that_waits()
+    {
+        Assert.Null(Ask(Take(0, "t")));
+        var waiters = Enumerable.Range(0, 240).Select(_ => Take(1, "t") with { Session = Guid.NewGuid() }).ToList();
+        PollTwice();
+        Assert.Null(Ask(Take(1, "u")));
+        Assert.Equal(LockRefusal.Waiting, Ask(Take(0, "u") with { Depth = 1 }));
+        PollTwice();
+        Assert.Equal(0, _leader.Queues.EdgesFollowed);
+
+        var closing = Take(1, "t") with { Depth = 1 };
+        Assert.Equal(LockRefusal.Waiting, Ask(closing));
+        Assert.Equal(LockRefusal.Deadlock, Ask(closing));
+
+        void PollTwice() => Assert.All(waiters.Concat(waiters), waiter => Assert.Equal(LockRefusal.Waiting, Ask(waiter)));
+    }
+
+    [Fact]
+    public void A_request_that_replaces_a_batch_should_keep_the_locks_that_both_have()
+    {
+        Assert.Null(Ask(Take(0, "t") with { Wanted = [Table("t"), Table("u")] }));
+        var (forKept, forFreed) = (Take(1, "t"), Take(2, "u"));
+        Assert.Equal(LockRefusal.Waiting, Ask(forKept));
+        Assert.Equal(LockRefusal.Waiting, Ask(forFreed));
+        Assert.Null(Ask(Take(0, "t")));
+        Assert.Equal(LockRefusal.Waiting, Ask(forKept));
+        Assert.Null(Ask(forFreed));
+    }
+
+    [Fact]
     public void A_session_that_has_skipped_all_should_get_no_credit()
     {
         Assert.Null(Ask(Of(1, LockStep.Take) with { Wanted = [Row] }));

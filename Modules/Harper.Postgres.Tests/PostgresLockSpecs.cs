@@ -22,7 +22,7 @@ public sealed partial class PostgresLockSpecs(Voters voters) : IClassFixture<Vot
     public async Task Connections_to_three_nodes_should_get_what_the_script_says(string title)
     {
         using PgProbe a = await OpenAsync(0), b = await OpenAsync(1), c = await OpenAsync(2);
-        await PlayAsync(title, [a, b, c]);
+        await PlayAsync(title, [a, b, c], () => Task.FromResult(voters.LockWaiters));
     }
 
     [Fact]
@@ -35,10 +35,11 @@ public sealed partial class PostgresLockSpecs(Voters voters) : IClassFixture<Vot
             $"SET password_encryption = md5; CREATE USER admin SUPERUSER PASSWORD '{SecuredNode.Password}'", "CREATE DATABASE data", "\\connect data admin",
             "CREATE TABLE job (id int PRIMARY KEY, n int)",
         ]);
+        using var observer = await LogInAsync(voters.Spare);
         foreach (var title in Scripts.Keys)
         {
             using PgProbe a = await LogInAsync(voters.Spare), b = await LogInAsync(voters.Spare), c = await LogInAsync(voters.Spare);
-            await PlayAsync(title, [a, b, c]);
+            await PlayAsync(title, [a, b, c], () => GeneratedLockSpecs.CountWaitersAsync(observer));
         }
     }
 
@@ -158,7 +159,7 @@ public sealed partial class PostgresLockSpecs(Voters voters) : IClassFixture<Vot
         HostProcess NodeOf(int number) => new($"{prefix}.{number}", ("POSTGRES_PORT", "5432"));
     }
 
-    private static async Task PlayAsync(string title, PgProbe[] probes)
+    private static async Task PlayAsync(string title, PgProbe[] probes, Func<Task<int>> countWaiters)
     {
         // Each connection writes once, so that its node has the rows.
         foreach (var probe in probes) Assert.True(await probe.AskAsync(Refill) is var filled && !filled.Contains("error"), probe.Complaint);
@@ -175,7 +176,8 @@ public sealed partial class PostgresLockSpecs(Voters voters) : IClassFixture<Vot
                 continue;
             }
 
-            await Wait.PassAsync(TimeSpan.FromMilliseconds(100), waiting[who]!);
+            await Wait.UntilAsync(
+                async () => waiting[who]!.IsCompleted || await countWaiters() >= waiting.Count(answer => answer is { IsCompleted: false }), line);
             Assert.False(waiting[who]!.IsCompleted, $"{title}\n{line}\nbut it does not wait");
         }
     }

@@ -1,4 +1,8 @@
 using System.Text.Json;
+using Harper.Actors.Databases;
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+using Harper.Core.Records;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -13,6 +17,37 @@ public sealed class Voters : IAsyncLifetime
 
     /// <summary>An address that no node has.</summary>
     internal string Spare => _prefix + ".9";
+
+    /// <summary>How many sessions and writes wait in the leader's lock table.</summary>
+    internal int LockWaiters => Nodes.Where(node => node.IsRunning).Sum(node => node.Running.Data!.Writes.Agreed!.LockWaiters);
+
+    /// <summary>Starts an operation, and returns once it waits for a lock. The inner task gives its status.</summary>
+    internal async Task<Task<int>> BlockedAsync(Func<Task<(int Status, JsonElement Body)>> operation)
+    {
+        var running = RunAsync();
+        await Wait.UntilAsync(() => running.IsCompleted || LockWaiters > 0, "the operation waits for a lock");
+        Assert.False(running.IsCompleted);
+        return running;
+
+        // An operation waits only for a few seconds, which a busy machine may exceed.
+        async Task<int> RunAsync()
+        {
+            var status = 0;
+            await Wait.UntilAsync(async () => (status = (await operation()).Status) != 503, "the operation gets its lock");
+            return status;
+        }
+    }
+
+    /// <summary>Returns when every node has the commits that any node has.</summary>
+    internal async Task UntilReplicatedAsync()
+    {
+        var databases = Nodes.ConvertAll(node => node.Databases.Find(DatabaseName.Data)!);
+        foreach (var (origin, version) in databases.SelectMany(one => one.Engine.Positions.Through).Where(one => AgreedOrigin.Is(one.Key)))
+        {
+            foreach (var database in databases)
+                Assert.True(await database.WaitForVersionAsync(new Stamp(version, origin), Wait.Deadline, TestContext.Current.CancellationToken));
+        }
+    }
 
     internal static async Task JoinAsync(IReadOnlyList<TestNode> nodes)
     {

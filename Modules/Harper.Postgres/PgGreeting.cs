@@ -67,6 +67,7 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
         }
 
         var settings = new PgSettings(caller.User ?? user, DatabaseOf(database ?? "", caller)) { ProcessId = process, FindZone = NamedZones.Find };
+        settings = settings with { MayBeReplica = caller.SuperUser };
         channel.MaxBytes = PgLimits.MessageBytes;
         return new PgSession(_parts, logIn, caller, given.Aggregate(settings, (all, one) => all.With(one.Key, one.Value)), socket.Closed);
     }

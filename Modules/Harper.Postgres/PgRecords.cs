@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Harper.Actors.Data;
 using Harper.Actors.Operations;
+using Harper.Core.Agreement;
+using Harper.Core.Commit;
 using Harper.Core.Constraints;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -17,9 +19,10 @@ namespace Harper.Actors.Postgres;
 
 /// <summary>Turns the rows of one run of a write into pending writes. The session encodes and checks each as it does for every API.</summary>
 /// <param name="declared">Does that instead for a table that SQL has declared; null: the table is another.</param>
+/// <param name="locks">Collects the locks of the writes, if the table is strongly consistent.</param>
 internal sealed class PgRecords(
     WriteLowering plan, PgLowering lowering, DataSession data, TableAccess access, DeclaredRecords? declared, OperationSettings limits,
-    CancellationToken cancellation)
+    RequiredLocks? locks, CancellationToken cancellation)
 {
     /// <summary>So many records are asked of their holders at once.</summary>
     private const int Batch = 500;
@@ -66,38 +69,32 @@ internal sealed class PgRecords(
     public async Task InsertAsync(IAsyncEnumerable<object?[]> rows, bool isBlind)
     {
         // An agreed table is whole on this node. Its rows go one by one, so that the first that fails has drawn the last value of a sequence.
-        if (declared is { IsByCluster: true })
+        var local = declared is { IsByCluster: true } ? declared : null;
+        await foreach (var batch in rows.Select(Encoded).Chunk(local is null ? Batch : 1).ConfigureAwait(false))
         {
-            await foreach (var row in rows.ConfigureAwait(false))
-            {
-                await lowering.Run.NextRowAsync().ConfigureAwait(false);
-                Insert(Encoded(row), isBlind);
-            }
-
-            return;
-        }
-
-        await foreach (var batch in rows.Select(Encoded).Chunk(Batch).ConfigureAwait(false))
-        {
-            var given = batch.Where(one => !isBlind && one.Write is { KeyOrigin: KeyOrigin.Given, HasRandomKey: false });
-            var stored = await FindAsync(given.Select(one => KeyOf(one.Write.Value))).ConfigureAwait(false);
+            var stored = local is not null ? null
+                : await FindAsync(batch.Where(one => MayExist(one.Write)).Select(one => KeyOf(one.Write.Value))).ConfigureAwait(false);
             foreach (var (write, sent, row) in batch)
             {
                 await lowering.Run.NextRowAsync().ConfigureAwait(false);
                 var key = KeyOf(write.Value);
-                var same = Current(key, stored);
-                var obstacle = plan.Arbiters.Exists(column => column.Name == _key) || plan.ArbiterIndexes is not [] ? same : null;
-                if ((obstacle ?? await OwnerAsync(write.Value, plan.Arbiters).ConfigureAwait(false)) is { } met)
+                var same = local is not null && MayExist(write) ? local.Rows.Read(_table.Definition, write.Key) : Current(key, stored);
+                var obstacle = local is not null ? local.ObstacleTo(write.Value) : await ObstacleAsync(write.Value, same).ConfigureAwait(false);
+                if (obstacle is { } met)
                 {
                     Meet(met, row);
                     continue;
                 }
 
-                if (same is not null) throw declared?.KeyTaken(write.Key) ?? Violations.Taken(_table, _key, key, lowering.Context);
-                if (!isBlind) await RefuseTakenAsync(key, write.Value, plan.Inserted!).ConfigureAwait(false);
+                if (same is { } owner) throw declared?.KeyTaken(write.Key) ?? Taken(owner, _key, key);
+                locks?.AddWrite(_table.Definition, write);
+                if (!isBlind && local is null) await RefuseTakenAsync(key, write.Value, plan.Inserted!).ConfigureAwait(false);
                 Add(key, null, write, sent, row);
+                if (!isBlind) local?.Note(new RowChange(_table.Definition, write.Key, null, write.Value));
             }
         }
+
+        bool MayExist(LocalWrite write) => !isBlind && write is { KeyOrigin: KeyOrigin.Given, HasRandomKey: false };
     }
 
     /// <param name="found">Stands for the query of the change; null: that needs a plan.</param>
@@ -148,30 +145,44 @@ internal sealed class PgRecords(
         RefuseNulls(change.Columns, row, before);
         if (change.Columns is []) data.Delete(access, NameOf(row[0]!), condition);
         else data.Write(access, WriteMode.Update, NameOf(row[0]!), Changes(change, row, before), condition);
+        locks?.AddWrite(_table.Definition, data.LastWrite(access));
         await RefuseTakenAsync(row[0]!, data.LastWrite(access).Value, change.Columns).ConfigureAwait(false);
         Add(row[0]!, before, data.LastWrite(access), NameOf(row[0]!).Sent, row);
     }
 
-    private void Insert((LocalWrite Write, RecordKey Sent, object?[] Row) encoded, bool isBlind)
+    /// <summary>The record that ON CONFLICT finds in a table without SQL's unique indexes.</summary>
+    /// <param name="same">The record that has the new one's key.</param>
+    private async ValueTask<EncodedRecord?> ObstacleAsync(EncodedRecord record, EncodedRecord? same)
     {
-        var (write, _, row) = encoded;
-        var key = KeyOf(write.Value);
-        if (declared!.ObstacleTo(write.Value, isChanged: plan.Change is not null) is { } obstacle)
+        var byKey = plan.Arbiters.Exists(column => column.Name == _key) || plan.ArbiterIndexes is not [] ? same : null;
+        if ((byKey ?? await OwnerAsync(record, plan.Arbiters).ConfigureAwait(false)) is not { } obstacle)
         {
-            Meet(obstacle, row);
-            return;
+            foreach (var column in plan.Arbiters) LockValues(record, column.Attribute);
+            return null;
         }
 
-        var isTaken = isBlind ? Pending.Of(_table).Rows.ContainsKey(key) : !write.HasRandomKey && declared.Rows.Read(_table.Definition, write.Key) is not null;
-        if (isTaken) throw declared.KeyTaken(write.Key);
-        Add(key, null, write, default, row);
-        if (!isBlind) declared.Note(new RowChange(_table.Definition, write.Key, null, write.Value));
+        if (plan.Change is null) locks?.AddConflict(_table.Definition, NameOf(KeyOf(obstacle)).Key);
+        else locks?.AddRow(_table.Definition, NameOf(KeyOf(obstacle)).Key, LockMode.ForNoKeyUpdate, LockPurpose.Conflict);
+        return obstacle;
+    }
+
+    private OperationError Taken(EncodedRecord owner, string column, object? value)
+    {
+        locks?.AddConflict(_table.Definition, NameOf(KeyOf(owner)).Key);
+        return Violations.Taken(_table, column, value, lowering.Context);
+    }
+
+    private void LockValues(EncodedRecord record, AttributeDefinition attribute)
+    {
+        if (locks is null || !attribute.IsUnique) return;
+        foreach (var value in UniqueValues.KeysOf(StoredValues.In(record, attribute.Name))) locks.AddValue(_table.Definition, attribute, value);
     }
 
     /// <param name="row">The key, and then the new values of these columns.</param>
     private void Change(List<PgColumn> columns, object?[] row, EncodedRecord before, WriteCondition condition)
     {
         var (change, write) = declared!.Changed(columns, row.Skip(1), before, condition);
+        locks?.AddWrite(_table.Definition, write);
         if (change.MovedFrom is null)
         {
             Add(row[0]!, before, write, default, row);
@@ -237,7 +248,8 @@ internal sealed class PgRecords(
     {
         foreach (var column in columns.Where(column => column.Attribute.IsUnique))
             if (await OwnerAsync(record, [column]).ConfigureAwait(false) is { } owner && SqlOrder.Compare(KeyOf(owner), key) != 0)
-                throw Violations.Taken(_table, column.Name, _table.ValueOf(record, column.Name), lowering.Context);
+                throw Taken(owner, column.Name, _table.ValueOf(record, column.Name));
+        foreach (var attribute in _table.Definition.Attributes) LockValues(record, attribute);
     }
 
     private ReadOnlyMemory<byte> Changes(ChangePlan change, object?[] row, EncodedRecord before) => JsonOf(change.Columns.Zip(row.Skip(1), (column, value) =>
@@ -248,8 +260,8 @@ internal sealed class PgRecords(
     private bool IsAsRead(EncodedRecord record, List<string> names, object?[] values) => _table.Definition.Allows(TableFeature.Snapshot)
         || names.Zip(values).All(read => _table.Definition.Find(read.First) is null || SqlOrder.Compare(_table.ValueOf(record, read.First), read.Second) == 0);
 
-    private EncodedRecord? Current(object key, Dictionary<object, EncodedRecord?> stored) =>
-        Pending.Of(_table).Rows.TryGetValue(key, out var own) ? own : stored.GetValueOrDefault(key);
+    private EncodedRecord? Current(object key, Dictionary<object, EncodedRecord?>? stored) =>
+        Pending.Of(_table).Rows.TryGetValue(key, out var own) ? own : stored?.GetValueOrDefault(key);
 
     private async ValueTask<Dictionary<object, EncodedRecord?>> FindAsync(IEnumerable<object> keys)
     {

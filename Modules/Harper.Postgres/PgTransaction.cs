@@ -2,6 +2,7 @@ using Harper.Actors.Agreement;
 using Harper.Actors.Data;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Sql;
+using Harper.Core.Agreement;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Postgres;
@@ -19,7 +20,7 @@ namespace Harper.Actors.Postgres;
 /// <param name="first">The settings that the session began with.</param>
 internal sealed class PgTransaction(PgParts parts, PgSettings first)
 {
-    private const int LongestPauseMilliseconds = 100, MostRepeated = 1000, TriesOfTakenKey = 5;
+    private const int MostRepeated = 1000;
 
     private readonly List<(string Name, State State, long Number, int Locks)> _savepoints = [];
     private readonly List<TableStage> _stages = [];
@@ -47,6 +48,9 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     /// <summary>It keeps writes, locks or a snapshot, so its client may not be silent for long.</summary>
     public bool HoldsAnything => Pending.HasChanges || Locks.Depth > 0 || Isolation is not null;
+
+    /// <summary>Whether its writes can run again without the client noticing.</summary>
+    public bool CanReplay => _repeated is not null;
 
     /// <summary>Savepoints are numbered through the whole connection.</summary>
     public long LastSavepoint { get; private set; }
@@ -139,7 +143,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         PgWritten told;
         try
         {
-            (pending, told) = await RepeatAsync(isFirst => write.RunAsync(Pending, isAlone, isFirst, cancellation), cancellation).ConfigureAwait(false);
+            (pending, told) = await write.RunAsync(Pending, isAlone, cancellation).ConfigureAwait(false);
         }
         catch (PgLoad.NeededException large)
         {
@@ -147,7 +151,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         }
 
         _now = _now with { Pending = pending };
-        if (_repeated?.Count == MostRepeated) _repeated = null;
+        if (_repeated?.Count == MostRepeated || !pending.UncheckedTables.IsEmpty) _repeated = null;
         _repeated?.Add((write, told));
         _repeatedBytes = _repeated is null ? 0 : _repeatedBytes + write.Bytes + SqlValue.Size(told.Rows, depth: -2);
         return told;
@@ -177,11 +181,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         try
         {
             Locks.RefuseLost();
-            if (Pending.HasChanges && Isolation is { } isolation) await isolation.ValidateAsync(Locks, Pending, caller).ConfigureAwait(false);
-            if (Pending.HasChanges)
-                await RepeatAsync(async isFirst =>
-                    await StoreAsync(isFirst ? Pending : await AgainAsync().ConfigureAwait(false), caller).ConfigureAwait(false), default)
-                    .ConfigureAwait(false);
+            if (Pending.HasChanges) await CommitChangesAsync(caller).ConfigureAwait(false);
             _before = new State(PendingRows.None, _now.Lasting, _now.Lasting);
         }
         finally
@@ -192,7 +192,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     /// <summary>No client can cancel a commit, since it would not learn what became of it.</summary>
     /// <param name="cancellation">Ends only a wait for locks.</param>
-    public async Task<Stamp> StoreAsync(PendingRows pending, Caller caller, CancellationToken cancellation = default)
+    public async Task<Stamp> StoreAsync(PendingRows pending, Caller caller, bool isOptimistic, CancellationToken cancellation = default)
     {
         if ((pending.Schema?.Database ?? pending.First?.Database) is not { } name) return default;
         var (writes, database) = parts.Data.Writes.Begin(name, 404);
@@ -202,7 +202,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         foreach (var (write, sent) in pending.Writes.Reverse()) writes.Add(write, sent);
         try
         {
-            return await Locks.CommitAsync(caller, database, writes, isLast: true, cancellation).ConfigureAwait(false);
+            var commit = new LockRequest(LockStep.Commit) { IsOptimistic = isOptimistic, UncheckedTables = [.. pending.UncheckedTables] };
+            return await Locks.CommitAsync(caller, database, writes, commit, cancellation).ConfigureAwait(false);
         }
         catch (OperationError broken) when (broken is { Status: 412, Violation: { Kind: ViolationKind.HasChildren } unseen } && LacksRowsOf(unseen.Table))
         {
@@ -231,23 +232,20 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
             database.Engine.Catalog.Find(new TableName(table)) is null || database.Engine.Positions.HasOnlySomeRows(new TableName(table));
     }
 
-    /// <summary>Tries again while another write has come between the reading and the commit.</summary>
-    private async Task<T> RepeatAsync<T>(Func<bool, Task<T>> attempt, CancellationToken cancellation)
+    private async Task CommitChangesAsync(Caller caller)
     {
-        var (began, taken) = (parts.Sql.Time.GetTimestamp(), 0);
-        for (var pause = 2; ; pause = Math.Min(2 * pause, LongestPauseMilliseconds))
+        // Deferred checks are left to the leader, unless it lacks their snapshot, would skip them, or finds one of their locks busy.
+        var pending = Pending;
+        if (Isolation is not null || !pending.UncheckedTables.IsEmpty) await CheckDeferredAsync().ConfigureAwait(false);
+        if (Isolation is { } isolation) await isolation.ValidateAsync(Locks, pending, caller).ConfigureAwait(false);
+        await Restarts.RunAsync(parts, this, async reason =>
         {
-            try
-            {
-                return await attempt(pause == 2).ConfigureAwait(false);
-            }
-            catch (OperationError error)
-                when (error.Status == 412 || (error.Status == 409 && PgError.StateOf(error) == "23505" && _repeated is not null && ++taken < TriesOfTakenKey))
-            {
-                if (parts.Sql.Time.GetElapsedTime(began) > parts.Sql.Operations.ReadDeadline) throw Overtaken();
-                await Task.Delay(Random.Shared.Next(pause), cancellation).ConfigureAwait(false);
-            }
-        }
+            if (reason == RestartReason.LockBusy) await CheckDeferredAsync().ConfigureAwait(false);
+            else if (reason is not null) pending = await AgainAsync().ConfigureAwait(false);
+            return await StoreAsync(pending, caller, isOptimistic: !pending.Deferred.Waiting.IsEmpty).ConfigureAwait(false);
+        }, default).ConfigureAwait(false);
+
+        async Task CheckDeferredAsync() => pending = await PgConstraintModes.CheckAsync(parts, this, caller, pending, [], default).ConfigureAwait(false);
     }
 
     /// <summary>If each write gives the answer that the client has, it is as if they had waited for a lock until now.</summary>
@@ -256,7 +254,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         var pending = PendingRows.None;
         foreach (var (write, told) in _repeated ?? throw Overtaken())
         {
-            (pending, var now) = await write.RunAsync(pending, isAlone: false, isFirst: false, default).ConfigureAwait(false);
+            (pending, var now) = await write.RunAsync(pending, isAlone: false, default).ConfigureAwait(false);
             if (now.Tag != told.Tag || SqlOrder.Compare(now.Rows, told.Rows) != 0) throw Overtaken();
         }
 

@@ -31,14 +31,24 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     public long Bytes => _statement.Bytes + SqlValue.Size(values) + copied.Length;
 
     /// <param name="isAlone">It is the whole transaction, and commits.</param>
-    public async Task<(PendingRows Pending, PgWritten Answer)> RunAsync(PendingRows pending, bool isAlone, bool isFirst, CancellationToken cancellation)
+    public async Task<(PendingRows Pending, PgWritten Answer)> RunAsync(PendingRows pending, bool isAlone, CancellationToken cancellation)
     {
-        var locks = new PgStatementLocks(session, _statement, cancellation);
+        PgStatementLocks? locks = null;
 
         // The commit refuses a key that is taken, so the usual INSERT reads nothing.
-        var isBlind = isAlone && isFirst && _statement is PgStatement.CopyIn or PgStatement.Insert { Conflict: null };
-        await locks.BeginAsync(isAlone && isFirst, isBlind).ConfigureAwait(false);
-        var outcome = await locks.RunAsync(host => RunOnceAsync(host, locks, pending, isAlone, isBlind, cancellation)).ConfigureAwait(false);
+        var isBlind = isAlone && _statement is PgStatement.CopyIn or PgStatement.Insert { Conflict: null };
+        var outcome = await Restarts.RunAsync(session.Parts, session.Transaction, async reason =>
+        {
+            if (locks is null || reason is RestartReason.LockBusy or RestartReason.CommitConflict or RestartReason.DuplicateKey)
+            {
+                isBlind &= reason is null;
+                locks = new PgStatementLocks(session, _statement, cancellation) { Parameters = (prepared.Types, values) };
+                await locks.BeginAsync(isAlone && reason is null, isBlind).ConfigureAwait(false);
+            }
+
+            isBlind &= locks.IsOptimistic;
+            return await locks.RunOnceAsync(host => RunOnceAsync(host, locks, pending, isAlone, isBlind, cancellation)).ConfigureAwait(false);
+        }, cancellation).ConfigureAwait(false);
         _mayBecomeLoad = false;
         return outcome;
     }
@@ -56,12 +66,27 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     private async Task<(PendingRows Pending, PgWritten Answer)> RunOnceAsync(
         SqlHost host, PgStatementLocks locks, PendingRows pending, bool isAlone, bool isBlind, CancellationToken cancellation)
     {
-        var (plan, records, answer) = await _sequences.RunAsync(() => WriteAsync(host, locks, pending, isAlone, isBlind, cancellation), cancellation)
-            .ConfigureAwait(false);
-        await locks.LockWrittenAsync(plan, pending, records.Pending).ConfigureAwait(false);
-        if (!isAlone) return (records.Pending, answer);
+        WriteLowering plan;
+        PgRecords records;
+        PgWritten answer;
+        try
+        {
+            (plan, records, answer) = await _sequences.RunAsync(() => WriteAsync(host, locks, pending, isAlone, isBlind, cancellation), cancellation)
+                .ConfigureAwait(false);
+        }
+        catch (OperationError error) when (WriteDependencies.IsConflict(error))
+        {
+            await locks.ConfirmConflictAsync().ConfigureAwait(false);
+            throw;
+        }
+
+        var written = plan.Written is [] ? records.Pending
+            : ReplicaRole.NoteWrite(session, _settings, records.Pending, plan.Table, plan.Schema, isLoad: false);
+        await locks.LockWrittenAsync(plan).ConfigureAwait(false);
+        if (!isAlone) return (written, answer);
         host.EndReading();
-        Stamp(plan, answer.Rows, records.Now, await session.Transaction.StoreAsync(records.Pending, session.Caller, cancellation).ConfigureAwait(false));
+        var commit = await session.Transaction.StoreAsync(written, session.Caller, locks.IsOptimistic, cancellation).ConfigureAwait(false);
+        Stamp(plan, answer.Rows, records.Now, commit);
         return (pending, answer);
     }
 
@@ -81,9 +106,12 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         var (columns, access) = (prepared.Checked(PgField.Of(plan.Returning)), Open(plan, host.Session));
         var found = plan is { Inserted: null, Change.Query: { } query } ? OneRowQuery.Of(query, lowering) : null;
         if (found is not null) await locks.LockFoundAsync(plan, found).ConfigureAwait(false);
-        var constraints = plan.Table.Definition.Declaration is null ? null : new PgConstraints(session.Parts, plan.Table.Database, context, _sequences);
+        var dependencies = locks.Track(plan, context);
+        var constraints = plan.Table.Definition.Declaration is null ? null
+            : new PgConstraints(session.Parts, plan.Table.Database, context, _sequences, dependencies);
         var declared = constraints is null ? null : new DeclaredRecords(plan, constraints, session.Caller);
-        var records = new PgRecords(plan, lowering, host.Session, access, declared, session.Parts.Sql.Operations, cancellation);
+        var required = isBlind ? null : dependencies?.Locks;
+        var records = new PgRecords(plan, lowering, host.Session, access, declared, session.Parts.Sql.Operations, required, cancellation);
         try
         {
             if (plan.Inserted is { } inserted)

@@ -66,6 +66,9 @@ public static class WireCapabilities
     /// <summary>The node derives tables from what SQL has declared. Only such nodes get a database that has declarations.</summary>
     internal const string Schemas = "schemas-1";
 
+    /// <summary>As the leader, the node skips the foreign keys of tables written under <c>session_replication_role = replica</c>.</summary>
+    internal const string ReplicaRole = "replica-role-1";
+
     /// <summary>Only some nodes say this: while it is attached, the node keeps every record of spread tables.</summary>
     internal const string KeepsAll = "keeps-all";
 
@@ -76,6 +79,6 @@ public static class WireCapabilities
     public static readonly System.Collections.Immutable.ImmutableArray<string> All =
     [
         Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain, Rows, Runs,
-        Schemas, PersonRoles,
+        Schemas, PersonRoles, ReplicaRole,
     ];
 }

@@ -44,6 +44,9 @@ public abstract record CommitRequest
         /// <summary>Null: the writes come from no session of SQL.</summary>
         internal Agreement.LockRequest? Locks { get; init; }
 
+        /// <summary>Set by the leader for a draft, unless the caller already holds the locks of its constraints.</summary>
+        internal Agreement.ILockGate? Gate { get; init; }
+
         /// <summary>The rules by row of the caller, for the tables that have some; null: none has.</summary>
         internal Dictionary<TableName, Permissions.RowRights>? Rights { get; init; }
 

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Harper.Core.Agreement;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
@@ -20,11 +21,11 @@ internal sealed class ConstraintJudge(RowSpace rows)
 
     public ShapeCache Shapes { get; } = new();
 
-    /// <summary>Is told of each value that no other row may get under a constraint: one that a row has taken, or that a parent has given up.</summary>
-    public Action<TableDefinition, string, RecordKey>? OnValue { get; init; }
+    /// <summary>Collects the locks that the checks depend on, if the caller takes any.</summary>
+    public RequiredLocks? Locks { get; set; }
 
-    /// <summary>Is told of each parent that a row has found.</summary>
-    public Action<TableDefinition, RecordKey>? OnParent { get; init; }
+    /// <summary>Above READ COMMITTED a parent must be in the transaction's snapshot, while all other checks read the latest rows.</summary>
+    public RowSpace? Snapshot { get; init; }
 
     public TableConstraints Of(TableDefinition table) => _tables.GetValueOrDefault(table) ?? (_tables[table] = new TableConstraints(table, rows));
 
@@ -34,19 +35,6 @@ internal sealed class ConstraintJudge(RowSpace rows)
             return StoredValues.Fitted(column.Type, SequenceCounter.Encode(new BigInteger(rows.Next(sequence)))) ?? throw Breaches.Unfit(column);
         return column.Default is not { } text ? StoredValues.Null
             : rows.Defaults.Compute(table, text, column.Type, EncodedRecord.Empty, table.Placement.IsByCluster ? rows.Next : null);
-    }
-
-    /// <summary>A new row with the defaults of the columns that it lacks. A null that it has stays.</summary>
-    public EncodedRecord WithDefaults(TableDeclaration table, EncodedRecord row)
-    {
-        RecordBuilder? defaults = null;
-        foreach (var column in table.Columns)
-        {
-            if (column.HasDefault && (!RecordReader.TryFind(row, column.Name, out var given) || new ValueReader(given).Kind == ValueKind.Undefined))
-                (defaults ??= new(Shapes)).Set(column.Name, DefaultOf(table, column).Span);
-        }
-
-        return defaults is null ? row : RecordBuilder.Overlay(row, defaults.Build(), Shapes);
     }
 
     /// <summary>A patch with the generated values that the row has after it.</summary>
@@ -89,6 +77,40 @@ internal sealed class ConstraintJudge(RowSpace rows)
         return null;
     }
 
+    /// <summary>Requires the lock on a row that is updated or deleted.</summary>
+    public void LockChanged(RowChange change, LockPurpose purpose)
+    {
+        if (Locks is null || change.Before is not { } before) return;
+        var keepsKeys = change.After is { } after && !Of(change.Table).ChangesKey(before, after);
+        Locks.AddRow(change.Table, change.MovedFrom ?? change.Key, keepsKeys ? LockMode.ForNoKeyUpdate : LockMode.ForUpdate, purpose);
+        if (change.MovedFrom is not null) Locks.AddRow(change.Table, change.Key, LockMode.ForUpdate, LockPurpose.Insert);
+    }
+
+    /// <summary>Requires the lock on a unique value that no other row has.</summary>
+    public void LockValue(TableDefinition table, UniqueKey key, ReadOnlyMemory<byte>[] values) =>
+        Locks?.AddValue(table, key.Index.Name, key.Lookup.IdentityOf(values), Finder(table, key.Lookup, values));
+
+    /// <summary>The violation for a value that the row under <paramref name="owner"/> has.</summary>
+    public OperationError Taken(TableDefinition table, IndexDeclaration index, ReadOnlyMemory<byte>[] values, RecordKey owner)
+    {
+        Locks?.AddConflict(table, owner);
+        return Breaches.Taken(table.Declaration!, index, values);
+    }
+
+    /// <summary>Fails if there is any of these children.</summary>
+    public void RefuseChildren(Reference reference, ReadOnlyMemory<byte>[] left, IEnumerable<KeyedRow> children)
+    {
+        foreach (var child in children)
+        {
+            Locks?.AddRow(reference.Child, child.Key, LockMode.ForKeyShare, LockPurpose.Child);
+            throw Breaches.HasChildren(reference, left);
+        }
+    }
+
+    /// <summary>Fails if rows reference values that no parent has any more.</summary>
+    public void RefuseOrphans(Reference reference, ReadOnlyMemory<byte>[] left) => RefuseChildren(
+        reference, left, ChildrenOf(reference, left).Take(1).Where(_ => !rows.Find(reference.Parent, reference.InParent, left).Any()));
+
     /// <summary>Judges the unique keys of a written row, as the row is now.</summary>
     /// <param name="isDue">Takes the table, the name and the deferral of a constraint.</param>
     public void CheckKeys(RowChange change, Func<TableDefinition, string, Deferral, bool> isDue)
@@ -100,20 +122,17 @@ internal sealed class ConstraintJudge(RowSpace rows)
             if (change.MovedFrom is null && AreSame(key.Lookup, key.ValuesOf(change.Before, rows.Expressions), written)) continue;
             if (!isDue(change.Table, key.Index.Name, key.Index.Deferral)) continue;
             if (key.ValuesOf(rows.Read(change.Table, change.Key), rows.Expressions) is not { } values) continue;
-            if (Owner(change.Table, key, values, change.Key) is not null) throw Breaches.Taken(change.Table.Declaration!, key.Index, values);
-            OnValue?.Invoke(change.Table, key.Index.Name, key.Lookup.IdentityOf(values));
+            if (Owner(change.Table, key, values, change.Key) is { } owner) throw Taken(change.Table, key.Index, values, owner.Key);
+            LockValue(change.Table, key, values);
         }
     }
 
     /// <summary>Judges that a written row has left no children behind, and that it has its parents.</summary>
-    /// <inheritdoc cref="CheckKeys"/>
-    public void CheckReferences(RowChange change, Func<TableDefinition, string, Deferral, bool> isDue)
+    public void CheckReferences(RowChange change, Func<Reference, bool> isDue)
     {
         foreach (var reference in change.Before is null ? [] : Of(change.Table).Children)
         {
-            if (LeftBy(change, reference) is not { } left || !isDue(reference.Child, reference.Key.Name, reference.Key.Deferral)) continue;
-            if (ChildrenOf(reference, left).Any() && !rows.Find(reference.Parent, reference.InParent, left).Any()) throw Breaches.HasChildren(reference, left);
-            OnValue?.Invoke(reference.Child, reference.Key.Name, reference.InParent.IdentityOf(left));
+            if (LeftBy(change, reference) is { } left && isDue(reference)) RefuseOrphans(reference, left);
         }
 
         if (change.After is not { } after) return;
@@ -121,7 +140,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
         {
             var before = change is { Before: { } old, MovedFrom: null } ? reference.InChild.ValuesOf(old, rows.Expressions) : null;
             if (AreSame(reference.InChild, before, reference.InChild.ValuesOf(after, rows.Expressions))) continue;
-            if (isDue(change.Table, reference.Key.Name, reference.Key.Deferral) && rows.Read(change.Table, change.Key) is { } row) CheckParent(reference, row);
+            if (isDue(reference) && rows.Read(change.Table, change.Key) is { } row) CheckParent(reference, row);
         }
     }
 
@@ -131,7 +150,8 @@ internal sealed class ConstraintJudge(RowSpace rows)
         var nulls = values.Count(StoredValues.IsNull);
         if (nulls == values.Length || (nulls > 0 && !reference.Key.MatchesFully)) return;
         if (nulls > 0 || reference.InParent.Taking(reference.InChild, values) is not { } sought) throw Breaches.NoParent(reference, values);
-        foreach (var parent in rows.Find(reference.Parent, reference.InParent, sought))
+        var parents = Snapshot?.Table(reference.Parent.Name.Value) ?? reference.Parent;
+        foreach (var parent in (Snapshot ?? rows).Find(parents, reference.InParent, sought))
         {
             if (rows.Expires(reference.Parent, parent.Key))
             {
@@ -139,10 +159,11 @@ internal sealed class ConstraintJudge(RowSpace rows)
                     + "write that row again without an expiry");
             }
 
-            OnParent?.Invoke(reference.Parent, parent.Key);
+            Locks?.AddRow(reference.Parent, parent.Key, LockMode.ForKeyShare, LockPurpose.Parent);
             return;
         }
 
+        Locks?.Lookups.Add((reference.Parent, Finder(reference.Parent, reference.InParent, sought)));
         if (rows.HasAll(reference.Parent)) throw Breaches.NoParent(reference, values);
     }
 
@@ -155,8 +176,15 @@ internal sealed class ConstraintJudge(RowSpace rows)
         return Array.Exists(values, StoredValues.IsNull) || AreSame(reference.InParent, kept, values) ? null : values;
     }
 
-    public IEnumerable<KeyedRow> ChildrenOf(Reference reference, ReadOnlyMemory<byte>[] ofParent) =>
-        reference.InChild.Taking(reference.InParent, ofParent) is { } sought ? rows.Find(reference.Child, reference.InChild, sought) : [];
+    public IEnumerable<KeyedRow> ChildrenOf(Reference reference, ReadOnlyMemory<byte>[] ofParent)
+    {
+        if (reference.InChild.Taking(reference.InParent, ofParent) is not { } sought) return [];
+        Locks?.Lookups.Add((reference.Child, Finder(reference.Child, reference.InChild, sought)));
+        return rows.Find(reference.Child, reference.InChild, sought);
+    }
+
+    private static Func<RowSpace, IEnumerable<RecordKey>> Finder(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values) =>
+        later => later.Find(table, lookup, values).Select(row => row.Key);
 
     private static bool AreSame(RowLookup lookup, ReadOnlyMemory<byte>[]? one, ReadOnlyMemory<byte>[] other) =>
         one is not null && lookup.IdentityOf(one) == lookup.IdentityOf(other);

@@ -10,6 +10,9 @@ internal sealed class ConstraintValidation(ConstraintJudge judge)
 {
     private readonly RowSpace _rows = judge.Rows;
 
+    /// <summary>Tables whose foreign keys are not validated, because their rows were written without those checks.</summary>
+    public IReadOnlyList<string> UncheckedTables { get; init; } = [];
+
     /// <param name="before">The table as it was declared; null: none of its rows was judged yet.</param>
     public void Validate(TableDeclaration? before, TableDefinition table)
     {
@@ -27,6 +30,7 @@ internal sealed class ConstraintValidation(ConstraintJudge judge)
     /// <summary>For a table whose rows were all replaced, so that those of other tables may have lost their parents.</summary>
     public void ValidateChildren(TableDefinition table)
     {
+        if (UncheckedTables.Contains(table.Name.Value)) return;
         foreach (var reference in judge.Of(table).Children.Where(one => one.Key.IsValid && one.Child.Name != table.Name)) ValidateReference(reference);
     }
 
@@ -69,6 +73,7 @@ internal sealed class ConstraintValidation(ConstraintJudge judge)
 
     private void ValidateReference(Reference reference)
     {
+        if (UncheckedTables.Contains(reference.Child.Name.Value)) return;
         foreach (var (_, row) in _rows.All(reference.Child)) judge.CheckParent(reference, row);
     }
 }

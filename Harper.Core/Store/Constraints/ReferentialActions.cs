@@ -1,3 +1,4 @@
+using Harper.Core.Agreement;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Values;
@@ -32,7 +33,7 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
         var own = judge.ChildrenOf(reference, left).Where(child => !followed.IsOfAnother(reference, child.Key, cause));
         if (action == ReferentialAction.Restrict)
         {
-            if (own.Any()) throw judge.Breaches.HasChildren(reference, left);
+            judge.RefuseChildren(reference, left, own);
             return;
         }
 
@@ -48,14 +49,14 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
             var isDeleted = action == ReferentialAction.Cascade && parent is null;
             var (change, patch) = isDeleted ? (new RowChange(reference.Child, child.Key, child.Record, null), EncodedRecord.Empty)
                 : Changed(reference.Child, child, NewValues(action, reference, parent));
+            judge.LockChanged(change, LockPurpose.Action);
             _rows.Write(change, patch);
             followed.Note(reference, change, cause);
             changes.Add(change);
         }
 
         // The default may be the very value that the parent has given up.
-        if (action == ReferentialAction.SetDefault && judge.ChildrenOf(reference, left).Any() && !_rows.Find(reference.Parent, reference.InParent, left).Any())
-            throw judge.Breaches.HasChildren(reference, left);
+        if (action == ReferentialAction.SetDefault) judge.RefuseOrphans(reference, left);
     }
 
     private EncodedRecord NewValues(ReferentialAction action, Reference reference, EncodedRecord? parent)
@@ -85,6 +86,6 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
         var value = StoredValues.In(after, table.PrimaryKey);
         if (RowSpace.KeyOf(table, value) is var key && key == child.Key) return (new RowChange(table, key, child.Record, after), patch);
         return _rows.Read(table, key) is null ? (new RowChange(table, key, child.Record, after) { MovedFrom = child.Key }, patch)
-            : throw judge.Breaches.Taken(declared, declared.PrimaryKey!, [value]);
+            : throw judge.Taken(table, declared.PrimaryKey!, [value], key);
     }
 }

@@ -86,6 +86,10 @@ internal abstract class RowSpace
             if (Read(table, key) is { } row && lookup.IdentityOf(row, Expressions) == identity) yield return new KeyedRow(key, row);
     }
 
+    /// <inheritdoc cref="Indexed"/>
+    public IEnumerable<RecordKey> FindIndexed(TableDefinition table, AttributeDefinition attribute, RecordKey value) =>
+        Indexed(table, attribute, value.Span.ToArray());
+
     /// <summary>Each record is valid until the next one is asked for.</summary>
     public IEnumerable<KeyedRow> All(TableDefinition table)
     {

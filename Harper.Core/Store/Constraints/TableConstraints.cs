@@ -47,12 +47,19 @@ internal sealed class TableConstraints(TableDefinition table, RowSpace rows)
     public ImmutableArray<UniqueKey> Keys { get; } =
         [.. table.Declaration!.Indexes.Where(index => index.IsUnique).Select(index => new UniqueKey(table.Declaration!, index))];
 
+    /// <summary>The keys that a foreign key could reference. Changing one takes FOR UPDATE instead of FOR NO KEY UPDATE.</summary>
+    public List<UniqueKey> Referenceable =>
+        field ??= [.. Keys.Where(key => key.Index.Where is null && key.Index.Parts.All(part => part.Column is not null))];
+
     /// <summary>Its own foreign keys.</summary>
     public List<Reference> Parents => field ??= [.. _table.ForeignKeys.Select(key => new Reference(key, table, Named(key.Table)))];
 
     /// <summary>The foreign keys that point at it. None points at a stage before it is swapped in.</summary>
     public List<Reference> Children => field ??= _table.StagedAs is not null ? []
         : [.. rows.Schema.ReferencesTo(_table.Name).Select(one => new Reference(one.Key, Named(one.Child.Name), table))];
+
+    public bool ChangesKey(EncodedRecord before, EncodedRecord after) =>
+        Referenceable.Exists(key => key.Lookup.IdentityOf(before, rows.Expressions) != key.Lookup.IdentityOf(after, rows.Expressions));
 
     private TableDefinition Named(string name) => rows.Table(name) is { Declaration: not null } found ? found
         : throw Operations.OperationError.Bad($"A foreign key joins '{_table.Name}' and '{name}', which this node does not have");

@@ -1,12 +1,16 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using Harper.Core.Constraints;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Values;
 
 namespace Harper.Core.Operations.Writes;
 
-/// <summary>The <see cref="AttributeDefaults"/> of a table, as its records store them. Safe for any thread.</summary>
+/// <summary>
+/// Fills in the defaults of a new record, for every API. An instance has the constant <see cref="AttributeDefaults"/> of one table, and is
+/// safe for any thread. The defaults of SQL columns are expressions, so only the SQL session or the writer can compute them.
+/// </summary>
 internal sealed class DefaultValues
 {
     private readonly List<(string Name, byte[] Value)> _all;
@@ -37,11 +41,32 @@ internal sealed class DefaultValues
     /// <param name="only">Null: all attributes.</param>
     public EncodedRecord Fill(EncodedRecord record, IEnumerable<string>? only = null)
     {
-        RecordBuilder? filled = null;
-        foreach (var (name, value) in _all)
-            if (record.Shape.IndexOf(name) < 0 && only?.Contains(name) != false) (filled ??= new(_shapes)).Set(name, value);
+        var defaults = only is null ? _all : _all.Where(one => only.Contains(one.Name));
+        var filled = Missing(record, defaults, static one => one.Name, static one => one.Value, _shapes);
         filled?.AddAll(record);
         return filled?.Build() ?? record;
+    }
+
+    /// <summary>The same for a table that SQL has declared.</summary>
+    public static EncodedRecord Fill(EncodedRecord record, TableDeclaration table, ConstraintJudge judge)
+    {
+        var columns = table.Columns.Where(column => column.HasDefault);
+        var missing = Missing(record, columns, static column => column.Name, column => judge.DefaultOf(table, column), judge.Shapes);
+        return missing is null ? record : RecordBuilder.Overlay(record, missing.Build(), judge.Shapes);
+    }
+
+    /// <summary>The defaults that a record lacks, or null if it lacks none. An explicit null is a value, and gets no default.</summary>
+    private static RecordBuilder? Missing<T>(
+        EncodedRecord record, IEnumerable<T> defaults, Func<T, string> nameOf, Func<T, ReadOnlyMemory<byte>> valueOf, ShapeCache shapes)
+    {
+        RecordBuilder? missing = null;
+        foreach (var one in defaults)
+        {
+            var isGiven = RecordReader.TryFind(record, nameOf(one), out var given) && new ValueReader(given).Kind != ValueKind.Undefined;
+            if (!isGiven) (missing ??= new(shapes)).Set(nameOf(one), valueOf(one).Span);
+        }
+
+        return missing;
     }
 
     private static byte[]? Encoded(AttributeDefinition attribute, string? nestedTypes, JsonElement value, List<string> problems)

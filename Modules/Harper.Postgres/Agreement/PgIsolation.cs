@@ -8,10 +8,14 @@ using Harper.Core.Sql.Postgres;
 
 namespace Harper.Actors.Postgres;
 
-/// <summary>The moment that a transaction above READ COMMITTED reads, and for a serializable one the tables that it has searched (ADR 36).</summary>
+/// <summary>The moment that a transaction above READ COMMITTED reads, and for a serializable one what it has read (ADR 36).</summary>
 internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool isSerializable) : IDisposable
 {
-    private readonly HashSet<(DatabaseName Database, TableName Table)> _searched = [];
+    /// <summary>A transaction that reads more spans of a table depends on all of it.</summary>
+    private const int MaxSpans = 10_000;
+
+    /// <summary>For each table the spans that were read, or null for the whole table.</summary>
+    private readonly Dictionary<(DatabaseName Database, TableName Table), HashSet<ReadSpan>?> _searched = [];
 
     public SharedSnapshot Snapshot => snapshot;
 
@@ -42,10 +46,29 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
             $"a statement after the rewrite or large load of \"{rewritten.Name}\" in REPEATABLE READ or SERIALIZABLE", "commit first, or use READ COMMITTED");
     }
 
-    /// <summary>The transaction depends on all rows of a table, also on those that are not there.</summary>
-    public void NoteSearch(PgTable table)
+    /// <summary>The transaction depends on all rows in these spans, also on those that are not there.</summary>
+    /// <param name="spans">Null for the whole table.</param>
+    public void NoteSearch(PgTable table, List<ReadSpan>? spans)
     {
-        if (isSerializable) _searched.Add((table.Database, table.Definition.Name));
+        if (!isSerializable || spans is []) return;
+        var name = (table.Database, table.Definition.Name);
+        if (!_searched.TryGetValue(name, out var known)) known = [];
+        known?.UnionWith(spans ?? []);
+        _searched[name] = spans is null || table.Definition.IsPending || known?.Count > MaxSpans ? null : known;
+    }
+
+    /// <summary>Fails if what the transaction has read of a table has changed since its snapshot.</summary>
+    public void RefuseChangedReads(DatabaseName database, TableName table, Caller caller)
+    {
+        if (!_searched.TryGetValue((database, table), out var spans)) return;
+        using var session = parts.Data.Open(caller);
+        session.Snapshot = snapshot.Share();
+        if (!session.HasChanged(database, table)) return;
+        var handle = parts.Data.Databases.Require(database, 404);
+        var then = snapshot.ViewOf(handle);
+        using var now = handle.OpenView();
+        if (spans is null || spans.Any(span => span.HasChanged(then.Catalog.Find(table)!, then, now)))
+            throw PgError.Of("40001", "could not serialize access due to read/write dependencies among transactions");
     }
 
     /// <summary>
@@ -58,19 +81,16 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
         var written = pending.Tables.Keys.Select(table => (pending.First!.Value.Database, Table: table)).ToHashSet();
 
         // In one order for all, so that two commits never wait for each other.
-        var tables = _searched.Union(written)
+        var tables = _searched.Keys.Union(written)
             .OrderBy(each => each.Database.Value, StringComparer.Ordinal).ThenBy(each => each.Table.Value, StringComparer.Ordinal);
         foreach (var ofDatabase in tables.GroupBy(each => each.Database))
         {
             var wanted = ofDatabase.Select(each => WantedLock.OfCommits(each.Database, each.Table,
-                !written.Contains(each) ? LockMode.Share : _searched.Contains(each) ? LockMode.ShareRowExclusive : LockMode.RowExclusive));
+                !written.Contains(each) ? LockMode.Share : _searched.ContainsKey(each) ? LockMode.ShareRowExclusive : LockMode.RowExclusive));
             await locks.TryTakeAsync(ofDatabase.Key, wanted, LockWait.Wait, default).ConfigureAwait(false);
         }
 
-        using var then = parts.Data.Open(caller);
-        then.Snapshot = snapshot.Share();
-        if (_searched.Any(each => then.HasChanged(each.Database, each.Table)))
-            throw PgError.Of("40001", "could not serialize access due to read/write dependencies among transactions");
+        foreach (var (database, table) in _searched.Keys) RefuseChangedReads(database, table, caller);
     }
 
     public void Dispose() => snapshot.Dispose();

@@ -63,8 +63,10 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, object?[] v
         if (catalog.Find([new PgName(database.Value), new PgName(name.Value)]) is not PgTable table || !IsPossible(table, session))
             throw PgTransaction.Overtaken();
         _transaction.Isolation?.Admit(table);
+        var schema = catalog.SchemaOf(database.Value);
+        _transaction.Define(ReplicaRole.NoteWrite(session, _transaction.Settings, _transaction.Pending, table, schema, isLoad: true));
         var (declared, shapes) = (table.Definition.Declaration!, new ShapeCache());
-        _target = new Target(database, catalog.SchemaOf(database.Value), declared, _transaction.BeginStage(database, declared, session.Caller));
+        _target = new Target(database, schema, declared, _transaction.BeginStage(database, declared, session.Caller));
         await foreach (var (row, expiresAt) in WholeTable.RowsAsync(host, table, _transaction.Pending.Of(table)).ConfigureAwait(false))
         {
             await _target.Stage.AddAsync(declared.Carried(row, declared, shapes).Build(), expiresAt).ConfigureAwait(false);

@@ -14,6 +14,17 @@ using Harper.Core.Transactions;
 
 namespace Harper.Actors.Postgres;
 
+internal enum LockOutcome
+{
+    /// <summary>The transaction has the locks, and the leader was not asked.</summary>
+    Held,
+
+    /// <summary>The leader has granted them, and this node has caught up.</summary>
+    Granted,
+
+    Busy,
+}
+
 /// <summary>The locks of one connection, with PostgreSQL's timeouts and errors, and the commits that depend on them (ADR 36).</summary>
 internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
 {
@@ -35,6 +46,9 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     /// <inheritdoc cref="LockHolder.Depth"/>
     public int Depth => _holder.Depth;
 
+    /// <summary>How long the connection has waited for locks in all.</summary>
+    public TimeSpan TimeWaited { get; private set; }
+
     /// <summary>That of the connection, to which its advisory locks belong.</summary>
     private DatabaseName Database => new(transaction.Settings.Database);
 
@@ -44,19 +58,32 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
 
     /// <summary>Waits for the locks that a write takes by itself. An older leader grants none, and the conditions of the commit must do.</summary>
     /// <returns>False: all were held already, so the leader was not asked.</returns>
-    public async Task<bool> TakeAsync(DatabaseName database, IEnumerable<WantedLock> wanted, CancellationToken cancellation)
+    public async Task<bool> TakeAsync(DatabaseName database, IEnumerable<WantedLock> wanted, CancellationToken cancellation) =>
+        await TakeAsync(database, wanted, LockWait.Wait, mayUseCredit: false, cancellation).ConfigureAwait(false) == LockOutcome.Granted;
+
+    /// <param name="mayUseCredit">The statement has run, and so needs no news of the leader unless it locks rows or values.</param>
+    public async Task<LockOutcome> TakeAsync(
+        DatabaseName database, IEnumerable<WantedLock> wanted, LockWait wait, bool mayUseCredit, CancellationToken cancellation)
     {
-        if (Missing(wanted) is not [_, ..] missing) return false;
-        await AskAsync(database, new LockRequest(LockStep.Take) { Wanted = missing }, cancellation).ConfigureAwait(false);
-        return true;
+        if (Missing(wanted) is not [_, ..] missing || (mayUseCredit && _holder.TryTakeOnCredit(database, missing))) return LockOutcome.Held;
+        var grant = await AskAsync(database, new LockRequest(LockStep.Take) { Wanted = missing, Wait = wait }, cancellation).ConfigureAwait(false);
+        return grant is null ? LockOutcome.Busy : LockOutcome.Granted;
     }
 
-    /// <summary>The same for a statement that has run, and so needs no news of the leader unless it locks rows or values.</summary>
-    public async Task<bool> TakeWrittenAsync(DatabaseName database, IEnumerable<WantedLock> wanted, CancellationToken cancellation)
+    public bool Has(WantedLock wanted) => _holder.Has(wanted) || _holder.Has(Widened(wanted));
+
+    /// <summary>Asks whether locks are free without taking them, and catches up if they are.</summary>
+    public async Task<bool> AreFreeAsync(DatabaseName database, List<WantedLock> wanted, CancellationToken cancellation)
     {
-        if (Missing(wanted) is not [_, ..] missing || _holder.TryTakeOnCredit(database, missing)) return false;
-        await AskAsync(database, new LockRequest(LockStep.Take) { Wanted = missing }, cancellation).ConfigureAwait(false);
-        return true;
+        try
+        {
+            await CatchUpAsync(database, new LockRequest(LockStep.Read) { Wanted = [.. wanted] }, cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.Busy)
+        {
+            return false;
+        }
     }
 
     /// <summary>Takes locks that a statement names. False: one is held by another, and the statement does not wait.</summary>
@@ -93,13 +120,10 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     }
 
     /// <summary>Returns when this node has all that was decided for a database before the call.</summary>
-    public Task CatchUpAsync(DatabaseName database, CancellationToken cancellation) => CatchUpAsync(database, wantsCounters: false, cancellation);
+    public Task CatchUpAsync(DatabaseName database, CancellationToken cancellation) => CatchUpAsync(database, new LockRequest(LockStep.Read), cancellation);
 
-    /// <inheritdoc cref="CatchUpAsync(DatabaseName, CancellationToken)"/>
-    /// <param name="wantsCounters">The caller reads the counters of its sequences.</param>
-    private async Task CatchUpAsync(DatabaseName database, bool wantsCounters, CancellationToken cancellation)
+    private async Task CatchUpAsync(DatabaseName database, LockRequest question, CancellationToken cancellation)
     {
-        var question = new LockRequest(LockStep.Read) { WantsCounters = wantsCounters };
         Verdict answer;
         try
         {
@@ -117,13 +141,14 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     /// <summary>The same for a statement that must also work while this node is cut off.</summary>
     public Task TryCatchUpAsync(DatabaseName database, CancellationToken cancellation) => TryCatchUpAsync(database, wantsCounters: false, cancellation);
 
-    /// <inheritdoc cref="CatchUpAsync(DatabaseName, bool, CancellationToken)"/>
+    /// <param name="wantsCounters">The caller reads the counters of its sequences.</param>
     public async Task TryCatchUpAsync(DatabaseName database, bool wantsCounters, CancellationToken cancellation)
     {
         if (!AreInUse || IsCutOff) return;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(ShortPatience);
-        await CatchUpAsync(database, wantsCounters, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var question = new LockRequest(LockStep.Read) { WantsCounters = wantsCounters };
+        await CatchUpAsync(database, question, patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
     }
 
@@ -144,7 +169,12 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     /// <summary>Commits writes while the locks are still held.</summary>
     /// <param name="isLast">They end the transaction, and so its locks.</param>
     /// <param name="cancellation">Ends only a wait for locks.</param>
-    public async Task<Stamp> CommitAsync(Caller caller, IDatabaseHandle database, WriteList writes, bool isLast, CancellationToken cancellation)
+    public Task<Stamp> CommitAsync(Caller caller, IDatabaseHandle database, WriteList writes, bool isLast, CancellationToken cancellation) =>
+        CommitAsync(caller, database, writes, new LockRequest(isLast ? LockStep.Commit : LockStep.Write), cancellation);
+
+    /// <param name="commit">Has the step and the options of the request.</param>
+    /// <exception cref="RestartException">The commit is optimistic, and another transaction holds a lock that it needs.</exception>
+    public async Task<Stamp> CommitAsync(Caller caller, IDatabaseHandle database, WriteList writes, LockRequest commit, CancellationToken cancellation)
     {
         RefuseLost();
         if (!parts.Data.Writes.Agreed!.Concerns(database, writes))
@@ -163,7 +193,7 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
             {
                 if (mustLock && !await TakeAsync(database.Name, Needed(), cancellation).ConfigureAwait(false)) throw PgTransaction.Overtaken();
                 mustLock = false;
-                return await _holder.WriteAsync(isLast ? LockStep.Commit : LockStep.Write, request =>
+                return await _holder.WriteAsync(commit, request =>
                 {
                     writes.Locks = request;
                     return writes[0].Table == HiddenTables.Schema
@@ -172,7 +202,11 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
             }
             catch (OperationError error) when (LockRefusals.Of(error) == LockRefusal.Busy)
             {
-                mustLock = true;
+                if (commit.IsOptimistic && firstDoubt is null) throw new RestartException(RestartReason.LockBusy);
+
+                // A commit that may have happened can only be sent again as it is.
+                mustLock = !commit.IsOptimistic;
+                commit = commit with { IsOptimistic = false };
             }
             catch (OperationError error) when (error is { Case: WriteCase.Unknown, LacksAgreement: true } && ++attempts < MostAttempts)
             {
@@ -261,15 +295,18 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     /// <summary>Leaves out what is held. A transaction with too many locks takes their tables instead.</summary>
     private ImmutableArray<WantedLock> Missing(IEnumerable<WantedLock> wanted)
     {
-        ImmutableArray<WantedLock> missing = [.. wanted.Where(one => !_holder.Has(one) && !_holder.Has(Widened(one))).Distinct()];
-        return _holder.CountOfTransaction + missing.Length <= PgLimits.Locks ? missing : [.. missing.Select(Widened).Distinct()];
-
-        static WantedLock Widened(WantedLock one) => one.Name.Kind is LockKind.Row or LockKind.Value ? new(one.Name.OfItsTable, LockMode.Exclusive) : one;
+        ImmutableArray<WantedLock> missing = [.. wanted.Where(one => !Has(one)).Distinct()];
+        var count = _holder.CountOfTransaction + missing.Count(one => one.Name.Kind != LockKind.WriteIntent);
+        return count <= PgLimits.Locks ? missing : [.. missing.Select(Widened).Distinct()];
     }
+
+    private static WantedLock Widened(WantedLock one) =>
+        one.Name.Kind is LockKind.Row or LockKind.Value or LockKind.WriteIntent ? new(one.Name.OfItsTable, LockMode.Exclusive) : one;
 
     /// <summary>Null: a lock is held by another, and the request does not wait.</summary>
     private async Task<LockGrant?> AskAsync(DatabaseName database, LockRequest request, CancellationToken cancellation)
     {
+        var began = parts.Sql.Time.GetTimestamp();
         var timeout = request.Wait == LockWait.Wait ? transaction.Settings.Timeout("lock_timeout") : null;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         patience.CancelAfter(parts.Limits.LockWait);
@@ -309,6 +346,10 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
                 : refusal == LockRefusal.Deadlock ? throw PgError.Of("40P01", "deadlock detected")
                 : refusal == LockRefusal.Full ? throw PgError.Of("53200", $"the cluster holds {LockSessions.MostLocks} locks: try again later")
                 : throw Lost();
+        }
+        finally
+        {
+            TimeWaited += parts.Sql.Time.GetElapsedTime(began);
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Diagnostics;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Agreement;
@@ -8,7 +7,6 @@ using Harper.Core.Operations;
 using Harper.Core.Permissions;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Postgres;
-using Harper.Core.Transactions;
 
 namespace Harper.Actors.Postgres;
 
@@ -18,20 +16,34 @@ namespace Harper.Actors.Postgres;
 /// </summary>
 internal sealed class PgStatementLocks(PgSession session, PgStatement statement, CancellationToken cancellation) : IStatementLocks
 {
-    /// <summary>Each run holds more rows than the one before, so only a flood of new rows makes so many.</summary>
-    private const int MostRuns = 1000;
-
     /// <summary>After a longer wait the statement runs again in any case, since the wait would count against the deadline of its searches.</summary>
     private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(1);
 
     private readonly PgTransaction _transaction = session.Transaction;
     private readonly PgLocks _locks = session.Transaction.Locks;
     private SqlHost? _host;
+    private WriteDependencies? _dependencies;
+
+    /// <summary>What the statement reads of its only table. Null: it may read all of its tables.</summary>
+    private List<ReadSpan>? _spans;
 
     /// <summary>The table that the statement writes, if that is agreed.</summary>
     private PgTable? _target;
-    private bool _isCurrent = true, _isAlone, _isByKey, _onlyInserts, _hasCheckedValues;
-    private int _runs;
+    private bool _isCurrent = true, _isByKey, _onlyInserts, _canRestart;
+
+    /// <summary>The statement is its own transaction and takes no locks. The leader checks at the commit that they are free.</summary>
+    public bool IsOptimistic { get; private set; }
+
+    /// <summary>The parameters of a statement that has no <see cref="Portal"/>.</summary>
+    public (PgType[] Types, object?[] Values) Parameters { get; init; } = ([], []);
+
+    private PgWriteLocks WriteLocks => field ??= new(_locks, cancellation)
+    {
+        KeepsAll = statement.LocksRows,
+        IsUpsert = statement is PgStatement.Insert { Conflict: not null },
+    };
+
+    private bool IsCurrent => _isCurrent || WriteLocks.HasCaughtUp;
 
     private SqlHost Host => _host ?? throw new InvalidOperationException("The statement does not run.");
 
@@ -45,7 +57,7 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
     {
         if (statement.LocksRows && _transaction.Settings["transaction_read_only"] == "on")
             throw PgError.Of("25006", "cannot execute SELECT FOR UPDATE in a read-only transaction");
-        _isAlone = isAlone;
+        IsOptimistic = isAlone;
         var beginsMoment = !_transaction.HasQueried && _transaction.Settings.ReadsOneMoment;
         if (beginsMoment || statement is PgStatement.Read { UsesSequences: true })
             await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
@@ -57,26 +69,36 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
     public PgContext ContextOf(SqlHost host) => _transaction.ContextOf(_host = host, this);
 
     /// <summary>Runs the statement until it has met no outdated row. A run must have no lasting effect before it has all its locks.</summary>
-    public async Task<T> RunAsync<T>(Func<SqlHost, Task<T>> run)
-    {
-        while (++_runs <= MostRuns)
-        {
-            try
-            {
-                using var host = _host = session.HostOf(statement, cancellation);
-                return await run(host).ConfigureAwait(false);
-            }
-            catch (OutdatedException)
-            {
-                // The rows stay locked, so the next run finds them as they will remain.
-            }
-            catch (OperationError error) when (!_isCurrent && MayComeOfOldData(error))
-            {
-                await BecomeCurrentAsync().ConfigureAwait(false);
-            }
-        }
+    public Task<T> RunAsync<T>(Func<SqlHost, Task<T>> run) => Restarts.RunAsync(session.Parts, _transaction, _ => RunOnceAsync(run), cancellation);
 
-        throw PgTransaction.Overtaken();
+    /// <exception cref="RestartException">The statement must run again.</exception>
+    public async Task<T> RunOnceAsync<T>(Func<SqlHost, Task<T>> run)
+    {
+        _canRestart = true;
+        try
+        {
+            using var host = _host = session.HostOf(statement, cancellation);
+            return await run(host).ConfigureAwait(false);
+        }
+        catch (OperationError error) when (!IsCurrent && MayComeOfOldData(error))
+        {
+            await BecomeCurrentAsync().ConfigureAwait(false);
+            throw new RestartException(RestartReason.StaleRead);
+        }
+        finally
+        {
+            _dependencies?.Dispose();
+            _dependencies = null;
+        }
+    }
+
+    /// <summary>Begins to collect what a run of a write depends on. Null if its table has no locks.</summary>
+    public WriteDependencies? Track(WriteLowering plan, PgContext context)
+    {
+        _transaction.Isolation?.Admit(plan.Table);
+        _dependencies?.Dispose();
+        var table = plan.Table.Definition;
+        return _dependencies = table.IsAgreed ? new WriteDependencies(plan.Table.Database, context, table.Declaration is not null, plan.Schema) : null;
     }
 
     /// <summary>
@@ -86,62 +108,64 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
     public async ValueTask LockFoundAsync(WriteLowering plan, OneRowQuery query)
     {
         var (database, table, columns) = (plan.Table.Database, plan.Table.Definition, plan.Change!.Columns);
-        if (!_isByKey || _isAlone || statement.UsesSequences || _transaction is not { Isolation: null, Pending.Schema: null } || query.Key is not { } key
+        if (!_isByKey || IsOptimistic || statement.UsesSequences || _transaction is not { Isolation: null, Pending.Schema: null } || query.Key is not { } key
             || columns.Exists(column => column.Attribute.IsPrimaryKey) || !await query.HasRowAsync().ConfigureAwait(false))
             return;
         var row = WantedLock.OfRow(database, table.Name, key.Key, columns is [] ? LockMode.ForUpdate : LockMode.ForNoKeyUpdate);
-        if (!await _locks.TakeAsync(database, [WantedLock.OfTable(database, table.Name, LockMode.RowExclusive), row], cancellation).ConfigureAwait(false))
-            return;
-        _isCurrent = true;
+        WantedLock[] wanted = [WantedLock.OfTable(database, table.Name, LockMode.RowExclusive), row, row.WriteIntent(LockMode.Exclusive)];
+        if (!await WriteLocks.TakeAsync(database, wanted).ConfigureAwait(false)) return;
         Host.Session.MoveOn();
-        if (HasNewSchema(plan)) throw new OutdatedException();
+        if (HasNewSchema(plan)) throw new RestartException(RestartReason.RowChanged);
         Host.Begin(cancellation);
+        Host.Session.RenewDeadline();
     }
 
     /// <summary>Locks what a run has written.</summary>
-    public async Task LockWrittenAsync(WriteLowering plan, PendingRows before, PendingRows after)
+    public async Task LockWrittenAsync(WriteLowering plan)
     {
-        var table = plan.Table;
-        var (isolation, writes) = (_transaction.Isolation, Added(before.Writes, after.Writes).ConvertAll(each => each.Write));
-        isolation?.Admit(table);
-        if (statement is PgStatement.Insert { Conflict: not null } || (_isByKey && writes is [])) isolation?.NoteSearch(table);
-        if (!table.Definition.IsAgreed) return;
-        if (writes is [] && !_isCurrent && _isByKey)
+        if (_dependencies is not { } run) return;
+        var (table, hasMissed) = (plan.Table, _isByKey && plan.Written is []);
+        if (hasMissed) _transaction.Isolation?.NoteSearch(table, _spans);
+        if (hasMissed && !IsCurrent)
         {
             await BecomeCurrentAsync().ConfigureAwait(false);
-            if (Host.Session.HasChanged(table.Database, table.Definition.Name)) throw new OutdatedException();
+            if (Host.Session.HasChanged(table.Database, table.Definition.Name)) throw new RestartException(RestartReason.StaleRead);
         }
 
+        IsOptimistic = IsOptimistic && await WriteLocks.MaySkipAsync(run).ConfigureAwait(false);
+        if (!IsOptimistic) await WriteLocks.AcquireAsync(run).ConfigureAwait(false);
+        _transaction.Isolation?.NoteSearch(table, run.Locks.ConflictKeys?.ConvertAll(key => ReadSpan.OfKey(table.Definition, key)));
+
         // From here on an error is that of the commit, which no further run mends.
-        _isCurrent |= _isAlone;
-        if (_isAlone) return;
-        List<WantedLock> wanted = [.. WantedLock.ToWrite(table.Database, writes), .. Added(before.Needed, after.Needed)];
-        var hasAsked = await _locks.TakeWrittenAsync(table.Database, wanted, cancellation).ConfigureAwait(false);
-        _isCurrent |= hasAsked;
-        if (isolation is not null)
-        {
-            // A key that another has inserted is no conflict of this kind, but a taken key.
-            var met = writes.Where(write => write.Mode != WriteMode.Insert || statement is PgStatement.Insert { Conflict: not null });
-            if (HasChangedRows(WantedLock.ToWrite(table.Database, met))) throw PgIsolation.ConcurrentUpdate();
-        }
-        else if (hasAsked && (HasChangedRows(wanted) || HasNewSchema(plan) || MayHaveLostValues(wanted)
-            || MayHaveGainedChildren(table.Database, writes)))
-        {
-            throw new OutdatedException();
-        }
+        _isCurrent = true;
+    }
+
+    /// <summary>Waits for the transactions that could remove the cause of a conflict. It returns only if the error stands.</summary>
+    public async Task ConfirmConflictAsync()
+    {
+        if (_dependencies is not { } run) return;
+        IsOptimistic = false;
+        await WriteLocks.AcquireAsync(run).ConfigureAwait(false);
+
+        // A serializable transaction that has seen a key to be free must not be told that it is taken.
+        if (run.Locks.Conflicts is [.., var (wanted, table, _, _)] && Host.Session.HasChanged(run.Locks.Database, table.Name, [wanted.Key]))
+            _transaction.Isolation?.RefuseChangedReads(run.Locks.Database, table.Name, session.Caller);
     }
 
     public void NoteRead(PgTable table)
     {
         _transaction.Isolation?.Admit(table);
-        if (!_isByKey) _transaction.Isolation?.NoteSearch(table);
+        if (!_isByKey) _transaction.Isolation?.NoteSearch(table, _spans);
     }
 
     public async Task<IEnumerable<object?[]>> LockAsync(RowLocking locking, List<object?[]> rows, int most)
     {
-        if (_runs == 0) throw PgError.NotServed("FOR UPDATE or FOR SHARE within COPY or EXPLAIN ANALYZE");
+        if (!_canRestart) throw PgError.NotServed("FOR UPDATE or FOR SHARE within COPY or EXPLAIN ANALYZE");
         var (first, began) = (locking.Tables[0].Table, Stopwatch.GetTimestamp());
         if (locking.Tables.Exists(each => each.Table.Database != first.Database)) throw PgError.NotServed("locking rows of two databases in one SELECT");
+        var depth = _locks.Depth;
+        using var reads = new WriteDependencies(first.Database, _transaction.ContextOf(Host), isDeclared: false);
+        if (locking.Wait != LockWait.Skip) reads.RefuseConcurrentUpdates(rows.SelectMany(RequiredBy));
         if (locking.Wait == LockWait.Skip)
         {
             var taken = await _locks.TakeFreeAsync(first.Database, [.. rows.SelectMany(LocksOf)], locking.Tables.Count, most, cancellation)
@@ -153,8 +177,18 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
             throw PgError.Of("55P03", $"could not obtain lock on row in relation \"{first.Name}\"");
         }
 
-        if (HasChangedRows(rows.SelectMany(LocksOf))) throw _transaction.Isolation is null ? new OutdatedException() : PgIsolation.ConcurrentUpdate();
-        return Stopwatch.GetElapsedTime(began) < LongWait ? rows : throw new OutdatedException();
+        reads.RefuseConcurrentUpdates(rows.SelectMany(RequiredBy));
+        if (_transaction.Isolation is null && HasChangedRows(rows.SelectMany(LocksOf)))
+        {
+            // The lock on a deleted row would block the next insert of its key.
+            if (reads.AreDeleted(rows.SelectMany(RequiredBy))) _locks.ReleaseTo(depth);
+            throw new RestartException(RestartReason.RowChanged);
+        }
+
+        return Stopwatch.GetElapsedTime(began) < LongWait ? rows : throw new RestartException(RestartReason.LongWait);
+
+        IEnumerable<RequiredLock> RequiredBy(object?[] row) => locking.Tables.Zip(LocksOf(row), (each, wanted) =>
+            new RequiredLock(wanted, each.Table.Definition, each.Mode == LockMode.ForKeyShare ? LockPurpose.Parent : LockPurpose.Change));
 
         IEnumerable<WantedLock> LocksOf(object?[] row) => locking.Tables.Zip(row[^locking.Tables.Count..], (each, key) => WantedLock.OfRow(
             first.Database, each.Table.Definition.Name, KeyName.Of(SqlCodec.Encode(key), each.Table.Definition.KeyType).Key, each.Mode));
@@ -163,7 +197,7 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
     public async Task<bool> CallAsync(AdvisoryFunction function, long[] numbers)
     {
         // Such locks are counted, and no later run could take back what an earlier one has done.
-        if (function.IsForSession && _runs > 0)
+        if (function.IsForSession && _canRestart)
             throw PgError.NotServed($"{function.Name} in a statement that writes or locks rows", "give it a SELECT of its own");
         var outcome = await _locks.CallAsync(function, numbers, cancellation).ConfigureAwait(false);
         Host.Begin(cancellation);
@@ -171,18 +205,9 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         return outcome;
     }
 
-    /// <summary>What lies on a stack above an earlier state of it, the oldest first.</summary>
-    private static List<T> Added<T>(ImmutableStack<T> before, ImmutableStack<T> after)
-    {
-        List<T> added = [];
-        for (; !ReferenceEquals(after, before) && !after.IsEmpty; after = after.Pop()) added.Add(after.Peek());
-        added.Reverse();
-        return added;
-    }
-
     /// <summary>A name may be missing in an old schema, and a constraint may fail for an old row.</summary>
     private bool MayComeOfOldData(OperationError error) =>
-        _onlyInserts ? PgError.StateOf(error) is ['4', '2', ..] or ['2', '2' or '3', ..]
+        _onlyInserts ? PgError.StateOf(error) is ['4', '2', ..] or ['2', '1' or '2' or '3', ..]
         : error is { Status: 400, Sql.State: var state } && (state is ['4', '2', ..] || (_isByKey && state is ['2', '2' or '3', ..]));
 
     private async Task PrepareTablesAsync(bool isBlind)
@@ -193,6 +218,13 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
             var context = _transaction.ContextOf(host);
             var catalog = context.Catalog;
             relations = ViewLowering.RelationsOf(statement, catalog).ConvertAll(one => one.Relation);
+            if (_transaction.Settings.ReadsOneMoment && relations is [PgTable read] && session.Caller.Rules is null)
+            {
+                var (types, values) = Portal is null ? Parameters : (Portal.Prepared.Types, Portal.Values(context));
+                _spans = NarrowStatements.OnlyUpserts(statement, read) ? []
+                    : ReadSpan.Of(statement, read, number => number <= values.Length ? (values[number - 1], types[number - 1]) : (null, PgType.Unknown));
+            }
+
             if (relations is [PgTable only] && Portal is { } portal && session.Caller.Rules is null
                 && NarrowStatements.ReadsOwnRow(statement, only, context.Pending.Of(only), portal.Prepared.Types, () => portal.Values(context)))
                 return;
@@ -203,8 +235,8 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         var (hasMoment, needsMoment) = (_transaction.Isolation is not null, _transaction.Settings.ReadsOneMoment);
 
         // A rule by row may follow relationships to other tables.
-        _onlyInserts = !needsMoment && !_isAlone && _target is not null && session.Caller.Rules is null && _transaction.Pending.Schema is null
-            && NarrowStatements.OnlyInserts(statement, _target) && MayLock(_target);
+        _onlyInserts = !needsMoment && _target is not null && session.Caller.Rules is null && _transaction.Pending.Schema is null
+            && (IsOptimistic ? NarrowStatements.OnlyUpserts(statement, _target) : NarrowStatements.OnlyInserts(statement, _target)) && MayLock(_target);
         if (!needsMoment && _target is not null && (_isByKey || _onlyInserts || (isBlind && relations.Count == 1)))
         {
             _isCurrent = false;
@@ -214,7 +246,7 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         var readsHere = _transaction.Settings.Find("harper.read") == "local";
         foreach (var tables in relations.OfType<PgTable>().Where(table => table.Definition.IsAgreed).GroupBy(table => table.Database))
         {
-            var locked = tables.Where(table => table == _target ? !_isAlone : statement.LocksRows).Where(MayLock)
+            var locked = tables.Where(table => table == _target ? !IsOptimistic : statement.LocksRows).Where(MayLock)
                 .Select(table => WantedLock.OfTable(tables.Key, table.Definition.Name, table == _target ? LockMode.RowExclusive : LockMode.RowShare));
             var hasAsked = await _locks.TakeAsync(tables.Key, locked, cancellation).ConfigureAwait(false);
             if (hasMoment) continue;
@@ -267,22 +299,4 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
 
     private bool HasNewSchema(WriteLowering plan) => _transaction.Pending.Schema is null
         && !ReferenceEquals(plan.Schema, session.Parts.Data.Databases.Find(plan.Table.Database)?.Engine.Catalog.Schema);
-
-    /// <summary>Only a run shows who has a unique value. One is enough: values that differ in the next are drawn anew, and no other writer has those.</summary>
-    private bool MayHaveLostValues(List<WantedLock> locks)
-    {
-        if (_hasCheckedValues) return false;
-        _hasCheckedValues = true;
-        return locks.Where(one => one.Name.Kind == LockKind.Value).Select(one => one.Name.OfItsTable).Distinct()
-            .Any(table => Host.Session.HasChanged(table.Database, new TableName(table.Table)));
-    }
-
-    /// <summary>Whoever held a deleted row may have made another refer to it, which leaves the row itself as it was.</summary>
-    private bool MayHaveGainedChildren(DatabaseName database, List<LocalWrite> writes) => (
-        from table in writes.Where(write => write.Mode == WriteMode.Delete).Select(write => write.Table).Distinct()
-        from reference in Host.Scope.View(database).Catalog.Schema.ReferencesTo(table.Value)
-        select new TableName(reference.Child.Name)).Any(child => Host.Session.HasChanged(database, child));
-
-    /// <summary>The statement has read a row that was changed before it got its lock.</summary>
-    private sealed class OutdatedException : Exception;
 }

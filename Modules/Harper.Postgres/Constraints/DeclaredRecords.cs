@@ -1,4 +1,5 @@
 using Harper.Actors.Operations;
+using Harper.Core.Agreement;
 using Harper.Core.Constraints;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -60,10 +61,21 @@ internal sealed class DeclaredRecords
     }
 
     /// <summary>The row that keeps a new one out of an index that ON CONFLICT names.</summary>
-    /// <param name="isChanged">The statement would read and change that row, which it may not do with one that is hidden.</param>
-    public EncodedRecord? ObstacleTo(EncodedRecord row, bool isChanged) =>
-        _plan.ArbiterIndexes is [] || _constraints.ObstacleTo(_table, row, _plan.ArbiterIndexes) is not var (owner, taken) ? null
-        : !isChanged || Rows.Shows(_table, owner.Key, owner.Record) ? owner.Record : throw taken;
+    public EncodedRecord? ObstacleTo(EncodedRecord row)
+    {
+        if (_plan.ArbiterIndexes is [] || _constraints.ObstacleTo(_table, row, _plan.ArbiterIndexes) is not var (owner, taken)) return null;
+
+        // DO UPDATE would read and change the row, which it may not do with one that is hidden.
+        var isUpdated = _plan.Change is not null && Rows.Shows(_table, owner.Key, owner.Record);
+        var locks = _constraints.Judge.Locks;
+        if (isUpdated) locks?.AddRow(_table, owner.Key, AssignsKey() ? LockMode.ForUpdate : LockMode.ForNoKeyUpdate, LockPurpose.Conflict);
+        else locks?.AddConflict(_table, owner.Key);
+        _constraints.RefuseInvisible(_table, owner.Key);
+        return isUpdated || _plan.Change is null ? owner.Record : throw taken;
+
+        bool AssignsKey() => _constraints.Judge.Of(_table).Referenceable.SelectMany(key => key.Index.Parts)
+            .Any(part => _plan.Change!.Columns.Exists(column => column.Name == part.Column));
+    }
 
     public void Note(RowChange change)
     {

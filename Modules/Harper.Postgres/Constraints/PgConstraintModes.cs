@@ -1,3 +1,5 @@
+using Harper.Actors.Operations;
+using Harper.Actors.Operations.Sql;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Postgres;
@@ -6,7 +8,7 @@ using Harper.Core.Sql.Postgres;
 
 namespace Harper.Actors.Postgres;
 
-/// <summary>Runs SET CONSTRAINTS.</summary>
+/// <summary>Runs SET CONSTRAINTS, and the checks that were deferred.</summary>
 internal static class PgConstraintModes
 {
     public static async ValueTask<string> RunAsync(
@@ -14,28 +16,48 @@ internal static class PgConstraintModes
     {
         var transaction = session.Transaction;
         if (!transaction.IsInBlock && isLast) replies.Warning("25P01", "SET CONSTRAINTS can only be used in transaction blocks");
-        var judged = statement.IsDeferred || transaction.Pending.Deferred.Waiting.IsEmpty ? null : transaction.Pending.First?.Database;
-        if (judged is { } name) await transaction.Locks.CatchUpAsync(name, cancellation).ConfigureAwait(false);
         using var host = session.HostOf(statement, cancellation);
         var context = transaction.ContextOf(host);
         foreach (var path in statement.Constraints) RefuseUnknown(context.Catalog, path, statement.IsDeferred);
         var names = statement.Constraints.ConvertAll(path => path[^1].Value);
-        var pending = judged is { } database ? Judged(new PgConstraints(session.Parts, database, context), names, context) : transaction.Pending;
+        var pending = statement.IsDeferred ? transaction.Pending
+            : await CheckAsync(session.Parts, transaction, session.Caller, transaction.Pending, names, cancellation).ConfigureAwait(false);
         transaction.SetConstraints(pending.Deferred.Setting(names, statement.IsDeferred));
         return "SET CONSTRAINTS";
     }
 
-    private static PendingRows Judged(PgConstraints constraints, List<string> names, PgContext context)
+    /// <summary>Runs deferred checks under their locks, and returns the writes without those checks.</summary>
+    /// <param name="names">The constraints to check, or none for all.</param>
+    public static async Task<PendingRows> CheckAsync(
+        PgParts parts, PgTransaction transaction, Caller caller, PendingRows pending, List<string> names, CancellationToken cancellation)
     {
-        try
+        if (pending.Deferred.Waiting.IsEmpty || pending.First is not var (database, _)) return pending;
+        await transaction.Locks.CatchUpAsync(database, cancellation).ConfigureAwait(false);
+        var locks = new PgWriteLocks(transaction.Locks, cancellation);
+        return await Restarts.RunAsync(parts, transaction, async _ =>
         {
-            constraints.JudgeDeferred(names);
-            return constraints.Rows.Pending;
-        }
-        catch (OperationError broken) when (broken.Violation is not null)
-        {
-            throw Violations.Described(broken, context);
-        }
+            using var host = SqlHost.Of("SET CONSTRAINTS", null, parts.Data, caller, parts.Sql);
+            host.Session.PendingSchema = pending.Schema;
+
+            // The snapshot lacks the rows of a rewrite or a large load.
+            host.Session.Snapshot = pending.Schema is null ? transaction.Isolation?.Snapshot.Share() : null;
+            host.Begin(cancellation);
+            var context = new PgContext(host, transaction.Settings, transaction.Began) { Pending = pending };
+            using var run = new WriteDependencies(database, context, isDeclared: true);
+            var constraints = new PgConstraints(parts, database, context, dependencies: run);
+            OperationError? violation = null;
+            try
+            {
+                constraints.JudgeDeferred(names);
+            }
+            catch (OperationError broken) when (broken.Violation is not null)
+            {
+                violation = Violations.Described(broken, context);
+            }
+
+            await locks.AcquireAsync(run).ConfigureAwait(false);
+            return violation is null ? constraints.Rows.Pending : throw violation;
+        }, cancellation).ConfigureAwait(false);
     }
 
     private static void RefuseUnknown(PgCatalog catalog, PgName[] path, bool isDeferred)

@@ -4,6 +4,7 @@ using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Values;
@@ -18,18 +19,18 @@ internal sealed class PgConstraints
 {
     private readonly PgContext _context;
     private readonly List<RowChange> _changes = [];
-    private readonly HashSet<WantedLock> _needed = [];
+    private readonly SessionRows? _snapshot;
 
     /// <param name="sequences">Null: no default is computed.</param>
-    public PgConstraints(PgParts parts, DatabaseName database, PgContext context, SequenceCalls? sequences = null)
+    /// <param name="dependencies">Collects what the checks depend on, if the caller takes locks.</param>
+    public PgConstraints(
+        PgParts parts, DatabaseName database, PgContext context, SequenceCalls? sequences = null, WriteDependencies? dependencies = null)
     {
         _context = context;
-        Rows = new SessionRows(database, context, ((SqlHost)context.Host).Session, sequences, parts.Sql.Operations.MaxTransactionRecords);
-        Judge = new ConstraintJudge(Rows)
-        {
-            OnValue = (table, constraint, value) => Need(WantedLock.OfValue(database, table.Name, constraint, value.Span)),
-            OnParent = (table, key) => Need(WantedLock.OfRow(database, table.Name, key, LockMode.ForKeyShare)),
-        };
+        var data = dependencies?.Latest ?? ((SqlHost)context.Host).Session;
+        Rows = new SessionRows(database, context, data, sequences, parts.Sql.Operations.MaxTransactionRecords);
+        _snapshot = dependencies?.Latest is null ? null : dependencies.Snapshot;
+        Judge = new ConstraintJudge(Rows) { Locks = dependencies?.Locks, Snapshot = _snapshot };
     }
 
     public SessionRows Rows { get; }
@@ -39,7 +40,7 @@ internal sealed class PgConstraints
     /// <summary>The row with the defaults of the columns that it lacks, and with its generated values. It has passed NOT NULL and CHECK.</summary>
     public EncodedRecord Completed(TableDeclaration table, EncodedRecord row)
     {
-        row = Judge.WithGenerated(table, EncodedRecord.Empty, Judge.WithDefaults(table, row));
+        row = Judge.WithGenerated(table, EncodedRecord.Empty, DefaultValues.Fill(row, table, Judge));
         Judge.CheckRow(table, row);
         return row;
     }
@@ -47,19 +48,30 @@ internal sealed class PgConstraints
     /// <summary>The row that keeps a new one out of one of these unique indexes, with that index.</summary>
     public (KeyedRow Row, OperationError Error)? ObstacleTo(TableDefinition table, EncodedRecord row, List<IndexDeclaration> arbiters)
     {
+        List<(UniqueKey Key, ReadOnlyMemory<byte>[] Values)> free = [];
         foreach (var key in Judge.Of(table).Keys.Where(key => arbiters.Exists(index => index.Name == key.Index.Name)))
         {
-            if (key.ValuesOf(row, Rows.Expressions) is { } values && Judge.Owner(table, key, values, own: null) is { } owner)
-                return (owner, Judge.Breaches.Taken(table.Declaration!, key.Index, values));
+            if (key.ValuesOf(row, Rows.Expressions) is not { } values) continue;
+            if (Judge.Owner(table, key, values, own: null) is { } owner) return (owner, Judge.Breaches.Taken(table.Declaration!, key.Index, values));
+            if (!key.IsOfRows) free.Add((key, values));
         }
 
+        // These come first, so that the statement holds nothing else of the row while it waits to learn whether it inserts.
+        foreach (var (key, values) in free) Judge.LockValue(table, key, values);
         return null;
+    }
+
+    /// <summary>ON CONFLICT must not act on a row version that the transaction cannot see.</summary>
+    public void RefuseInvisible(TableDefinition table, RecordKey key)
+    {
+        if (_snapshot?.Differs(Rows, table, key) == true && Rows.Committed(table, key) is not null) throw PgIsolation.ConcurrentUpdate();
     }
 
     /// <summary>Comes when the row is pending. The unique values of a new one are judged at once, and those of a changed one when all are written.</summary>
     public void Note(RowChange change)
     {
         _changes.Add(change);
+        Judge.LockChanged(change, LockPurpose.Change);
         if (change.Before is null) Judge.CheckKeys(change, static (_, _, deferral) => deferral == Deferral.NotDeferrable);
     }
 
@@ -67,7 +79,8 @@ internal sealed class PgConstraints
     /// <param name="isAlone">The statement is its whole transaction, so nothing can be deferred.</param>
     public void EndStatement(bool isAlone)
     {
-        new ReferentialActions(Judge).Take(_changes);
+        var hasForeignKeys = !_context.Settings.IsReplica;
+        if (hasForeignKeys) new ReferentialActions(Judge).Take(_changes);
         if (Rows.IsFiltered) RefuseHeirs();
         if (Rows.MayLackTables) RefuseHeirsOfKeys();
         foreach (var change in _changes)
@@ -76,10 +89,11 @@ internal sealed class PgConstraints
             Judge.CheckKeys(change, (_, name, deferral) => (change.Before is not null || deferral != Deferral.NotDeferrable) && IsDue(change, name, deferral));
         }
 
-        foreach (var change in _changes)
+        _snapshot?.Pending = Rows.Pending;
+        foreach (var change in hasForeignKeys ? _changes : [])
         {
             _context.Host.CheckDeadline();
-            Judge.CheckReferences(change, (_, name, deferral) => IsDue(change, name, deferral));
+            Judge.CheckReferences(change, reference => IsDue(change, reference.Key.Name, reference.Key.Deferral));
         }
 
         bool IsDue(RowChange change, string constraint, Deferral declared)
@@ -101,7 +115,7 @@ internal sealed class PgConstraints
             _context.Host.CheckDeadline();
             if (Rows.Table(change.Table.Name.Value) is not { Declaration: not null } table) continue;
             Judge.CheckKeys(change with { Table = table }, (_, name, _) => name == constraint);
-            Judge.CheckReferences(change with { Table = table }, (_, name, _) => name == constraint);
+            Judge.CheckReferences(change with { Table = table }, reference => reference.Key.Name == constraint);
         }
 
         Rows.Pending = Rows.Pending with { Deferred = deferred with { Waiting = deferred.Waiting.RemoveAll(IsMeant) } };
@@ -113,7 +127,7 @@ internal sealed class PgConstraints
     public void Validate(TableDeclaration before, string table) => new ConstraintValidation(new ConstraintJudge(Rows)).Validate(before, Rows.Table(table)!);
 
     public OperationError KeyTaken(TableDefinition table, RecordKey key) =>
-        Judge.Breaches.Taken(table.Declaration!, table.Declaration!.PrimaryKey!, [RowSpace.ValueOf(table, key)]);
+        Judge.Taken(table, table.Declaration!.PrimaryKey!, [RowSpace.ValueOf(table, key)], key);
 
     /// <summary>The leader finds the children that an edge has missed only if they have no parent, so no row may take over a value that was left.</summary>
     private void RefuseHeirs()
@@ -158,10 +172,5 @@ internal sealed class PgConstraints
 
         (TableName Table, string Index, RecordKey Values)? Named(TableDefinition table, UniqueKey key, EncodedRecord? row) =>
             key.ValuesOf(row, Rows.Expressions) is { } values ? (table.Name, key.Index.Name, key.Lookup.IdentityOf(values)) : null;
-    }
-
-    private void Need(WantedLock wanted)
-    {
-        if (_needed.Add(wanted)) Rows.Pending = Rows.Pending.Needing(wanted);
     }
 }

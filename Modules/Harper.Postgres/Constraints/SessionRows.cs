@@ -6,6 +6,7 @@ using Harper.Core.Operations.Writes;
 using Harper.Core.Permissions;
 using Harper.Core.Reading;
 using Harper.Core.Schema;
+using Harper.Core.Search;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Storage;
@@ -43,7 +44,7 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
 
     public IKeySource HiddenKeys => field ??= data.Access.Writes.Keys.Hidden(data.Access.Databases.Require(database, 404));
 
-    private IReadView View => field ??= context.Host.Scope.ViewWithHiddenRows(database);
+    private IReadView View => field ??= ((IQueryScope)data).ViewWithHiddenRows(database);
 
     public override TableDefinition? Table(string name) => View.Catalog.Find(new TableName(name));
 
@@ -54,6 +55,20 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
         if (!own.Rows.IsEmpty && own.Rows.TryGetValue(SqlKeyOf(table, key), out var written)) return written;
         return View.TryRead(table, key, out var stored) ? stored.Record : null;
     }
+
+    /// <summary>The committed row, without the transaction's own writes.</summary>
+    public EncodedRecord? Committed(TableDefinition table, RecordKey key) => View.TryRead(table, key, out var stored) ? stored.Record : null;
+
+    /// <summary>Whether the committed row has another version in another snapshot.</summary>
+    public bool Differs(SessionRows other, TableDefinition table, RecordKey key) =>
+        View.ReadRow(table, key)?.Latest != other.View.ReadRow(table, key)?.Latest;
+
+    /// <summary>Whether the committed row was deleted or replaced as a whole between two snapshots.</summary>
+    public bool IsReplaced(SessionRows other, TableDefinition table, RecordKey key) =>
+        View.ReadRow(table, key)?.Base != other.View.ReadRow(table, key)?.Base;
+
+    /// <summary>Whether a table may have been written since these rows were read.</summary>
+    public bool HasChanged(TableDefinition table) => data.HasChanged(database, table.Name);
 
     public override bool HasAll(TableDefinition table) => data.Access.Databases.Find(database)?.Engine.Positions.HasOnlySomeRows(table.Name) != true;
 

@@ -11,6 +11,8 @@ internal sealed record PgSettings(string User, string Database)
 
     public const string Isolation = "transaction_isolation";
 
+    private const string ReplicationRole = "session_replication_role";
+
     private const int MaxChars = 1000, MaxChanged = 100;
 
     /// <summary>A client is told of these whenever they change.</summary>
@@ -53,6 +55,7 @@ internal sealed record PgSettings(string User, string Database)
         ["statement_timeout"] = ("0", null),
         ["idle_in_transaction_session_timeout"] = ("0", null),
         ["lock_timeout"] = ("0", null),
+        [ReplicationRole] = ("origin", null),
         ["row_security"] = ("on", null),
         ["lc_monetary"] = ("C", []),
         ["lc_numeric"] = ("C", []),
@@ -80,7 +83,6 @@ internal sealed record PgSettings(string User, string Database)
         ["max_parallel_workers_per_gather"] = ("2", null),
         ["plan_cache_mode"] = ("auto", null),
         ["random_page_cost"] = ("4", null),
-        ["session_replication_role"] = ("origin", null),
         ["synchronize_seqscans"] = ("on", null),
         ["work_mem"] = ("4MB", null),
         ["xmloption"] = ("content", null),
@@ -95,6 +97,12 @@ internal sealed record PgSettings(string User, string Database)
 
     /// <summary>The schemas in which a bare name is sought.</summary>
     public string[] Path { get; private init; } = [Database];
+
+    /// <summary>Whether the user was a super_user at login.</summary>
+    public bool MayBeReplica { get; init; }
+
+    /// <summary>Foreign keys are neither checked nor acted on.</summary>
+    public bool IsReplica => this[ReplicationRole] == "replica";
 
     /// <summary>All statements of a transaction read the same moment.</summary>
     public bool ReadsOneMoment => this[Isolation] is "repeatable read" or "serializable";
@@ -134,6 +142,7 @@ internal sealed record PgSettings(string User, string Database)
 
         if (known.Value is "on" or "off") value = PgText.Truth(value) ? "on" : "off";
         if (name is Isolation or "default_transaction_isolation") value = LevelOf(name, value);
+        if (name == ReplicationRole) value = ReplicationRoleOf(value);
         if (name == "IntervalStyle") value = IntervalStyles.Named(value);
         if (known.Value == "0" && Milliseconds(value) is < 0 or > int.MaxValue) throw PgError.BadArgument($"{value} is outside the valid range of {name}");
         return this with
@@ -143,6 +152,15 @@ internal sealed record PgSettings(string User, string Database)
             Path = name == "search_path" ? PgNames.Split(value, ',') : Path,
         };
     }
+
+    public static OperationError ReplicaRoleDenied() => PgError.Of("42501", $"permission denied to set parameter \"{ReplicationRole}\"");
+
+    private string ReplicationRoleOf(string value) => value.ToLowerInvariant() switch
+    {
+        "replica" when !MayBeReplica => throw ReplicaRoleDenied(),
+        ("origin" or "replica" or "local") and var role => role,
+        _ => throw PgError.BadArgument($"invalid value for parameter \"{ReplicationRole}\": \"{SqlText.Short(value)}\""),
+    };
 
     private static string LevelOf(string name, string value) =>
         value.ToLowerInvariant() is ("read uncommitted" or "read committed" or "repeatable read" or "serializable") and var level ? level

@@ -36,8 +36,17 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
 
     public ClusterLocks Locks { get; } = new(actors.Consensus, actors.Databases, actors.View);
 
+    /// <inheritdoc cref="TablesMachine.LockWaiters"/>
+    public int LockWaiters => actors.Machine?.LockWaiters ?? 0;
+
     /// <summary>The members of ours that are known to run a version without declarations.</summary>
     public Func<List<NodeName>> OlderMembers { get; set; } = () => [];
+
+    /// <summary>Whether a peer is known to run a release that ignores <c>session_replication_role</c>.</summary>
+    public Func<NodeName, bool> LacksReplicaRole { get; set; } = _ => false;
+
+    /// <summary>Any of these could be the leader by the time of a commit.</summary>
+    public List<NodeName> VotersWithoutReplicaRole => [.. consensus.KnownVoters.Where(LacksReplicaRole)];
 
     /// <summary>Starts the consensus with the first agreed table, so that the first write need not wait for its founding.</summary>
     public void Watch()

@@ -73,7 +73,7 @@ internal sealed class LeaderSequences(DatabaseName database, IDatabaseDirectory 
     /// <summary>Has a proposal that is no draw decided while all stored counters are exact.</summary>
     /// <remarks>It passes the locks before it waits for its turn, since a repeat may wait for the attempt that frees them.</remarks>
     public Task<Verdict> DecideAsync(Proposal proposal, CancellationToken cancellation) =>
-        locks.DecideAsync(proposal, () => DecideInTurnAsync(proposal, cancellation));
+        locks.DecideAsync(proposal, admitted => DecideInTurnAsync(admitted, cancellation));
 
     /// <summary>Makes the counters of resting sequences exact, so that a later stop of this node leaves no gap.</summary>
     public async Task TendAsync()

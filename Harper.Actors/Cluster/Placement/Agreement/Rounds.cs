@@ -203,6 +203,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
     [
         .. from pair in round.Zip(drafted.Results)
            let name = pair.First.Request.Name
+           where pair.First.Request.Gate is not { IsBlocked: true }
            where name is not null && (name.IsInDoubt || pair.Second is CommitResult.Written { Stamp.Version: > 0 })
            select new NamedVerdict(name, new Verdict(last, pair.Second).Write().ToArray()),
     ];

@@ -43,6 +43,9 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     private readonly ClusterTime _time = new(parts.Others, parts.Clock, parts.Voters);
     private readonly ShapeCache _shapes = new();
 
+    /// <summary>How many sessions and writes wait for a lock. Only the leader has any.</summary>
+    public int LockWaiters => _locks.Where(each => !each.Key.Lost.IsCancellationRequested).Sum(each => each.Value.Waiters);
+
     public DecidedChanges? Find(DatabaseName database) => _decided.GetValueOrDefault(database);
 
     /// <summary>Null: this node has not decided for the database lately.</summary>
@@ -68,6 +71,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     private async Task<Verdict> LockAsync(ILeadership lead, Proposal proposal, LockRequest request, CancellationToken cancellation)
     {
         var locks = LocksOf(lead);
+        if (request is { Step: LockStep.Read, Wanted.IsEmpty: false } && !locks.AreFree(request.Wanted)) throw LockRefusal.Busy.ToError();
         var granted = request.Step == LockStep.Read ? null : await locks.AskAsync(request).ConfigureAwait(false);
         if (request.Step is LockStep.Keep or LockStep.Reclaim) return new Verdict(default, granted!);
         if (request.WantsCounters && _sequences.GetOrCreateValue(lead).GetValueOrDefault(proposal.Database) is { } sequences)
@@ -112,7 +116,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
         }
 
         var deciding = LeaderSequences.Concerns(proposal) ? CountAsync(lead, proposal, rounds, cancellation)
-            : LocksOf(lead).DecideAsync(proposal, () => rounds.DecideAsync(proposal, cancellation));
+            : LocksOf(lead).DecideAsync(proposal, admitted => rounds.DecideAsync(admitted, cancellation));
         return await deciding.ConfigureAwait(false);
     }
 

@@ -34,6 +34,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Polling> _polls = new();
     private readonly ConcurrentDictionary<NodeName, bool> _attaching = new(), _keeping = new(), _ruling = new(), _older = new();
     private readonly ConcurrentDictionary<NodeName, bool> _ignoringRoles = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _lacksReplicaRole = new();
     private long _meetings;
 
     public NodeName Self => view.Settings.Self;
@@ -55,6 +56,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _capable[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Holders) == true;
         _ruling[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Rows) == true;
         _older[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Schemas) == false;
+        _lacksReplicaRole[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.ReplicaRole) == false;
         _attaching[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Attached) == true;
         _keeping[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.KeepsAll) == true;
 
@@ -77,6 +79,8 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     /// <summary>The peers of ours that know no declarations by SQL.</summary>
     internal List<NodeName> WithoutSchemas() => [.. _older.Where(peer => peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key).Order()];
+
+    internal bool LacksReplicaRole(NodeName peer) => _lacksReplicaRole.GetValueOrDefault(peer);
 
     public bool IsCapable(NodeName peer) => _capable.GetValueOrDefault(peer);
 

@@ -33,6 +33,9 @@ internal sealed class DraftResolution
         _last = group.Head <= _latest && group.Head > basis.Version ? basis with { Version = group.Head } : basis;
     }
 
+    /// <summary>Collects the locks of the current request, if it has a gate to pass.</summary>
+    public RequiredLocks? Locks { get; private set; }
+
     public static CommitResult Resolve(CommitGroup group, CommitRequest.Draft draft)
     {
         var positions = group.Positions;
@@ -85,8 +88,9 @@ internal sealed class DraftResolution
         }
 
         if (_bytes + bytes > Proposal.MaxBytes) return new(CommitRejection.TooLarge, Proposal.TooLarge);
-        if (_unique.Refuse(changes) is { } taken) return taken;
-        if (_schema is not null && ConstrainedWrites.RefuseStored(_group, _schema.Changed) is { } broken) return broken;
+        if (_unique.Refuse(changes, Locks) is { } taken) return taken;
+        if (_schema is not null && ConstrainedWrites.RefuseStored(_group, _schema.Changed, request) is { } broken) return broken;
+        if (RefuseLocked(request) is { } locked) return locked;
         _transactions.Add(new Transaction(stamp, request.User, finished.MoveToImmutable()));
         (_last, _bytes) = (stamp, _bytes + bytes);
         return null;
@@ -98,7 +102,11 @@ internal sealed class DraftResolution
         foreach (var request in requests)
         {
             var mark = _group.Mark();
+            Locks = request.Gate is null ? null : new RequiredLocks(_group.State.Name);
             var result = Judge(request);
+
+            // An open transaction may be about to remove the cause of a violation.
+            if (result is CommitResult.Rejected && request.Gate is { IsBlocked: false }) result = RefuseLocked(request) ?? result;
             if (result is CommitResult.Rejected) _group.UndoTo(mark);
 
             // The request may fit a round of its own.
@@ -122,6 +130,9 @@ internal sealed class DraftResolution
             return new CommitResult.Rejected(CommitRejection.Malformed, $"The record cannot be read: {malformed.Message}");
         }
     }
+
+    private CommitResult.Rejected? RefuseLocked(CommitRequest.Local request) => request.Gate?.TryPass(Locks!) == false
+        ? new(CommitRejection.Overloaded, "Another transaction holds a lock that the write needs") : null;
 
     private CommitResult.Rejected? Declare(ref CommitRequest.Local request)
     {

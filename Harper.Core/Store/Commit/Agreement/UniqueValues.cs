@@ -1,3 +1,4 @@
+using Harper.Core.Agreement;
 using Harper.Core.Keys;
 using Harper.Core.Records;
 using Harper.Core.Schema;
@@ -23,8 +24,11 @@ internal sealed class UniqueValues(CommitGroup group)
     /// <summary>A leader sends its refusal as words, so only these tell another node which attribute it was.</summary>
     public static string WordsOfTaken(string table, string attribute) => $"Another record of '{table}' has this value of the unique attribute '{attribute}'";
 
+    /// <summary>The index keys of a value, each of which must be unique.</summary>
+    public static List<RecordKey> KeysOf(ReadOnlyMemory<byte> value) => KeysOf(value, new ByteBuilder(32), []);
+
     /// <summary>Judges a transaction after all its changes were applied, so that two records can swap their values.</summary>
-    public CommitResult.Rejected? Refuse(TransactionChanges changes)
+    public CommitResult.Rejected? Refuse(TransactionChanges changes, RequiredLocks? locks)
     {
         for (var i = 0; i < changes.Count; i++)
             if (changes.Row(i) is { Table.Definition.HasUnique: true } row) Note(row);
@@ -32,7 +36,7 @@ internal sealed class UniqueValues(CommitGroup group)
         {
             if (changes.Row(i) is not { Table.Definition.HasUnique: true } row || changes[i].Kind == ChangeKind.Delete) continue;
             foreach (var attribute in row.Table.Definition.Attributes)
-                if (attribute.IsUnique && changes[i].Value.Shape.IndexOf(attribute.Name) >= 0 && Refuse(row, attribute) is { } refusal) return refusal;
+                if (attribute.IsUnique && changes[i].Value.Shape.IndexOf(attribute.Name) >= 0 && Refuse(row, attribute, locks) is { } refusal) return refusal;
         }
 
         return null;
@@ -69,7 +73,7 @@ internal sealed class UniqueValues(CommitGroup group)
         return null;
     }
 
-    private CommitResult.Rejected? Refuse(PendingRow row, AttributeDefinition attribute)
+    private CommitResult.Rejected? Refuse(PendingRow row, AttributeDefinition attribute, RequiredLocks? locks = null)
     {
         var values = ValuesOf(row, attribute);
         if (ValueOf(row, attribute) is { IsEmpty: false } given && !IsComparable(given.Span, values.Count))
@@ -77,8 +81,13 @@ internal sealed class UniqueValues(CommitGroup group)
         foreach (var value in values)
         {
             // The other record's key is not told, because the caller may have no right to read it.
-            if (Twin(row, attribute, value) is not null)
+            if (Twin(row, attribute, value) is { } twin)
+            {
+                locks?.AddConflict(row.Table.Definition, twin.Key);
                 return new(CommitRejection.RecordExists, WordsOfTaken(row.Table.Name.Value, attribute.Name));
+            }
+
+            locks?.AddValue(row.Table.Definition, attribute, value);
         }
 
         return null;
@@ -131,10 +140,12 @@ internal sealed class UniqueValues(CommitGroup group)
     private ReadOnlyMemory<byte> ValueOf(PendingRow row, AttributeDefinition attribute) =>
         row.IsVisible(group.Now) && RecordReader.TryFindMemory(Counter.Visible(row.Current!), attribute.Name, out var value) ? value : default;
 
-    private List<RecordKey> ValuesOf(PendingRow row, AttributeDefinition attribute)
+    private List<RecordKey> ValuesOf(PendingRow row, AttributeDefinition attribute) => KeysOf(ValueOf(row, attribute), _scratch, _found);
+
+    private static List<RecordKey> KeysOf(ReadOnlyMemory<byte> value, ByteBuilder scratch, List<(int Start, int Length)> found)
     {
-        if (ValueOf(row, attribute) is not { IsEmpty: false } value) return [];
-        IndexKeys.Collect(value.Span, _scratch, _found, comparedBytes: value.Length);
-        return _found.ConvertAll(found => new RecordKey(_scratch.Slice(found.Start, found.Length).ToArray()));
+        if (value.IsEmpty) return [];
+        IndexKeys.Collect(value.Span, scratch, found, comparedBytes: value.Length);
+        return found.ConvertAll(key => new RecordKey(scratch.Slice(key.Start, key.Length).ToArray()));
     }
 }

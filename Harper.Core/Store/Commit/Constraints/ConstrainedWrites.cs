@@ -1,5 +1,7 @@
+using Harper.Core.Agreement;
 using Harper.Core.Constraints;
 using Harper.Core.Operations;
+using Harper.Core.Operations.Writes;
 using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Transactions;
@@ -41,11 +43,12 @@ internal sealed class ConstrainedWrites
         };
 
     /// <summary>Judges the rows of the tables that a transaction has declared anew. It comes when its changes are applied.</summary>
-    public static CommitResult.Rejected? RefuseStored(CommitGroup group, List<(TableDefinition? Before, TableState Table)> changed)
+    public static CommitResult.Rejected? RefuseStored(
+        CommitGroup group, List<(TableDefinition? Before, TableState Table)> changed, CommitRequest.Local request)
     {
         var judge = JudgeOf(group);
         ((WriterRows)judge.Rows).Changes = null;
-        var validation = new ConstraintValidation(judge);
+        var validation = new ConstraintValidation(judge) { UncheckedTables = request.Locks?.UncheckedTables ?? [] };
         try
         {
             foreach (var (before, table) in changed)
@@ -88,17 +91,21 @@ internal sealed class ConstrainedWrites
     }
 
     /// <summary>Takes the actions of foreign keys, and judges all rows. It comes after the last write, and before the changes are applied.</summary>
-    public CommitResult.Rejected? Finish()
+    public CommitResult.Rejected? Finish(CommitRequest.Local request, RequiredLocks? locks)
     {
+        var exempt = request.Locks?.UncheckedTables ?? [];
+        Func<Reference, bool> isChecked = reference => !exempt.Contains(reference.Child.Name.Value) && !exempt.Contains(reference.Parent.Name.Value);
+        _judge.Locks = locks;
         try
         {
             var changes = NetChanges();
             foreach (var change in changes) _rows.Note(_group.Find(_group.State.Tables[change.Table.Name], change.Key), change.After);
+            foreach (var change in changes) _judge.LockChanged(change, LockPurpose.Change);
             if (_takesActions && TakeActions(changes)) changes = NetChanges();
             foreach (var change in changes)
                 if (change.After is { } after) _judge.CheckRow(change.Table.Declaration!, after);
             foreach (var change in changes) _judge.CheckKeys(change, IsAlwaysDue);
-            foreach (var change in changes) _judge.CheckReferences(change, IsAlwaysDue);
+            foreach (var change in changes) _judge.CheckReferences(change, isChecked);
             return null;
         }
         catch (OperationError error)
@@ -108,6 +115,7 @@ internal sealed class ConstrainedWrites
         finally
         {
             _rows.Changes = null;
+            _judge.Locks = null;
         }
     }
 
@@ -163,7 +171,7 @@ internal sealed class ConstrainedWrites
         if (kind == ChangeKind.Put && write.Source == WriteSource.Client && table.StagedAs is null)
         {
             RefuseUnfitKey(table, value);
-            value = _judge.WithDefaults(table, value);
+            value = DefaultValues.Fill(value, table, _judge);
         }
 
         if (write.ExpiresAt is not null && _judge.Of(row.Table.Definition).Children is [var reference, ..])

@@ -111,7 +111,7 @@ internal static class LocalResolution
             return new CommitResult.Written(default, done.MoveToImmutable(), []);
         }
 
-        if ((skipped ?? constrained?.Finish()) is { } broken) return broken;
+        if ((skipped ?? constrained?.Finish(request, draft?.Locks)) is { } broken) return broken;
         if (draft is null && request.Name is { IsInDoubt: true } name && OvertakenRepeat.Refuse(group, changes, name.Began) is { } overtaken)
             return overtaken;
         var added = DynamicAttributes.Add(group, changes);

@@ -15,6 +15,10 @@ internal static class NarrowStatements
         statement is PgStatement.Insert { Rows: PgQuery.Values, Conflict: null, Tables.Count: 1, LocksRows: false, UsesSequences: false }
         && table.Definition.Declaration is { } declared && !declared.Columns.Any(column => column.MayDraw);
 
+    /// <summary>Whether a statement is an INSERT with ON CONFLICT that depends on nothing but the rows that it conflicts with.</summary>
+    public static bool OnlyUpserts(PgStatement statement, PgTable table) => table.Definition.Declaration is not null
+        && statement is PgStatement.Insert { Rows: PgQuery.Values, Conflict: not null, Tables.Count: 1, LocksRows: false, UsesSequences: false };
+
     /// <summary>Whether a statement is a SELECT that depends on nothing but one row which its transaction has written.</summary>
     /// <param name="values">Gives those of the parameters.</param>
     public static bool ReadsOwnRow(PgStatement statement, PgTable table, PendingTable pending, PgType[] types, Func<object?[]> values)

@@ -44,8 +44,11 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     /// <summary>The first table that was written.</summary>
     public (DatabaseName Database, TableDefinition Table)? First { get; private init; }
 
-    /// <summary>The locks that the writes need besides those of their own rows.</summary>
-    public ImmutableStack<WantedLock> Needed { get; private init; } = [];
+    /// <inheritdoc cref="LockRequest.UncheckedTables"/>
+    public ImmutableHashSet<string> UncheckedTables { get; init; } = [];
+
+    /// <summary>The tables with a large load whose foreign keys are left to the leader.</summary>
+    public ImmutableHashSet<string> LoadedTables { get; init; } = [];
 
     /// <summary>What the transaction has changed of a schema; null: nothing.</summary>
     public (DatabaseName Database, PendingSchema Changes)? Schema { get; private init; }
@@ -63,8 +66,6 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
 
     public PendingTable Of(DatabaseName database, TableName table) =>
         (First?.Database == database ? Tables.GetValueOrDefault(table) : null) ?? PendingTable.None;
-
-    public PendingRows Needing(WantedLock wanted) => this with { Needed = Needed.Push(wanted), Bytes = Bytes + (WriteBytes / 4) };
 
     /// <summary>Refuses a table that cannot be written in one commit with the others.</summary>
     public void Admit(PgTable table)

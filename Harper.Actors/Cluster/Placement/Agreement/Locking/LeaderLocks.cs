@@ -17,6 +17,9 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     /// <summary>A request that waits is answered after this time, and asks again.</summary>
     private const int PollMs = 500;
 
+    /// <summary>The waiters of a long queue ask less often. They only do so to renew their leases, since a grant is sent at once.</summary>
+    private const int PollMsPerWaiter = 20, LongestPollMs = 2000;
+
     /// <summary>A third of the shortest election timeout. For so long after a majority has confirmed a lead, no other can have begun.</summary>
     private const int ConfirmedMs = 500;
 
@@ -28,6 +31,14 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     private readonly LinkedList<Admitted> _admitted = [];
     private readonly ConcurrentDictionary<DatabaseName, long> _confirmedUntil = new();
     private long _sweptAt = NowMs;
+
+    public int Waiters
+    {
+        get
+        {
+            lock (_gate) return _sessions.Queues.Waiters;
+        }
+    }
 
     private static long NowMs => Environment.TickCount64;
 
@@ -69,8 +80,7 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
         var (refusal, session, served) = Ask(request, mayWait: true);
         if (served is not null)
         {
-            var opensIn = _sessions.OpensAtMs - NowMs;
-            await WaitAsync(served, opensIn is > 0 and < PollMs ? opensIn : PollMs).ConfigureAwait(false);
+            await WaitAsync(served, PollInterval(session)).ConfigureAwait(false);
             (refusal, session, _) = Ask(request, mayWait: false);
         }
 
@@ -87,16 +97,43 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
         return new CommitResult.Written(new Stamp(lead.Term, default), [!hasCredit, .. session.TakenGroups], []);
     }
 
-    /// <summary>Has writes decided that no lock of another stands against.</summary>
-    public async Task<Verdict> DecideAsync(Proposal proposal, Func<Task<Verdict>> decide)
+    /// <summary>A new leader cannot tell until the sessions have reclaimed their locks.</summary>
+    public bool AreFree(IEnumerable<WantedLock> locks)
     {
-        var (writes, request) = (new Admitted(proposal), proposal.Request.Locks);
-        var session = request is null ? null : AdmitOfSession(writes, request);
-        if (request is null && !TryAdmit(writes, null)) await AdmitLaterAsync(writes).ConfigureAwait(false);
+        lock (_gate) return NowMs >= _sessions.OpensAtMs && _sessions.Admits(null, locks);
+    }
+
+    /// <summary>Has writes decided that no lock of another stands against.</summary>
+    public async Task<Verdict> DecideAsync(Proposal proposal, Func<Proposal, Task<Verdict>> decide)
+    {
+        var (writes, deadline) = (new Admitted(this, proposal, []), NowMs + WritePatienceMs);
+        if (proposal.Request.Locks is { } request)
+        {
+            writes.Session = AdmitOfSession(writes, request);
+            var verdict = await DecideAdmittedAsync(writes, decide).ConfigureAwait(false);
+            return writes.IsBlocked ? throw LockRefusal.Busy.ToError() : verdict;
+        }
+
+        do
+        {
+            if (!TryAdmit(writes, null) && !await TryAdmitLaterAsync(writes, deadline).ConfigureAwait(false)) continue;
+            var verdict = await DecideAdmittedAsync(writes, decide).ConfigureAwait(false);
+            if (!writes.IsBlocked) return verdict;
+            writes = writes.NextAttempt();
+        }
+        while (NowMs < deadline);
+
+        throw Rounds.Unwritten("a transaction of SQL has locked one of the records, or their table: try again when it has ended");
+    }
+
+    private async Task<Verdict> DecideAdmittedAsync(Admitted writes, Func<Proposal, Task<Verdict>> decide)
+    {
+        var (proposal, session, request) = (writes.Proposal, writes.Session, writes.Proposal.Request.Locks);
+        if (request is null or { IsOptimistic: true }) proposal = proposal with { Request = proposal.Request with { Gate = writes } };
         Verdict? verdict = null;
         try
         {
-            return verdict = await decide().ConfigureAwait(false);
+            return verdict = await decide(proposal).ConfigureAwait(false);
         }
         finally
         {
@@ -108,6 +145,16 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
                 if (session is not null && request!.Step == LockStep.Commit && verdict?.Result is CommitResult.Written)
                     _sessions.EndTransaction(session, request);
             }
+        }
+    }
+
+    private long PollInterval(LockSession session)
+    {
+        if (_sessions.OpensAtMs - NowMs is > 0 and < PollMs and var opensIn) return opensIn;
+        lock (_gate)
+        {
+            return session.NeedsDeadlockCheck ? PollMs
+                : Math.Clamp(_sessions.Queues.QueueLength(session) * PollMsPerWaiter, PollMs, LongestPollMs);
         }
     }
 
@@ -153,22 +200,25 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     }
 
     /// <summary>The writes stand in line for their locks, and give them back at once. So many that have waited for one row share a round.</summary>
-    private async Task AdmitLaterAsync(Admitted writes)
+    /// <returns>False if the time is up, or if they left the queue to resolve a deadlock.</returns>
+    private async Task<bool> TryAdmitLaterAsync(Admitted writes, long deadline)
     {
         var served = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var owner = new LockOwner { Served = served.SetResult };
         lock (_gate) _sessions.Queues.Ask(owner, writes.Needed);
-        await served.Task.WaitAsync(TimeSpan.FromMilliseconds(WritePatienceMs), lead.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        lock (_gate)
+        while (true)
         {
-            var isServed = owner.Awaited.Count == 0;
-            if (isServed) Admit(writes);
-            _sessions.Queues.Withdraw(owner);
-            if (isServed) return;
+            await WaitAsync(served.Task, Math.Clamp(deadline - NowMs, 0, PollMs)).ConfigureAwait(false);
+            lock (_gate)
+            {
+                var givesUp = NowMs >= deadline || _sessions.Queues.IsDeadlocked(owner);
+                var isServed = owner.Awaited.Count == 0;
+                if (!isServed && !givesUp) continue;
+                if (isServed) Admit(writes);
+                _sessions.Queues.Withdraw(owner);
+                return isServed;
+            }
         }
-
-        throw lead.Lost.IsCancellationRequested ? new NotLeadingException()
-            : Rounds.Unwritten("a transaction of SQL has locked one of the records, or their table: try again when it has ended");
     }
 
     private async Task WaitAsync(Task served, long milliseconds)
@@ -178,28 +228,67 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     }
 
     /// <summary>Writes that have passed the gate, and are not decided yet. What only locks need is made when one asks, under the gate.</summary>
-    private sealed class Admitted(Proposal proposal)
+    /// <param name="ofConstraints">The locks that earlier dry runs have found.</param>
+    private sealed class Admitted(LeaderLocks leader, Proposal proposal, List<WantedLock> ofConstraints) : ILockGate
     {
         private TaskCompletionSource? _ended;
         private Dictionary<LockName, int>? _exclusions;
 
         public LinkedListNode<Admitted> Place => field ??= new(this);
 
-        public IEnumerable<WantedLock> Needed => WantedLock.ToCommit(proposal.Database, proposal.Request.Writes);
+        public Proposal Proposal => proposal;
+
+        public LockSession? Session { get; set; }
+
+        public bool IsBlocked { get; private set; }
+
+        /// <summary>The right to commit stays last, so that nobody waits for a row while holding it.</summary>
+        public IEnumerable<WantedLock> Needed => ofConstraints is [] ? OfWrites
+            : OfWrites.Concat(ofConstraints).Distinct().OrderBy(one => one.Name.Kind == LockKind.Commits);
 
         public Task Ended => (_ended ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
+        private IEnumerable<WantedLock> OfWrites => WantedLock.ToCommit(proposal.Database, proposal.Request.Writes);
+
         public void End() => _ended?.SetResult();
 
-        public bool Excludes(WantedLock wanted)
+        public Admitted NextAttempt() => new(leader, proposal, ofConstraints);
+
+        public bool Excludes(WantedLock wanted) => wanted.Mode.IsAmong(ExclusionsOf(wanted.Name));
+
+        public bool TryPass(RequiredLocks required)
+        {
+            if (IsBlocked || required.Held is []) return !IsBlocked;
+            var cascaded = required.Held.Where(one => one.Purpose == LockPurpose.Action).Select(one => one.Table.Name).Distinct();
+            List<WantedLock> found =
+            [
+                .. required.Held.Concat(required.Conflicts).Select(one => one.Wanted),
+                .. cascaded.Select(table => WantedLock.OfCommits(proposal.Database, table, LockMode.RowExclusive)),
+            ];
+            lock (leader._gate)
+            {
+                IsBlocked = found.Exists(one => !leader._sessions.Queues.IsFree(Session, one) && !HasPassed(one));
+                if (!IsBlocked) leader._sessions.NoteWrites(found, NowMs);
+                ofConstraints.AddRange(found);
+                _exclusions = null;
+            }
+
+            return !IsBlocked;
+        }
+
+        /// <summary>Whoever was granted such a lock since then is waiting for these writes.</summary>
+        private bool HasPassed(WantedLock wanted) => (wanted.Mode.Exclusions() & ~ExclusionsOf(wanted.Name)) == 0;
+
+        private int ExclusionsOf(LockName locked)
         {
             if (_exclusions is null)
             {
                 _exclusions = [];
-                foreach (var (name, mode) in Needed) _exclusions[name] = _exclusions.GetValueOrDefault(name) | mode.Exclusions();
+                foreach (var (name, mode) in OfWrites.Concat(ofConstraints))
+                    _exclusions[name] = _exclusions.GetValueOrDefault(name) | mode.Exclusions();
             }
 
-            return wanted.Mode.IsAmong(_exclusions.GetValueOrDefault(wanted.Name));
+            return _exclusions.GetValueOrDefault(locked);
         }
     }
 }

@@ -48,13 +48,16 @@ internal sealed class LockHolder(ClusterLocks cluster)
     /// <summary>So many of the last batches were taken on credit, and the leader may not know them.</summary>
     private int _untold;
 
+    /// <summary>Each comes with a row's lock, so they do not count towards the limit.</summary>
+    private int _writeIntents;
+
     /// <summary>Is called whenever the leader says that a request still waits.</summary>
     public Action? Waiting { get; set; }
 
     /// <summary>How many batches the transaction has. A savepoint keeps this number.</summary>
     public int Depth => _batches.Count;
 
-    public int CountOfTransaction => _exclusions.Count;
+    public int CountOfTransaction => _exclusions.Count - _writeIntents;
 
     public int CountOfSession => _ofSession.Count;
 
@@ -129,8 +132,8 @@ internal sealed class LockHolder(ClusterLocks cluster)
     }
 
     /// <summary>Sends writes that the leader takes only while the locks are held.</summary>
-    /// <param name="step"><see cref="LockStep.Write"/> or <see cref="LockStep.Commit"/>.</param>
-    public async Task<T> WriteAsync<T>(LockStep step, Func<LockRequest, Task<T>> write)
+    /// <param name="asked">Its step is <see cref="LockStep.Write"/> or <see cref="LockStep.Commit"/>.</param>
+    public async Task<T> WriteAsync<T>(LockRequest asked, Func<LockRequest, Task<T>> write)
     {
         await _asking.WaitAsync().ConfigureAwait(false);
         try
@@ -138,14 +141,14 @@ internal sealed class LockHolder(ClusterLocks cluster)
             RefuseLost();
             while (true)
             {
-                var (request, sentAt) = (Next(new LockRequest(step)), NowMs);
+                var (request, sentAt) = (Next(asked), NowMs);
                 try
                 {
                     var written = await write(request).ConfigureAwait(false);
                     if (request.HoldsAny) _heardAt = sentAt;
 
                     // The leader has freed them with the commit.
-                    if (step == LockStep.Commit) lock (_gate) Forget(depth: 0);
+                    if (asked.Step == LockStep.Commit) lock (_gate) Forget(depth: 0);
                     return written;
                 }
                 catch (OperationError error) when (LockRefusals.Of(error) is LockRefusal.NewLeader or LockRefusal.Lost)
@@ -240,7 +243,11 @@ internal sealed class LockHolder(ClusterLocks cluster)
 
     private void Note(ImmutableArray<WantedLock> batch)
     {
-        foreach (var (name, mode) in batch) _exclusions[name] = _exclusions.GetValueOrDefault(name) | mode.Exclusions();
+        foreach (var (name, mode) in batch)
+        {
+            if (!_exclusions.TryGetValue(name, out var excluded) && name.Kind == LockKind.WriteIntent) _writeIntents++;
+            _exclusions[name] = excluded | mode.Exclusions();
+        }
     }
 
     private void Forget(int depth)
@@ -249,6 +256,7 @@ internal sealed class LockHolder(ClusterLocks cluster)
         (_credit, _untold) = (null, Math.Max(0, _untold - (Depth - depth)));
         _batches.RemoveRange(depth, Depth - depth);
         _exclusions.Clear();
+        _writeIntents = 0;
         if (depth == 0) _exclusions.TrimExcess(16);
         _batches.ForEach(Note);
     }

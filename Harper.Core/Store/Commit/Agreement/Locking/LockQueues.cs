@@ -11,6 +11,9 @@ internal class LockOwner
 
     /// <summary>Is called when it has got all, from within <see cref="LockQueues"/>.</summary>
     public Action? Served { get; set; }
+
+    /// <summary>Only a new wait can close a cycle, so each wait is checked for a deadlock once, as in PostgreSQL.</summary>
+    public bool NeedsDeadlockCheck { get; set; }
 }
 
 /// <summary>Who holds each lock and who waits for it, by PostgreSQL's rules. One thread at a time may use it.</summary>
@@ -21,8 +24,16 @@ internal sealed class LockQueues
     /// <summary>The locks that somebody holds or waits for.</summary>
     public int Count => _entries.Count;
 
+    public int Waiters => _entries.Values.Sum(entry => entry.Waiters.Count);
+
+    /// <summary>How many edges of the wait-for graph the deadlock checks have followed.</summary>
+    public long EdgesFollowed { get; private set; }
+
+    /// <summary>The length of the queue in which an owner waits, or 0.</summary>
+    public int QueueLength(LockOwner owner) => owner.Awaited.Count == 0 ? 0 : EntryOf(owner).Waiters.Count;
+
     /// <param name="owner">Null: somebody who holds nothing.</param>
-    public bool IsFree(LockOwner? owner, WantedLock wanted) => !_entries.TryGetValue(wanted.Name, out var entry) || !entry.Blockers(owner, wanted.Mode).Any();
+    public bool IsFree(LockOwner? owner, WantedLock wanted) => !_entries.TryGetValue(wanted.Name, out var entry) || !entry.IsBlocked(owner, wanted.Mode);
 
     /// <summary>Gives a lock without a look at the others.</summary>
     public void Grant(LockOwner owner, WantedLock wanted)
@@ -62,6 +73,8 @@ internal sealed class LockQueues
     /// <summary>Whether an owner waits for itself. A circle through somebody who only stands in line is mended, by letting that one go first.</summary>
     public bool IsDeadlocked(LockOwner owner)
     {
+        if (!owner.NeedsDeadlockCheck) return false;
+        owner.NeedsDeadlockCheck = false;
         while (Circle(owner) is { } circle)
         {
             if (circle.Find(member => !EntryOf(member).HoldersAgainst(member, member.Awaited.Peek().Mode).Any()) is not { } inLine) return true;
@@ -82,8 +95,12 @@ internal sealed class LockQueues
         while (open.TryDequeue(out var waiter))
         {
             if (!waiter.Awaited.TryPeek(out var awaited)) continue;
+
+            // A path can leave a queue only through a holder that waits too.
+            if (!EntryOf(waiter).Holders.Exists(holder => holder.Owner.Awaited.Count > 0)) continue;
             foreach (var blocker in EntryOf(waiter).Blockers(waiter, awaited.Mode))
             {
+                EdgesFollowed++;
                 if (awaitedBy.TryAdd(blocker, waiter)) open.Enqueue(blocker);
                 if (blocker != owner) continue;
                 List<LockOwner> circle = [waiter];
@@ -103,6 +120,7 @@ internal sealed class LockQueues
             {
                 var entry = _entries[next.Name];
                 entry.Waiters.Insert(entry.IsHeldBy(owner) ? 0 : entry.Waiters.Count, owner);
+                owner.NeedsDeadlockCheck = true;
                 return;
             }
 
@@ -114,7 +132,7 @@ internal sealed class LockQueues
 
     private void Promote(LockName name, Entry entry)
     {
-        while (entry.Waiters.Find(waiter => !entry.Blockers(waiter, waiter.Awaited.Peek().Mode).Any()) is { } next)
+        while (entry.Waiters.Find(waiter => !entry.IsBlocked(waiter, waiter.Awaited.Peek().Mode)) is { } next)
         {
             entry.Waiters.Remove(next);
             Grant(next, next.Awaited.Dequeue());
@@ -131,6 +149,14 @@ internal sealed class LockQueues
         public List<LockOwner> Waiters { get; } = [];
 
         public bool IsHeldBy(LockOwner? owner) => Holders.Exists(holder => holder.Owner == owner);
+
+        /// <summary>Each release asks this for every waiter, so the usual answer allocates nothing.</summary>
+        public bool IsBlocked(LockOwner? owner, LockMode mode)
+        {
+            foreach (var holder in Holders)
+                if (holder.Owner != owner && holder.Mode.Excludes(mode)) return true;
+            return Waiters.Count > 0 && Blockers(owner, mode).Any();
+        }
 
         public IEnumerable<LockOwner> HoldersAgainst(LockOwner? owner, LockMode mode) =>
             Holders.Where(holder => holder.Owner != owner && holder.Mode.Excludes(mode)).Select(holder => holder.Owner);

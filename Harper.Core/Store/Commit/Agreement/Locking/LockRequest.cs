@@ -7,7 +7,7 @@ namespace Harper.Core.Agreement;
 /// <summary>The numbers travel.</summary>
 internal enum LockStep : byte
 {
-    /// <summary>Asks only for the last decision.</summary>
+    /// <summary>Asks for the last decision, and whether the wanted locks are free. An older leader ignores them.</summary>
     Read,
 
     /// <summary>Renews the locks that the request names, and frees the session's others.</summary>
@@ -42,7 +42,7 @@ internal enum LockWait : byte
 /// </summary>
 internal sealed record LockRequest(LockStep Step)
 {
-    private const byte CreditFlag = 1, CountersFlag = 2;
+    private const byte CreditFlag = 1, CountersFlag = 2, OptimisticFlag = 4, UncheckedFlag = 8;
 
     public Guid Session { get; init; }
 
@@ -73,6 +73,12 @@ internal sealed record LockRequest(LockStep Step)
     /// <summary>For <see cref="LockStep.Read"/>: the stored counters of sequences must be exact. Those of an older leader always are.</summary>
     public bool WantsCounters { get; init; }
 
+    /// <summary>The session has not taken the locks that the constraints of its writes need, so the leader checks that they are free.</summary>
+    public bool IsOptimistic { get; init; }
+
+    /// <summary>The tables written under <c>session_replication_role = replica</c>, whose foreign keys the leader must not check.</summary>
+    public ImmutableArray<string> UncheckedTables { get; init; } = [];
+
     public bool HoldsAny => Depth > 0 || !OfSession.IsEmpty;
 
     public bool HasWrites => Step is LockStep.Write or LockStep.Commit;
@@ -87,7 +93,11 @@ internal sealed record LockRequest(LockStep Step)
         Write(to, Wanted);
         to.Number(Batches.Length);
         foreach (var batch in Batches) Write(to, batch);
-        if (WantsCredit || WantsCounters) to.Byte((byte)((WantsCredit ? CreditFlag : 0) | (WantsCounters ? CountersFlag : 0)));
+        var flags = (WantsCredit ? CreditFlag : 0) | (WantsCounters ? CountersFlag : 0) | (IsOptimistic ? OptimisticFlag : 0)
+            | (UncheckedTables.IsEmpty ? 0 : UncheckedFlag);
+        if (flags != 0) to.Byte((byte)flags);
+        if (!UncheckedTables.IsEmpty) to.Number(UncheckedTables.Length);
+        foreach (var table in UncheckedTables) to.Text(table);
     }
 
     public static LockRequest Read(ref ByteParser parser)
@@ -106,7 +116,16 @@ internal sealed record LockRequest(LockStep Step)
         var batches = ImmutableArray.CreateBuilder<ImmutableArray<WantedLock>>(parser.Count());
         while (batches.Count < batches.Capacity) batches.Add(ReadLocks(ref parser));
         var flags = parser.Left > 0 ? parser.Byte() : 0;
-        return request with { Batches = batches.MoveToImmutable(), WantsCredit = (flags & CreditFlag) != 0, WantsCounters = (flags & CountersFlag) != 0 };
+        ImmutableArray<string> tables = [];
+        for (var left = (flags & UncheckedFlag) == 0 ? 0 : parser.Count(); left > 0; left--) tables = tables.Add(parser.Name());
+        return request with
+        {
+            Batches = batches.MoveToImmutable(),
+            WantsCredit = (flags & CreditFlag) != 0,
+            WantsCounters = (flags & CountersFlag) != 0,
+            IsOptimistic = (flags & OptimisticFlag) != 0,
+            UncheckedTables = tables,
+        };
     }
 
     /// <summary>A run of locks in one table names it once.</summary>

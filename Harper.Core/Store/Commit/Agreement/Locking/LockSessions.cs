@@ -59,9 +59,14 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
         if (takes && request.Number == session.Number) return GoOnWaiting(session, request);
         session.Number = request.Number;
         if (session.Credit is not null && session.Batches.Count + request.Batches.Length == request.Depth) Grant(session, request.Batches);
-        if (Keep(session, request)) return takes ? Take(session, request) : null;
-        End(session);
-        return LockRefusal.Lost;
+
+        // A restarted statement replaces its locks. Those that it still needs must not pass to a waiter in between.
+        var replaced = takes ? session.Batches.Skip(request.Depth).ToList() : [];
+        session.Batches.RemoveRange(session.Batches.Count - replaced.Count, replaced.Count);
+        var outcome = !Keep(session, request) ? LockRefusal.Lost : takes ? Take(session, request) : null;
+        foreach (var batch in replaced) Queues.Release(session, batch);
+        if (outcome == LockRefusal.Lost) End(session);
+        return outcome;
     }
 
     /// <summary>Gives credit with a request that was granted, unless somebody holds or awaits a lock that stops writers in its database.</summary>

@@ -25,6 +25,9 @@ internal enum LockKind : byte
 
     /// <summary>The right to take the locks of a writer on tables first, and to tell the leader later. Only the leader names it, so it never travels.</summary>
     Credit,
+
+    /// <summary>Held beside a row's lock by its updater or deleter. A conflicting insert waits for this, but not for FOR UPDATE.</summary>
+    WriteIntent,
 }
 
 /// <param name="Table">Empty for an advisory lock.</param>
@@ -44,6 +47,9 @@ internal readonly record struct WantedLock(LockName Name, LockMode Mode)
     public bool IsOfWriter => this is { Name.Kind: LockKind.Table, Mode: LockMode.RowExclusive };
 
     public bool StopsWriters => Name.Kind == LockKind.Table && Mode.Excludes(LockMode.RowExclusive);
+
+    /// <summary>The write intent of the row that this lock is on.</summary>
+    public WantedLock WriteIntent(LockMode mode) => this with { Name = Name with { Kind = LockKind.WriteIntent }, Mode = mode };
 
     public static WantedLock OfCredit(DatabaseName database, LockMode mode) => new(new(database, "", LockKind.Credit, 0), mode);
 

@@ -1,0 +1,140 @@
+using Harper.Core.Agreement;
+using Harper.Core.Identity;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>
+/// Takes the locks that the runs of one writing statement require, and waits for the writers of conflicting rows (ADR 36). It throws a
+/// <see cref="RestartException"/> when a run turns out to be outdated.
+/// </summary>
+internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation)
+{
+    /// <summary>Up to so many contended locks are awaited one by one, since each wait may show that the rest is not needed.</summary>
+    private const int MaxSteps = 16;
+
+    /// <summary>After so many releases a statement keeps all its locks, so that it is sure to make progress.</summary>
+    private const int MaxReleases = 8;
+
+    /// <summary>The locks in the transaction's batches from <see cref="_firstBatch"/> to <see cref="_endBatch"/>.</summary>
+    private readonly HashSet<WantedLock> _taken = [];
+
+    /// <summary>Each conflict is awaited once, or a row that is updated all the time would starve the statement.</summary>
+    private readonly HashSet<WantedLock> _awaited = [];
+    private int _firstBatch, _endBatch, _releases;
+
+    /// <summary>The statement also takes locks explicitly, and those may coincide with the locks of its writes.</summary>
+    public bool KeepsAll { get; init; }
+
+    /// <summary>The statement has an ON CONFLICT clause.</summary>
+    public bool IsUpsert { get; init; }
+
+    /// <summary>Whether the leader has answered, so that this node has all commits from before the statement.</summary>
+    public bool HasCaughtUp { get; private set; }
+
+    /// <summary>Takes locks that are released again if the statement turns out not to need them.</summary>
+    /// <returns>False if all were held already.</returns>
+    public async Task<bool> TakeAsync(DatabaseName database, IEnumerable<WantedLock> wanted) =>
+        await TakeAsync(database, wanted, LockWait.Wait, mayUseCredit: false).ConfigureAwait(false) == LockOutcome.Granted;
+
+    public async Task AcquireAsync(WriteDependencies run)
+    {
+        var required = run.Locks;
+        var wanted = required.Held.SelectMany(one => one.Locks).ToList();
+        ReleaseUnwanted(wanted);
+        var wait = required.Held.Count <= MaxSteps ? LockWait.Refuse : LockWait.Wait;
+        var outcome = await TakeAsync(required.Database, wanted, wait, mayUseCredit: true).ConfigureAwait(false);
+        if (outcome == LockOutcome.Busy) await TakeOneByOneAsync(run).ConfigureAwait(false);
+        else if (outcome == LockOutcome.Granted) Validate(run);
+        run.RefuseConcurrentUpdates(required.Held);
+
+        var conflicts = NotAwaited(required.Conflicts);
+        if (await AreFreeAsync(run, conflicts).ConfigureAwait(false)) return;
+        await CatchUpAsync(run).ConfigureAwait(false);
+        var depth = locks.Depth;
+        await locks.TakeAsync(required.Database, conflicts, cancellation).ConfigureAwait(false);
+        locks.ReleaseTo(depth);
+        _awaited.UnionWith(conflicts);
+        Validate(run);
+    }
+
+    /// <summary>
+    /// Whether an autocommit statement can go on without locks. The leader checks the locks of its writes, but never sees the rows that
+    /// ON CONFLICT has left unchanged.
+    /// </summary>
+    public Task<bool> MaySkipAsync(WriteDependencies run)
+    {
+        var held = run.Locks.Held;
+        var unchanged = NotAwaited(run.Locks.Conflicts.Concat(held.Where(one => one is { Purpose: LockPurpose.Conflict, IsModified: false })));
+        if (unchanged is not []) unchanged.AddRange(NotAwaited(held.Where(one => one.Wanted.Name.Kind == LockKind.Table)));
+        return AreFreeAsync(run, unchanged);
+    }
+
+    private List<WantedLock> NotAwaited(IEnumerable<RequiredLock> conflicts) =>
+        [.. conflicts.Select(one => one.Wanted).Where(one => !_awaited.Contains(one) && !locks.Has(one))];
+
+    private async Task<bool> AreFreeAsync(WriteDependencies run, List<WantedLock> wanted)
+    {
+        if (wanted is []) return true;
+        if (!await locks.AreFreeAsync(run.Locks.Database, wanted, cancellation).ConfigureAwait(false)) return false;
+        HasCaughtUp = true;
+        _awaited.UnionWith(wanted);
+        Validate(run);
+        return true;
+    }
+
+    private async Task TakeOneByOneAsync(WriteDependencies run)
+    {
+        await CatchUpAsync(run).ConfigureAwait(false);
+        foreach (var required in run.Locks.Held)
+        {
+            if (required.Purpose != LockPurpose.Action) run.RefuseConcurrentUpdates([required]);
+            var hasAsked = await TakeAsync(run.Locks.Database, required.Locks).ConfigureAwait(false);
+            run.RefuseConcurrentUpdates([required], hasAsked);
+            if (hasAsked) Validate(run);
+        }
+    }
+
+    /// <summary>A run on a lagging replica must not wait for a lock that it only seems to need.</summary>
+    private async Task CatchUpAsync(WriteDependencies run)
+    {
+        if (HasCaughtUp) return;
+        await locks.CatchUpAsync(run.Locks.Database, cancellation).ConfigureAwait(false);
+        HasCaughtUp = true;
+        Validate(run);
+    }
+
+    /// <summary>If a run can neither restart nor has relied on a conflict, the commit reports any violation.</summary>
+    private void Validate(WriteDependencies run)
+    {
+        if (!run.IsOutdated(cancellation)) return;
+        if (run.CanRestart) throw new RestartException(RestartReason.RowChanged);
+        if (IsUpsert || run.Locks.Conflicts is not []) throw PgIsolation.ConcurrentUpdate();
+    }
+
+    private async Task<LockOutcome> TakeAsync(DatabaseName database, IEnumerable<WantedLock> wanted, LockWait wait, bool mayUseCredit)
+    {
+        if (locks.Depth != _endBatch)
+        {
+            _taken.Clear();
+            _firstBatch = _endBatch = locks.Depth;
+        }
+
+        var missing = wanted.Where(one => !locks.Has(one)).ToList();
+        var outcome = await locks.TakeAsync(database, missing, wait, mayUseCredit, cancellation).ConfigureAwait(false);
+        if (outcome != LockOutcome.Busy) _taken.UnionWith(missing);
+        _endBatch = locks.Depth;
+        HasCaughtUp |= outcome == LockOutcome.Granted;
+        return outcome;
+    }
+
+    /// <summary>Gives up the locks of earlier runs if this one needs others. The next request takes the wanted ones back in the same step.</summary>
+    private void ReleaseUnwanted(List<WantedLock> wanted)
+    {
+        if (KeepsAll || _taken.Count == 0 || locks.Depth != _endBatch || _releases == MaxReleases) return;
+        wanted.InsertRange(0, _taken.Where(one => one.Name.Kind == LockKind.Table));
+        if (_taken.IsSubsetOf(wanted)) return;
+        locks.ReleaseTo(_endBatch = _firstBatch);
+        _taken.Clear();
+        _releases++;
+    }
+}

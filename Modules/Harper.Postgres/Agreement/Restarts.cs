@@ -1,0 +1,75 @@
+using Harper.Core.Operations;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>Why a statement or a commit runs again, without the client noticing.</summary>
+internal enum RestartReason
+{
+    /// <summary>Something that it read was changed before it got its locks.</summary>
+    RowChanged,
+
+    /// <summary>It ran on a replica that may have lagged, and that has caught up since.</summary>
+    StaleRead,
+
+    /// <summary>It waited so long for a lock that its reads need a new deadline.</summary>
+    LongWait,
+
+    /// <summary>It tried to commit without locks, and another transaction holds one of them.</summary>
+    LockBusy,
+
+    /// <summary>The commit found that a row had changed.</summary>
+    CommitConflict,
+
+    /// <summary>The commit found a duplicate. Another run takes the ON CONFLICT path, or reports the duplicate with its details.</summary>
+    DuplicateKey,
+}
+
+internal sealed class RestartException(RestartReason reason) : Exception
+{
+    public RestartReason Reason => reason;
+}
+
+/// <summary>The retry loop of statements and commits.</summary>
+internal static class Restarts
+{
+    /// <summary>Runs keep their locks, so only a flood of new rows causes so many.</summary>
+    private const int MaxRestarts = 1000;
+
+    private const int MaxDuplicates = 5, LongestPauseMs = 100;
+
+    /// <param name="attempt">Gets the reason for the restart, or null the first time. A failed attempt must leave nothing but locks.</param>
+    public static async Task<T> RunAsync<T>(
+        PgParts parts, PgTransaction transaction, Func<RestartReason?, Task<T>> attempt, CancellationToken cancellation)
+    {
+        var (began, waitedBefore) = (parts.Sql.Time.GetTimestamp(), transaction.Locks.TimeWaited);
+        var (restarts, duplicates, pauseMs) = (0, 0, 1);
+        RestartReason? reason = null;
+        while (true)
+        {
+            try
+            {
+                return await attempt(reason).ConfigureAwait(false);
+            }
+            catch (RestartException restart)
+            {
+                reason = ++restarts < MaxRestarts ? restart.Reason : throw PgTransaction.Overtaken();
+                continue;
+            }
+            catch (OperationError error) when (error.Status == 412)
+            {
+                reason = RestartReason.CommitConflict;
+            }
+            catch (OperationError error)
+                when (error.Status == 409 && PgError.StateOf(error) == "23505" && transaction.CanReplay && ++duplicates < MaxDuplicates)
+            {
+                reason = RestartReason.DuplicateKey;
+            }
+
+            var waited = transaction.Locks.TimeWaited - waitedBefore;
+            if (parts.Sql.Time.GetElapsedTime(began) - waited > parts.Sql.Operations.ReadDeadline) throw PgTransaction.Overtaken();
+            pauseMs = Math.Min(2 * pauseMs, LongestPauseMs);
+            await Task.Delay(Random.Shared.Next(pauseMs), cancellation).ConfigureAwait(false);
+        }
+    }
+}

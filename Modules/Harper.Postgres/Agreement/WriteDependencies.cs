@@ -1,0 +1,138 @@
+using Harper.Actors.Data;
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Agreement;
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>
+/// What one run of a write depends on. A statement runs before it locks, so this tells afterwards whether a concurrent transaction has
+/// changed any of it.
+/// </summary>
+internal sealed class WriteDependencies : IDisposable
+{
+    private readonly PgContext _context;
+    private readonly SqlHost _host;
+    private readonly DatabaseSchema? _schema;
+
+    /// <summary>The rows as the constraint checks have read them.</summary>
+    private readonly SessionRows _checked;
+
+    /// <param name="isDeclared">SQL has declared the table, so its constraint checks can read past the transaction's snapshot.</param>
+    /// <param name="schema">The schema that the statement was planned with, if it has a plan.</param>
+    public WriteDependencies(DatabaseName database, PgContext context, bool isDeclared, DatabaseSchema? schema = null)
+    {
+        (_context, _host, _schema) = (context, (SqlHost)context.Host, schema);
+        Locks = new RequiredLocks(database);
+        Snapshot = RowsOf(_host.Session);
+        Latest = HasTransactionSnapshot && isDeclared && context.Pending.Schema is null ? OpenLatest() : null;
+        _checked = Latest is null ? Snapshot : RowsOf(Latest);
+    }
+
+    public RequiredLocks Locks { get; }
+
+    /// <summary>The rows as the statement's queries read them.</summary>
+    public SessionRows Snapshot { get; }
+
+    /// <summary>Above READ COMMITTED, constraints are checked against the latest rows, as in PostgreSQL. This session reads those.</summary>
+    public DataSession? Latest { get; }
+
+    /// <summary>Whether another run would see newer rows.</summary>
+    public bool CanRestart => !HasTransactionSnapshot || Latest is not null;
+
+    private bool HasTransactionSnapshot => _host.Session.Snapshot is not null;
+
+    /// <summary>Whether an error depends on other rows, so that it counts only after their writers have been waited for.</summary>
+    public static bool IsConflict(OperationError error) => error.Sql is { State: Breaches.NotUnique or Breaches.NoReference or "40001" };
+
+    /// <summary>Whether the run could have another outcome now.</summary>
+    public bool IsOutdated(CancellationToken cancellation)
+    {
+        // The wait for locks does not count towards the deadline of reads.
+        _host.Begin(cancellation);
+        _host.Session.RenewDeadline();
+        if (CanRestart && HasNewSchema()) return true;
+        var tables = Locks.Held.Select(one => one.Table).Concat(Locks.Lookups.Select(one => one.Table));
+        var changed = tables.DistinctBy(table => table.Name).Where(_checked.HasChanged).ToDictionary(table => table.Name);
+        if (changed.Count == 0) return false;
+
+        using var session = OpenLatest();
+        var now = RowsOf(session);
+        now.Pending = PendingRows.None;
+        if (changed.Values.Any(table => IsRewritten(now, table))) return true;
+        foreach (var (wanted, table, purpose, _) in Locks.Held.Concat(Locks.Conflicts))
+        {
+            if (purpose == LockPurpose.TableOrValue || !changed.ContainsKey(table.Name)) continue;
+            if (purpose == LockPurpose.Parent ? HasLostKey(_checked, now, table, wanted.Key) : _checked.Differs(now, table, wanted.Key)) return true;
+        }
+
+        return Locks.Lookups.Exists(lookup =>
+            changed.ContainsKey(lookup.Table.Name) && lookup.Find(now).Any(key => _checked.Differs(now, lookup.Table, key)));
+    }
+
+    /// <summary>Above READ COMMITTED, fails with 40001 if one of these rows has changed since the transaction's snapshot.</summary>
+    /// <param name="hasWaited">Their locks were contended. A child that its last holder has deleted then counts too.</param>
+    public void RefuseConcurrentUpdates(IEnumerable<RequiredLock> locks, bool hasWaited = false)
+    {
+        if (!HasTransactionSnapshot) return;
+        using var session = OpenLatest();
+        var now = RowsOf(session);
+        foreach (var (wanted, table, purpose, _) in locks.Where(one => one.Purpose != LockPurpose.TableOrValue && Snapshot.HasChanged(one.Table)))
+        {
+            var key = wanted.Key;
+            var isConcurrent = IsRewritten(Snapshot, table) || IsRewritten(now, table) || purpose switch
+            {
+                LockPurpose.Change => IsUpdated(Snapshot, now, table, key),
+                LockPurpose.Parent => HasLostKey(Snapshot, now, table, key),
+                LockPurpose.Action => IsUpdated(now, Snapshot, table, key) || (hasWaited && IsUpdated(_checked, now, table, key)),
+                LockPurpose.Child => hasWaited && HasLostKey(_checked, now, table, key),
+                _ => false,
+            };
+            if (isConcurrent) throw PgIsolation.ConcurrentUpdate();
+        }
+    }
+
+    public bool AreDeleted(IEnumerable<RequiredLock> locks)
+    {
+        using var session = OpenLatest();
+        var now = RowsOf(session);
+        return locks.All(one => now.Committed(one.Table, one.Wanted.Key) is null);
+    }
+
+    public void Dispose() => Latest?.Dispose();
+
+    private static bool IsRewritten(SessionRows rows, TableDefinition table) => rows.Table(table.Name.Value)?.Id != table.Id;
+
+    /// <summary>Whether a row that exists in one snapshot has another version, or none, in the other.</summary>
+    private static bool IsUpdated(SessionRows one, SessionRows other, TableDefinition table, RecordKey key) =>
+        one.Differs(other, table, key) && one.Committed(table, key) is not null;
+
+    /// <summary>Whether a row has had a change that FOR KEY SHARE would have prevented.</summary>
+    private static bool HasLostKey(SessionRows then, SessionRows now, TableDefinition table, RecordKey key)
+    {
+        if (!then.Differs(now, table, key) || then.Committed(table, key) is not { } before) return false;
+        if (now.Committed(table, key) is not { } after || then.IsReplaced(now, table, key)) return true;
+        return table.Declaration is not null && new TableConstraints(table, then).ChangesKey(before, after);
+    }
+
+    private bool HasNewSchema()
+    {
+        if (_context.Pending.Schema is not null) return false;
+        var used = HasTransactionSnapshot ? _checked.Schema : _schema ?? _checked.Schema;
+        return !ReferenceEquals(used, _host.Session.Access.Databases.Find(Locks.Database)?.Engine.Catalog.Schema);
+    }
+
+    private SessionRows RowsOf(DataSession session) => new(Locks.Database, _context, session, sequences: null, mostWrites: 0);
+
+    private DataSession OpenLatest()
+    {
+        var session = _host.Session.Beside();
+        session.PendingSchema = _context.Pending.Schema;
+        return session;
+    }
+}
