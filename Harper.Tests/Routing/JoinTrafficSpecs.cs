@@ -53,6 +53,15 @@ public sealed class JoinTrafficSpecs(JoinTrafficSpecs.Trade trade) : IClassFixtu
     }
 
     [Fact]
+    public async Task A_plan_should_not_name_the_replicas_for_groups_that_were_too_large_to_use()
+    {
+        const string sql = "SELECT DISTINCT kind FROM line";
+        await UntilPlanAsync(sql, "grouped on the replicas");
+        var (plan, _) = await Sql.CountingHost.AnswerAsync(Cluster[0].Data, new Caller("admin", SuperUser: true), $"EXPLAIN ANALYZE {sql}", stepBytes: 1000);
+        Assert.Contains("sent by the replicas", plan, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_sub_select_for_hundreds_of_rows_should_ask_for_them_in_one_batch()
     {
         var answer = await WithinAsync(

@@ -26,7 +26,7 @@ internal sealed class CountingHost(ISqlHost inner) : ISqlHost
 
     public DateTimeOffset Now => inner.Now;
 
-    public long StepBytes => inner.StepBytes;
+    public long StepBytes { get; init; } = inner.StepBytes;
 
     public MemoryLease Memory => inner.Memory;
 
@@ -35,8 +35,8 @@ internal sealed class CountingHost(ISqlHost inner) : ISqlHost
     public static Task<(string Answer, long Searches)> SearchesAsync(SqlNode node, string sql) => RunAsync(node, sql, host => host._searches);
 
     /// <summary>Gives the whole answer in place of its first value.</summary>
-    public static Task<(string Answer, long Records)> AnswerAsync(DataAccess data, Caller caller, string sql) =>
-        AnswerAsync(data, caller, sql, Path.GetTempPath(), host => host._records);
+    public static Task<(string Answer, long Records)> AnswerAsync(DataAccess data, Caller caller, string sql, long? stepBytes = null) =>
+        AnswerAsync(data, caller, sql, Path.GetTempPath(), host => host._records, stepBytes);
 
     private static async Task<(string, long)> RunAsync(SqlNode node, string sql, Func<CountingHost, long> count)
     {
@@ -45,10 +45,11 @@ internal sealed class CountingHost(ISqlHost inner) : ISqlHost
         return (JsonElement.Parse(answer)[0].EnumerateObject().First().Value.ToString(), counted);
     }
 
-    private static async Task<(string, long)> AnswerAsync(DataAccess data, Caller caller, string sql, string scratch, Func<CountingHost, long> count)
+    private static async Task<(string, long)> AnswerAsync(
+        DataAccess data, Caller caller, string sql, string scratch, Func<CountingHost, long> count, long? stepBytes = null)
     {
         using var host = new SqlHost(data.Open(caller), new SqlSettings(data.Settings, scratch, new PlaneShapes(), TimeProvider.System));
-        var (counting, answer) = (new CountingHost(host), new ArrayBufferWriter<byte>());
+        var (counting, answer) = (new CountingHost(host) { StepBytes = stepBytes ?? host.StepBytes }, new ArrayBufferWriter<byte>());
         var statement = SqlStatement.Parse(OperationFields.ParseObject(JsonSerializer.SerializeToUtf8Bytes(new { sql })), data.Memory);
         await using (var json = new Utf8JsonWriter(answer)) await statement.Read(counting)(json, () => ValueTask.CompletedTask);
         return (System.Text.Encoding.UTF8.GetString(answer.WrittenSpan), count(counting));

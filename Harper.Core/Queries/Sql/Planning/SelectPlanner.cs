@@ -44,7 +44,7 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
             KeySlots = keySlots,
             IsSortedByFirst = joined?.IsSortedByFirst ?? false,
             SortsEarly = run.TakesLocks && select is { AfterJoins: not null, IsGrouped: false, Distinct: false, HasWindows: false } && tables.Length > 0
-                && order.TrueForAll(term => IsOfColumns(term.Value)),
+                && order.TrueForAll(term => Formulas.IsOfOneRow(term.Value)),
             AfterJoins = select.AfterJoins,
             Leading = select is { Ranked: { } ranked, IsGrouped: false } ? Windows.LeadingRows.Of(ranked, _ofRows) : null,
             AfterGroups = afterGroups,
@@ -60,9 +60,6 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
         return new SelectPlan(joins.Alone, joins.Filter, Groups: null, Names: [], values, Distinct: false, Sort: [], Offset: 0, select.Limit, _binder.Width)
         { AfterJoins = select.AfterJoins };
     }
-
-    /// <summary>Such a term may be computed before the conditions with sub-selects. A dialect reads some columns through a function.</summary>
-    private static bool IsOfColumns(Expression term) => Formulas.IsOfOneRow(term) && (term is Call { Arguments: [Field] } || Alternatives.NeverFails(term));
 
     private static Expression WithoutAggregates(Expression value) =>
         value.Replace(part => part is Call call && Aggregates.Is(call) ? new Literal(part.At, null) : null);

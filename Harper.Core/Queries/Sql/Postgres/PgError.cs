@@ -35,6 +35,9 @@ internal static class PgError
 
     public static OperationError TooComplex(string limit) => Of("54001", $"the statement is too complex: {limit}");
 
+    /// <summary>Whether a value has caused the error, as in a division by zero or a failed cast.</summary>
+    public static bool IsDataException(OperationError error) => error.Sql is { State: ['2', '2', ..] };
+
     /// <summary>The SQLSTATE of any error. Most of those that all APIs share have only a status and words.</summary>
     public static string StateOf(OperationError error) => error.Sql?.State ?? error.Status switch
     {

@@ -35,9 +35,10 @@ internal sealed record HoldersWork(Field[] Keys, AggregatePlan[] Parts)
     {
         var tallying = ShareTally.OfAsync(table, sieves, reading => StatementPart.OfWork(reading, this));
         yield return tallying;
-        table.Run.Notes?.Of(table).IsOfHolders = tallying.Result is not null;
-        var rows = tallying.Result is var (groups, _) && groups.Bytes <= table.Run.Host.StepBytes
-            ? groups.Rows(row, [.. Parts.Select(each => each.Slot)], StateOf, table.Run) : OneByOne(records(), row);
+        var groups = tallying.Result?.Groups;
+        if (groups?.Bytes > table.Run.Host.StepBytes) groups = null;
+        table.Run.Notes?.Of(table).IsOfHolders = groups is not null;
+        var rows = groups?.Rows(row, [.. Parts.Select(each => each.Slot)], StateOf, table.Run) ?? OneByOne(records(), row);
         foreach (var wait in rows) yield return wait;
     }
 

@@ -168,7 +168,13 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
             }
 
             row.CopyTo(next, 0);
-            for (var term = 0; term < terms.Length; term++) next[row.Length + term] = terms[term].Of(row);
+            if (!TryEvaluate(terms, row, next.AsSpan(row.Length)))
+            {
+                // The row skips the sort. Either a later condition drops it, or the projection raises the same error.
+                row.CopyTo(sorted, 0);
+                yield return null;
+                continue;
+            }
             if (plan.IsSortedByFirst && CellOrder.Compare(next[row.Length], tie) != 0)
             {
                 foreach (var each in sorter.InOrder(sorted)) yield return each;
@@ -179,6 +185,19 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
         }
 
         foreach (var each in sorter.InOrder(sorted)) yield return each;
+    }
+
+    private static bool TryEvaluate(CellFormula[] formulas, Cell[] row, Span<Cell> results)
+    {
+        try
+        {
+            for (var index = 0; index < formulas.Length; index++) results[index] = formulas[index].Of(row);
+            return true;
+        }
+        catch (Operations.OperationError error) when (Postgres.PgError.IsDataException(error))
+        {
+            return false;
+        }
     }
 
     private IEnumerable<Task?> Counted(TablePlan table, GroupPlan counts, Cell[] row)
