@@ -30,6 +30,10 @@ public sealed class EverydaySqlSpecs(ShopFixture shop) : IClassFixture<ShopFixtu
     [InlineData("SELECT id FROM (SELECT id, DATE(at) AS day FROM sale) t WHERE day = '2024-02-01'", "3")]
     [InlineData("WITH sale AS (SELECT * FROM sale WHERE paid), big AS (SELECT * FROM sale WHERE total > 5) SELECT COUNT(*) FROM big, data.sale s", "10")]
     [InlineData("WITH r AS (SELECT RANDOM() AS n) SELECT a.n = b.n FROM r a, r b", "true")]
+    [InlineData("SELECT FLOOR(RANDOM() * 4) AS k FROM GENERATE_SERIES(1, 200) g GROUP BY k ORDER BY k", "0;1;2;3")]
+    [InlineData("SELECT COUNT(CASE FLOOR(RANDOM() * 2) WHEN 0 THEN 1 WHEN 1 THEN 1 END) FROM GENERATE_SERIES(1, 200) g", "200")]
+    [InlineData("SELECT MAX(r) < 0.5 FROM (SELECT RANDOM() AS r FROM GENERATE_SERIES(1, 200) g WHERE r < 0.5) t", "true")]
+    [InlineData("SELECT COUNT(DISTINCT (SELECT RANDOM() + b.id)) FROM buyer b, sale s", "15")]
     [InlineData("SELECT (WITH own AS (SELECT * FROM sale WHERE buyer = b.id) SELECT (SELECT COUNT(*) FROM own)) FROM buyer b", "3;1;0")]
     [InlineData(
         "WITH RECURSIVE up AS (SELECT id, name AS path FROM staff WHERE boss IS NULL UNION ALL (SELECT s.id, path || '/' || name FROM staff s JOIN up ON"

@@ -42,6 +42,9 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
     /// <summary>Computing a row may take a lock, so no step reads computed rows ahead of their reader.</summary>
     public bool TakesLocks { get; set; }
 
+    /// <summary>The results of volatile calls for the row that is being evaluated, if any could be needed twice.</summary>
+    public Nesting.VolatileResults? VolatileResults { get; set; }
+
     public long Held => _held;
 
     public Planning.TableSizes Sizes => field ??= new Planning.TableSizes(this);

@@ -14,7 +14,7 @@ internal readonly struct CellFormulas(Formulas formulas)
 
     /// <summary>The general formula of an aggregate takes a slot, so it must not be made twice.</summary>
     public CellFormula Of(Expression whole, Formula general) => whole is Field field ? new CellFormula.Slot(field.Slot)
-        : (whole.Parts().All(IsPlain) ? Unboxed(whole) : null) ?? Boxing(whole, general);
+        : (whole.Parts().All(part => IsPlain(part) && !Formulas.IsVolatile(part)) ? Unboxed(whole) : null) ?? Boxing(whole, general);
 
     /// <summary>The slots that an expression reads.</summary>
     public static IEnumerable<int> SlotsOf(Expression whole) => whole.Parts()
@@ -24,7 +24,7 @@ internal readonly struct CellFormulas(Formulas formulas)
 
     /// <summary>The part gives the same for the same slots, during the whole statement.</summary>
     private static bool IsSteady(Expression part) =>
-        part is not Call call || (call.Detail is null or SlotValue or SubSelect && !Formulas.IsRandom(call) && call.Name != KindFunctions.Part);
+        part is not Call call || (call.Detail is null or SlotValue or SubSelect && !Formulas.IsVolatile(call) && call.Name != KindFunctions.Part);
 
     private CellFormula Boxing(Expression whole, Formula general)
     {

@@ -17,7 +17,8 @@ internal static class NumberFunctions
         new("POWER POW", 2, 2, (values, _) => Number(values[0]) is { } number && Number(values[1]) is { } power ? Of(Math.Pow(number, power)) : null),
         new("ABS", 1, 1, (values, _) => Multiply(values[0], Number(values[0]) < 0 ? -1d : 1d)),
         new("ROUND", 1, 2, (values, _) => Round(values[0], values is [_, var digits] ? digits : 0d)),
-        new("RANDOM", 0, 1, (values, run) => values is [var below] ? Of(Math.Floor(run.Host.NextRandom() * (Number(below) ?? double.NaN))) : run.Host.NextRandom()),
+        new("RANDOM", 0, 1, (values, run) =>
+            values is [var below] ? Of(Math.Floor(run.Host.NextRandom() * (Number(below) ?? double.NaN))) : run.Host.NextRandom()) { IsVolatile = true },
         ToWhole("CEIL CEILING", Math.Ceiling), ToWhole("FLOOR", Math.Floor), OfOne("SQRT", Math.Sqrt), OfOne("EXP", Math.Exp), OfOne("LN LOG", Math.Log), OfOne("LOG10", Math.Log10),
     ];
 

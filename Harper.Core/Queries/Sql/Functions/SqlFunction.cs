@@ -19,6 +19,9 @@ internal sealed record SqlFunction(string Names, int Least, int Most, Func<objec
     /// <summary>No value makes it fail. The planner knows that of the functions of the engine by their names.</summary>
     public bool NeverFails { get; init; }
 
+    /// <summary>Each call may give another result or have a side effect, so it is never folded, cached or moved.</summary>
+    public bool IsVolatile { get; init; }
+
     /// <summary>Lets a condition on one column be tested in blocks; null: only <see cref="Apply"/> can tell.</summary>
     public Cells.AcceptedValues? Accepts { get; init; }
 

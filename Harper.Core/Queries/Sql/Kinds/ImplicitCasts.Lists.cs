@@ -68,7 +68,7 @@ internal sealed partial class ImplicitCasts
             { Name: "IN", Arguments: [var first, .. var items] } when ComparedSide.IsConstant(first) => Each(first, "=", items),
             { Name: "BETWEEN", Arguments: [var first, var low, var high] } when ComparedSide.IsConstant(first) =>
                 [Of(">=", first, low), Of("<=", first, high)],
-            { Name: AnyElement, Arguments: [var first, var list, Literal { Value: string sign }] } when !JoinConditions.IsRandom(first) =>
+            { Name: AnyElement, Arguments: [var first, var list, Literal { Value: string sign }] } when !JoinConditions.IsVolatile(first) =>
                 sign == "=" ? [Of("IN", [first, .. ItemsOf(list, first)])] : Each(first, sign, ItemsOf(list, first)),
             _ => [],
         };

@@ -13,21 +13,23 @@ internal sealed class ComputedSlots(ColumnBinder binder, int ahead)
     public bool IsEmpty => _conditions.Count == 0 && _values.Count == 0;
 
     /// <summary>The slots that it reads, or has handed out as they are.</summary>
-    public IEnumerable<int> Inputs => _conditions.Concat(_values.Select(computed => computed.Value)).Concat(_fields).SelectMany(Cells.CellFormulas.SlotsOf);
+    public IEnumerable<int> Inputs => Expressions.Concat(_fields).SelectMany(Cells.CellFormulas.SlotsOf);
+
+    private IEnumerable<Expression> Expressions => _conditions.Concat(_values.Select(computed => computed.Value));
 
     public void Require(Expression condition) => _conditions.Add(condition);
 
-    /// <summary>Takes over those parts of a condition that need a sub-select for each row, and returns the others.</summary>
+    /// <summary>Takes over those parts of a condition that are volatile or need a sub-select for each row, and returns the others.</summary>
     public Expression? Take(Expression? condition)
     {
-        if (condition is null || !SubSelect.IsNeededFor(condition)) return condition;
-        var parts = Conditions.Split(condition).ToLookup(SubSelect.IsNeededFor);
+        if (condition is null || !IsNeededFor(condition)) return condition;
+        var parts = Conditions.Split(condition).ToLookup(IsNeededFor);
         _conditions.AddRange(parts[true]);
         return Conditions.All(parts[false]);
     }
 
-    /// <summary>The value itself, or its slot if it needs a sub-select for each row.</summary>
-    public Expression Lift(Expression value) => SubSelect.IsNeededFor(value) ? new SlotValue(SlotOf(value)).For(value) : value;
+    /// <summary>The value itself, or its slot if it is volatile or needs a sub-select for each row.</summary>
+    public Expression Lift(Expression value) => IsNeededFor(value) ? new SlotValue(SlotOf(value)).For(value) : value;
 
     public int SlotOf(Expression value)
     {
@@ -38,7 +40,7 @@ internal sealed class ComputedSlots(ColumnBinder binder, int ahead)
         }
 
         binder.Scope.Run.Host.CheckDeadline();
-        if (_values.Find(known => known.Value.IsSameAs(value)) is (not null, var slot) && !value.Parts().Any(Formulas.IsRandom)) return slot;
+        if (_values.Find(known => known.Value.IsSameAs(value)) is (not null, var slot) && !value.Parts().Any(Formulas.IsVolatile)) return slot;
         _values.Add((value, binder.NewSlot()));
         return _values[^1].Slot;
     }
@@ -48,20 +50,27 @@ internal sealed class ComputedSlots(ColumnBinder binder, int ahead)
     {
         if (IsEmpty) return null;
         var (conditions, values) = (formulas.Of(_conditions), formulas.Of(_values.Select(computed => computed.Value)));
-        var waits = ahead > 0 && _conditions.Concat(_values.Select(computed => computed.Value)).Any(SubSelect.IsNeededFor);
-        return rows => ComputeAsync(waits && !binder.Scope.Run.TakesLocks ? RowsAhead.Of(rows, ahead, binder) : rows, conditions, values);
+        var waits = ahead > 0 && Expressions.Any(SubSelect.IsNeededFor);
+        Call[] volatileCalls = binder.Scope.State.VolatileCalls == 0 ? [] : [.. Expressions.SelectMany(VolatileValues.CallsIn)];
+        return rows => ComputeAsync(waits && !binder.Scope.Run.TakesLocks ? RowsAhead.Of(rows, ahead, binder) : rows, conditions, values, volatileCalls);
     }
 
-    private async IAsyncEnumerable<object?[]> ComputeAsync(IAsyncEnumerable<object?[]> rows, Formula[] conditions, Formula[] values)
+    private bool IsNeededFor(Expression value) =>
+        SubSelect.IsNeededFor(value) || (binder.Scope.State.VolatileCalls > 0 && JoinConditions.IsVolatile(value));
+
+    private async IAsyncEnumerable<object?[]> ComputeAsync(IAsyncEnumerable<object?[]> rows, Formula[] conditions, Formula[] values, Call[] volatileCalls)
     {
         var state = binder.Scope.State;
         await foreach (var row in rows.ConfigureAwait(false))
         {
+            var results = volatileCalls.Length == 0 ? null : new VolatileResults(state);
+            foreach (var call in volatileCalls) (call.Detail as SubSelect)?.Forget();
             var holds = true;
             for (var index = 0; holds && index < conditions.Length; index++)
-                holds = SqlValue.Truth(await state.EvaluateAsync(conditions[index], row).ConfigureAwait(false)) == true;
+                holds = SqlValue.Truth(await state.EvaluateAsync(conditions[index], row, results).ConfigureAwait(false)) == true;
             if (!holds) continue;
-            for (var index = 0; index < values.Length; index++) row[_values[index].Slot] = await state.EvaluateAsync(values[index], row).ConfigureAwait(false);
+            for (var index = 0; index < values.Length; index++)
+                row[_values[index].Slot] = await state.EvaluateAsync(values[index], row, results).ConfigureAwait(false);
             yield return row;
         }
     }

@@ -14,7 +14,7 @@ internal static class FromTables
     public static BoundTable[] Bind(List<TableSource> sources, SelectScope scope)
     {
         HashSet<string> names = [];
-        BoundTable[] tables = [.. sources.Select(source => Bind(source, scope))];
+        BoundTable[] tables = [.. sources.Select(source => Bind(source, scope, isOnly: sources.Count == 1))];
         if (sources.Find(source =>
             source is { Rows: null } or { Alias: not null } && !names.Add(source.Alias ?? $"{source.Database}.{source.Table}")) is { } twice)
             throw scope.Run.Text.Invalid(twice.At, $"{twice.Alias ?? twice.Table.Value} names two tables: give each an alias of its own");
@@ -41,10 +41,10 @@ internal static class FromTables
             : throw run.Text.Invalid(at, "each column needs a name of its own, which begins with no null character");
     }
 
-    private static BoundTable Bind(TableSource source, SelectScope scope)
+    private static BoundTable Bind(TableSource source, SelectScope scope, bool isOnly)
     {
         var common = source is { Rows: null, HasDatabase: false } ? scope.Common.GetValueOrDefault(source.Table.Value)?.For(source, scope) : null;
-        if ((common ?? RowsOf(source, scope)) is not { } rows)
+        if ((common ?? RowsOf(source, scope, isOnly)) is not { } rows)
         {
             scope.State.Tables.Add(new BoundTable(source, scope.Run.Host.Scope.Table(source.Database, source.Table)));
             return scope.State.Tables[^1];
@@ -53,9 +53,10 @@ internal static class FromTables
         return new BoundTable(source, DefinitionOf(source, rows.Columns)) { Rows = rows };
     }
 
-    private static RowSource? RowsOf(TableSource source, SelectScope scope)
+    private static RowSource? RowsOf(TableSource source, SelectScope scope, bool isOnly)
     {
         var (uses, inner) = (scope.Outer?.Uses, scope with { Recurring = null });
+        var volatileCalls = scope.State.VolatileCalls;
         var rows = source.Rows switch
         {
             Derived derived => SelectBinder.RowsOf(derived.Query, inner),
@@ -66,7 +67,10 @@ internal static class FromTables
             _ when source.Database.Value is "information_schema" or "INFORMATION_SCHEMA" => scope.Run.Host.Node.InformationSchema(source),
             _ => null,
         };
-        return rows is null || scope.Outer?.Uses != uses ? rows : new KeptRows(rows, scope.State);
+
+        // Each run of a subquery evaluates volatile rows again. A join may read its source twice in one run, and so keeps them.
+        var isVolatile = isOnly && scope.Outer is not null && scope.State.VolatileCalls > volatileCalls;
+        return rows is null || isVolatile || scope.Outer?.Uses != uses ? rows : new KeptRows(rows, scope.State);
     }
 
     private sealed class RenamedRows(RowSource rows, SourceColumn[] columns) : RowSource

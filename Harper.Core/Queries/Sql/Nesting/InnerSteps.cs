@@ -6,7 +6,7 @@ using Harper.Core.Sql.Windows;
 namespace Harper.Core.Sql.Nesting;
 
 /// <summary>
-/// Moves windows, and what needs a sub-select for each row, out of the clauses of a SELECT into steps. What is left can be planned as if plain.
+/// Moves windows, volatile calls and what needs a sub-select for each row out of the clauses of a SELECT into steps. The rest can be planned as if plain.
 /// </summary>
 internal static class InnerSteps
 {
@@ -16,6 +16,7 @@ internal static class InnerSteps
         var ahead = select.IsProbed || select.Limit < RowsAhead.Few ? RowsAhead.Few
             : select.Limit is null ? RowsAhead.WorthOf(binder.Scope.State.Tables) : RowsAhead.Usual;
         var (joined, grouped, shown) = (new ComputedSlots(binder, ahead), new ComputedSlots(binder, ahead), new ComputedSlots(binder, ahead));
+        select = VolatileValues.Materialize(select, joined, grouped);
         var page = new PageValues(select);
         var windows = new WindowSteps(binder, grouped);
         var where = joined.Take(select.Where);
@@ -29,8 +30,7 @@ internal static class InnerSteps
             Having = having,
             First = null,
             Ranked = select.First is Call isFirst ? RankedRows.Of(select, isFirst.Arguments[0], isFirst) : select.Ranked,
-            Items = [.. select.Items.Select((item, column) =>
-                item with { Value = PageValues.MayWait(select, item.Value) ? page.Postpone(column, item.Value) : shown.Lift(Plain(item.Value)) })],
+            Items = [.. select.Items.Select((item, column) => item with { Value = Output(item.Value, column) })],
             Order = select.Order.ConvertAll(term => term with { Value = shown.Lift(Plain(term.Value)) }),
         };
         lifted = lifted with
@@ -41,13 +41,31 @@ internal static class InnerSteps
             AfterGroups = grouped.IsEmpty && shown.IsEmpty && !select.HasWindows ? null
                 : formulas => Chain(grouped.StepOf(formulas), windows.Apply, shown.StepOf(formulas)),
         };
+        if (select.Offset > 0 && select.Items.Exists(item => VolatileValues.FollowsSort(select, item.Value))) lifted = WithOffsetLast(lifted);
         return (lifted, windows.Steps);
+
+        Expression Output(Expression value, int column)
+        {
+            if (VolatileValues.FollowsSort(select, value)) return page.Postpone(column, Plain(value).Replace(AggregateSlot));
+            var mayWait = PageValues.MayWait(select, value) && !JoinConditions.IsVolatile(value);
+            return mayWait ? page.Postpone(column, value) : shown.Lift(Plain(value));
+        }
+
+        Expression? AggregateSlot(Expression part) => part is Call call && Aggregates.Is(call) ? new SlotValue(shown.SlotOf(call)).For(call) : null;
 
         Expression Plain(Expression value) => value.Replace(InAggregate).Replace(part => part is Call call && Aggregates.Is(call) ? part : windows.Lift(part));
 
         Expression? InAggregate(Expression part) =>
             part is Call call && Aggregates.Is(call) ? call with { Arguments = Array.ConvertAll(call.Arguments, joined.Lift) } : null;
     }
+
+    /// <summary>Volatile calls also run for the rows that OFFSET skips.</summary>
+    private static BoundSelect WithOffsetLast(BoundSelect select) => select with
+    {
+        Offset = 0,
+        Limit = select.Offset + select.Limit,
+        AfterPage = rows => select.AfterPage!(rows).Where((_, index) => index >= select.Offset),
+    };
 
     private static RowStep Chain(params RowStep?[] steps) => rows => steps.Aggregate(rows, (before, step) => step?.Invoke(before) ?? before);
 }

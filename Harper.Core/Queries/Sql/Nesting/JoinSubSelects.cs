@@ -54,7 +54,7 @@ internal static class JoinSubSelects
         var items = table.Slots.Keys.Select(name => new SelectItem(
             added.Find(item => item.Name == name) is { } item ? computed.Lift(Own(item.Value)) : alone.FieldOf(source.At, 0, name), name)).ToList();
         var own = where.Where(condition => TablesOf(condition) is [var only] && only == number
-            && !condition.Parts().Any(part => Formulas.IsRandom(part) || part is Call { Detail: not null } or Field { Name: ['\0', ..] }));
+            && !condition.Parts().Any(part => Formulas.IsVolatile(part) || part is Call { Detail: not null } or Field { Name: ['\0', ..] }));
         var select = new BoundSelect(alone, items, Conditions.All(own.Select(Own))) { AfterJoins = computed.StepOf(new Formulas(run)) };
         SourceColumn[] columns = [.. items.Select(item => new SourceColumn(item.Name))];
         var rows = new SelectSource(new SelectPlanner(select with { Names = [.. items.Select(item => item.Name)] }, run).Plan(), columns, run);

@@ -59,7 +59,7 @@ internal sealed class JoinedSubSelect
     /// <param name="isNegated">For IN and ANY: a partner is each row for which the comparison is not false. Otherwise each for which it is true.</param>
     /// <param name="number">Its place among the tables of the outer SELECT.</param>
     public static JoinedSubSelect? Of(Call call, bool isNegated, int number, ColumnBinder outer) =>
-        call.Detail is SubSelect { ComparesPlainly: true, Rows: SelectSource { Select: { } inner } }
+        call.Detail is SubSelect { ComparesPlainly: true, IsVolatile: false, Rows: SelectSource { Select: { } inner } }
         && inner is { Binder.Tables.Length: > 0, JoinsUseOuter: false, HasWindows: false, Offset: 0 }
         && new JoinedSubSelect(call, inner, isNegated, number, outer) is var joined && joined.IsPossible() ? joined : null;
 
@@ -98,7 +98,7 @@ internal sealed class JoinedSubSelect
     {
         // What is computed outside has no step that could run a sub-select.
         var outside = _ties.Varying.Concat(_ties.Equal.Select(pair => pair.Outer)).Concat(Values).Concat(_call.Arguments).SelectMany(value => value.Parts());
-        if (outside.Any(part => part is Call { Detail: not (null or OuterValue) } || Formulas.IsRandom(part))) return false;
+        if (outside.Any(part => part is Call { Detail: not (null or OuterValue) } || Formulas.IsVolatile(part))) return false;
         if (_inner.Shown.SelectMany(value => value.Parts()).Any(part => part is Call { Detail: SubSelect })) return false;
         if (_ties.Equal.Count == 0 && !IsIn) return false;
         if (_inner is not { Keys: [], Having: null }) return HasOneGroup() && InnerAggregates.All(IsSmall) && ComparesNoColumn();

@@ -52,7 +52,8 @@ internal sealed class LatePlan
             .Any(value => value is not null && Formulas.HasLatePart(value));
 
     public static SelectPlan Of(BoundSelect select) =>
-        select is { Binder.SubSelects.Count: 0, HasWindows: false, UsesOuter: false } ? Plain(select) : new LatePlan(select, isChange: false).First();
+        select is { Binder.SubSelects.Count: 0, HasWindows: false, UsesOuter: false } && !VolatileValues.NeedSteps(select)
+            ? Plain(select) : new LatePlan(select, isChange: false).First();
 
     /// <summary>Plans the reading of an UPDATE or a DELETE.</summary>
     public static SelectPlan OfChange(BoundSelect select) => new LatePlan(select, isChange: true).First();

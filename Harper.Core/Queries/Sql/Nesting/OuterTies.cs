@@ -31,9 +31,9 @@ internal sealed class OuterTies
     /// <summary>A column of an equality that has an index; null: there is none.</summary>
     public Field? Searched => Equal.Select(pair => pair.Inner).OfType<Field>().FirstOrDefault(inner => TableSizes.IsIndexed(_tables[inner.Table], inner));
 
-    public static bool IsFixed(Expression value) => !OuterValues.IsIn(value) && !JoinConditions.IsRandom(value);
+    public static bool IsFixed(Expression value) => !OuterValues.IsIn(value) && !JoinConditions.IsVolatile(value);
 
-    private static bool IsOuter(Expression value) => !value.Parts().Any(part => part is Field || Formulas.IsRandom(part));
+    private static bool IsOuter(Expression value) => !value.Parts().Any(part => part is Field || Formulas.IsVolatile(part));
 
     private static IEnumerable<Expression> WithImplied(Expression condition) =>
         condition is Call { Name: "OR" } any && !IsFixed(any) ? Alternatives.Implied(any).Append(any) : [condition];

@@ -30,6 +30,9 @@ internal sealed class StatementState(SqlRun run)
     /// <summary>The sub-select whose answer a formula needed and did not have. That formula's result means nothing.</summary>
     public SubSelect? Missing { get; set; }
 
+    /// <summary>How many volatile calls have been bound so far.</summary>
+    public int VolatileCalls { get; set; }
+
     /// <summary>All stored tables that the statement reads.</summary>
     public List<BoundTable> Tables { get; } = [];
 
@@ -83,13 +86,13 @@ internal sealed class StatementState(SqlRun run)
     /// <summary>
     /// Formulas cannot wait, so one that misses an answer is computed again after that sub-select has run. A branch that is not taken runs none.
     /// </summary>
-    public async ValueTask<object?> EvaluateAsync(Formula formula, object?[] row)
+    public async ValueTask<object?> EvaluateAsync(Formula formula, object?[] row, VolatileResults? results)
     {
         while (true)
         {
             try
             {
-                var value = formula(row);
+                var value = results is null ? formula(row) : results.Evaluate(formula, row, run);
                 if (Missing is null) return value;
             }
             catch (OperationError) when (Missing is not null)

@@ -6,7 +6,7 @@ namespace Harper.Core.Sql.Nesting;
 
 /// <summary>
 /// A bound sub-select within an expression. The arguments of its call are the values that are compared with its rows, and then those that it takes from the
-/// outer row. It runs once for the same outer values, as long as its answers have room.
+/// outer row. It runs once for the same outer values, as long as its answers have room and it is not volatile.
 /// </summary>
 internal sealed class SubSelect : ILateValue
 {
@@ -28,7 +28,9 @@ internal sealed class SubSelect : ILateValue
         _state.CountParts(at, Parts);
         var checksWords = query.Kind == SubQueryKind.Any || (query.Kind != SubQueryKind.Exists && (binder.IsWrite || binder.Scope.ChecksWords));
         var inner = binder.Scope with { Outer = _outer, Recurring = null, ChecksWords = checksWords };
+        var volatileCalls = _state.VolatileCalls;
         _rows = SelectBinder.RowsOf(Bare(Query = query), inner, ignoresOrder: query.Kind != SubQueryKind.List, isProbed: query.Kind == SubQueryKind.Exists);
+        IsVolatile = _state.VolatileCalls > volatileCalls && _outer.Arguments.Count > 0;
         var wanted = Math.Max(1, _compared);
         if (query.Kind != SubQueryKind.Exists && _rows.Columns.Length != wanted)
             throw _state.Run.Text.Invalid(at, $"this SELECT must give {wanted} column{(wanted > 1 ? "s" : "")}, but gives {_rows.Columns.Length}");
@@ -45,6 +47,9 @@ internal sealed class SubSelect : ILateValue
 
     /// <summary>It takes values from the row. Otherwise it runs before its SELECT is planned.</summary>
     public bool IsForEachRow { get; }
+
+    /// <summary>It is correlated and has a volatile call, so its result holds for one outer row only.</summary>
+    public bool IsVolatile { get; }
 
     /// <summary>The outcome of <see cref="SubSelectRisks.TryAsync"/>; null: it has not run.</summary>
     public bool? HasPassedTrial { get; set; }
@@ -98,6 +103,7 @@ internal sealed class SubSelect : ILateValue
     public async ValueTask PrepareAsync()
     {
         _wanted = Formulas.Evaluate(new Formulas(_state.Run).Of(_outer.Arguments), []);
+        if (IsVolatile) Forget();
         if (!_answers.ContainsKey(_wanted)) await RunAsync().ConfigureAwait(false);
         Answer = _answers[_wanted];
     }
@@ -119,7 +125,7 @@ internal sealed class SubSelect : ILateValue
         && query.Query is { Items: [{ Value: Column { Name: null, Table: [] } all }], From: [_, ..], GroupBy: [], OrderBy: [], Having: null }
         && query.Query is { Distinct: false, DistinctOn: [] } ? query.Query with { Items = [new SelectItem(new Literal(all.At, 1d), "")] } : query.Query;
 
-    private void Forget()
+    public void Forget()
     {
         foreach (var answer in _answers.Values) answer.Clear();
         _answers.Clear();

@@ -37,7 +37,7 @@ internal static class Alternatives
             && Array.TrueForAll(call.Arguments, NeverFails));
 
     /// <summary>Whether one expression can stand for the other.</summary>
-    public static bool GiveTheSame(Expression one, Expression other) => one.IsSameAs(other) && !JoinConditions.IsRandom(one);
+    public static bool GiveTheSame(Expression one, Expression other) => one.IsSameAs(other) && !JoinConditions.IsVolatile(one);
 
     private static bool IsPlainLike(Call call) => call is { Name: "LIKE", Arguments: [_, Literal] }
         || (call.Name is CellFormulas.CasedLike or CellFormulas.CasedUnlike or CellFormulas.CaselessLike

@@ -10,6 +10,9 @@ internal sealed record BoundSelect(ColumnBinder Binder, List<SelectItem> Items, 
 
     public List<Expression> Keys { get; init; } = [];
 
+    /// <summary>The expressions of GROUP BY as other clauses name them. <see cref="Keys"/> has the form in which they are compared.</summary>
+    public List<Expression> GroupedValues { get; init; } = [];
+
     public Expression? Having { get; init; }
 
     public List<OrderTerm> Order { get; init; } = [];

@@ -186,6 +186,7 @@ internal sealed class ColumnBinder
         if (written.Detail is null && !Formulas.Knows(written))
             throw _run.Text.Invalid(written.At, WindowCall.NeedsOver(written.Name) ? $"{written.Name} needs OVER (...)"
                 : Unsupported.Function(written.Name) ?? $"there is no function {written.Name}");
+        if (Formulas.IsVolatile(written)) Scope.State.VolatileCalls++;
         var arguments = QuotedWords.Settle(written);
         if (WordFunctions.Has(written.Name) && arguments is [_, .., var words])
             arguments = [.. arguments[..^1].SelectMany(value => SourcesOf(value, visible ?? Tables.Length) ?? [value]), words];
@@ -240,7 +241,7 @@ internal sealed class ColumnBinder
     {
         var isPlain = value.Declared is { } type && other is Literal ? value.Time != TimeKind.Digits && DeclaredTypes.Fits(type, other.Kind(), null)
             : value.Kind() is TimeKind.None or TimeKind.Plain or TimeKind.Word && other.Kind() is TimeKind.None or TimeKind.Plain or TimeKind.Word;
-        return CallKinds.Settled(isPlain || JoinConditions.IsRandom(value) ? call
+        return CallKinds.Settled(isPlain || JoinConditions.IsVolatile(value) ? call
             : new Call(call.At, "CASE", [WithTypes(call with { Name = "=" }), new Literal(call.At, null), Again(value)]), _run);
     }
 

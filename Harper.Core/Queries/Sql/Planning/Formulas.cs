@@ -14,6 +14,7 @@ namespace Harper.Core.Sql.Planning;
 internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
 {
     private Dictionary<Expression, int>? _slots;
+    private int _volatileCalls;
 
     public SqlRun Run => run;
 
@@ -24,7 +25,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     public static bool IsConstant(Expression expression) => expression switch
     {
         Call { Detail: not (null or ILateValue { IsKnown: true }) } => false,
-        Call call => !IsRandom(call) && !Aggregates.Is(call) && Array.TrueForAll(call.Arguments, IsConstant),
+        Call call => !IsVolatile(call) && !Aggregates.Is(call) && Array.TrueForAll(call.Arguments, IsConstant),
         _ => expression is Literal,
     };
 
@@ -35,11 +36,16 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
         call.IsComparison || call.Name is "AND" or "OR" or "CASE" or "IF" or "IIF" or TimeSpellings.Apart || Aggregates.Has(call.Name)
         || (call.Function ?? SqlFunction.Find(call.Name)) is not null;
 
-    public static bool IsRandom(Expression expression) => expression is Call { Name: "RANDOM" };
+    public static bool IsVolatile(Expression expression) => expression switch
+    {
+        Call { Detail: SubSelect subquery } => subquery is { IsVolatile: true, IsForEachRow: true },
+        Call call => (call.Function ?? SqlFunction.Find(call.Name)) is { IsVolatile: true },
+        _ => false,
+    };
 
     /// <summary>Whether a value follows from one row and the outer values alone, and is the same each time that it is computed.</summary>
     public static bool IsOfOneRow(Expression value) =>
-        value.Parts().All(part => part is not Call call || (call.Detail is null or OuterValue && !Aggregates.Is(call) && !IsRandom(call)));
+        value.Parts().All(part => part is not Call call || (call.Detail is null or OuterValue && !Aggregates.Is(call) && !IsVolatile(call)));
 
     public static object?[] Evaluate(Formula[] formulas, object?[] row)
     {
@@ -67,12 +73,20 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     {
         Literal literal => Always(literal.Value),
         Field field => Slot(field.Slot),
-        _ => OfCall((Call)expression),
+        _ => WithSharedResults((Call)expression),
     };
 
     private static Formula Always(object? value) => _ => value;
 
     public static Formula Slot(int slot) => row => row[slot];
+
+    /// <summary>Two volatile calls in one expression may be copies of one call, such as the subject of a CASE.</summary>
+    private Formula WithSharedResults(Call call)
+    {
+        var before = _volatileCalls;
+        var formula = OfCall(call);
+        return _volatileCalls - before > 1 ? VolatileResults.Scoped(formula, run) : formula;
+    }
 
     private Formula OfCall(Call call)
     {
@@ -179,6 +193,11 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     {
         var function = call.Function ?? SqlFunction.Find(call.Name) ?? throw run.Text.Invalid(call.At, $"{call.Name} takes 1 argument");
         if (arguments.Length < function.Least || arguments.Length > function.Most) throw run.Text.Invalid(call.At, $"{call.Name} takes {function.Arity}");
+        if (function.IsVolatile)
+        {
+            _volatileCalls++;
+            function = VolatileResults.OncePerRow(function, call);
+        }
         return row =>
         {
             var values = Evaluate(arguments, row);

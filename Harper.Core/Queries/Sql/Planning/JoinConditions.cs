@@ -10,7 +10,7 @@ internal sealed record JoinCondition(Expression Value, ulong Tables, int? Owner)
 {
     /// <summary>Both ways to read an equality, as the value of earlier tables and that of the joined one.</summary>
     public (Expression Left, ulong LeftTables, Expression Right, ulong RightTables)[] Sides { get; } =
-        Value is Call { Name: "=", Arguments: [var one, var other] } && !JoinConditions.IsRandom(Value)
+        Value is Call { Name: "=", Arguments: [var one, var other] } && !JoinConditions.IsVolatile(Value)
         && (JoinConditions.TablesOf(one), JoinConditions.TablesOf(other)) is (not 0 and var first, not 0 and var second)
             ? [(one, first, other, second), (other, second, one, first)] : [];
 }
@@ -33,8 +33,8 @@ internal sealed class JoinConditions
             foreach (var condition in tables[table].On is { } on ? Split(on) : [])
             {
                 var named = TablesOf(condition);
-                if (named == 1UL << table && !Kinds[table].HasFlag(JoinKind.Right) && !IsRandom(condition)) Own[table].Add(condition);
-                else if (IsFixed || Kinds[table] != JoinKind.Inner || IsRandom(condition))
+                if (named == 1UL << table && !Kinds[table].HasFlag(JoinKind.Right) && !IsVolatile(condition)) Own[table].Add(condition);
+                else if (IsFixed || Kinds[table] != JoinKind.Inner || IsVolatile(condition))
                     Joining.Add(new JoinCondition(condition, named | (1UL << table), table));
                 else wanted.Add(condition);
             }
@@ -70,7 +70,7 @@ internal sealed class JoinConditions
     }
 
     /// <summary>The expression gives another value each time, so it must stay where it was written.</summary>
-    public static bool IsRandom(Expression expression) => expression is Call call && (Formulas.IsRandom(call) || Array.Exists(call.Arguments, IsRandom));
+    public static bool IsVolatile(Expression expression) => expression is Call call && (Formulas.IsVolatile(call) || Array.Exists(call.Arguments, IsVolatile));
 
     /// <summary>Whether an outer join may put nulls in place of the table's row. WHERE must see those nulls.</summary>
     public bool MayBeMissing(int table) => Kinds[table].HasFlag(JoinKind.Left) || (IsFixed && Kinds.Skip(table + 1).Any(kind => kind.HasFlag(JoinKind.Right)));
@@ -86,7 +86,7 @@ internal sealed class JoinConditions
     {
         var named = TablesOf(condition);
         var last = BitOperations.Log2(named);
-        if (Own.Length == 0 || IsRandom(condition) || (IsFixed && MayBeMissing(last))) Rest.Add(condition);
+        if (Own.Length == 0 || IsVolatile(condition) || (IsFixed && MayBeMissing(last))) Rest.Add(condition);
         else if (BitOperations.PopCount(named) <= 1 && !MayBeMissing(last)) Own[last].Add(condition);
         else Joining.Add(new JoinCondition(condition, named, null));
     }

@@ -88,7 +88,7 @@ internal sealed class JoinedSelect
 
         // The first rows of two groups differ in a table that the groups are made by, or in one before it.
         var last = _select.Keys.SelectMany(key => key.Parts()).Max(part =>
-            part switch { Field field => field.Table, Call { Detail: Nesting.SlotValue } or Call { Name: "RANDOM" } => Tables.Length - 1, _ => 0 });
+            part is Field field ? field.Table : part is Call { Detail: Nesting.SlotValue } || Formulas.IsVolatile(part) ? Tables.Length - 1 : 0);
         Expression[] keys = [.. Enumerable.Range(0, last + 1).Select(_select.Binder.KeyOf)];
         Order.Add(new OrderTerm(new Call(keys[0].At, "MIN", [keys is [var only] ? only : new Call(keys[0].At, "[]", keys)]), default));
     }

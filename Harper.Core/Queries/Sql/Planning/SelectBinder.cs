@@ -67,11 +67,11 @@ internal sealed class SelectBinder
         _windows = calls.Count(call => call.Detail is WindowCall);
         var (isGrouped, hasWindows) = (keys.Count > 0 || having is not null || calls.Exists(Aggregates.Is), _windows > 0);
         if (isGrouped) shown.ForEach(value => CheckGrouped(value, keys));
-        keys = keys.ConvertAll(Forms.Comparable);
         return new BoundSelect(_binder, items, _binder.SubSelects.Count == 0 ? where : JoinSubSelects.Move(_binder, where))
         {
             Names = NamesOf(items),
-            Keys = keys,
+            Keys = keys.ConvertAll(Forms.Comparable),
+            GroupedValues = keys,
             Having = having,
             Order = order,
             IsGrouped = isGrouped,

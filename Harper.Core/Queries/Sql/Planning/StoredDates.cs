@@ -26,7 +26,7 @@ internal static class StoredDates
                 && (other is { Name: "JSON_EXTRACT" } or { Detail: ILateValue } || HandedValues.Hands(other)),
             _ => false,
         };
-        if (!mayHoldDates || JoinConditions.IsRandom(stored)) return call;
+        if (!mayHoldDates || JoinConditions.IsVolatile(stored)) return call;
         // The value is computed four times more, and may itself hold such a comparison.
         if (stored is Call) binder.Scope.State.CountParts(stored.At, 4 * stored.Parts().Count());
         var ofTimes = call with

@@ -53,7 +53,7 @@ internal sealed record HoldersWork(Field[] Keys, AggregatePlan[] Parts)
         var used = select.Shown.Select(value => value.Replace(part => part is Call call && IsPart(call) ? new Literal(part.At, null) : null))
             .Concat(select.Keys).Concat(conditions).SelectMany(value => value.Parts()).ToList();
         Field[] keys = [.. used.OfType<Field>().Where(field => field.Table == table.Number).DistinctBy(field => field.Slot)];
-        if (keys.Length == 0 || Array.Exists(keys, key => key.Name == table.Table.Definition.PrimaryKey) || used.Exists(Formulas.IsRandom)) return null;
+        if (keys.Length == 0 || Array.Exists(keys, key => key.Name == table.Table.Definition.PrimaryKey) || used.Exists(Formulas.IsVolatile)) return null;
         if (!ThinsOut(table, keys)) return null;
         var parts = aggregates.Where(each => IsPart(each.Call!)).ToDictionary(each => each.Slot, each => each with { Slot = select.Binder.NewSlot() });
         var work = new HoldersWork(keys, [.. parts.Values]);

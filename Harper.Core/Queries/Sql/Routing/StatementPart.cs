@@ -133,7 +133,7 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
         Call { Detail: null, Arguments: [Field, Literal { Value: string pattern }] } like when IsTypedLike(like.Name) =>
             !pattern.Contains('\\') && PlainPattern.Of(pattern, heedsCase: true) is not null,
         Call call when IsGuard(call) => true,
-        Call call => call is { Detail: null, Function: null } && !Formulas.IsRandom(call) && !call.Name.StartsWith("GEO", StringComparison.Ordinal)
+        Call call => call is { Detail: null, Function: null } && !Formulas.IsVolatile(call) && !call.Name.StartsWith("GEO", StringComparison.Ordinal)
             && call.Name != KindFunctions.Part && !WordFunctions.Has(call.Name),
         Field field => field.Slot < MostSlots && Array.IndexOf(Fields, (field.Name, field.Slot)) >= 0,
         Literal { Value: object?[] list } => Array.TrueForAll(list, ArrivesUnchanged),

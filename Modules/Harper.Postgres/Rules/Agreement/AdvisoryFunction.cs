@@ -46,6 +46,7 @@ internal sealed record AdvisoryFunction(string Name, AdvisoryAction Action, bool
         var call = new Provided(scope =>
         {
             scope.Run.TakesLocks = true;
+            scope.State.VolatileCalls++;
             var given = ListedRows.Computing([new Literal(at, true), .. numbers.Select(number => number!.Value)], scope);
             return new MadeRows([MadeRows.Ordinal], 1, () => given.ReadAsync().Select(CallAsync));
         });

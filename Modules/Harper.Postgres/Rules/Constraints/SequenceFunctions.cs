@@ -40,10 +40,8 @@ internal sealed class SequenceFunctions(PgScope scope)
         Typed?[] arguments = [.. given.Zip(wanted ?? [], (value, type) => _statement.TryConvert(type == PgType.Text ? Named(value) : value, type))];
         if (wanted is null || arguments.Contains(null)) throw PgLowering.Undefined(call.At, call.Name, Array.ConvertAll(given, value => value.Type));
 
-        // The planner leaves a call where it stands if it has chance among its arguments.
-        return _statement.Compute(
-            call.At, call.Name, PgType.Int8, values => Array.IndexOf(values, null) < 0 ? PgValue.Whole(Run(call.Name, values[..^1]), PgType.Int8) : null,
-            [.. arguments.OfType<Typed>(), Typed.Native(call.At, "RANDOM", PgType.Float8)]);
+        return _statement.Volatile(
+            call.At, call.Name, PgType.Int8, values => PgValue.Whole(Run(call.Name, values), PgType.Int8), [.. arguments.OfType<Typed>()]);
     }
 
     private static PgTerm WithoutCast(PgTerm name) => name is PgTerm.Cast { Value: PgTerm.Constant { Value: string } text } ? text : name;

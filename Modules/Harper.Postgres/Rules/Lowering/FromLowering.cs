@@ -146,8 +146,9 @@ internal sealed class FromLowering(PgScope outer)
         {
             try
             {
-                var lockCalls = _statement.LockCalls;
-                if (alone.Condition(part, "WHERE") is { IsVolatile: false } condition && _statement.LockCalls == lockCalls) parts.Add(condition.Value);
+                var calls = (_statement.LockCalls, _statement.VolatileCalls);
+                var condition = alone.Condition(part, "WHERE");
+                if (calls == (_statement.LockCalls, _statement.VolatileCalls)) parts.Add(condition.Value);
             }
             catch (OperationError error) when (error.Sql is { State: ['4', '2', ..] })
             {

@@ -32,7 +32,10 @@ internal sealed class OutputTerms(PgScope scope, List<PgOutput> outputs)
     public int PlaceOf(Typed value)
     {
         scope.Statement.Run.Host.CheckDeadline();
-        return outputs.FindIndex(output => output.Value.IsSameAs(value)) + 1;
+
+        // Two volatile columns can look the same and have different values.
+        var own = value.IsVolatile ? outputs.FindIndex(output => ReferenceEquals(output.Value, value)) : -1;
+        return (own >= 0 ? own : outputs.FindIndex(output => output.Value.IsSameAs(value))) + 1;
     }
 
     /// <summary>The engine reads a bare constant as the number or the name of a column.</summary>

@@ -31,6 +31,12 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
     /// <summary>How many calls of advisory locks have been lowered. A condition with one must not be tested twice, since a session counts its locks.</summary>
     public int LockCalls { get; set; }
 
+    /// <summary>How many volatile calls have been lowered, including those in subqueries.</summary>
+    public int VolatileCalls { get; private set; }
+
+    /// <summary>The parser repeats the subject of CASE and BETWEEN. A volatile subquery there must be lowered only once.</summary>
+    public Dictionary<PgTerm, (PgScope Scope, Typed Value)> VolatileSubqueries => field ??= new(ReferenceEqualityComparer.Instance);
+
     /// <summary>It reads a table without a schema, in which nobody has chosen that numbers are floats and days are texts.</summary>
     public bool ReadsLooseValues { get; set; }
 
@@ -182,11 +188,8 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         if (name == "set_config" && !OnlySets) throw PgError.NotServed("set_config within a query", "give it a SELECT of its own", at);
         var choice = Choose(at, name, arguments);
         var function = new SqlFunction(name, 0, SqlFunction.Many, (given, its) => choice.Apply(given, context, its), choice.Function.TakesNull)
-        { OfNumbers = choice.Function.OfNumbers, NeverFails = choice.Function.NeverFails };
-
-        // The planner leaves a call where it stands if it has chance among its arguments.
-        Typed[] chance = choice.Function.IsVolatile ? [Typed.Native(at, "RANDOM", PgType.Float8)] : [];
-        var result = Call(at, function, choice.Result, [.. arguments.Zip(choice.Types, (argument, type) => Convert(argument, type)), .. chance]);
+        { OfNumbers = choice.Function.OfNumbers, NeverFails = choice.Function.NeverFails, IsVolatile = choice.Function.IsVolatile };
+        var result = Call(at, function, choice.Result, [.. arguments.Zip(choice.Types, (argument, type) => Convert(argument, type))]);
         return choice.Function.Native is { } native && result.Value is Call call
             ? result with { Value = call with { Name = native, Function = null } } : result;
     }
@@ -197,6 +200,10 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
     /// <summary>A function that also gets nulls.</summary>
     public Typed Compute(int at, string name, PgType result, Func<object?[], object?> compute, params Typed[] arguments) =>
         Call(at, new SqlFunction(name, 0, int.MaxValue, (given, _) => compute(given), TakesNull: true), result, arguments);
+
+    /// <summary>A strict function that is <see cref="SqlFunction.IsVolatile"/>.</summary>
+    public Typed Volatile(int at, string name, PgType result, Func<object?[], object?> compute, params Typed[] arguments) =>
+        Call(at, new SqlFunction(name, 0, int.MaxValue, (given, _) => compute(given)) { IsVolatile = true }, result, arguments);
 
     public Typed List(int at, PgType type, params Typed[] items) => Array.TrueForAll(items, item => item.Value is Literal)
         ? Typed.Of(at, Array.ConvertAll(items, item => ((Literal)item.Value).Value), type) : Typed.Native(at, "[]", type, items);
@@ -209,7 +216,8 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     private Typed Call(int at, SqlFunction function, PgType result, Typed[] arguments)
     {
-        if (Array.TrueForAll(arguments, argument => argument.Value is Literal) && Folded(function, arguments) is [var known])
+        if (function.IsVolatile) VolatileCalls++;
+        else if (Array.TrueForAll(arguments, argument => argument.Value is Literal) && Folded(function, arguments) is [var known])
             return Typed.Of(at, known, result);
 
         // The engine takes calls of one name for the same function.

@@ -45,16 +45,15 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
         };
         query = outer.Statement.Guards.AddedTo(query, select);
 
-        // The engine computes a term of the order apart from its column, which chance would show.
-        if (_lists.Count > 0 || order.Exists(term => term.Value.IsVolatile && terms.PlaceOf(term.Value) > 0))
+        if (_lists.Count > 0)
         {
             var inner = query with { Items = Lowered.ItemsOf(_lists.Select(list => list.Value)), GroupBy = keys.ConvertAll(new OutputTerms(scope, []).Engine) };
-            var lifted = outputs.ConvertAll(output => output with { Value = Lifted(output.Value, inner.Items) });
+            var lifted = outputs.ConvertAll(output => output with { Value = Lifted(output.Value, inner.Items, keys) });
             (order, on) = (order.ConvertAll(term => term with { Value = Outside(term.Value) }), on.ConvertAll(Outside));
             (query, outputs) = Lowered.Of(lifted, [Lowered.SourceOf(MadeRows.Expanded(inner, _lists.Count, least: 0), _alias)]);
             terms = new OutputTerms(scope, outputs);
 
-            Typed Outside(Typed value) => terms.PlaceOf(value) is > 0 and var place ? lifted[place - 1].Value : Lifted(value, inner.Items);
+            Typed Outside(Typed value) => terms.PlaceOf(value) is > 0 and var place ? lifted[place - 1].Value : Lifted(value, inner.Items, keys);
         }
 
         for (var place = on.Count; select is { Distinct: not [], Groups: [] } && place < order.Count; place++)
@@ -90,11 +89,15 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
         return list.From(_alias, Lowered.NameOf(_lists.FindIndex(list.IsSameAs)), list.At);
     }
 
+    /// <summary>A grouping key has been evaluated before the lists are expanded.</summary>
+    private static bool IsVolatilePerItem(Expression part, List<Typed> keys) =>
+        JoinConditions.IsVolatile(part) && !keys.Exists(key => key.IsSameAs(key with { Value = part }));
+
     /// <summary>Leaves to the inner SELECT each part that is the same for all items of the lists.</summary>
-    private Typed Lifted(Typed value, List<SelectItem> inner) => value with
+    private Typed Lifted(Typed value, List<SelectItem> inner, List<Typed> keys) => value with
     {
         Fields = null,
-        Value = value.Value.Replace(part => part is Literal || IsExpanded(part) || (_lists.Count > 0 && part.Parts().Any(Formulas.IsRandom)) ? null
+        Value = value.Value.Replace(part => part is Literal || IsExpanded(part) || IsVolatilePerItem(part, keys) ? null
             : new Column(part.At, [_alias], Lowered.Add(inner, part))),
     };
 }

@@ -82,10 +82,15 @@ internal sealed class TermLowering(PgScope scope)
 
     private Typed SubSelect(PgTerm.Nested nested)
     {
+        var volatileCalls = _statement.VolatileCalls;
+        if (volatileCalls > 0 && _statement.VolatileSubqueries.TryGetValue(nested, out var known) && ReferenceEquals(known.Scope, scope))
+            return known.Value;
         var (query, columns) = new QueryLowering(scope).Lower(nested.Query);
         var type = nested.Kind == SubQueryKind.Exists ? PgType.Bool
             : columns is [var only] ? only.Type : throw PgError.Syntax("subquery must return only one column", nested.At);
-        return new Typed(new SubQuery(query, nested.Kind).Of(nested.At), nested.Kind == SubQueryKind.List ? type.Array : type);
+        var result = new Typed(new SubQuery(query, nested.Kind).Of(nested.At), nested.Kind == SubQueryKind.List ? type.Array : type);
+        if (_statement.VolatileCalls > volatileCalls) _statement.VolatileSubqueries[nested] = (scope, result);
+        return result;
     }
 
     private Typed Operator(int at, string sign, Typed[] sides) => sign switch
@@ -167,7 +172,7 @@ internal sealed class TermLowering(PgScope scope)
     }
 
     /// <summary>The engine computes all arguments of COALESCE, so those that can fail stand in a CASE.</summary>
-    private Typed FirstKnown(int at, Typed[] values) => values.Skip(1).All(value => value.Value is not Call) || Array.Exists(values, value => value.IsVolatile)
+    private Typed FirstKnown(int at, Typed[] values) => values.Skip(1).All(value => value.Value is not Call)
         ? Native(at, "COALESCE", values[0].Type, values)
         : Native(at, "CASE", values[0].Type, [.. values[..^1].SelectMany(value => new[] { value.Is(null).Not(), _statement.Again(value) }), values[^1]]);
 }

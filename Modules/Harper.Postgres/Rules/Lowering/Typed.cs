@@ -23,7 +23,7 @@ internal sealed record Typed(Expression Value, PgType Type)
     /// <summary>A column without a type and without values fits wherever a constant without a type does.</summary>
     public PgType Offered => Origin is { Column.IsBlank: true } ? PgType.Unknown : Type;
 
-    public bool IsVolatile => Value.Parts().Any(Formulas.IsRandom);
+    public bool IsVolatile => Value.Parts().Any(Formulas.IsVolatile);
 
     public static Typed Of(int at, object? value, PgType type) => new(new Literal(at, value), type);
 

@@ -130,13 +130,13 @@ internal sealed class WriteLowering
 
     private ColumnDeclaration? DeclarationOf(PgColumn column) => Table.Definition.Declaration?.Find(column.Name);
 
-    /// <summary>The planner leaves a call where it stands if it has chance among its arguments, so each row gets a value of its own.</summary>
+    /// <summary>A default counts as volatile, so each row gets a value of its own.</summary>
     private Typed DefaultOf(PgColumn column, int at) => DeclarationOf(column) switch
     {
         null when ConstantDefault(column.Name) is { } constant => Typed.Of(at, constant, column.Type),
         null => Assigned(column, Typed.Of(at, null, PgType.Unknown)),
         { HasDefault: false } => Typed.Of(at, null, column.Type),
-        var declared => _statement.Compute(at, $"default {column.Name}", column.Type, _ => Defaults!(declared), Typed.Native(at, "RANDOM", PgType.Float8)),
+        var declared => _statement.Volatile(at, $"default {column.Name}", column.Type, _ => Defaults!(declared)),
     };
 
     private List<PgColumn> Copied(List<PgName> names)
