@@ -1,12 +1,10 @@
-using System.Globalization;
 using System.Numerics;
-using System.Text.RegularExpressions;
 using static Harper.Core.Sql.Postgres.TimeUnits;
 
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>A length of time. Months and days are kept apart, since their lengths depend on where they begin.</summary>
-internal sealed partial class PgInterval(int months, int days, long micros) : PgValue
+internal sealed class PgInterval(int months, int days, long micros) : PgValue
 {
     public int Months => months;
 
@@ -39,21 +37,7 @@ internal sealed partial class PgInterval(int months, int days, long micros) : Pg
         _ => null,
     };
 
-    public static PgInterval Parse(string text)
-    {
-        var rest = text.Length > 200 ? "" : text.Trim().TrimStart('@').ToLowerInvariant();
-        if (rest is ['p', .. var iso] && iso.Split('t', 2) is var halves)
-            rest = halves[0].Replace("m", "mon", StringComparison.Ordinal) + halves.ElementAtOrDefault(1);
-        var (sum, end) = (new PgInterval(0, 0, 0), 0);
-        foreach (Match part in Part().Matches(rest))
-        {
-            end = part.Index + part.Length;
-            var length = OfPart(part, rest[end..]) ?? throw PgError.BadText(PgType.Interval, text);
-            sum = sum.Plus(part.Groups["sign"].Value == "-" ? length.Negated() : length);
-        }
-
-        return end == 0 || rest[end..] is not ("" or "ago") ? throw PgError.BadText(PgType.Interval, text) : end < rest.Length ? sum.Negated() : sum;
-    }
+    public static PgInterval Parse(string text) => new IntervalParser(text).Parse();
 
     public PgInterval Plus(PgInterval other) => checked(new(months + other.Months, days + other.Days, micros + other.Micros));
 
@@ -88,20 +72,4 @@ internal sealed partial class PgInterval(int months, int days, long micros) : Pg
         if (micros != 0 || parts.Count == 0) parts.Add((micros < 0 ? "-" : followsMinus ? "+" : "") + Clock(Math.Abs(micros)));
         return string.Join(' ', parts);
     }
-
-    private static PgInterval? OfPart(Match part, string following)
-    {
-        var count = Number("count");
-        if (part.Groups["minutes"].Success)
-            return new PgInterval(0, 0, checked((long)Math.Round((count * Hour) + (Number("minutes") * Minute) + (Number("seconds") * Second))));
-        var word = part.Groups["unit"].Success ? part.Groups["unit"].Value : following.Length == 0 ? "second" : following.Contains(':') ? "day"
-            : throw PgError.NotServed("an interval without units", "write it as in '1 year 2 months'");
-        if (OfUnit(word) is not { } unit) return null;
-        return unit.Months > 1 ? new PgInterval(checked((int)Math.Round(unit.Months * count)), 0, 0) : unit.Scaled(one => one * count);
-
-        double Number(string name) => part.Groups[name] is { Success: true } group ? double.Parse(group.ValueSpan, CultureInfo.InvariantCulture) : 0;
-    }
-
-    [GeneratedRegex(@"\G\s*(?<sign>[-+])?\s*(?<count>[0-9]+\.?[0-9]*|\.[0-9]+)(:(?<minutes>[0-5]?[0-9])(:(?<seconds>[0-9.]+))?|\s*(?<unit>[a-z]+))?[\s,]*")]
-    private static partial Regex Part();
 }

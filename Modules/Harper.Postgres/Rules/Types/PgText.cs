@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Numerics;
 using System.Text;
+using System.Text.RegularExpressions;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
@@ -10,7 +11,7 @@ using Harper.Core.Storage.Layout;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>The values of each type as PostgreSQL prints and reads them.</summary>
-internal static class PgText
+internal static partial class PgText
 {
     private const int MaxChars = 16 << 20;
 
@@ -41,14 +42,14 @@ internal static class PgText
         PgForm.Numeric => PgNumeric.Parse(text),
         PgForm.Interval => IntervalStyles.Parse(text, context.Settings),
         PgForm.Bytes => Bytes(text),
-        PgForm.Uuid => Guid.TryParse(text, out var id) ? id.ToString() : throw PgError.BadText(type, text),
+        PgForm.Uuid => Uuid(text),
         PgForm.Json => PgJson.Parse(text) is var document && type == PgType.Json ? text : PgJson.Normal(document),
         PgForm.Time => PgTime.Endless(text, type) ?? PgTime.Value(PgTime.Parse(text, type, context)),
         PgForm.Ranked => Ranked(text, type),
         PgForm.List => (type.First == 0 ? text.Split(' ', StringSplitOptions.RemoveEmptyEntries) : Elements(text.Trim()))
             .Select(item => item is null ? null : Parse(item, type.Element!, context)).ToArray(),
         PgForm.Record => throw PgError.NotServed("input of anonymous composite types"),
-        _ => type == PgType.Letter && text.Length > 1 ? text[..1] : text,
+        _ => type == PgType.Letter && text.Length > 0 ? SingleByte(text) : text,
     };
 
     /// <summary>Quotes double at each level of a value, and an exponent becomes many digits, so a short value can have a huge text.</summary>
@@ -74,6 +75,25 @@ internal static class PgText
         if (type == PgType.Inet) return InetText.Parse(text) is { } address ? new(address.ToString(), address.Rank) : throw PgError.BadText(type, text);
         return type.Ranking!.RankOf(text) is { } rank ? new(text, rank)
             : throw PgError.Of("22P02", $"invalid input value for enum {type}: \"{SqlText.Short(text)}\"");
+    }
+
+    private static string Uuid(string text)
+    {
+        var digits = text.Trim();
+        if (digits is ['{', .., '}'] or ['(', .., ')']) digits = digits[1..^1];
+        if (!UuidDigits().IsMatch(digits)) throw PgError.BadText(PgType.Uuid, text);
+        return Guid.ParseExact(digits.Replace("-", "", StringComparison.Ordinal), "N").ToString();
+    }
+
+    [GeneratedRegex(@"\A[0-9A-Fa-f]{4}(?:-?[0-9A-Fa-f]{4}){7}\z")]
+    private static partial Regex UuidDigits();
+
+    /// <summary>A <c>"char"</c> is one byte. Outside ASCII it is written as an octal escape.</summary>
+    private static string SingleByte(string text)
+    {
+        var isEscape = text is ['\\', >= '0' and <= '7', >= '0' and <= '7', >= '0' and <= '7'];
+        var value = isEscape ? Convert.ToInt32(text[1..], 8) & 0xFF : Encoding.UTF8.GetBytes(text)[0];
+        return value switch { 0 => "", < 0x80 => char.ToString((char)value), _ => "\\" + Convert.ToString(value, 8) };
     }
 
     private static double Float(string text, PgType type)
@@ -105,8 +125,11 @@ internal static class PgText
     private static string Bytes(string text)
     {
         if (text is ['\\', 'x', .. var digits])
-            return digits.Length % 2 == 0 && digits.All(char.IsAsciiHexDigit) ? digits.ToLowerInvariant()
-                : throw PgError.BadArgument("invalid hexadecimal data");
+        {
+            var groups = digits.Split(' ', '\t', '\n', '\r');
+            return Array.TrueForAll(groups, pairs => pairs.Length % 2 == 0 && pairs.All(char.IsAsciiHexDigit))
+                ? string.Concat(groups).ToLowerInvariant() : throw PgError.BadArgument("invalid hexadecimal data");
+        }
         var bytes = new ByteBuilder();
         for (ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(text); !rest.IsEmpty;)
         {
@@ -132,11 +155,14 @@ internal static class PgText
         for (var at = 0; at <= inner.Length; at++)
         {
             var (item, length, isOpen, isPlain) = (new StringBuilder(), 0, false, true);
+            var isQuoted = false;
             for (; at < inner.Length && (isOpen || inner[at] != ','); at++)
             {
                 var letter = inner[at];
                 var isBlank = !isOpen && letter is ' ' or (>= '\t' and <= '\r');
                 if (!isOpen && letter is '{' or '}') throw PgError.NotServed("an array of several dimensions");
+                if (!isOpen && !isBlank && (isQuoted || (letter == '"' && length > 0))) throw Malformed();
+                isQuoted |= letter == '"';
                 isPlain &= letter is not ('"' or '\\');
                 if (letter == '"') isOpen = !isOpen;
                 else if (!isBlank || item.Length > 0) item.Append(letter != '\\' ? letter : ++at < inner.Length ? inner[at] : throw Malformed());

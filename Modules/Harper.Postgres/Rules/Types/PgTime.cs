@@ -90,17 +90,26 @@ internal static partial class PgTime
     {
         PgError.RefuseEndless(text);
         var now = context.Zone.ToLocal(context.Now);
-        var (day, clock, zone) = text.Trim().ToLowerInvariant() switch
+        var (day, clock, zone) = text.Trim().Trim('(', ')').ToLowerInvariant() switch
         {
             "now" => (Floor(now, Day), now - Floor(now, Day), new PgZone(null, now - context.Now)),
-            "epoch" => (0, 0, PgZone.Utc),
-            "today" => (Floor(now, Day), 0, context.Zone),
-            "tomorrow" => (Floor(now, Day) + Day, 0, context.Zone),
-            "yesterday" => (Floor(now, Day) - Day, 0, context.Zone),
-            _ => Spelled(text.Trim(), type, context),
+            "epoch" when type != PgType.Time => (0, 0, PgZone.Utc),
+            "allballs" when type == PgType.Time => (0, 0, PgZone.Utc),
+            _ => Spelled(type == PgType.Time ? text.Trim() : WithAbsoluteDay(text.Trim(), now), type, context),
         };
         return type == PgType.Date ? day : type == PgType.Time ? clock : type == PgType.Timestamp ? day + clock : zone.ToMoment(day + clock);
     }
+
+    /// <summary>Turns <c>today 10:30</c> into ISO 8601.</summary>
+    private static string WithAbsoluteDay(string text, long now)
+    {
+        if (RelativeDay().Match(text) is not { Success: true } word) return text;
+        var days = word.Value.ToLowerInvariant() switch { "tomorrow" => 1, "yesterday" => -1, _ => 0 };
+        return $"{Text(now + (days * Day), PgType.Date, PgZone.Utc)} {text.Remove(word.Index, word.Length)}".TrimEnd();
+    }
+
+    [GeneratedRegex(@"\b(?:today|tomorrow|yesterday)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex RelativeDay();
 
     private static (long Day, long Clock, PgZone Zone) Spelled(string text, PgType type, PgContext context)
     {
