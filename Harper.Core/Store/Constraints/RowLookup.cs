@@ -22,7 +22,12 @@ internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart
 
     /// <summary>Names all that its values depend on.</summary>
     public string Recipe => field ??= DigestRecipe + string.Join('\0', parts.Select(part =>
-        $"{part.Expression?.Text} of {string.Join(',', part.Reads.Select(name => $"{name} {table.Find(name)?.Type.Spelling}"))}"));
+        $"{part.Expression?.Text} of {string.Join(',', part.Reads.Select(name => $"{name} {table.Find(name)?.Type.Spelling}"))}"))
+        + (MayHoldJsonb ? "\0jsonb-2" : "");
+
+    /// <summary>Before 0.4.0 the digests of equal jsonb values could differ. Another recipe has such an index rebuilt.</summary>
+    public bool MayHoldJsonb => parts.Any(part => part.Expression?.Text.Contains("jsonb", StringComparison.OrdinalIgnoreCase) == true
+        || part.Reads.Any(name => table.Find(name)?.Type.Family == TypeFamily.Jsonb));
 
     public static RowLookup Of(TableDeclaration table, ImmutableArray<string> columns) => new(table, [.. columns.Select(name => new IndexPart(name))]);
 

@@ -18,6 +18,19 @@ internal static class Forms
         _ => null,
     };
 
+    /// <summary>The same for a value that may have a type of PostgreSQL.</summary>
+    public static Func<object?, object?>? ReaderOf(TimeKind kind, Postgres.PgType? type) =>
+        type is { HasEqualityKey: true } ? type.EqualityKey : ReaderOf(kind);
+
+    /// <summary>An expression for <see cref="Postgres.PgType.EqualityKey"/>.</summary>
+    public static Expression EqualityKey(Expression value, Postgres.PgType? type)
+    {
+        if (type is not { HasEqualityKey: true }) return value;
+        if (value is Literal constant) return constant with { Value = type.EqualityKey(constant.Value) };
+        var key = new SqlFunction($"(key {type.Name})", 1, 1, (values, _) => type.EqualityKey(values[0])) { NeverFails = true };
+        return new Call(value.At, key.Names, [value]) { Function = key };
+    }
+
     /// <summary>What rows are ordered, grouped and told apart by.</summary>
     public static Expression Comparable(Expression value) =>
         RankedValues.Comparable(value) ?? (value.Time is TimeKind.Mixed or TimeKind.MixedDay ? AsTime(value) : AsNumber(value));

@@ -41,12 +41,12 @@ internal sealed class CombinedRows(List<(CompoundPart Part, RowSource Rows)> par
         one.Name, one.Type == other.Type ? one.Type : null, TimeKinds.Merged(one.Time, other.Time, ofRows: true),
         one.Declared is { } type ? DeclaredTypes.Fits(type, other.Time, other.Declared) ? DeclaredTypes.Common(type, other.Declared) : null
         : other.Declared is { } later && DeclaredTypes.Fits(later, one.Time, null) ? later : null)
-    { Elements = one.Elements == other.Elements ? one.Elements : TimeKind.None };
+    { Elements = one.Elements == other.Elements ? one.Elements : TimeKind.None, SqlType = one.SqlType };
 
     /// <summary>Gives what the rows of these columns are told apart by; null: their values themselves.</summary>
     public static Func<object?[], object?[]>? KeyOf(SourceColumn[] columns)
     {
-        var readers = Array.ConvertAll(columns, column => Forms.ReaderOf(column.Time));
+        var readers = Array.ConvertAll(columns, column => Forms.ReaderOf(column.Time, column.SqlType));
         return Array.TrueForAll(readers, read => read is null) ? null : row => [.. readers.Zip(row, (read, value) => read is null ? value : read(value))];
     }
 

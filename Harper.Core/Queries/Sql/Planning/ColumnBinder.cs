@@ -93,7 +93,8 @@ internal sealed class ColumnBinder
         {
             if (item.Value is Literal) CheckSpelling(QuotedWords.Names([item.Value]), item.Value, needsNumbers: false, aliases: null);
             var bound = Bind(item.Value);
-            return [new SelectItem(bound, ImplicitCasts.Stored(bound) is Field field && item.Name == $"\"{field.Name}\"" ? field.Name : item.Name)];
+            var name = ImplicitCasts.Stored(bound) is Field field && item.Name == $"\"{field.Name}\"" ? field.Name : item.Name;
+            return [item with { Value = bound, Name = name }];
         }
 
         var tables = TablesOf(all, Tables.Length);

@@ -42,6 +42,9 @@ internal sealed record SourceColumn(string Name, string? Type = null, TimeKind T
     /// <inheritdoc cref="Expression.Elements"/>
     public TimeKind Elements { get; init; }
 
+    /// <inheritdoc cref="SelectItem.SqlType"/>
+    public Postgres.PgType? SqlType { get; init; }
+
     /// <summary>An expression that gives the values of this column, with what is known of them.</summary>
     public T Describing<T>(T value) where T : Expression => (T)((Expression)value with { Time = Time, Declared = Declared, Elements = Elements });
 }

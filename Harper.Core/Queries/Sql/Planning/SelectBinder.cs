@@ -41,7 +41,8 @@ internal sealed class SelectBinder
         var bound = inner.Bind() with { IgnoresOrder = ignoresOrder && select is { Limit: null, Offset: 0 }, IsProbed = isProbed };
         var plan = inner.Plan(bound);
         scope.State.AddSteps(1 + select.From.Count + inner._windows);
-        return new SelectSource(plan, [.. inner._items.Zip(plan.Names, (item, name) => inner._binder.Describe(item.Value, name))], scope.Run)
+        var columns = inner._items.Zip(plan.Names, (item, name) => inner._binder.Describe(item.Value, name) with { SqlType = item.SqlType });
+        return new SelectSource(plan, [.. columns], scope.Run)
         { Select = select.Limit == 0 ? null : bound };
     }).Rows;
 
@@ -70,7 +71,7 @@ internal sealed class SelectBinder
         return new BoundSelect(_binder, items, _binder.SubSelects.Count == 0 ? where : JoinSubSelects.Move(_binder, where))
         {
             Names = NamesOf(items),
-            Keys = keys.ConvertAll(Forms.Comparable),
+            Keys = [.. keys.Select((key, index) => Forms.EqualityKey(Forms.Comparable(key), _select.GroupTypes.ElementAtOrDefault(index)))],
             GroupedValues = keys,
             Having = having,
             Order = order,

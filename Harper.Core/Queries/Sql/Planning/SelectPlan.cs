@@ -24,6 +24,9 @@ internal sealed record SelectPlan(
     /// <summary>The joined rows are sorted by these slots, the keys of their tables, before any other step.</summary>
     public int[] KeySlots { get; init; } = [];
 
+    /// <summary>The types of the columns, by whose equality DISTINCT compares them.</summary>
+    public Postgres.PgType?[] DistinctTypes { get; init; } = [];
+
     /// <summary>The rows come in the order of the first term of <see cref="Sort"/>.</summary>
     public bool IsSortedByFirst { get; init; }
 

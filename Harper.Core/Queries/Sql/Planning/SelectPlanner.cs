@@ -42,6 +42,7 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
             tables, joins?.Filter, groups, select.Names, values, select.Distinct, [.. order.Select(term => term.Direction)], offset, select.Limit, _binder.Width)
         {
             KeySlots = keySlots,
+            DistinctTypes = select.Distinct ? [.. select.Items.Select(item => item.SqlType)] : [],
             IsSortedByFirst = joined?.IsSortedByFirst ?? false,
             SortsEarly = run.TakesLocks && select is { AfterJoins: not null, IsGrouped: false, Distinct: false, HasWindows: false } && tables.Length > 0
                 && order.TrueForAll(term => Formulas.IsOfOneRow(term.Value)),

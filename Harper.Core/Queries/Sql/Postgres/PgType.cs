@@ -105,6 +105,11 @@ internal sealed class PgType
     /// <summary>The name of a type that the parser does not know, with its schema if that was written; null: the type is known.</summary>
     public string[]? Path { get; private init; }
 
+    /// <summary>Equal values can have representations that the engine tells apart, so it must compare their <see cref="EqualityKey"/>.</summary>
+    public bool HasEqualityKey => this == Jsonb || this == Bpchar || (Element?.HasEqualityKey ?? HasFieldWithKey);
+
+    private bool HasFieldWithKey { get; init; }
+
     public bool IsPreferred => this == Text || this == Float8 || this == Timestamptz || this == ObjectId;
 
     public bool IsInteger => this == Int4 || this == Int8 || this == Int2;
@@ -121,7 +126,11 @@ internal sealed class PgType
     public static PgType? Find(long oid) => ByOid.GetValueOrDefault(oid);
 
     public static PgType RecordOf(params (string Name, PgType Type)[] fields) =>
-        new PgType(Record.Oid, Record.Name, null, -1, 'P', PgForm.Record) { Fields = fields }.WithArray(Record.Array.Oid);
+        new PgType(Record.Oid, Record.Name, null, -1, 'P', PgForm.Record)
+        {
+            Fields = fields,
+            HasFieldWithKey = fields.Any(one => one.Type.HasEqualityKey),
+        }.WithArray(Record.Array.Oid);
 
     public static PgType EnumOf(ColumnType labels, string title, int oid, int arrayOid) =>
         new PgType(oid, labels.EnumName, title, 4, 'E', PgForm.Ranked) { Ranking = labels }.WithArray(arrayOid);
@@ -131,6 +140,15 @@ internal sealed class PgType
 
     /// <summary>Stands for a type that a client names by an oid which no built-in type has.</summary>
     public static PgType Numbered(int oid) => new(oid, "", null, -1, 'X', PgForm.Text) { Path = [] };
+
+    /// <summary>Defines the equality of the type: two values are equal if their keys are.</summary>
+    public object? EqualityKey(object? value) => value switch
+    {
+        string json when this == Jsonb => JsonbEquality.KeyOfText(json),
+        string padded when this == Bpchar => padded.TrimEnd(' '),
+        object?[] items when HasEqualityKey => items.Select((item, index) => (Element ?? Fields[index].Type).EqualityKey(item)).ToArray(),
+        _ => value,
+    };
 
     public override string ToString() => _title;
 

@@ -76,7 +76,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
     }
 
     /// <summary>What DISTINCT tells the values of a column apart by.</summary>
-    private CellFormula KeyOf(int column) => Forms.ReaderOf(plan.Values[column].Source.Time) is { } read
+    private CellFormula KeyOf(int column) => Forms.ReaderOf(plan.Values[column].Source.Time, plan.DistinctTypes.ElementAtOrDefault(column)) is { } read
         ? new CellFormula.Boxing(row => read(row[column]), [column]) : new CellFormula.Slot(column);
 
     /// <summary>Blocks count more quickly than a search where no index serves the condition, or a large part of the table passes it.</summary>

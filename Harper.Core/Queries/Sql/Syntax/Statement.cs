@@ -22,6 +22,9 @@ internal sealed record SelectStatement(List<SelectItem> Items, List<TableSource>
 
     public List<Expression> GroupBy { get; init; } = [];
 
+    /// <summary>In a typed statement, the types of the first expressions of <see cref="GroupBy"/>.</summary>
+    public Postgres.PgType?[] GroupTypes { get; init; } = [];
+
     public Expression? Having { get; init; }
 
     public List<(string Name, Window Window)> Windows { get; init; } = [];
@@ -43,7 +46,11 @@ internal sealed record InsertStatement(TableSource Table, List<string> Columns, 
 internal sealed record ChangeStatement(TableSource Table, List<string> Columns, List<Expression> Values, Expression? Where, long? Limit) : WriteStatement(Table, Columns);
 
 /// <param name="Name">Its name in the answer.</param>
-internal sealed record SelectItem(Expression Value, string Name);
+internal sealed record SelectItem(Expression Value, string Name)
+{
+    /// <summary>Only a typed statement has one.</summary>
+    public Postgres.PgType? SqlType { get; init; }
+}
 
 /// <summary>The sides of a join whose rows are kept when they have no partner.</summary>
 [Flags]

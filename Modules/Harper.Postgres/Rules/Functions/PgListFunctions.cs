@@ -15,17 +15,17 @@ internal static class PgListFunctions
         Strict("[]", "_T int4 > T", a => a.List(0).ElementAtOrDefault((int)a.Whole(1) - a.Types[0].First)),
         Strict("[:]", "_T int4 int4 > _T", a =>
             a.List(0).Where((_, place) => place + a.Types[0].First >= a.Whole(1) && place + a.Types[0].First <= a.Whole(2))),
-        Strict("@>", "_T _T > bool", a => a.List(1).All(SetOf(a.List(0)).Contains)),
-        Strict("<@", "_T _T > bool", a => a.List(0).All(SetOf(a.List(1)).Contains)),
-        Strict("&&", "_T _T > bool", a => a.List(0).Any(SetOf(a.List(1)).Contains)),
+        Strict("@>", "_T _T > bool", a => Keys(a, 1).All(SetOf(Keys(a, 0)).Contains)),
+        Strict("<@", "_T _T > bool", a => Keys(a, 0).All(SetOf(Keys(a, 1)).Contains)),
+        Strict("&&", "_T _T > bool", a => Keys(a, 0).Any(SetOf(Keys(a, 1)).Contains)),
         Strict("cardinality", "_T > int4", a => a.List(0).Length),
         Strict("array_length", "_T int4 > int4", a => LengthOf(a)),
         Strict("array_lower", "_T int4 > int4", a => LengthOf(a) is null ? null : a.Types[0].First),
         Strict("array_upper", "_T int4 > int4", a => LengthOf(a) + a.Types[0].First - 1),
         Lax("array_position", "_T T > int4", a =>
-            Array.FindIndex(a.List(0), item => SqlOrder.Compare(item, a[1]) == 0) is >= 0 and var at ? at + a.Types[0].First : null),
-        Lax("array_remove", "_T T > _T", a => a[0] is null ? null : a.List(0).Where(item => SqlOrder.Compare(item, a[1]) != 0)),
-        Lax("array_replace", "_T T T > _T", a => a[0] is null ? null : a.List(0).Select(item => SqlOrder.Compare(item, a[1]) == 0 ? a[2] : item)),
+            Array.FindIndex(a.List(0), item => IsSought(item, a)) is >= 0 and var at ? at + a.Types[0].First : null),
+        Lax("array_remove", "_T T > _T", a => a[0] is null ? null : a.List(0).Where(item => !IsSought(item, a))),
+        Lax("array_replace", "_T T T > _T", a => a[0] is null ? null : a.List(0).Select(item => IsSought(item, a) ? a[2] : item)),
         Lax("array_to_string", "_T text text? > text", a => a[0] is null || a[1] is null ? null
             : TextFunctions.Join(a.Text(1), a.List(0).Select(item => item is null ? a[2] : PgText.Of(item, a.Types[0].Element!, a.Context)), a.Run)),
         Lax("string_to_array", "text text text? > _text", a => a[0] is null ? null : Split(a).Select(part => part.Equals(a[2]) ? null : part)),
@@ -40,6 +40,11 @@ internal static class PgListFunctions
     ];
 
     public static OperationError NoStep() => PgError.BadArgument("step size cannot equal zero");
+
+    private static object?[] Keys(PgArguments a, int place) => (object?[])a.Types[place].EqualityKey(a.List(place))!;
+
+    private static bool IsSought(object? item, PgArguments a) =>
+        SqlOrder.Compare(a.Types[1].EqualityKey(item), a.Types[1].EqualityKey(a[1])) == 0;
 
     private static HashSet<object?> SetOf(object?[] items) => new(items.Where(item => item is not null), SqlOrder.Equality);
 

@@ -65,7 +65,7 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
         (['s', 't', 'd', ..] or ['v', ..], [{ Type.Category: 'N' } value]) => Variance(value),
         ("corr", [{ Type.Category: 'N' } one, { Type.Category: 'N' } other]) => Correlation(_statement.Convert(one, Float8), _statement.Convert(other, Float8)),
         ("string_agg", [{ Type.Category: 'S' } value, { Type.Category: 'S' } separator]) =>
-            Engine("GROUP_CONCAT", Text, value, Typed.Of(_at, _statement.Constant(separator, "a separator") ?? "", Text)),
+            Engine("GROUP_CONCAT", Text, _statement.Convert(value, Text), Typed.Of(_at, _statement.Constant(separator, "a separator") ?? "", Text)),
         ("array_agg", [var value]) => Collected(value, value.Type.Array, items => items),
         ("json_agg" or "jsonb_agg", [var value]) => AsJson(value, items =>
             $"[{string.Join(value.Type.Category is 'P' or 'A' ? ", \n " : ", ", items.Select(item => PgJson.Of(item, value.Type, _statement.Context)))}]"),
@@ -76,14 +76,18 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
 
     private Typed Apply(string name, params Typed[] values) => _statement.Apply(_at, name, values);
 
-    private Typed Count(Typed value) => Engine("COUNT", Int8, value);
+    private Typed Count(Typed value) => Engine("COUNT", Int8, call.IsDistinct ? value.EqualityKey() : value);
 
     private Typed Exact(Typed value) => _statement.Convert(value, Numeric);
 
     private Typed Wide(Typed value) => value.Type == Float4 ? _statement.Convert(value, Float8) : value;
 
     private Typed Collected(Typed value, PgType type, Func<object?[], object?> end) =>
-        _statement.Map(call.Name, Engine("ARRAY", Record, value), type, items => items is object?[] { Length: > 0 } all ? end(all) : null);
+        _statement.Map(call.Name, Engine("ARRAY", Record, value), type,
+            items => items is object?[] { Length: > 0 } all ? end(Distinct(all, value.Type)) : null);
+
+    private object?[] Distinct(object?[] items, PgType type) =>
+        call.IsDistinct && type.HasEqualityKey ? [.. items.DistinctBy(type.EqualityKey, SqlOrder.Equality)] : items;
 
     private object? Bits(object?[] items) => items.OfType<object>().Select(PgValue.Long).ToList() is [_, ..] numbers
         ? PgValue.Whole(numbers.Aggregate((all, one) => call.Name switch { "bit_and" => all & one, "bit_or" => all | one, _ => all ^ one }), Int8) : null;
@@ -139,7 +143,8 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
     {
         var value = call.Order is [var term] ? _inner.Lower(term.Value) : null;
         if (call.Name == "mode" && value is not null && direct is [])
-            return Collected(value, value.Type, all => all.OfType<object>().GroupBy(one => one, SqlOrder.Equality).MaxBy(same => same.Count())?.First());
+            return Collected(value, value.Type, all =>
+                all.OfType<object>().GroupBy(value.Type.EqualityKey, SqlOrder.Equality).MaxBy(same => same.Count())?.First());
         if ((call.Name, value) is not (("percentile_disc", not null) or ("percentile_cont", { Type.Category: 'N' }))
             || direct is not [{ Type.Element: null } part])
             throw PgError.NotServed($"this {call.Name} WITHIN GROUP", at: _at);

@@ -81,9 +81,7 @@ internal sealed class Comparisons(PgScope scope)
         if (new StoredTerms(_statement).Alike(sides, type, isEquality: sign is "=" or "<>" or "same") is { } asStored) return asStored;
         sides = Array.ConvertAll(sides, side => side.Type.IsInteger && !IsRounded(side, type) ? side : _statement.Convert(side, type, CastPlace.Explicit));
         if (sign is not ("=" or "<>" or "same")) sides = Array.ConvertAll(sides, SortKey);
-        else if (type == PgType.Jsonb)
-            return Array.ConvertAll(sides, side => _statement.Map("compared", side, type, text => PgJson.Normal(PgJson.Parse((string)text), true)));
-        if (type == PgType.Bpchar) return Array.ConvertAll(sides, side => _statement.Convert(side, PgType.Text));
+        if (type.HasEqualityKey) return Array.ConvertAll(sides, side => side.EqualityKey());
         if (type != PgType.Numeric) return sides;
         return sides.Select(AsStored).OfType<Typed>().ToArray() is var stored && stored.Length == sides.Length ? stored : _statement.Alike(sides, sign);
     }
@@ -125,6 +123,8 @@ internal sealed class Comparisons(PgScope scope)
 
         if (!Has(sign)) return _statement.Constant(list, $"{sign} with an array") is null ? Of(at, null, PgType.Bool) : Of(at, false, PgType.Bool);
         var type = PgCasts.Common([value.Offered, element]) ?? throw PgLowering.Undefined(at, sign, value.Type, element);
-        return Test(at, "(any)", Ordered(_statement.Convert(value, type, CastPlace.Explicit)), _statement.Convert(list, type.Array), Of(at, sign, PgType.Text));
+        (value, list) = (_statement.Convert(value, type, CastPlace.Explicit), _statement.Convert(list, type.Array));
+        if (sign is not ("=" or "<>") || type != PgType.Jsonb) value = Ordered(value);
+        return Test(at, "(any)", value.EqualityKey(), list.EqualityKey(), Of(at, sign, PgType.Text));
     }
 }

@@ -38,6 +38,9 @@ internal sealed class OutputTerms(PgScope scope, List<PgOutput> outputs)
         return (own >= 0 ? own : outputs.FindIndex(output => output.Value.IsSameAs(value))) + 1;
     }
 
+    /// <summary>The output column that has this value, or else the value itself.</summary>
+    public Typed Shared(Typed value) => PlaceOf(value) is > 0 and var place ? outputs[place - 1].Value : value;
+
     /// <summary>The engine reads a bare constant as the number or the name of a column.</summary>
     public Expression Engine(Typed value) => PlaceOf(value) is > 0 and var place ? new Literal(value.At, (double)place)
         : value.Value is Literal ? new Call(value.At, "COALESCE", [value.Value]) : value.Value;

@@ -83,7 +83,8 @@ internal sealed class QueryLowering(PgScope scope)
     private static Lowered Ordered(PgScope inner, PgQuery query, Lowered rows)
     {
         var terms = new OutputTerms(inner.Inner(new PgNamespace([], [.. PgNamespace.ColumnsOf(rows.Columns)])), rows.Columns);
-        return rows with { Query = rows.Query with { OrderBy = terms.Engine(terms.Order(query.Order)) } };
+        var order = terms.Order(query.Order).Select(term => term with { Value = StoredTerms.Unpadded(term.Value) });
+        return rows with { Query = rows.Query with { OrderBy = terms.Engine(order) } };
     }
 
     private Lowered AllOf(Relation rows, IEnumerable<(string Name, PgType Type)> shape)

@@ -41,6 +41,7 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
         var query = Lowered.Of(outputs, from, where).Query with
         {
             Having = having,
+            GroupTypes = [.. keys.Select(key => StoredTerms.BehindGroup(key).Any() ? null : key.Type)],
             GroupBy = [.. keys.Select(terms.Engine), .. keys.SelectMany(key => key.Dependents.Concat(StoredTerms.BehindGroup(key)))],
         };
         query = outer.Statement.Guards.AddedTo(query, select);
@@ -56,6 +57,8 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
             Typed Outside(Typed value) => terms.PlaceOf(value) is > 0 and var place ? lifted[place - 1].Value : Lifted(value, inner.Items, keys);
         }
 
+        on = on.ConvertAll(value => terms.Shared(value).EqualityKey());
+        order = order.ConvertAll(term => term with { Value = StoredTerms.Unpadded(term.Value) });
         for (var place = on.Count; select is { Distinct: not [], Groups: [] } && place < order.Count; place++)
             order[place] = order[place] with { Value = StoredTerms.InOrder(order[place].Value) ?? order[place].Value };
         return new Lowered(query with { Distinct = select.Distinct is [], DistinctOn = on.ConvertAll(terms.Engine), OrderBy = terms.Engine(order) }, outputs);

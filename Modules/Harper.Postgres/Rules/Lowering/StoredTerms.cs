@@ -16,6 +16,9 @@ internal sealed class StoredTerms(PgLowering statement)
     /// <summary>The stored column that has one value for each of this one, so that it may be used wherever rows are grouped by this.</summary>
     public static IEnumerable<Expression> BehindGroup(Typed value) => Of(value) is { Type.HasOneForm: true } stored ? [stored.Bare.Value] : [];
 
+    /// <summary>A sort key in which padding breaks no tie. The values of one stored column are all padded alike.</summary>
+    public static Typed Unpadded(Typed value) => value.Origin is null ? value.EqualityKey() : value;
+
     /// <summary>The sides of a comparison as they are stored; null: that could give another answer.</summary>
     public Typed[]? Alike(Typed[] sides, PgType common, bool isEquality)
     {

@@ -167,7 +167,8 @@ internal sealed class TermLowering(PgScope scope)
         var common = PgCasts.Common([value.Type, other.Type]) ?? throw PgLowering.Undefined(at, "=", value.Type, other.Type);
         var kept = value.Type.Form == common.Form && common.Form != PgForm.Text ? value
             : _statement.Convert(value, common == PgType.Varchar ? PgType.Text : common);
-        return kept.Type == common && common.Form != PgForm.Json ? Native(at, "NULLIF", common, kept, _statement.Convert(other, common))
+        return kept.Type == common && common.Form != PgForm.Json && !common.HasEqualityKey
+            ? Native(at, "NULLIF", common, kept, _statement.Convert(other, common))
             : Native(at, "CASE", kept.Type, new Comparisons(scope).Compare(at, "=", kept, other), Of(at, null, common), _statement.Again(kept));
     }
 

@@ -33,6 +33,9 @@ internal sealed record Typed(Expression Value, PgType Type)
 
     public static Typed Test(int at, string name, params IEnumerable<Typed> arguments) => Native(at, name, PgType.Bool, arguments);
 
+    /// <summary>What the engine compares to decide whether two values of the type are equal.</summary>
+    public Typed EqualityKey() => Type.HasEqualityKey ? new(Kinds.Forms.EqualityKey(Value, Type), Type) : this;
+
     public Typed Not() => Test(At, "NOT", this);
 
     public Typed Is(bool? truth) => Test(At, "IS", this, Of(At, truth, PgType.Bool));
@@ -64,8 +67,11 @@ internal sealed record Lowered(SelectStatement Query, List<PgOutput> Columns)
 {
     public static string NameOf(int place) => $"c{place}";
 
-    public static Lowered Of(List<PgOutput> columns, List<TableSource> from, Expression? where = null) =>
-        new(new SelectStatement(ItemsOf(columns.Select(column => column.Value.Value)), from, where), columns);
+    public static Lowered Of(List<PgOutput> columns, List<TableSource> from, Expression? where = null)
+    {
+        List<SelectItem> items = [.. columns.Select((column, place) => new SelectItem(column.Value.Value, NameOf(place)) { SqlType = column.Type })];
+        return new(new SelectStatement(items is [] ? ItemsOf([]) : items, from, where), columns);
+    }
 
     /// <summary>The engine needs one column at least.</summary>
     public static List<SelectItem> ItemsOf(IEnumerable<Expression> values) =>

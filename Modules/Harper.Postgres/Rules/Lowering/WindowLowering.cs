@@ -11,7 +11,7 @@ internal sealed class WindowLowering(PgScope scope, int at)
     public Window Lower(PgWindow written)
     {
         var window = Whole(written, scope.Windows.Count);
-        var order = window.Order.ConvertAll(term => Comparisons.Ordered(scope.Lower(term.Value)));
+        var order = window.Order.ConvertAll(term => StoredTerms.Unpadded(Comparisons.Ordered(scope.Lower(term.Value))));
         Frame? frame = null;
         if (window.Frame is var (unit, start, end))
         {
@@ -22,7 +22,7 @@ internal sealed class WindowLowering(PgScope scope, int at)
         }
 
         var terms = order.Zip(window.Order, (value, term) => new OrderTerm(value.Value, term.Direction));
-        return new Window(at, null, window.Partition.ConvertAll(term => scope.Lower(term).Value), [.. terms], frame);
+        return new Window(at, null, window.Partition.ConvertAll(term => scope.Lower(term).EqualityKey().Value), [.. terms], frame);
     }
 
     private OperationError Invalid(string reason) => PgError.Of("42P20", reason, at);

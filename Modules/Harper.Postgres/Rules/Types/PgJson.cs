@@ -20,14 +20,13 @@ internal static class PgJson
     }
 
     /// <summary>As jsonb prints a document: each name once, and shorter names first.</summary>
-    /// <param name="isCompared">Equal numbers get the same digits.</param>
-    public static string Normal(JsonElement value, bool isCompared = false) => value.ValueKind switch
+    public static string Normal(JsonElement value) => value.ValueKind switch
     {
         JsonValueKind.Object =>
-            ObjectOf(value.EnumerateObject().Select(member => (Unescaped(() => member.Name), member.Value)), one => Normal(one, isCompared)),
-        JsonValueKind.Array => ArrayOf(value.EnumerateArray().Select(item => Normal(item, isCompared))),
+            ObjectOf(value.EnumerateObject().Select(member => (Unescaped(() => member.Name), member.Value)), Normal),
+        JsonValueKind.Array => ArrayOf(value.EnumerateArray().Select(Normal)),
         JsonValueKind.String => Quoted(TextOf(value)!),
-        JsonValueKind.Number => (PgNumeric.Parse(value.GetRawText()) is var number && isCompared ? number.Trimmed() : number).ToString(),
+        JsonValueKind.Number => PgNumeric.Parse(value.GetRawText()).ToString(),
         _ => value.GetRawText(),
     };
 

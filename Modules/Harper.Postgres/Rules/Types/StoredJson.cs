@@ -12,12 +12,12 @@ namespace Harper.Core.Sql.Postgres;
 /// </summary>
 internal static class StoredJson
 {
-    private const string Mark = "__json__", Increment = "__op__";
+    private const string Mark = Schema.JsonbEquality.TextMember, Increment = "__op__";
 
     /// <summary>A record is nested at most 64 deep, with the request around it.</summary>
     private const int MaxDepth = 48;
 
-    private const int LongestWhole = 290;
+    private const int LongestWhole = Schema.JsonbEquality.MaxNumberLength;
 
     public static object Of(JsonElement document) => Of(document, 0) ?? Marked(document);
 
