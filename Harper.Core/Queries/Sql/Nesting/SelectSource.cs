@@ -45,10 +45,10 @@ internal sealed class SelectSource(SelectPlan plan, SourceColumn[] columns, SqlR
     public override IEnumerable<Task?> Read(Cell[] row, int[] slots, RowWish? wish)
     {
         if (Checked.Limit == 0) return [];
-        if (Select is not { UsesOuter: true }) return SelectRows.Into(Narrowed(slots, wish), row, slots, run);
+        if (Select is not { UsesOuter: true }) return SelectRows.Into(Narrowed(slots, wish), row, slots, wish, run);
         var own = _narrowed.Find(known => known.Slots.AsSpan().SequenceEqual(slots)).Plan;
         if (own is null) _narrowed.Add((slots, own = Narrowed(slots, wish)));
-        return SelectRows.Into(own, row, slots, run);
+        return SelectRows.Into(own, row, slots, wish, run);
     }
 
     private SelectPlan Narrowed(int[] slots, RowWish? wish) =>

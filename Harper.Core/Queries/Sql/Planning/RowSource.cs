@@ -34,7 +34,11 @@ internal abstract class RowSource
 }
 
 /// <summary>Which rows the reader of a source will drop, so that the source need not make them. It speaks of the reader's slots.</summary>
-internal sealed record RowWish(Expression? Filter, KeySieve[] Sieves, bool AnyOrder);
+internal sealed record RowWish(Expression? Filter, KeySieve[] Sieves, bool AnyOrder)
+{
+    /// <summary>Given if the reader is itself a subquery, and has no other source.</summary>
+    public Nesting.SubqueryConsumer? Consumer { get; init; }
+}
 
 /// <param name="Type">The declared type of the attribute that the column hands on; null: none.</param>
 internal sealed record SourceColumn(string Name, string? Type = null, TimeKind Time = TimeKind.None, FieldType? Declared = null)

@@ -7,13 +7,13 @@ namespace Harper.Core.Sql.Running;
 internal static class ComputedRows
 {
     /// <summary>The rows that pass the filter and the sieves.</summary>
-    public static IEnumerable<Task?> Of(TablePlan plan, Cell[] row, KeySieve[] sieves, SqlRun run)
+    public static IEnumerable<Task?> Of(TablePlan plan, Cell[] row, KeySieve[] sieves, SqlRun run, Nesting.SubqueryConsumer? consumer = null)
     {
         var (source, key, number) = (plan.Table.Rows!, plan.SlotOf(plan.Table.Definition.PrimaryKey), 0d);
         var slots = new int[source.Columns.Length];
         for (var column = 0; column < slots.Length; column++) slots[column] = plan.SlotOf(source.Columns[column].Name);
         var isNumbered = key >= 0 && !slots.Contains(key);
-        foreach (var wait in source.Read(row, slots, new RowWish(plan.Filter?.Source, sieves, plan.TakesAnyOrder)))
+        foreach (var wait in source.Read(row, slots, new RowWish(plan.Filter?.Source, sieves, plan.TakesAnyOrder) { Consumer = consumer }))
         {
             if (wait is null && run.NextRow() is { } pause) yield return pause;
             if (wait is null && isNumbered) row[key] = Cell.Of(number++);

@@ -3,6 +3,7 @@ using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Kinds;
+using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Sharing;
 using Harper.Core.Sql.Syntax;
@@ -10,7 +11,7 @@ using Harper.Core.Sql.Syntax;
 namespace Harper.Core.Sql.Running;
 
 /// <summary>Runs a plan. Each step pulls rows from the one before it (<see cref="RowFlow"/>), so a statement reads no more than its answer needs.</summary>
-internal sealed class SelectRows(SelectPlan plan, SqlRun run)
+internal sealed class SelectRows(SelectPlan plan, SqlRun run, SubqueryConsumer? consumer = null)
 {
     /// <summary>A step that sorts its rows back into their order numbers them in the last slot.</summary>
     private Cell[] _row = new Cell[plan.Width + 1];
@@ -34,7 +35,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
 
     /// <summary>The same into the row of another SELECT, without boxes.</summary>
     /// <param name="slots">For each column its slot, or -1.</param>
-    public static IEnumerable<Task?> Into(SelectPlan plan, Cell[] row, int[] slots, SqlRun run)
+    public static IEnumerable<Task?> Into(SelectPlan plan, Cell[] row, int[] slots, RowWish? wish, SqlRun run)
     {
         while (plan.Final is { } final)
         {
@@ -42,8 +43,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
             yield return planning;
             plan = planning.Result;
         }
-
-        var select = new SelectRows(plan, run);
+        var select = new SelectRows(plan, run, run.IsTyped && wish is not null ? new SubqueryConsumer(plan, slots, row.Length, wish, run) : null);
         foreach (var wait in select.Rows())
         {
             for (var column = 0; wait is null && column < slots.Length; column++)
@@ -139,7 +139,7 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
             [] => plan.Matched?.Invoke(_row) ?? [null],
 
             // Mappers nest such SELECTs, and each runs for every outer row. So they are spared the preparing of joins and searches.
-            [{ Table.Rows: not null, Sieves: [] } only] => Noted(ComputedRows.Of(only, _row, [], run), "", only),
+            [{ Table.Rows: not null, Sieves: [] } only] => Noted(ComputedRows.Of(only, _row, [], run, consumer), "", only),
             _ => new JoinChain(plan, _row, run).Rows(takesBlocks ? blocks => grouped!.Taking(blocks, plan.Groups!) : null),
         };
         if (plan.Filter is not null) rows = Noted(rows.Where(plan.Filter, _row), "filter");
@@ -220,11 +220,28 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run)
     {
         var values = RowFormula.CellsOf(plan.Values);
         foreach (var wait in rows)
+            if (wait is not null || TryProject(values)) yield return wait;
+    }
+
+    /// <returns>False if a column has failed in a row that the consumer would drop.</returns>
+    private bool TryProject(CellFormula[] values)
+    {
+        List<(int Column, Exception Error)>? failures = null;
+        for (var column = 0; column < values.Length; column++)
         {
-            for (var column = 0; wait is null && column < values.Length; column++)
+            try
+            {
                 if ((Answer[column] = values[column].Of(_row)).Kind >= CellKind.Text) run.Make(Answer[column].Size());
-            yield return wait;
+            }
+            catch (Operations.OperationError error) when (consumer is not null && Postgres.PgError.IsDataException(error))
+            {
+                Answer[column] = default;
+                (failures ??= []).Add((column, error));
+            }
         }
+        if (failures is null) return true;
+        var outcome = consumer!.Decide(RowFlow.Box(Answer, values.Length), failures.ConvertAll(failure => failure.Column));
+        return outcome == FailedRow.Raise ? throw failures[0].Error : outcome == FailedRow.Keep;
     }
 
     /// <summary>Of rows that come in the order of the first term, only those that tie with the last wanted one can still change the page.</summary>
