@@ -43,8 +43,9 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         foreach (var token in sequences) draft.Require(PgKind.Sequence, PathOf(token.Value));
         if (PartsOf(value.Term).OfType<PgTerm.Named>().FirstOrDefault() is { } other)
             throw PgError.Of(PgError.NotServedState, "cannot use column reference in DEFAULT expression", other.At);
-        var (given, type) = (Scope([]).In("DEFAULT expressions").Lower(value.Term), TypeOf(column));
-        var converted = _lowering.TryConvert(given, type, CastPlace.Assignment)
+        var (constants, type) = (new BoundConstants(_lowering.Context), TypeOf(column));
+        var given = _lowering.Collecting(constants, () => Scope([]).In("DEFAULT expressions").Lower(value.Term));
+        var converted = _lowering.Collecting(constants, () => _lowering.TryConvert(given, type, CastPlace.Assignment))
             ?? throw PgError.Mismatch($"column \"{column.Name}\" is of type {type} but default expression is of type {given.Type}");
 
         // A moment is spelled out, because the session's zone is not known later. A label needs no cast, which would have to follow its type's name.
@@ -52,7 +53,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         return column with
         {
             Default = isSpelledOut && converted.Value is Literal { Value: { } constant }
-                ? StoredText.Literal(PgText.Of(constant, type, _lowering.Context)) : draft.Pinned(value.Text),
+                ? StoredText.Literal(PgText.Of(constant, type, _lowering.Context)) : draft.Pinned(constants.WrittenInto(value.Text, value.At)),
         };
     }
 
@@ -150,8 +151,10 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     {
         List<string> read = [];
         RefuseUnstorable(expression, place);
-        check(Scope(read).In($"{place}s").Lower(expression.Term));
-        var text = StoredText.WithColumns(draft.Pinned(expression.Text), name => name.Among(table.Columns, column => column.Name) is [var only] ? only.Name
+        var constants = new BoundConstants(_lowering.Context);
+        _lowering.Collecting(constants, () => check(Scope(read).In($"{place}s").Lower(expression.Term)));
+        var bound = draft.Pinned(constants.WrittenInto(expression.Text, expression.At));
+        var text = StoredText.WithColumns(bound, name => name.Among(table.Columns, column => column.Name) is [var only] ? only.Name
             : throw PgError.NotServed($"a whole row in a {place}"));
         return new DeclaredExpression(text, [.. read.Distinct()]);
     }

@@ -42,7 +42,7 @@ internal sealed class ViewEdits(SchemaDraft draft)
         var rows = new QueryLowering(new PgScope(draft.Lowering) { Uses = uses }).Lower(written.Query);
         uses.RemoveAll(use => use.Database is PgCatalog.Own or PgCatalog.Standard);
         if (uses.Exists(use => use.Database != draft.Database)) throw SchemaDraft.TwoDatabases();
-        var view = new ViewDeclaration(name, Pinned(written.QueryText))
+        var view = new ViewDeclaration(name, Pinned(WithBoundConstants(written.QueryText)))
         {
             Columns = ColumnsOf(draft, written.Query, rows, written.Columns),
             Reads = [.. uses.GroupBy(use => use.Name, (source, all) => new ViewDeclaration.Source(source, [.. all.SelectMany(use => use.Read).Distinct()]))],
@@ -81,7 +81,10 @@ internal sealed class ViewEdits(SchemaDraft draft)
     {
         foreach (var view in Readers(draft.Schema, relation).Where(view => Readers(draft.Schema, relation, old).Contains(view) || MayMeet(view, to)))
         {
-            var query = Respelled(view, relation, use => Narrowed(use, column => column == old ? to : column));
+            var uses = UsesOf(view, relation);
+            var query = uses.Exists(use => use.WholeRows.Count > 0 && use.Written.Columns is [])
+                ? WholeRowViews.WithRenamedColumn(view, uses, old, to)
+                : Respelled(view.Query, uses, use => Narrowed(use, column => column == old ? to : column));
             var reads = view.Reads.Select(source =>
                 source.Name == relation ? source with { Columns = [.. source.Columns.Select(column => column == old ? to : column)] } : source);
             draft.Put(view with { Query = query, Reads = [.. reads] });
@@ -101,7 +104,8 @@ internal sealed class ViewEdits(SchemaDraft draft)
         return tokens.Where((token, place) => token.Value == column || token.Is("natural") || token.Is("table") || (token.Is("*") && IsStar(place))).Any();
 
         // A star that multiplies follows a value, and that of count(*) a parenthesis.
-        bool IsStar(int place) => tokens[place - 1] is var before && (before.Value is "select" or "distinct" or "all" or "," or "."
+        bool IsStar(int place) => !WholeRowViews.IsWholeRow(tokens, place)
+            && tokens[place - 1] is var before && (before.Value is "select" or "distinct" or "all" or "," or "."
             || (before.Is(")") && place + 1 < tokens.Count && tokens[place + 1].Value is "," or "from"));
     }
 
@@ -113,11 +117,21 @@ internal sealed class ViewEdits(SchemaDraft draft)
     }
 
     /// <summary>Puts another source in each place where a view names a relation.</summary>
-    private string Respelled(ViewDeclaration view, string relation, Func<RelationUse, string> sourceOf)
+    private string Respelled(ViewDeclaration view, string relation, Func<RelationUse, string> sourceOf) =>
+        Respelled(view.Query, UsesOf(view, relation), sourceOf);
+
+    private List<RelationUse> UsesOf(ViewDeclaration view, string relation)
     {
         List<RelationUse> uses = [];
         new ViewLowering(draft.Lowering, draft.Database, view).Lower(uses);
-        return Respelled(view.Query, uses.FindAll(use => use.Name == relation && use.Database == draft.Database), sourceOf);
+        return uses.FindAll(use => use.Name == relation && use.Database == draft.Database);
+    }
+
+    private string WithBoundConstants(string query)
+    {
+        var constants = new BoundConstants(draft.Lowering.Context);
+        draft.Lowering.Collecting(constants, () => draft.Lowering.Query(((PgStatement.Read)PgParser.Parse(query)[0]).Query));
+        return constants.WrittenInto(query);
     }
 
     /// <summary>Writes the relations of inner schemas by their stored names: <c>FROM shop.orders</c> becomes <c>FROM "shop.orders" AS orders</c>.</summary>

@@ -20,6 +20,7 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
     private readonly Dictionary<PgType, string> _rowTypes = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<string, int> _rowShapes = [];
     private int _depth, _parts, _names;
+    private BoundConstants? _constants;
 
     public PgContext Context => context;
 
@@ -114,6 +115,21 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     public string NewName() => $"t{++_names}";
 
+    /// <summary>Lowers one text, and reports each constant that gets a type.</summary>
+    /// <param name="constants">Null for a view within that text, whose constants are bound already.</param>
+    public T Collecting<T>(BoundConstants? constants, Func<T> lower)
+    {
+        (var outer, _constants) = (_constants, constants);
+        try
+        {
+            return lower();
+        }
+        finally
+        {
+            _constants = outer;
+        }
+    }
+
     public T Nested<T>(Func<T> lower)
     {
         Count(1);
@@ -155,7 +171,10 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         if (value.Type == PgType.Unknown)
         {
             if (IsDescribed && value.Parameter > 0 && types[value.Parameter - 1] == PgType.Unknown) types[value.Parameter - 1] = to;
-            return value.Value is Literal { Value: string text } ? Typed.Of(value.At, PgText.Parse(text, to, context), to) : new Typed(value.Value, to);
+            if (value.Value is not Literal { Value: string text }) return new Typed(value.Value, to);
+            var parsed = PgText.Parse(text, to, context);
+            _constants?.Add(value.At, text, parsed, to);
+            return Typed.Of(value.At, parsed, to);
         }
 
         if (PgCasts.PlaceOf(value.Offered, to) > place) return null;

@@ -15,6 +15,9 @@ internal sealed record ScopeColumn(string Name, Func<int, Typed> Use)
 
     /// <summary>An outer join may find no row of its table.</summary>
     public bool MayBeMissing { get; init; }
+
+    /// <summary>Given while the dependencies of a view are collected.</summary>
+    public RelationUse? Relation { get; init; }
 }
 
 /// <summary>What a FROM makes known: its tables with their columns, and the columns that need no table's name.</summary>

@@ -60,6 +60,7 @@ internal sealed class TermLowering(PgScope scope)
     private Typed WholeRow(int at, List<ScopeColumn> columns)
     {
         var row = Row(at, [.. columns.Where(column => !column.IsHidden).Select(column => new PgOutput(column.Name, _statement.Again(column.Use(at))))]);
+        foreach (var column in columns) column.Relation?.WholeRows.Add(at);
         if (!columns.Exists(column => column.MayBeMissing)) return row;
         if (!Array.Exists(row.Fields!, field => field.Origin is { Column.IsRequired: true }))
             throw PgError.NotServed("a whole row without a key beside an outer join", "name its columns", at);

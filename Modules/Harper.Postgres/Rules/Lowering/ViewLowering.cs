@@ -11,16 +11,24 @@ internal sealed record RelationUse(PgFrom.Table Written, string Database, string
     /// <summary>A list of aliases goes by places, so the view depends on all columns that it covers.</summary>
     public HashSet<string> Read { get; } = [.. Columns.Take(Written.Columns.Count)];
 
+    /// <summary>Each position in the query that reads a column.</summary>
+    public HashSet<(string Column, int At)> References { get; } = [];
+
+    /// <summary>The positions that read the row as one value.</summary>
+    public HashSet<int> WholeRows { get; } = [];
+
     /// <summary>The same names, which note here when they are used.</summary>
     public PgNamespace Noting(PgNamespace names)
     {
-        List<ScopeColumn> noting = [.. names.Columns.Zip(Columns, (column, own) => column with { Use = at => Noted(own, column.Use(at)) })];
+        List<ScopeColumn> noting =
+            [.. names.Columns.Zip(Columns, (column, own) => column with { Use = at => Noted(own, at, column.Use(at)), Relation = this })];
         return new PgNamespace([names.Tables[0] with { Columns = noting }], noting);
     }
 
-    private Typed Noted(string column, Typed value)
+    private Typed Noted(string column, int at, Typed value)
     {
         Read.Add(column);
+        References.Add((column, at));
         return value;
     }
 }
@@ -56,7 +64,8 @@ internal sealed class ViewLowering(PgLowering statement, string database, ViewDe
     /// <param name="uses">Gets what the query names itself; null: nobody asks.</param>
     public Lowered Lower(List<RelationUse>? uses = null)
     {
-        var rows = statement.Context.Catalog.AtHome(database, () => new QueryLowering(new PgScope(statement) { Uses = uses }).Lower(StatementOf(view).Query));
+        var queries = new QueryLowering(new PgScope(statement) { Uses = uses });
+        var rows = statement.Context.Catalog.AtHome(database, () => statement.Collecting(null, () => queries.Lower(StatementOf(view).Query)));
 
         // Only a table of a schema file can change without its views.
         return rows.Columns.Count == view.Columns.Length

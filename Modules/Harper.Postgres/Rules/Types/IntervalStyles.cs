@@ -30,6 +30,9 @@ internal static partial class IntervalStyles
         return isWhollyNegative ? PgInterval.Parse(spelled.Replace("-", "", StringComparison.Ordinal)).Negated() : PgInterval.Parse(spelled);
     }
 
+    /// <summary>Whether <see cref="Parse"/> may give another value under another style.</summary>
+    public static bool DependsOnStyle(string text) => LoneMinus().IsMatch(text);
+
     private static decimal[] FieldsOf(PgInterval span) => new IntervalText(span.Months, span.Days, span.Micros).Fields;
 
     private static string Digits(decimal count) => count.ToString("0.######", CultureInfo.InvariantCulture);

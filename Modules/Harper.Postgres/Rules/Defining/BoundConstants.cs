@@ -1,0 +1,40 @@
+using System.Text.RegularExpressions;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>
+/// Collects the constants of a stored expression whose values depend on the session or the clock, and writes them in a form
+/// that means the same everywhere. In Tokyo, <c>'2024-01-01'</c> becomes <c>'2024-01-01 00:00:00+09'</c>.
+/// </summary>
+internal sealed partial class BoundConstants(PgContext context)
+{
+    private readonly List<(int At, string Written, string Bound)> _constants = [];
+
+    public void Add(int at, string written, object value, PgType type)
+    {
+        var element = type.Element ?? type;
+        if (element == PgType.Timestamptz || (element.Form == PgForm.Time && RelativeTime().IsMatch(written)))
+            _constants.Add((at, written, PgText.Of(value, type, context)));
+        else if (value is PgInterval span && IntervalStyles.DependsOnStyle(written))
+            _constants.Add((at, written, new IntervalText(span.Months, span.Days, span.Micros).ToString()));
+    }
+
+    /// <param name="offset">The position of the expression in its statement.</param>
+    public string WrittenInto(string expression, int offset = 0)
+    {
+        var text = new StoredText(expression);
+        var strings = text.Tokens.Where(token => token.Kind == TokenKind.Text).ToList();
+
+        // A constant such as "date 'today'" has the position of its type.
+        return text.Replaced(
+            from constant in _constants
+            let token = strings.Find(one => one.At >= constant.At - offset)
+            where token.Value == constant.Written
+            select (token.At, token.End, StoredText.Literal(constant.Bound)));
+    }
+
+    [GeneratedRegex("now|today|tomorrow|yesterday", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex RelativeTime();
+}
