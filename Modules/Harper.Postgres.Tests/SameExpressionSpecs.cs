@@ -28,4 +28,29 @@ public sealed class SameExpressionSpecs(Kennel kennel) : IClassFixture<Kennel>
         }
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
+
+    [Theory]
+    [InlineData("SELECT concat_ws(',', VARIADIC ARRAY['a'])", "VARIADIC")]
+    [InlineData("WITH s AS (SELECT 1) MERGE INTO dog USING s ON true WHEN MATCHED THEN DELETE", "MERGE")]
+    [InlineData("SELECT ROW(1, 2) = ANY (ARRAY[ROW(1, 2)])", "array of rows")]
+    [InlineData("SELECT * FROM json_populate_recordset(NULL::dog, '[]')", "row type of dog")]
+    [InlineData("SELECT normalize('a', NFKC)", "NORMALIZE")]
+    [InlineData("ALTER TYPE pair ALTER ATTRIBUTE a TYPE text", "composite type")]
+    [InlineData("CREATE DATABASE pg_jobs", "prefix pg_")]
+    [InlineData("SELECT age FROM dog d GROUP BY age HAVING EXISTS (SELECT FROM breed b WHERE b.id = min(d.id))", "outer columns")]
+    [InlineData("CREATE TABLE w (k int); CREATE VIEW wide AS SELECT *, to_jsonb(w) FROM w; ALTER TABLE w RENAME k TO m", "whole rows")]
+    public async Task Valid_SQL_that_is_not_supported_should_be_refused_by_name(string sql, string feature)
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        Assert.EndsWith("error 0A000; ready I", await probe.AskAsync(sql), StringComparison.Ordinal);
+        Assert.Contains(feature, probe.Complaint, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_string_constant_should_continue_after_a_line_break()
+    {
+        using var probe = await PgProbe.LogInAsync(kennel.Node.Address);
+        Assert.Equal("ab'xc|d\t", await probe.RowsAsync("SELECT 'a'\n 'b''x' -- it's\n''\n'c', E'd'\n'\\t'"));
+        Assert.Equal("error 42601; ready I", await probe.AskAsync("SELECT 'a' 'b'"));
+    }
 }

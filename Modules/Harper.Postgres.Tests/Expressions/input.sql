@@ -47,7 +47,6 @@ SELECT '{} x'::jsonb
 SELECT '1.2.3.4x'::inet
 SELECT '1.2.3.4/8/8'::inet
 SELECT '1.2.3.4.5'::inet
-SELECT '010.1.1.1'::inet
 SELECT '::1%1'::inet
 SELECT '0x1.1.1.1'::inet
 SELECT '10:61'::time

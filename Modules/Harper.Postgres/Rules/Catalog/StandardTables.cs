@@ -32,11 +32,12 @@ internal static class StandardTables
         new("views", $"{Table} *view_definition:varchar check_option:varchar=NONE is_updatable:varchar=NO is_insertable_into:varchar=NO",
             all => all.Catalog.Relations.OfType<PgView>().Select(view => Row([.. NameOf(all, view), ViewPrinter.Print(view, all)]))),
         new("sequences", "*sequence_catalog:name *sequence_schema:name *sequence_name:name *data_type:varchar *numeric_precision:int4 "
-            + "numeric_precision_radix:int4=2 numeric_scale:int4 *start_value:varchar *increment:varchar *maximum_value:varchar *minimum_value:varchar "
+            + "numeric_precision_radix:int4=2 numeric_scale:int4 *start_value:varchar *minimum_value:varchar *maximum_value:varchar *increment:varchar "
             + "*cycle_option:varchar", all =>
             from one in all.Catalog.Relations.OfType<PgSequence>()
             where !IsOfIdentity(one, all.Catalog)
-            select Row([.. NameOf(all, one), one.Type.ToString(), 8 * one.Type.Length, .. OptionsOf(one.Declared)])),
+            let options = OptionsOf(one.Declared)
+            select Row([.. NameOf(all, one), one.Type.ToString(), 8 * one.Type.Length, options[0], options[3], options[2], options[1], options[4]])),
         new("character_sets", "character_set_catalog:name character_set_schema:name character_set_name:name=UTF8", _ => [[]]),
         new("domains", "domain_catalog:name domain_schema:name domain_name:name data_type:varchar"),
         new("routines", "specific_name:name routine_catalog:name routine_schema:name routine_name:name routine_type:varchar data_type:varchar"),

@@ -28,13 +28,15 @@ internal sealed class ConflictTarget(TableDeclaration table, PgScope scope)
             ? throw PgError.Of("42809", "constraint in ON CONFLICT clause has no associated index")
         : throw PgError.Of("42704", $"constraint \"{name}\" for table \"{table.Name}\" does not exist");
 
-    /// <summary>The order of the parts does not matter. A partial index serves if each of its conditions stands in the WHERE of the target.</summary>
+    /// <summary>The order of the parts does not matter. A partial index serves if each of its conditions follows from the WHERE of the target.</summary>
     private List<IndexDeclaration> Inferred(List<IndexDeclaration> unique, PgConflict conflict)
     {
         var (parts, conditions) = (Lowered(conflict.Parts), Lowered(Conjuncts(conflict.Predicate)));
         var found = unique.FindAll(index => Lowered(index.Parts.Select(TermOf)) is var own && AreAmong(own, parts) && AreAmong(parts, own)
-            && (index.Where is null || AreAmong(Lowered(Conjuncts(RowExpressions.Parse(index.Where.Text))), conditions)));
+            && (index.Where is null || Lowered(Conjuncts(RowExpressions.Parse(index.Where.Text))).TrueForAll(IsImplied)));
         return found is [] ? throw PgError.Of("42P10", "there is no unique or exclusion constraint matching the ON CONFLICT specification") : found;
+
+        bool IsImplied(Typed wanted) => conditions.Exists(given => Implication.Holds(given.Value, wanted.Value));
 
         static PgTerm TermOf(IndexPart part) => part.Column is { } column ? new PgTerm.Named(0, [new(column)]) : RowExpressions.Parse(part.Expression!.Text);
 

@@ -27,6 +27,7 @@ internal sealed class DatabaseEdits(SchemaDraft draft, PgKind kind, string name)
     public static string Named(PgKind kind, string name, PgCatalog catalog) => (kind, name) switch
     {
         (PgKind.Schema, PgCatalog.PublicName) => catalog.Public,
+        (PgKind.Database, ['p', 'g', '_', ..]) => throw PgError.NotServed("a database name with the prefix pg_", "each database is also a schema"),
         (_, PgCatalog.Standard or PgCatalog.PublicName or "postgres" or ['p', 'g', '_', ..] or ['h', 'd', 'b', '_', ..]) =>
             throw PgError.Of("42939", $"the name \"{name}\" is reserved"),
         (PgKind.Schema, _) when !catalog.Databases.Contains(name) || catalog.SchemaOf(name).Database.Within != catalog.Within => catalog.Settings.Database,

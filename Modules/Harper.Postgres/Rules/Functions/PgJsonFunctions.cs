@@ -10,7 +10,7 @@ internal static class PgJsonFunctions
     public static IEnumerable<PgFunction> All =>
     [
         .. OfBoth("jsonb", text => Normal(Parse(text))), .. OfBoth("json", text => text), .. PgJsonPaths.All,
-        Strict("row_to_json array_to_json", "any > json", a => Of(a[0], a.Types[0], a.Context)),
+        Strict("row_to_json array_to_json", "any bool? > json", a => Of(a[0], a.Types[0], a.Context, a[1] is true ? ",\n " : ",")),
         Strict("[]", "jsonb any > jsonb", a => At(a.Json(0), [a.Shown(1)])?.GetRawText()),
         Strict("@>", "jsonb jsonb > bool", a => Contains(a.Json(0), a.Json(1), a.Run, isTop: true)),
         Strict("<@", "jsonb jsonb > bool", a => Contains(a.Json(1), a.Json(0), a.Run, isTop: true)),

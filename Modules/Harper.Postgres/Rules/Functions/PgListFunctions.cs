@@ -18,6 +18,8 @@ internal static class PgListFunctions
         Strict("@>", "_T _T > bool", a => Keys(a, 1).All(SetOf(Keys(a, 0)).Contains)),
         Strict("<@", "_T _T > bool", a => Keys(a, 0).All(SetOf(Keys(a, 1)).Contains)),
         Strict("&&", "_T _T > bool", a => Keys(a, 0).Any(SetOf(Keys(a, 1)).Contains)),
+        Strict("width_bucket", "T _T > int4", a => a.List(1).Contains(null) ? throw PgError.Of("22004", "thresholds array must not contain NULLs")
+            : a.List(1).Count(threshold => SqlOrder.Compare(threshold, a[0]) <= 0)),
         Strict("cardinality", "_T > int4", a => a.List(0).Length),
         Strict("array_length", "_T int4 > int4", a => LengthOf(a)),
         Strict("array_lower", "_T int4 > int4", a => LengthOf(a) is null ? null : a.Types[0].First),

@@ -39,16 +39,24 @@ internal static partial class PgPatterns
     private static IEnumerable<Match> Matches(PgArguments a, string flags)
     {
         var (regex, text) = (Of(a, flags), a.Text(0));
-        foreach (var match in regex.Matches(text).Take(flags.Contains('g') ? int.MaxValue : 1))
+        var greediness = a.Run.Compiled("greediness", a.Text(1), (_, pattern) => RegexGreediness.Of(pattern));
+        for (var start = 0; start <= text.Length && regex.Match(text, start) is { Success: true } match;)
         {
             a.Run.Host.CheckDeadline();
+            if (greediness.IsMixed) match = greediness.Preferred(match, text.Length, (least, most) => Within(match.Index, least, most));
 
             // Of several choices PostgreSQL takes the longest, and .NET the first.
-            if (a.Text(1).Contains('|') && a.Run.Compiled("longer", $@"\G(?:{regex})(?<=\G.{{{match.Length + 1},}})", (_, longer) =>
+            if (!greediness.IsMixed && a.Text(1).Contains('|')
+                && a.Run.Compiled("longer", $@"\G(?:{regex})(?<=\G.{{{match.Length + 1},}})", (_, longer) =>
                 Made(longer)).IsMatch(text, match.Index))
                 throw PgError.NotServed("a regular expression in which a later choice matches more", "write the longer choice first");
             yield return match;
+            if (!flags.Contains('g')) break;
+            start = match.Index + Math.Max(1, match.Length);
         }
+
+        Match Within(int index, int least, int most) =>
+            a.Run.Compiled("within", $@"\G(?:{regex})(?<=\G.{{{least},{most}}})", (_, bounded) => Made(bounded)).Match(text, index);
     }
 
     private static string?[] GroupsOf(Match match) =>

@@ -26,6 +26,8 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
 
     public Typed Lower()
     {
+        if (scope.Clause is not null && IsOfOuterQuery())
+            throw PgError.NotServed("an aggregate of only outer columns", "compute it in a subquery in FROM", _at);
         if (scope.Clause is { } clause)
             throw PgError.Of(call.Over is null ? "42803"
                 : "42P20", $"{(call.Over is null ? "aggregate" : "window")} functions are not allowed in {clause}", _at);
@@ -38,6 +40,16 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
         var result = Names.Contains(call.Name) ? Aggregate([.. values.Select(value => value.Type == Unknown ? _statement.Convert(value, Text) : value)])
             : OfWindow(values);
         return result ?? throw PgLowering.Undefined(_at, call.Name, [.. values.Select(value => value.Type)]);
+    }
+
+    /// <summary>Such an aggregate belongs to the outer query, so it is valid in any clause of this one.</summary>
+    private bool IsOfOuterQuery()
+    {
+        if (call.Over is not null || _statement.IsNarrowing || scope.Outer is not { Clause: null, Names.Tables: [_, ..] }) return false;
+        List<SelectItem> ownColumns = [];
+        var watched = _inner with { Names = scope.Names.Through("", column => Lowered.Add(ownColumns, column.Value)) };
+        var values = call.Arguments.Where(argument => argument is not PgTerm.Star).Select(watched.Lower).ToList();
+        return ownColumns.Count == 0 && values.Exists(value => value.Value.Parts().Any(part => part is Column));
     }
 
     private Typed Engine(string name, PgType type, params Typed[] values)
@@ -66,6 +78,9 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
         ("corr", [{ Type.Category: 'N' } one, { Type.Category: 'N' } other]) => Correlation(_statement.Convert(one, Float8), _statement.Convert(other, Float8)),
         ("string_agg", [{ Type.Category: 'S' } value, { Type.Category: 'S' } separator]) =>
             Engine("GROUP_CONCAT", Text, _statement.Convert(value, Text), Typed.Of(_at, _statement.Constant(separator, "a separator") ?? "", Text)),
+        ("string_agg", [{ Type.Form: PgForm.Bytes } value, { Type.Form: PgForm.Bytes or PgForm.Text } separator]) => Engine(
+            "GROUP_CONCAT", Bytea, value,
+            Typed.Of(_at, _statement.Constant(_statement.Convert(separator, Bytea, CastPlace.Explicit), "a separator") ?? "", Bytea)),
         ("array_agg", [var value]) => Collected(value, value.Type.Array, items => items),
         ("json_agg" or "jsonb_agg", [var value]) => AsJson(value, items =>
             $"[{string.Join(value.Type.Category is 'P' or 'A' ? ", \n " : ", ", items.Select(item => PgJson.Of(item, value.Type, _statement.Context)))}]"),

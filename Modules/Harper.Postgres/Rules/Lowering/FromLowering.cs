@@ -65,15 +65,15 @@ internal sealed class FromLowering(PgScope outer)
         return Lateral(left, join, [list], PgNamespace.Of(join.Right, null, PgNamespace.ColumnsOf(fields)), alias, where, isOne);
     }
 
-    private static bool BeginsLaterally(PgFrom from) => from is PgFrom.Function or PgFrom.Nested { IsLateral: true }
-        || (from is PgFrom.Join { Kind: JoinKind.Inner or JoinKind.Left, Using: null, Alias: null } join && BeginsLaterally(join.Left));
+    private static bool HasLateral(PgFrom from) => from is PgFrom.Function or PgFrom.Nested { IsLateral: true }
+        || (from is PgFrom.Join { Kind: JoinKind.Inner or JoinKind.Left, Using: null, Alias: null } join && (HasLateral(join.Left) || HasLateral(join.Right)));
 
     private static IEnumerable<PgTerm> PartsOf(PgTerm? condition) =>
         condition switch { null => [], PgTerm.Operator { Sign: "and" } all => all.Sides.SelectMany(PartsOf), _ => [condition] };
 
     private static IEnumerable<string?> NamesIn(PgFrom from) => from switch
     {
-        PgFrom.Join join => [join.Alias, .. NamesIn(join.Left), .. NamesIn(join.Right)],
+        PgFrom.Join join => [join.Alias, join.UsingAlias, .. NamesIn(join.Left), .. NamesIn(join.Right)],
         PgFrom.Table table => [table.Alias ?? table.Path[^1].Value],
         PgFrom.Function function => [function.Alias ?? function.Call.Name],
         _ => [from.Alias],
@@ -86,7 +86,7 @@ internal sealed class FromLowering(PgScope outer)
             return Paired(left, Lower(join.Right, join.Kind == JoinKind.Inner ? where : null), join);
         }
         catch (OperationError missing) when (missing.Sql is { State: "42703" or "42P01" }
-            && join is { Kind: JoinKind.Inner, On: null, Using: null, Right: PgFrom.Join later } && BeginsLaterally(later))
+            && join is { Kind: JoinKind.Inner, On: null, Using: null, Right: PgFrom.Join later } && HasLateral(later))
         {
             // In "a, unnest(a.x) JOIN b ON ...", the function reads a. Joining it with a first gives the same rows.
             return _statement.Nested(() => Beside(Beside(left, join with { Right = later.Left }, where), later, where));
@@ -192,6 +192,7 @@ internal sealed class FromLowering(PgScope outer)
         if (left.Sources.Count + right.Sources.Count > MaxTables) throw PgError.TooComplex($"it joins more than {MaxTables} tables");
         var names = left.Names.Optional(join.Kind.HasFlag(JoinKind.Right)).Beside(right.Names.Optional(join.Kind.HasFlag(JoinKind.Left)));
         var on = join.Using is null ? On(join, names) : Using(join, left.Names.Columns, right.Names.Columns, names.Columns);
+        if (join.UsingAlias is { } alias) names = names.Beside(new PgNamespace([(alias, null, names.Columns[..join.Using!.Count])], []));
         return new Joined([.. left.Sources, right.Sources[0] with { Join = join.Kind, On = on }, .. right.Sources.Skip(1)], names);
     }
 

@@ -33,7 +33,7 @@ internal sealed class QueryLowering(PgScope scope)
         var (inner, tables) = (scope, new List<CommonTable>());
         if (written.DistinctBy(common => common.Name).Count() < written.Count)
             throw PgError.Of("42712", "a WITH query name is specified more than once", written[0].At);
-        foreach (var common in written)
+        foreach (var common in written is [{ MayRecur: true }, _, ..] ? InDependencyOrder(written) : written)
         {
             var (name, known, isRead) = (_statement.NewName(), default(Lowered), false);
             var later = inner with { Common = inner.Common.SetItem(common.Name, (name, Read)) };
@@ -79,6 +79,20 @@ internal sealed class QueryLowering(PgScope scope)
     public static int WidthOf(PgQuery.Values values) =>
         values.Rows.Find(row => row.Count != values.Rows[0].Count) is [var odd, ..] ? throw PgError.Syntax("VALUES lists must all be the same length", odd.At)
             : values.Rows[0].Count;
+
+    /// <summary>With RECURSIVE, a query can also read those that follow it.</summary>
+    private IEnumerable<PgCommon> InDependencyOrder(List<PgCommon> written)
+    {
+        var pending = written.Select(common => common.Name).ToHashSet();
+        while (pending.Count > 0)
+        {
+            _statement.Run.Host.CheckDeadline();
+            var next = written.Find(common => pending.Contains(common.Name) && !common.Reads.Exists(name => name != common.Name && pending.Contains(name)))
+                ?? throw PgError.NotServed("mutual recursion between WITH items", at: written[0].At);
+            pending.Remove(next.Name);
+            yield return next;
+        }
+    }
 
     private static Lowered Ordered(PgScope inner, PgQuery query, Lowered rows)
     {

@@ -42,6 +42,7 @@ internal sealed class TermLowering(PgScope scope)
         PgTerm.Quantified quantified => new Comparisons(scope).Quantified(quantified),
         PgTerm.Operator { Sign: "and" or "or" or "not" } logic when logic.Sign.ToUpperInvariant() is var word =>
             Test(term.At, word, logic.Sides.Select(side => scope.Condition(side, word))),
+        PgTerm.Operator { Sign: "row" } row => Operator(term.At, row.Sign, [.. row.Sides.SelectMany(FieldsOf)]),
         PgTerm.Operator applied => Operator(term.At, applied.Sign, Array.ConvertAll(applied.Sides, scope.Lower)),
         PgTerm.Function call when SequenceFunctions.Has(call.Name) => new SequenceFunctions(scope).Lower(call),
         PgTerm.Function call when WordLowering.Takes(call) => new WordLowering(scope).Lower(call),
@@ -66,6 +67,10 @@ internal sealed class TermLowering(PgScope scope)
             throw PgError.NotServed("a whole row without a key beside an outer join", "name its columns", at);
         return Native(at, "CASE", row.Type, Operator(at, "null", [row]), Of(at, null, row.Type), row) with { Fields = row.Fields };
     }
+
+    /// <summary>Within a row constructor, <c>t.*</c> is expanded as in a select list.</summary>
+    private IEnumerable<Typed> FieldsOf(PgTerm term) => term is PgTerm.Star { Table: [_, ..] }
+        ? SelectLowering.Outputs([new PgItem(term)], scope).Select(output => output.Value) : [scope.Lower(term)];
 
     private static Typed Row(int at, PgOutput[] fields) =>
         Native(at, "[]", PgType.RecordOf([.. fields.Select(field => (field.Name, field.Value.Type))]), fields.Select(field => field.Value)) with

@@ -47,7 +47,7 @@ internal sealed record Typed(Expression Value, PgType Type)
 
     public bool IsSameAs(Typed other) => AreSame(Value, other.Value);
 
-    private static bool AreSame(Expression one, Expression other) => (one, other) switch
+    public static bool AreSame(Expression one, Expression other) => (one, other) switch
     {
         (Column left, Column right) => left.Name == right.Name && left.Table[0] == right.Table[0],
         (Call left, Call right) => (left.Name, left.Distinct, left.Arguments.Length) == (right.Name, right.Distinct, right.Arguments.Length)

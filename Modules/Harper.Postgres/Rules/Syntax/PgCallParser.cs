@@ -9,7 +9,6 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
     {
         var name = path is [_] or [{ Value: "pg_catalog" or "information_schema" }, _] ? path[^1].Value : string.Join('.', path);
         tokens.Expect("(");
-        tokens.Refuse("variadic");
         switch (path.Length == 1 ? name : null)
         {
             case "extract":
@@ -21,9 +20,9 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
                 name = tokens.TakeAny("both", "leading", "trailing") switch { "leading" => "ltrim", "trailing" => "rtrim", _ => "btrim" };
                 var first = tokens.Is("from") ? [] : tokens.List(terms.Parse);
                 return tokens.Before(")", new PgTerm.Function(at, name, terms.After("from") is { } text ? [text, .. first] : [.. first]));
-            case "make_interval" when tokens[1].Is("=>"):
+            case "make_interval" when tokens[1].Is("=>") || tokens[1].Is(":="):
                 return new(at, name, Named("years", "months", "weeks", "days", "hours", "mins", "secs"));
-            case "overlay" or "rollup" or "cube" or "grouping":
+            case "normalize" or "overlay" or "rollup" or "cube" or "grouping":
                 throw PgError.NotServed(name.ToUpperInvariant(), at: at);
             default:
                 return Plain(at, name);
@@ -57,7 +56,7 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
             var place = Array.IndexOf(parameters, tokens.Current.Value);
             if (place < 0 || arguments[place] is not null) throw tokens.Unexpected();
             tokens.Take();
-            tokens.Expect("=>");
+            if (!tokens.Take(":=")) tokens.Expect("=>");
             arguments[place] = terms.Parse();
         }
         while (tokens.Take(","));

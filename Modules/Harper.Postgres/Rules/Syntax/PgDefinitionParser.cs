@@ -203,6 +203,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         }
 
         if (kind != PgKind.Type) throw PgError.NotServed($"this ALTER {kind.ToString().ToUpperInvariant()}", at: tokens.At);
+        if (tokens[1].Is("attribute")) throw PgError.NotServed("changing an attribute of a composite type", at: tokens.At);
         if (tokens.Take("rename", "value")) return new PgAlteration.RenameLabel(tokens.Before("to", tokens.Text()), tokens.Text());
         var (isConditional, label, side) = (tokens.Expect("add", "value").Take("if", "not", "exists"), tokens.Text(), tokens.TakeAny("before", "after"));
         return new PgAlteration.AddLabel(label, side is null ? null : tokens.Text(), side == "before") { IsConditional = isConditional };

@@ -45,7 +45,7 @@ internal sealed partial class PgLexer(string text)
             ('"', _) => (TokenKind.QuotedName, Quoted(0, escapes: false)),
             ('$', >= '0' and <= '9') => (TokenKind.Symbol, While(1, char.IsAsciiDigit)),
             ('$', _) => (TokenKind.Text, InDollars()),
-            (':', ':') => (TokenKind.Symbol, While(2, _ => false)),
+            (':', ':' or '=') => (TokenKind.Symbol, While(2, _ => false)),
             ('.', >= '0' and <= '9') => (TokenKind.Number, Number()),
             var (first, _) when char.IsAsciiDigit(first) => (TokenKind.Number, Number()),
             var (first, _) when IsOfWord(first) => (TokenKind.Word, PgNames.Folded(While(1, letter => IsOfWord(letter) || letter == '$'))),
@@ -62,6 +62,10 @@ internal sealed partial class PgLexer(string text)
 
     [GeneratedRegex(@"\\([0-7]{1,3}|x[0-9A-Fa-f]{1,2}|u[0-9A-Fa-f]{4}|U[0-9A-Fa-f]{8}|[\uD800-\uDBFF]?.)", RegexOptions.Singleline)]
     private static partial Regex Escape();
+
+    /// <summary>Two string constants with a line break between them are one.</summary>
+    [GeneratedRegex(@"\G(?>[ \t\f]*(?:--[^\n\r]*)?)[\n\r](?>(?:[ \t\f\n\r]+|--[^\n\r]*)*)(?=')")]
+    private static partial Regex Continuation();
 
     private char Peek(int ahead = 0) => _at + ahead < text.Length ? text[_at + ahead] : '\0';
 
@@ -91,7 +95,13 @@ internal sealed partial class PgLexer(string text)
         for (_at += prefix + 1; _at < text.Length; _at++)
         {
             if (escapes && Peek() == '\\') value.Append(text[_at++]);
-            else if (Peek() == quote && (++_at == text.Length || text[_at] != quote)) return value.ToString();
+            else if (Peek() == quote && (++_at == text.Length || text[_at] != quote))
+            {
+                if (quote == '"' || !(char.IsWhiteSpace(Peek()) || Peek() == '-') || Continuation().Match(text, _at) is not { Success: true } gap)
+                    return value.ToString();
+                _at += gap.Length;
+                continue;
+            }
             value.Append(Peek());
         }
 

@@ -37,7 +37,11 @@ internal abstract record PgQuery(int At)
     public sealed record Combined(int At, List<(string Operator, bool All, PgQuery Query)> Parts) : PgQuery(At);
 }
 
-internal sealed record PgCommon(int At, string Name, List<PgName> Columns, PgQuery Query, bool MayRecur);
+internal sealed record PgCommon(int At, string Name, List<PgName> Columns, PgQuery Query, bool MayRecur)
+{
+    /// <summary>The unqualified table names in the query that it does not define itself.</summary>
+    public List<string> Reads { get; init; } = [];
+}
 
 /// <summary>What stands in FROM.</summary>
 internal abstract record PgFrom(int At)
@@ -53,5 +57,9 @@ internal abstract record PgFrom(int At)
     public sealed record Function(int At, PgTerm.Function Call, bool IsNumbered) : PgFrom(At);
 
     /// <param name="Using">Empty: a natural join.</param>
-    public sealed record Join(int At, PgFrom Left, PgFrom Right, JoinKind Kind = JoinKind.Inner, PgTerm? On = null, List<PgName>? Using = null) : PgFrom(At);
+    public sealed record Join(int At, PgFrom Left, PgFrom Right, JoinKind Kind = JoinKind.Inner, PgTerm? On = null, List<PgName>? Using = null) : PgFrom(At)
+    {
+        /// <summary>Names only the columns of USING.</summary>
+        public string? UsingAlias { get; init; }
+    }
 }

@@ -41,6 +41,7 @@ internal sealed class PgQueryParser
 
     public PgQuery Parse(List<PgCommon> with)
     {
+        _tokens.Refuse("merge", "use INSERT with ON CONFLICT");
         var query = Combined(() => Combined(Part, "intersect"), "union", "except");
         if (with.Count > 0 || _tokens.IsAny("order", "limit", "offset", "fetch"))
             query = Paged((query.IsBare ? query : PgQuery.Select.AllOf(new PgFrom.Nested(query.At, query))) with { With = with, Order = _calls.Order() });
@@ -57,7 +58,10 @@ internal sealed class PgQueryParser
             _tokens.CommonNames.Add(name);
             if (!_tokens.Take("materialized")) _tokens.Take("not", "materialized");
             if (_tokens[1].Value is "insert" or "update" or "delete") throw PgError.NotServed("a write within WITH", at: at);
-            var common = new PgCommon(at, name, columns, Enclosed(), mayRecur);
+            var (tables, inner) = (_tokens.Tables.Count, _tokens.CommonNames.Count);
+            var query = Enclosed();
+            var reads = _tokens.Tables.Skip(tables).Where(path => path.Length == 1).Select(path => path[0].Value);
+            var common = new PgCommon(at, name, columns, query, mayRecur) { Reads = [.. reads.Except(_tokens.CommonNames.Skip(inner))] };
             return _tokens.IsAny("search", "cycle") ? throw PgError.NotServed("SEARCH or CYCLE", at: _tokens.At) : common;
         });
     }
@@ -132,6 +136,7 @@ internal sealed class PgQueryParser
             var join = new PgFrom.Join(at, left, isNatural || word == "cross" ? Source() : _tokens.Nested(Joined), kind);
             left = word == "cross" ? join : isNatural ? join with { Using = [] } : _tokens.Take("using") ? join with { Using = _tokens.Enclosed(_tokens.Name) }
                 : join with { On = Terms.After("on") ?? throw _tokens.Unexpected() };
+            if (left is PgFrom.Join { Using: [_, ..] } merged && _tokens.Take("as")) left = merged with { UsingAlias = _tokens.Name().Value };
         }
 
         return left;

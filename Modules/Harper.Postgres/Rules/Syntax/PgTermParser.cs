@@ -52,7 +52,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
         "^" => Level.Power,
         "collate" => Level.Zone,
         "at" when tokens.Is("at", "time") => Level.Zone,
-        "=>" => throw PgError.NotServed("a named argument", at: tokens.At),
+        "=>" or ":=" => throw PgError.NotServed("a named argument", at: tokens.At),
         var other => PgLexer.IsSign(other[0]) || tokens.Is("operator", "(") ? Level.Other : Level.None,
     };
 
@@ -177,6 +177,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
     private PgTerm Name(int at)
     {
         if (ReservedCall() is { } call) return call;
+        tokens.Refuse("variadic");
         var path = tokens.IsAtName ? tokens.Path() : throw tokens.Unexpected();
         if (tokens.Is("(")) return new PgCallParser(tokens, this).Parse(at, path);
         tokens.Mention(at, path[^1]);

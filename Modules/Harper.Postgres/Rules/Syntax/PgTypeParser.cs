@@ -26,7 +26,8 @@ internal static class PgTypeParser
     /// <summary>A text after its type, such as <c>date '2020-01-05'</c>; null: something else comes next.</summary>
     public static PgTerm? Literal(PgTokens tokens)
     {
-        if (tokens.IsAtName && tokens[1].Is("(") && tokens[3].Is(")") && tokens[4].Kind == TokenKind.Text)
+        var hasZone = tokens.IsAny("time", "timestamp") && tokens[4].Value is "with" or "without";
+        if (tokens.IsAtName && tokens[1].Is("(") && tokens[3].Is(")") && tokens[hasZone ? 7 : 4].Kind == TokenKind.Text)
             return CastOf(new PgTerm.Default(tokens.At), tokens) with { Value = new PgTerm.Constant(tokens.At, tokens.Text(), PgType.Unknown) };
         if (!tokens.IsAtName
             || !(tokens[1].Kind == TokenKind.Text || tokens.Is("double", "precision") || (tokens[2].Is("time") && tokens[3].Is("zone") && !tokens[1].Is("at"))))

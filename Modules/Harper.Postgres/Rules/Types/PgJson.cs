@@ -43,14 +43,15 @@ internal static class PgJson
         : value.ValueKind == JsonValueKind.String ? Unescaped(() => value.GetString()!) : value.GetRawText();
 
     /// <summary>What <c>to_json</c> gives.</summary>
-    public static string Of(object? value, PgType type, PgContext context) => value is null ? "null" : type.Form switch
+    /// <param name="separator">Between the outermost elements or members.</param>
+    public static string Of(object? value, PgType type, PgContext context, string separator = ",") => value is null ? "null" : type.Form switch
     {
         PgForm.Truth => value is true ? "true" : "false",
         PgForm.Json or PgForm.Whole or PgForm.Float or PgForm.Numeric when !type.IsOid => PgText.Of(value, type, context),
         PgForm.Time => Quoted(PgTime.EndlessText(value) ?? PgTime.Text(PgTime.Of(value), type, context.Zone, isJson: true)),
-        PgForm.List => $"[{string.Join(',', ((object?[])value).Select(item => Of(item, type.Element!, context)))}]",
+        PgForm.List => $"[{string.Join(separator, ((object?[])value).Select(item => Of(item, type.Element!, context)))}]",
         PgForm.Record =>
-            $"{{{string.Join(',', ((object?[])value).Zip(type.Fields, (item, field) => $"{Quoted(field.Name)}:{Of(item, field.Type, context)}"))}}}",
+            $"{{{string.Join(separator, ((object?[])value).Zip(type.Fields, (item, field) => $"{Quoted(field.Name)}:{Of(item, field.Type, context)}"))}}}",
         _ => Quoted(PgText.Of(value, type, context)),
     };
 
