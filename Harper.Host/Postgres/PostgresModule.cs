@@ -19,6 +19,7 @@ namespace Harper.Host.Postgres;
 internal sealed class PostgresModule(HarperConfig config) : INodeModule
 {
     private readonly PostgresPorts? _ports = config.Postgres is (null, null) ? null : PortsOf(config);
+    private DuplicateKeyCheck? _duplicates;
 
     /// <summary>Computes the defaults and checks of declared tables, also on a node that opens no port of this protocol.</summary>
     public static IExpressionDialect Dialect { get; } = new LateDialect();
@@ -31,10 +32,16 @@ internal sealed class PostgresModule(HarperConfig config) : INodeModule
     public void Register(ModuleContext node)
     {
         node.Sql.InformationSchema = static (source, host) => CatalogTable.Standard(source, host);
+        _duplicates = new DuplicateKeyCheck(node.Data.Databases);
+        node.Cluster.AddAlarms(_duplicates.Alarms);
         _ports?.Register(node);
     }
 
-    public void Serve(ModuleContext node) => _ports?.Serve(node);
+    public void Serve(ModuleContext node)
+    {
+        _duplicates?.StartIfDue();
+        _ports?.Serve(node);
+    }
 
     public Task MoveClientsAsync(bool isLeaving) => _ports?.MoveClientsAsync() ?? Task.CompletedTask;
 

@@ -43,6 +43,9 @@ public sealed partial class RuledRoadShapeSpecs
         // It reads no stored record, and commits nothing.
         "UnstoredRecord",
 
+        // It reports only the names of indexes, to the operator.
+        "DuplicateKeyCheck",
+
         // They show only the types of columns.
         "SqlHost", "PgTable", "UploadOperations", "UploadSurvey",
 
