@@ -129,6 +129,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         var place = _savepoints.FindLastIndex(point => point.Name == name);
         if (place < 0) throw PgError.Of("3B001", $"savepoint \"{name}\" does not exist");
         var number = _savepoints[place].Number;
+        var readOnly = _savepoints[place].State.Settings["transaction_read_only"];
+        if (readOnly != Settings["transaction_read_only"]) Set(settings => settings.With("transaction_read_only", readOnly), isLocal: true);
         if (isUndone) Locks.ReleaseTo(_savepoints[place].Locks);
         if (isUndone) (_now, _repeated, HasFailed) = (_savepoints[place++].State, null, false);
         _savepoints.RemoveRange(place, _savepoints.Count - place);
