@@ -25,6 +25,12 @@ SELECT k FROM (SELECT k, 60 / k r FROM t ORDER BY r) x
 SELECT r FROM t JOIN ratio v USING (id) WHERE v.k <> 0 ORDER BY r
 WITH g AS (SELECT id, sum(k) s, 60 / sum(k) r FROM t GROUP BY id) SELECT r FROM g WHERE s > 0 ORDER BY r
 SELECT r FROM (SELECT k, 60 / k r FROM t UNION ALL SELECT 1, 1) x WHERE k > 0 ORDER BY r
+-- The scan ends before the row that would fail.
+SELECT r FROM ratio ORDER BY id LIMIT 2
+SELECT id, d FROM twice ORDER BY 1 LIMIT 1 OFFSET 1
+SELECT id, count(*) OVER () FROM ratio ORDER BY id DESC LIMIT 1
+SELECT id FROM twice ORDER BY id DESC LIMIT 2
+SELECT (SELECT x.id FROM (SELECT u.id, t.k FROM t u WHERE u.id <> t.id) x ORDER BY x.k, x.id LIMIT 1) FROM t ORDER BY id
 -- Syntax and functions.
 SELECT * FROM t a, t b JOIN LATERAL (SELECT a.id) x ON true ORDER BY 1, 3
 SELECT * FROM t a, t b LEFT JOIN LATERAL (SELECT a.id WHERE a.k > b.k) x ON true ORDER BY 1, 3

@@ -25,6 +25,7 @@ internal sealed class QueryLowering(PgScope scope)
         var (limit, offset) = (Count(inner, query.Limit, "LIMIT", "2201W"), Count(inner, query.Offset, "OFFSET", "2201X"));
         lowered = locking?.Around(lowered, limit + (offset ?? 0)) ?? lowered;
         var paged = lowered.Query with { With = with, Limit = limit, Offset = offset ?? 0 };
+        if (_statement is { VolatileCalls: 0, LockCalls: 0 }) paged = LimitPushdown.Apply(paged);
         return lowered with { Query = locking is null && query is PgQuery.Select { Where: var where } ? LateralRows.Page(paged, where, _statement) : paged };
     });
 
