@@ -42,12 +42,14 @@ internal sealed class ComponentLoader(
         if (!load.MayBeEmpty) tables.RefuseUnkeptRules(load.Name, loaded.Tables);
         var files = ComponentRecords.Read(manifest);
         var undo = tables.AsTheyAre(loaded.Tables);
+        var renaming = loaded.Tables.Where(tables.Renames).ToList();
         var isAltered = false;
         try
         {
             var created = await tables.CreateAsync(loaded.Tables).ConfigureAwait(false);
             var undeclared = await records.CreateTablesAsync(files).ConfigureAwait(false);
             await LoadCodeAsync(load.Name, loaded, cancellation).ConfigureAwait(false);
+            if (renaming.Count > 0) roles.Prepare(manifest, load.IsConfined, database => tables.CatalogAfter(loaded.Tables, database));
             isAltered = true;
             manifest.Warnings.AddRange(await tables.AlterAsync(load.Name, loaded.Tables).ConfigureAwait(false));
             var changedRoles = roles.Prepare(manifest, load.IsConfined);
@@ -63,10 +65,15 @@ internal sealed class ComponentLoader(
             commit();
             return loaded;
         }
-        catch
+        catch (Exception failure)
         {
             await using (loaded.ConfigureAwait(false))
                 if (isAltered) await tables.DeclareAsync(undo).ConfigureAwait(false);
+            if (failure is OperationError error && renaming.Find(table => !tables.Renames(table)) is { } renamed)
+            {
+                throw new OperationError(error.Status, $"{error.Message.TrimEnd('.')}. The renamed attribute of {renamed.Spec.Name} keeps its new name, "
+                    + "also for the running version: correct this, and deploy again");
+            }
             throw;
         }
     }

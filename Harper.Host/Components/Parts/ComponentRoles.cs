@@ -4,6 +4,7 @@ using Harper.Actors.Users;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
+using Harper.Core.Schema;
 
 namespace Harper.Host.Components.Parts;
 
@@ -14,7 +15,8 @@ internal sealed class ComponentRoles(IUserStore users, IDatabaseDirectory databa
     private static readonly string[] OfTables = [.. OfAttributes, "delete"];
 
     /// <summary>The roles that are new or differ, checked as <c>add_role</c> checks them.</summary>
-    public List<UserRole> Prepare(ComponentManifest manifest, bool isConfined)
+    /// <param name="planned">For a trial run: the catalogs as they will be after the deployment.</param>
+    public List<UserRole> Prepare(ComponentManifest manifest, bool isConfined, Func<DatabaseName, DatabaseCatalog?>? planned = null)
     {
         var changed = new List<UserRole>();
         var definitions = manifest.Files(ComponentManifest.Roles).SelectMany(file => ComponentDocument.Read(manifest.Folder, file.Path).Members(file.Path)
@@ -22,13 +24,13 @@ internal sealed class ComponentRoles(IUserStore users, IDatabaseDirectory databa
         foreach (var same in definitions.GroupBy(each => each.Written.Name))
         {
             var (written, place) = same.Last();
-            if (same.Skip(1).Any()) manifest.Warnings.Add($"{place} replaces an earlier definition of that role");
+            if (planned is null && same.Skip(1).Any()) manifest.Warnings.Add($"{place} replaces an earlier definition of that role");
             var known = users.ListRoles().FirstOrDefault(role => role.Name == written.Name) ?? users.FindRole(written.Name);
             var role = (known ?? new UserRole(written.Name, written.Name, default)) with { Permission = PermissionOf(written.Value, place) };
             if (known is not null && JsonElement.DeepEquals(known.Permission, role.Permission)) continue;
             if (known is { IsSuperUser: true }) throw OperationError.Bad($"{place} is a role of super_users, which only alter_role changes");
             if (isConfined && (role.IsSuperUser || role.Allows.Operations is not null)) throw PeerTrust.Refusal($"{place} with 'super_user' or 'operations'");
-            Check(role, place);
+            Check(role, place, planned ?? (name => databases.Find(name)?.Engine.Catalog));
             changed.Add(role);
         }
         return changed;
@@ -39,9 +41,9 @@ internal sealed class ComponentRoles(IUserStore users, IDatabaseDirectory databa
         foreach (var role in roles) await users.SaveAsync(role).ConfigureAwait(false);
     }
 
-    private void Check(UserRole role, string place)
+    private void Check(UserRole role, string place, Func<DatabaseName, DatabaseCatalog?> catalogOf)
     {
-        var check = new RolePermissionCheck(name => databases.Find(new DatabaseName(name))?.Engine.Catalog, isOperation);
+        var check = new RolePermissionCheck(name => catalogOf(new DatabaseName(name)), isOperation);
         try
         {
             var fields = OperationFields.ParseObject(JsonSerializer.SerializeToUtf8Bytes(new { role = role.Name, permission = role.Permission }));

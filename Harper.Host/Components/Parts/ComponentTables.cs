@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using System.Text.Json;
 using Harper.Actors.Databases;
 using Harper.Actors.Operations.Schema;
@@ -97,13 +98,22 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
     {
         var all = tables.Concat(Running.Where(other => other.Component != component).Select(other => other.Table)).ToLookup(table => (table.Database, table.Spec.Name));
         var warnings = new List<string>();
-        foreach (var table in tables)
+        // A rename cannot be undone, so the other tables get their chance to fail first.
+        foreach (var table in tables.OrderBy(Renames))
         {
             var before = Find(table);
-            var declared = all[(table.Database, table.Spec.Name)].SelectMany(one => one.Spec.Attributes).Select(attribute => attribute.Name).ToHashSet();
-            var left = (before?.Attributes ?? []).Where(attribute => !declared.Contains(attribute.Name) && MayLeave(attribute)).Select(Left);
-            await DeclareAsync([WithPathOf(before, table with { Spec = table.Spec with { Attributes = [.. table.Spec.Attributes, .. left] } })]).ConfigureAwait(false);
+            var renames = new DeployedRenames(table.Spec, before);
+            var declared = all[(table.Database, table.Spec.Name)].SelectMany(one => one.Spec.Attributes)
+                .Select(attribute => renames.NameAfter(attribute.Name)).ToHashSet();
+            var left = (before?.Attributes ?? []).Where(attribute => !declared.Contains(renames.NameAfter(attribute.Name)) && MayLeave(attribute)).Select(Left);
+            var spec = table.Spec with
+            {
+                Attributes = [.. table.Spec.Attributes, .. left],
+                NestedTypes = FormerNames.AddTo(table.Spec.NestedTypes, renames.Requested),
+            };
+            await DeclareAsync([WithPathOf(before, table with { Spec = spec })]).ConfigureAwait(false);
             if (before is null || databases.Find(table.Database) is not { } database) continue;
+            warnings.AddRange(renames.Warnings());
             using (var view = database.OpenView())
             {
                 if (view.Catalog.Find(table.Spec.Name) is { } after) warnings.AddRange(SchemaFit.Review(view, before, after));
@@ -115,14 +125,34 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
         return warnings;
     }
 
+    /// <summary>Whether declaring the table would rename one of its attributes.</summary>
+    public bool Renames(DeclaredTable table) => new DeployedRenames(table.Spec, Find(table)).ChangesTable;
+
+    /// <summary>The catalog of a database with the attributes that its tables will have once these are declared.</summary>
+    public DatabaseCatalog? CatalogAfter(IReadOnlyList<DeclaredTable> tables, DatabaseName database)
+    {
+        if (databases.Find(database)?.Engine.Catalog is not { } catalog) return null;
+        var after = catalog.Tables.ToDictionary();
+        foreach (var file in tables.Where(table => table.Database == database).Select(table => table.Spec))
+        {
+            var now = after.GetValueOrDefault(file.Name);
+            var renames = new DeployedRenames(file, now);
+            var attributes = file.Attributes.Concat(now?.Attributes ?? []).Select(one => one with { Name = renames.NameAfter(one.Name) });
+            after[file.Name] = RuleReview.TableOf(file with { Attributes = [.. attributes.DistinctBy(one => one.Name)] });
+        }
+        return catalog with { Tables = after.ToFrozenDictionary() };
+    }
+
     /// <summary>The declarations that undo <see cref="AlterAsync"/>. An attribute cannot be taken back, so a new one only loses its rules.</summary>
     public List<DeclaredTable> AsTheyAre(IEnumerable<DeclaredTable> tables) =>
     [
         .. from table in tables
            let now = Find(table)
            where now is not null && !table.Database.IsForSuperUsers
-           let added = table.Spec.Attributes.Where(wanted => now.Find(wanted.Name) is null).Select(Left)
-           select table with { Spec = TableSpec.Of(now) with { Attributes = now.PrimaryKey == table.Spec.PrimaryKey ? [.. now.Attributes, .. added] : [] } },
+           let renames = new DeployedRenames(table.Spec, now)
+           let kept = now.Attributes.DistinctBy(attribute => renames.NameAfter(attribute.Name))
+           let added = table.Spec.Attributes.ExceptBy(kept.Select(one => renames.NameAfter(one.Name)), one => renames.NameAfter(one.Name)).Select(Left)
+           select table with { Spec = TableSpec.Of(now) with { Attributes = now.PrimaryKey == table.Spec.PrimaryKey ? [.. kept, .. added] : [] } },
     ];
 
     /// <summary>Takes the paths of tables away. Their records stay.</summary>
