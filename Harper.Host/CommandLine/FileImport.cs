@@ -56,7 +56,7 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
         }
         catch (CommandFailure failure)
         {
-            throw new CommandFailure(WithFlags(failure.Message));
+            throw new CommandFailure(ImportAdvice.WithFlags(failure.Message));
         }
         catch (OperationCanceledException) when (_job is not null)
         {
@@ -70,16 +70,6 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
             await TidyAsync().ConfigureAwait(false);
         }
     }
-
-    /// <summary>The node's remedies name fields, and the reader of this command needs its options.</summary>
-    private static string WithFlags(string message) => Advice().Replace(message, match =>
-    {
-        var (name, value) = (match.Groups["name"].Value, match.Groups["value"].Value);
-        if (ImportCommand.Fields.All(field => field.Name != name)) return match.Value;
-        return ImportCommand.FlagOf(name) + (value is "" or "true" ? "" : value[0] == '\'' ? " " + value.Trim('\'') : " " + Quoted(value));
-
-        static string Quoted(string json) => $"'{json.Replace("'", "'\\''", StringComparison.Ordinal)}'";
-    });
 
     private async Task SendAsync(string path, CancellationToken cancellation)
     {
@@ -117,7 +107,7 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
         var declared = (!IsUntyped && found.TryGetProperty("attributes", out var attributes) ? attributes.EnumerateArray().ToList() : [])
             .ToDictionary(attribute => attribute.Member("name").Text()!, attribute => attribute.Member(Core.Schema.UncheckedTypes.Field).Text());
         TextTable.Write([.. found.GetProperty("columns").EnumerateArray().Select(column => RowOf(column, preview, declared))], output, null);
-        foreach (var note in found.Member("notes").Texts()) Say("note: " + Terminal.Printable(WithFlags(note)));
+        foreach (var note in found.Member("notes").Texts()) Say("note: " + Terminal.Printable(ImportAdvice.WithFlags(note)));
     }
 
     private static JsonElement RowOf(JsonElement column, List<JsonElement> preview, Dictionary<string, string?> declared)
@@ -165,9 +155,10 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
     {
         progress.Clear();
         if (Json) Say(Terminal.Json(new { database = into.Database, table = into.Table, file = found, result }), always: true);
-        foreach (var note in result.Member("notes").Texts().Except(found.Member("notes").Texts())) Say("note: " + Terminal.Printable(WithFlags(note)));
+        foreach (var note in result.Member("notes").Texts().Except(found.Member("notes").Texts()))
+            Say("note: " + Terminal.Printable(ImportAdvice.WithFlags(note)));
         Say($"Loaded {Terminal.Counted(Count(result, "loaded"), "record")} into {into}.");
-        if (Count(result, "refused") > 0) Say($"Left out {Terminal.Printable(WithFlags(Refusals(result)))}.");
+        if (Count(result, "refused") > 0) Say($"Left out {Terminal.Printable(ImportAdvice.WithFlags(Refusals(result)))}.");
         if (Count(result, "skipped") is not (> 0 and var skipped)) return 0;
         var what = $"{Terminal.Counted(skipped, "record")} of the file, the first in line {result.GetProperty("skipped_lines")[0]}";
         if (!hasAction)
@@ -225,8 +216,4 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
 
     [GeneratedRegex(@"^loaded (\d+) of (\d+) records")]
     private static partial Regex Loaded();
-
-    [GeneratedRegex(@"(?<![Cc]olumn |[Tt]able )'(?<name>[a-z_]+)'(?:: (?<value>true|'[a-z0-9_.,-]+'|\{[^}]*\}|\[[^\]]*\])"
-        + @"|(?= (?:must|names|chooses|says|is for|what))|(?<=with '[a-z_]+'))")]
-    private static partial Regex Advice();
 }

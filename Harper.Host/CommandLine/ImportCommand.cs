@@ -24,7 +24,12 @@ internal static class ImportCommand
         var command = new Command("import", "Load a file of this machine into a table of any node.") { file, table, database, key, dry, untyped };
         foreach (var field in Fields)
         {
-            Option option = field.Kind == "boolean" ? new Option<bool>(FlagOf(field.Name)) : new Option<string>(FlagOf(field.Name));
+            Option option = field.Kind switch
+            {
+                "boolean" => new Option<bool>(FlagOf(field.Name)),
+                "text" => new Option<string>(FlagOf(field.Name)),
+                _ => new Option<string[]>(FlagOf(field.Name)),
+            };
             option.Description = field.Meaning.Replace("true: ", "", StringComparison.Ordinal)
                 + (field.Kind == "object" ? ". Or as name=value,name=value" : "");
             command.Add(option);
@@ -46,11 +51,23 @@ internal static class ImportCommand
         return command;
     }
 
-    private static Dictionary<string, object?> OptionsOf(ParseResult parsed) => Fields
+    internal static Dictionary<string, object?> OptionsOf(ParseResult parsed) => Fields
         .Where(field => parsed.GetResult(FlagOf(field.Name)) is System.CommandLine.Parsing.OptionResult { Implicit: false })
         .ToDictionary(field => field.Name, field => field.Kind == "boolean"
             ? parsed.GetValue<bool>(FlagOf(field.Name))
-            : (object?)ValueOf(field, parsed.GetValue<string>(FlagOf(field.Name))!));
+            : (object?)Merged(field, [.. parsed.GetResult(FlagOf(field.Name))!.Tokens.Select(token => ValueOf(field, token.Value))]));
+
+    /// <summary>Several notes may each advise the same option, for a column of their own.</summary>
+    private static JsonElement Merged(OperationField field, List<JsonElement> values)
+    {
+        if (values is [var only]) return only;
+        if (values.TrueForAll(value => value.ValueKind == JsonValueKind.Array))
+            return JsonSerializer.SerializeToElement(values.SelectMany(value => value.EnumerateArray()));
+        if (values.Exists(value => value.ValueKind != JsonValueKind.Object)) throw new CommandFailure($"the values of {FlagOf(field.Name)} differ in kind");
+        var members = new Dictionary<string, JsonElement>();
+        foreach (var member in values.SelectMany(value => value.EnumerateObject())) members[member.Name] = member.Value;
+        return JsonSerializer.SerializeToElement(members);
+    }
 
     private static JsonElement ValueOf(OperationField field, string text)
     {

@@ -8,7 +8,7 @@ namespace Harper.Host.CommandLine;
 /// <summary>The answer of <c>cluster_status</c>, as <c>harper status</c> shows it.</summary>
 internal sealed record StatusPicture(string Node, string Url, bool Enabled, IReadOnlyList<StatusLine> Lines)
 {
-    public const string Alone = "It knows no other node. To make it a member of a cluster: harper add_node url=ws://HOST:9933 'authorization={\"username\":...,\"password\":...}', or replication.routes";
+    public const string Alone = "It knows no other node. To join a cluster, run 'harper token' on a member, and then here: harper add_node join_token=TOKEN";
 
     public string Title => $"{Node}  {Url}  {(Enabled ? "takes part in replication" : "does not take part in replication")}{State}";
 

@@ -67,8 +67,8 @@ internal sealed class RunningComponents(ResourceDirectory directory, ComponentTa
         {
             var paths = kind.OrderBy(path => path.Length).ThenBy(path => path, StringComparer.Ordinal).ToList();
             var named = string.Join(", ", paths.Take(MostNamedPaths)) + (paths.Count > MostNamedPaths ? $" and {paths.Count - MostNamedPaths} more" : "");
-            var remedy = kind.Key ? $"Give one of them a place of its own, as with 'urlPath: {hidden}' below 'static'" : "Rename one of them";
-            yield return $"{ComponentManifest.FileName}: the component '{otherName}' serves {named} too. "
+            var remedy = kind.Key ? (hidden == name ? next : other).Manifest.AdviceOnOwnPath(hidden) : "Rename one of them";
+            yield return $"The component '{otherName}' serves {named} too. "
                 + $"'{first}' is the first by name, and hides what '{hidden}' has there. {remedy}";
         }
     }

@@ -37,6 +37,10 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
     /// <summary>Whether a cell has a word such as <c>n/a</c>, which is a text unless its column shows that a value is missing.</summary>
     public bool HasMissing { get; private set; }
 
+    /// <summary>Every value is like 1,500,107. Four groups with points are taken for an IP address.</summary>
+    private bool HasOnlyGroups =>
+        Values > 0 && Values == CountOf(NumberMarks.Groups) && _groupsByComma != _groupsByPoint && _numbers.Cell.AsSpan().Count('.') != 3;
+
     private long Values => _numbers.Count + _flags.Count + _containers.Count + _broken.Count + _texts.Count;
 
     /// <summary>The cells that a sheet marks as texts. They need no type, but tell whether a word such as <c>None</c> stands among texts.</summary>
@@ -174,6 +178,11 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
         {
             var what = rules.Kind == ColumnKind.String ? "All values" : unclear.Counted("value");
             yield return $"{what} of column '{name}' stayed text, the first in line {unclear.Line}: {CellCoercion.Unclear(unclear.Cell)}";
+        }
+        else if (rules.Kind == ColumnKind.String && HasOnlyGroups)
+        {
+            yield return $"All values of column '{name}' stayed text, because they may be codes or numbers with separated thousands, {_numbers.First}: "
+                + $"say 'types': {{\"{name}\": \"Long\"}} if they are numbers";
         }
         else if (rules.Kind == ColumnKind.String && IsNumeric && _colliding.Count > 0)
         {

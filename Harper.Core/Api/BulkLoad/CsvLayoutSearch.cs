@@ -105,6 +105,8 @@ public sealed class CsvLayoutSearch(ICsvReader csv, string key, LoadOptions opti
 
     private (int Index, bool HasKey) Header(List<CsvRow> rows, int first)
     {
+        // Without a header, nothing tells a title from a short record.
+        if (options.HasHeader == false) return (first, false);
         // A title has fewer cells than the header below it. A row of data that happens to contain the key's name has no more cells than the rows above it.
         foreach (var isKey in (Predicate<string>[])[IsKey, IsLikeKey])
         {

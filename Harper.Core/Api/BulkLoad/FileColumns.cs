@@ -19,6 +19,9 @@ internal sealed class FileColumns(string? key)
 
     public long Records { get; private set; }
 
+    /// <summary>The file has no header, so its first column holds data and not the labels of rows.</summary>
+    public bool AreNumbered { get; init; }
+
     private bool WantsOnlyTypes { get; init; }
 
     public IEnumerable<string> Names => _columns.Keys;
@@ -104,7 +107,7 @@ internal sealed class FileColumns(string? key)
         if (WantsOnlyTypes) return _columns.Count == MaxColumns ? new Column() : _columns[name] = new Column();
         if (_columns.Count == MaxColumns) throw OperationError.Bad($"The records have more than {MaxColumns} different attributes");
         var isTried = key is not null ? name == key
-            : !name.StartsWith("__", StringComparison.Ordinal) && !UnnamedColumns.IsOfLabels(name)
+            : !name.StartsWith("__", StringComparison.Ordinal) && (AreNumbered || !UnnamedColumns.IsOfLabels(name))
                 && _columns.Values.Count(column => column.Seen is not null) is var tried
                 && (tried == 0 || (tried == 1 && CsvColumns.AreAlike(name, "id")));
         return _columns[name] = new Column { Seen = isTried ? [] : null };

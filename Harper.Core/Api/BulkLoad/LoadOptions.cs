@@ -56,6 +56,23 @@ public sealed record LoadOptions
     /// <inheritdoc cref="CellRules.IsOfSheet"/>
     internal bool IsOfSheet { get; init; }
 
+    /// <summary>Whether the first row of a CSV table names the columns; null: <see cref="HeaderDetection"/> decides.</summary>
+    internal bool? HasHeader { get; init; }
+
+    /// <summary>The <see cref="JsonLayout.Path"/> of the records; null: <see cref="JsonLayoutSearch"/> decides.</summary>
+    internal string? JsonPath { get; init; }
+
+    /// <summary>The options in use that change values of a CSV file, and none of a JSON file.</summary>
+    internal IEnumerable<string> CsvOptions()
+    {
+        if (Decimal is not null) yield return "decimal";
+        if (Dates != DateOrder.Unknown) yield return "dates";
+        if (QuotedIsText == false) yield return "quotes";
+        if (Nulls is { Count: > 0 }) yield return "nulls";
+        if (SkipEmpty) yield return "skip_empty";
+        if (IsGuarded == true) yield return "formula_guard";
+    }
+
     public static LoadOptions Parse(FieldCheck check) => new()
     {
         Encoding = TextEncodings.Parse(check),
@@ -78,6 +95,8 @@ public sealed record LoadOptions
             "any" => false,
             _ => null,
         }),
+        HasHeader = check.Flag("header"),
+        JsonPath = ParseJsonPath(check),
         Columns = ParseColumns(check),
         GenerateKeys = check.Flag("generate_keys") ?? false,
         SkipRefused = check.Flag("skip_refused") ?? false,
@@ -92,6 +111,13 @@ public sealed record LoadOptions
             _ => null,
         }),
     };
+
+    private static string? ParseJsonPath(FieldCheck check)
+    {
+        var path = check.Fields.IsGiven("json_path") ? check.Required("json_path") : null;
+        if (path.AsSpan().Count('.') >= OperationFields.MaxDepth) check.Problem($"'json_path' must have at most {OperationFields.MaxDepth} names");
+        return path;
+    }
 
     private static FrozenSet<string>? ParseNulls(FieldCheck check)
     {

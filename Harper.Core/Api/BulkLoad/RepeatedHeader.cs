@@ -19,6 +19,7 @@ internal sealed class RepeatedHeader(CsvHeader header, LoadOptions options)
     /// <summary>Is asked for each row below the header. Until <see cref="Decide"/>, one that equals the header is passed over.</summary>
     public bool Passes(in CsvRow row)
     {
+        if (header.Kind == FirstRow.Record) return false;
         if (!IsHeader(row.Cells))
         {
             if (_isRecord is null) Weigh(row.Cells);
@@ -33,7 +34,7 @@ internal sealed class RepeatedHeader(CsvHeader header, LoadOptions options)
     /// <param name="columns">With the types that the caller named.</param>
     public bool Decide(CsvColumns columns)
     {
-        if (_isRecord is not null) return false;
+        if (_isRecord is not null || header.Kind == FirstRow.Record) return false;
         _isRecord = !_isMarked && !columns.All.Index().Any(column => Refutes(column.Index, column.Item));
         return _isRecord == true && _line > 0;
     }

@@ -77,6 +77,15 @@ internal sealed class ComponentManifest
 
     public PartFile[] Files(string part) => _files.GetValueOrDefault(part, []);
 
+    /// <summary>A new config.yaml replaces the default parts, so the advice repeats those that are in use.</summary>
+    public string AdviceOnOwnPath(string component)
+    {
+        var aim = $"To serve '{component}' below /{component}/,";
+        if (File.Exists(Path.Combine(Folder, FileName))) return $"{aim} set 'urlPath: {component}' below 'static' in its {FileName}, and deploy it again";
+        var others = _files.Where(part => part.Key != Static && part.Value.Length > 0).Select(part => $"{part.Key}: {{files: {part.Value[0].Path}}}, ");
+        return $"{aim} deploy it with a new file {FileName} that holds this line: {{{string.Concat(others)}static: {{files: web/**, urlPath: .}}}}";
+    }
+
     /// <summary>The variables of the <c>loadEnv</c> files. The first file that sets one wins, or with <c>override</c> the last.</summary>
     public Dictionary<string, string> ReadVariables()
     {

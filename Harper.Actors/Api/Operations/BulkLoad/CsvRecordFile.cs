@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Harper.Core.BulkLoad;
+using Harper.Core.Operations;
 using Harper.Core.Schema;
 
 namespace Harper.Actors.Operations.BulkLoad;
@@ -23,7 +24,7 @@ internal sealed class CsvRecordFile : IRecordFile
     public CsvRecordFile(ICsvReader csv, LoadInput input, CsvHeader header, TableDefinition table, LoadOptions options, int maxRecords, int maxBytes)
     {
         (_csv, _input, _header, _table, _options) = (csv, input, header, table, options);
-        if (!options.GenerateKeys) header.Columns.RequireKey(_table, header.Row.Line);
+        if (!options.GenerateKeys) RequireKey();
         _reading = CsvReading.First(header.Columns.WithTypes(options), table, header.Layout, options);
         _survey = new CsvSurvey(_reading, header.Layout, options);
         _repeated = new RepeatedHeader(header, options);
@@ -31,7 +32,9 @@ internal sealed class CsvRecordFile : IRecordFile
     }
 
     public IEnumerable<string> Notes => _header.Columns.Notes.Concat(_header.Above.Select(Passed)).Concat(_reading.Notes)
-        .Concat(_repeated.Notes);
+        .Concat(_repeated.Notes).Prepend(_header.Note).OfType<string>();
+
+    public bool HasHeader => _header.Kind != FirstRow.Record;
 
     public IEnumerable<RecordBatch> Batches() => _toBatches(Rows(_survey), _reading);
 
@@ -56,17 +59,35 @@ internal sealed class CsvRecordFile : IRecordFile
         json.WriteString("format", "csv");
         json.WriteString("separator", CsvLayoutSearch.Shown(_header.Layout.Separator));
         json.WriteString("decimal", _reading.HasDecimalCommas ? "," : ".");
-        json.WriteNumber("header_line", _header.Row.Line);
+        json.WriteNumber("header_line", HasHeader ? _header.Row.Line : 0);
         json.WriteStartObject("types");
         foreach (var (column, rules) in _reading.Columns.All.Zip(_reading.Rules))
             if (column.Name is { } name) json.WriteString(name, rules.Type is null or "Any" ? rules.Kind.ToString() : rules.Type);
         json.WriteEndObject();
     }
 
+    private void RequireKey()
+    {
+        if (!HasHeader && !_header.Columns.Names.Contains(_table.PrimaryKey))
+        {
+            throw OperationError.Bad($"The file has no header, so no column is '{_table.PrimaryKey}', the key of table '{_table.Name}', and nothing was "
+                + $"loaded. Name its columns, as with 'columns': {{\"column_1\": \"{_table.PrimaryKey}\"}}, or say 'generate_keys': true");
+        }
+
+        try
+        {
+            _header.Columns.RequireKey(_table, _header.Row.Line);
+        }
+        catch (OperationError missing) when (_header.Note is { } doubt)
+        {
+            throw OperationError.Bad($"{missing.Message}. {doubt}");
+        }
+    }
+
     private IEnumerable<CsvRow> Rows(CsvSurvey? survey)
     {
         using var text = _input.OpenText();
-        var above = _header.Layout.RowsAbove + 1;
+        var above = _header.Layout.RowsAbove + (HasHeader ? 1 : 0);
         // The text was copied from a chat or a page of documentation, together with the fence around the code.
         var isFenced = _header.Above.Any(row => row.Cells[0].StartsWith("```", StringComparison.Ordinal));
         foreach (var row in _csv.Read(text, _header.Layout))

@@ -81,9 +81,10 @@ internal sealed class RecordLoad(IDatabaseDirectory databases, ICsvReader csv, T
             throw OperationError.Bad("'types' is for CSV, and the file is JSON, whose values have their own types: leave it out, or declare the attributes");
         if (JsonBatches.IsJson(sample.Text))
             return input.File is { } file
-                ? new JsonRecordFile(file, options, ChunkRecords, ChunkBytes)
+                ? new JsonRecordFile(file, table, options, ChunkRecords, ChunkBytes)
                 : throw OperationError.Bad("'data' is JSON and not CSV: send its records with insert or upsert");
         if (JsonBatches.LineAbove(sample.Text) is { } above) throw OperationError.Bad($"The file is JSON but for the line '{above}' above it: take that line out, and what belongs to it below");
+        if (options.JsonPath is not null) throw OperationError.Bad("'json_path' is for JSON, and the file is not JSON: leave it out");
         return CsvHeader.Find(csv, sample.Text, sample.IsWhole, table, options, input.File is null ? null : input.OpenText) is { } header
             ? new CsvRecordFile(csv, input, header, table, options, ChunkRecords, ChunkBytes)
             : null;

@@ -66,7 +66,8 @@ internal sealed class UploadSurvey(ICsvReader csv, TableWrites writes, LoadInput
 
     private (FileColumns Columns, LoadAccount Account) Read(IRecordFile file)
     {
-        var (columns, account) = (new FileColumns(table?.PrimaryKey ?? key), new LoadAccount());
+        var columns = new FileColumns(table?.PrimaryKey ?? key) { AreNumbered = file is CsvRecordFile { HasHeader: false } };
+        var account = new LoadAccount();
         var check = table is null ? CheckOfNewTable() : null;
         foreach (var read in file.Batches())
         {

@@ -10,6 +10,8 @@ internal static class FilePages
           decimal text the decimal mark: a point or a comma
           dates text dmy or mdy, for dates such as 01/02/2024
           quotes text text: a value in quotes is a text; any: it may be a number
+          header boolean false: the first line is a record, and the columns are column_1, column_2 and so on; without it, it is found out
+          json_path text where a JSON file has its list of records, such as result.items; without it, it is found out
           columns object the names of columns in the table; null leaves one out
           types object the types of columns, such as {"zip": "String"}
           nulls list the texts that mean null

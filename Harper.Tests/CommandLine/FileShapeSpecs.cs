@@ -1,0 +1,121 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Harper.Host.CommandLine;
+using Harper.Tests.Components;
+using Xunit;
+
+namespace Harper.Tests.CommandLine;
+
+/// <summary>A file with a clear shape loads by itself. Any other gets a note, whose options work as they are printed.</summary>
+public sealed class FileShapeSpecs(CommandNode fixture) : IClassFixture<CommandNode>
+{
+    private const string Features = "{'features':[{'type':'Feature','id':7,'properties':{'id':'x','type':'city'},'geometry':{'type':'Point'}},"
+        + "{'type':'Feature','id':8,'properties':null,'geometry':null}],'type':'FeatureCollection'}";
+
+    private static int _tables;
+
+    private string _table = "";
+
+    [Theory]
+    [InlineData("1,Ann,4.5\n2,Bob,3.5\n", "column_3", "4.5 3.5")]
+    [InlineData("1,Ann,4.5", "column_2", "'Ann'")]
+    [InlineData("sep=;\nAnn;4,5\nBob;3,5\n", "column_2", "4.5 3.5")]
+    [InlineData("-1,'Unknown',\\N,'-','Y'\n1,'Private',\\N,'AB','N'\n", "column_1", "-1 1")]
+    [InlineData("2024-01-01\t5\n2024-01-02\t6\n", "column_2", "5 6")]
+    [InlineData("Ann,a@example.org\nBob,b@example.org\n", "column_1", "'Ann' 'Bob'")]
+    [InlineData("1,Boise,ID\n1,Boise,ID\n", "column_3", "'ID' 'ID'")]
+    [InlineData("{'data':[{'id':1},{'id':2}]}", "id", "1 2")]
+    [InlineData("\uFEFF {\n'total': 2 ,'elements' : [{'n':1},{'n':2}],'next':null}", "n", "1 2")]
+    [InlineData("{'name':'all','data':{'children':[{'name':'a'},{'name':'b'}],'after':5}}", "name", "'a' 'b'")]
+    [InlineData("{'name':'all','data':[{'name':'a','data':1},{'name':'b','data':2}]}", "data", "1 2")]
+    [InlineData(Features, "id, properties_id, type, geometry", "7 'x' 'city' {'type':'Point'} 8 null null null")]
+    public async Task A_clear_shape_should_load_every_record_by_command_and_by_operation(string text, string columns, string values)
+    {
+        var said = await ImportAsync(text);
+        Assert.Matches("note: .*say --(header|json-path)", said);
+        Assert.Equal(values, await ValuesAsync(columns));
+
+        var node = new NodeAt(new Uri(fixture.Target).Host);
+        var (table, generate_keys) = (_table, said.Contains("generated", StringComparison.Ordinal));
+        List<object> loads = [new { operation = "csv_file_load", table, generate_keys, file_path = fixture.Folder.Below(table) }];
+        if (!text.Contains('{')) loads.Add(new { operation = "csv_data_load", table, generate_keys, data = text.Replace('\'', '"') });
+        foreach (var load in loads)
+        {
+            await fixture.SelectAsync($"DELETE FROM {table}");
+            Assert.StartsWith("COMPLETE", await node.JobAsync(load), StringComparison.Ordinal);
+            Assert.Equal(values, await ValuesAsync(columns));
+        }
+    }
+
+    [Theory]
+    [InlineData("Land,2019,2020\nChad,5,6\n")]
+    [InlineData("Region,2024-01-01,2024-01-02\nNorth,5,6\n")]
+    [InlineData("Name,Town\nAnn,Ulm\n")]
+    [InlineData("who,town\nAnn,Ulm\n")]
+    [InlineData("id,1,2\n5,6,7\n")]
+    [InlineData("{'id':1,'home':{'city':'Ulm'}}")]
+    [InlineData("[{'id':1,'data':[{'n':1},{'n':2}]}]")]
+    public async Task A_plain_header_or_record_should_get_no_note(string text)
+    {
+        var said = await ImportAsync(text);
+        Assert.DoesNotContain("note:", said, StringComparison.Ordinal);
+        Assert.Contains("Loaded 1 record ", said, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Ann,Ulm\nBob,Bonn\n", 1, "column_1", "'Ann' 'Bob'")]
+    [InlineData("1,2,3\n4,5,6\n", 1, "column_1", "1 4")]
+    [InlineData("size,10\nsmall,3\n", 2, "`10`", "3")]
+    [InlineData("id,n\n'1,500,107',1\n'2,500,108',2\n", 2, "id", "1500107 2500108")]
+    [InlineData("id;n\n1.500.107;1\n2.500.108;2\n", 2, "id", "1500107 2500108")]
+    [InlineData("id,'5'' {a}\\b',m\n1,2,3\n2,n/a,n/a\n", 2, "m", "'3' 'n/a'")]
+    [InlineData("{'id':9,'Line Items':[{'n':1},{'n':2}]}", 1, "n", "1 2")]
+    [InlineData("{'a.b':[{'n':1},{'n':2}],'posts':[{'m':1}]}", 1, "n", "1 2")]
+    [InlineData("{'users':{'a':{'n':1},'b':{'n':2}}}", 1, "_key, n", "'a' 1 'b' 2")]
+    [InlineData("{'data':[{'n':1},{'n':2}]}\n{'data':[{'n':3}]}\n", 2, "n", "1 2 3")]
+    [InlineData("{'data':[{'n':1},{'n':2}]}", 2, "data", "[{'n':1},{'n':2}]")]
+    public async Task The_options_of_the_notes_should_give_the_other_reading(string text, int loaded, string columns, string values)
+    {
+        var said = await ImportAsync(text);
+        Assert.Contains($"Loaded {loaded} record", said, StringComparison.Ordinal);
+        var advised = Regex.Matches(said, @"say (--[a-z-]+)(?: (?!if )(?:'([^']*)'|(\S+)))?")
+            .SelectMany(match => match.Groups.Values.Skip(1).Where(group => group.Success).Select(group => group.Value));
+        await ImportAsync(text, 0, [.. advised]);
+        Assert.Equal(values, await ValuesAsync(columns));
+    }
+
+    [Theory]
+    [InlineData("{'data':[{'id':1}]}", "--json-path=rows", "where the file has no list")]
+    [InlineData("{'data':[{'id':1}]", "--action=insert", "it was cut")]
+    [InlineData("{'data':[]}", "--action=insert", "has no records")]
+    [InlineData("id\n1\n", "--json-path=data", "--json-path is for JSON")]
+    public async Task A_file_that_does_not_fit_should_load_nothing(string text, string option, string reason) =>
+        Assert.Contains(reason, await ImportAsync(text, 1, option), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_wrapped_list_should_be_read_across_buffers_and_name_the_options_without_effect()
+    {
+        var records = Enumerable.Range(0, 1200).Select(id => new { id, text = new string('x', 500) });
+        var said = await ImportAsync(JsonSerializer.Serialize(new { records, total = 1200 }), 0, "--nulls", "x");
+        Assert.Contains("--nulls is for CSV", said, StringComparison.Ordinal);
+        Assert.Equal("1200", await ValuesAsync("COUNT(*)"));
+    }
+
+    private async Task<string> ImportAsync(string text, int exitCode = 0, params string[] flags)
+    {
+        _table = $"shape{Interlocked.Increment(ref _tables)}";
+        var path = fixture.Write(_table, text.Replace('\'', '"'));
+        var parsed = ImportCommand.Create().Parse([path, .. flags]);
+        Assert.Empty(parsed.Errors);
+        var (code, said) = await fixture.RunAsync((node, output) => new FileImport(node, output, new ProgressLine(null))
+            .RunAsync(path, TableChoice.Of(_table, null), null, ImportCommand.OptionsOf(parsed), default));
+        Assert.True(code == exitCode, said);
+        return said;
+    }
+
+    private async Task<string> ValuesAsync(string columns)
+    {
+        var rows = JsonElement.Parse(await fixture.SelectAsync($"SELECT {columns} FROM {_table}")).EnumerateArray();
+        return string.Join(' ', rows.SelectMany(row => row.EnumerateObject()).Select(cell => cell.Value.GetRawText())).Replace('"', '\'');
+    }
+}
