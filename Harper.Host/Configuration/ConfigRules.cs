@@ -127,8 +127,8 @@ internal static class ConfigRules
         if (asked.Count > 0) warnings.Add($"known, but without effect in this version: {string.Join(", ", asked)}");
     }
 
-    /// <summary>Null, false and the default do not ask for the missing feature.</summary>
+    /// <summary>Null and the default do not ask for the missing feature. Neither does false, unless the default is true.</summary>
     private static bool AsksForSomething(ConfigEntry entry) =>
-        entry.Node is { IsNullScalar: false } && !Equals(entry.Value, false)
-        && !(entry.Key!.Default is { } standard && standard == entry.Node.Display());
+        entry.Node is { IsNullScalar: false } && !Equals(entry.Value, entry.Key!.Default == "true")
+        && !(entry.Key.Default is { } standard && standard == entry.Node.Display());
 }

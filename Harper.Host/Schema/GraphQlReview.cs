@@ -28,6 +28,8 @@ internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLoca
     public void Run()
     {
         foreach (var type in document.Definitions.OfType<GraphQLObjectTypeDefinition>()) Look(type);
+        foreach (var extension in document.Definitions.OfType<GraphQLTypeExtension>())
+            problem(extension.Location, $"the extension of {extension.Name.StringValue} has no effect: move its content into the type itself");
     }
 
     private void Look(GraphQLObjectTypeDefinition type)
@@ -41,11 +43,15 @@ internal sealed class GraphQlReview(GraphQLDocument document, Action<GraphQLLoca
             problem(type.Location, $"type {name} has no @table, so it makes no table");
 
         var seen = new HashSet<string>(StringComparer.Ordinal);
+        var directives = new GraphQlDirectiveReview(problem);
+        var isNested = !misspelt && !GraphQlDirectives.Has(type, "table") && _nested.Contains(name);
+        directives.Check(type, $"type {name}", isNested);
         string? key = null;
         foreach (var field in fields)
         {
             var own = field.Name.StringValue;
             if (!seen.Add(own)) problem(field.Location, $"type {name}: field {own} is declared twice");
+            directives.Check(field, $"type {name}: field {own}", isNested);
             CheckDirectives(field, OfFields, $"type {name}: field {own}");
             if (GraphQlTable.MeasureOf(field, out var why) is null && why.Length > 0) problem(field.Location, $"type {name}: field {own} {why}");
             if (GraphQlDirectives.Has(field, "unique") && GraphQlDerived.Is(field))

@@ -77,6 +77,7 @@ public sealed partial class OperationDispatcher(
             if ((permissions.Check(entry, call) ?? RefusalOf(entry.Name)) is { } refused) throw refused;
             if (!Joining.IsCompleted && origin != CallOrigin.Socket && NeedsCluster(entry, fields)) await AwaitJoinAsync(cancellation).ConfigureAwait(false);
             if (origin != CallOrigin.Socket) ReplicatedFlag.Check(entry.Name, entry.Forwardable || entry.ReadsReplicated || IsAlone(), fields);
+            if (origin != CallOrigin.Socket) UnsupportedFields.Refuse(entry.Name, fields);
             deadline.CancelAfter(entry.Deadline ?? settings.Deadline);
             if (entry.Name != "create_table" && Consistency.IsAskedForRead(fields)) await CatchUpAsync(deadline.Token).ConfigureAwait(false);
             var answer = await entry.Run(call, deadline.Token).ConfigureAwait(false);
@@ -113,6 +114,7 @@ public sealed partial class OperationDispatcher(
         var call = new OperationCall(entry.Name, fields, caller, CallOrigin.Http);
         try
         {
+            UnsupportedFields.Refuse(entry.Name, fields);
             return permissions.Check(entry, call) is null ? entry.Prepare(call) : null;
         }
         catch (OperationError)

@@ -386,23 +386,23 @@ public static class ConfigCatalogue
 
     private static readonly ImmutableArray<ConfigKey> Unserved =
     [
-        .. NotYet(Flag, "analytics.replicate=false", "localStudio.enabled=false"),
+        .. NotYet(Flag, "analytics.replicate=false", "localStudio.enabled=false", "logging.auditLog=true"),
         .. NotYet(Whole, "http.requestQueueLimit=20000"), .. NotYet(Text, "http.corsAccessControlAllowHeaders"),
-        .. NotYet(Anything, "replication.logging", "http.logging", "logging.external", "serialization.bigInt"),
+        .. NotYet(Anything, "replication.logging", "http.logging", "logging.external", "serialization.bigInt", "storage.blobPaths", "storage.audit.path"),
         .. WithoutEffect(
-            Flag, "replication.copyTablesToCatchUp", "operationsApi.foreground", "logging.console", "logging.colors", "logging.auditLog=true", "storage.noReadAhead", "storage.prefetchWrites",
+            Flag, "replication.copyTablesToCatchUp", "operationsApi.foreground", "logging.console", "logging.colors", "storage.noReadAhead", "storage.prefetchWrites",
             "storage.overlappingSync", "storage.randomAccessFields", "storage.compactOnStart", "storage.compactOnStartKeepBackup", "ignoreScripts"),
         .. WithoutEffect(Whole, "replication.blobConcurrency=5", "operationsApi.processes"), .. WithoutEffect(Duration, "storage.maxTransactionQueueTime=45s"),
         .. WithoutEffect(
             Anything, "operationsApi.sysInfo", "http.sessionAffinity", "http.threadRange", "http.maxParamLength", "storage.caching", "storage.compression", "storage.maxTransactionOpenTime",
-            "storage.maxFreeSpaceToLoad", "storage.maxFreeSpaceToRetain", "storage.pageSize", "storage.reclamation", "storage.debugLongTransactions", "storage.blobPaths", "storage.blobCleanupSpeed",
-            "storage.audit.path", "applications", "license",
+            "storage.maxFreeSpaceToLoad", "storage.maxFreeSpaceToRetain", "storage.pageSize", "storage.reclamation", "storage.debugLongTransactions", "storage.blobCleanupSpeed",
+            "applications", "license",
             "replication.receiveQueueHighWaterMark", "replication.receiveEventHighWaterMark", "replication.receiveYieldInterval", "replication.copyCheckpointRecords", "replication.copyCheckpointMaxIntervalMs",
             "replication.copyCursorFlushBytes", "replication.copyCursorFlushIntervalMs", "replication.subscriptionResolveTimeout", "replication.pauseStallTimeout", "replication.blobGapReconnectMs",
             "replication.leadingDuplicateSkip", "replication.replayTimeout"),
         // Its value is a number or a section.
         new("threads", Anything) { Service = ConfigService.WithoutEffect, Below = ["count", "maxHeapMemory", "heapSnapshotNearLimit", "debug"] },
-        .. WithoutEffect(ConfigKind.Path, "databases.*.auditPath", "databases.*.tables.*.path"),
+        .. NotYet(ConfigKind.Path, "databases.*.auditPath", "databases.*.tables.*.path"),
     ];
 
     /// <summary>The keys that this node obeys, section by section, then all others.</summary>

@@ -107,6 +107,8 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
         if (AttributeTypes.Problem(name ?? "", type, elements) is { } unknown) check.Problem(unknown);
         if (Find(item, "unique") is { ValueKind: not (JsonValueKind.True or JsonValueKind.False or JsonValueKind.Null) })
             check.Problem($"'attributes[{index}].unique' must be a boolean");
+        if (Set(item, "required") == true && Set(item, "nullable") != false)
+            check.Problem($"'attributes[{index}].required' is not supported: say 'nullable': false");
         var isUnique = Set(item, "unique") ?? false;
         return name is null ? null : new AttributeDefinition(
             0, name, type, isUnique || (Set(item, "indexed") ?? false), Set(item, "is_primary_key") ?? Set(item, "isPrimaryKey") ?? false,
@@ -151,6 +153,7 @@ public sealed record CreateTableArguments(DatabaseName Database, TableSpec Table
     {
         JsonValueKind.True or JsonValueKind.Object => true,
         JsonValueKind.False => false,
+        JsonValueKind.String when bool.TryParse(value.GetString(), out var flag) => flag,
         _ => null,
     };
 }

@@ -5,12 +5,14 @@ namespace Harper.Core.Operations;
 /// <summary>The database that an operation is about.</summary>
 public sealed record DatabaseArguments(DatabaseName Database)
 {
+    internal bool ExactCount { get; init; }
+
     public static DatabaseArguments Parse(OperationFields fields)
     {
         var check = new FieldCheck(fields);
         var database = check.Database();
         check.Throw();
-        return new DatabaseArguments(new DatabaseName(database));
+        return new DatabaseArguments(new DatabaseName(database)) { ExactCount = fields.Flag("exact_count") };
     }
 
     /// <summary>For dropping a database, which must be named: there is no default.</summary>
@@ -50,6 +52,8 @@ public sealed record AttributeArguments(DatabaseName Database, TableName Table, 
 
     internal bool IsUnique { get; init; }
 
+    internal bool IsRequired { get; init; }
+
     internal System.Text.Json.JsonElement? Default { get; init; }
 
     public static AttributeArguments Parse(OperationFields fields)
@@ -61,6 +65,7 @@ public sealed record AttributeArguments(DatabaseName Database, TableName Table, 
             Indexed = fields.Flag("indexed"),
             IsReplicated = fields.Flag(ReplicatedFlag.Name),
             IsUnique = fields.Flag("unique"),
+            IsRequired = check.Flag("nullable") == false,
             Default = fields.IsNull(Schema.AttributeDefaults.Field) ? null : fields.Element(Schema.AttributeDefaults.Field),
         };
         check.Throw();

@@ -60,6 +60,7 @@ internal sealed class ComponentManifest
                 Warnings.Add($"{FileName}: '{part.Name}.{option.Name}' is not served by this node");
         }
         Warnings.AddRange(Unused(isWritten));
+        Warnings.AddRange(IneffectiveOptions.In(this));
     }
 
     public string Folder { get; }
@@ -115,6 +116,8 @@ internal sealed class ComponentManifest
         var files = part.Value.Member("files");
         var patterns = Patterns(files.ValueKind == JsonValueKind.Object ? files.Member("source") : files);
         if (patterns.Length == 0) throw OperationError.Bad($"{FileName}: '{part.Name}' needs 'files' below it, with a pattern or a list of patterns");
+        foreach (var option in files.ValueKind == JsonValueKind.Object ? files.Members(FileName) : [])
+            if (option.Name is not ("source" or "ignore" or "only")) Warnings.Add($"{FileName}: '{part.Name}.files.{option.Name}' is not served by this node");
         var ignored = Patterns(files.Member("ignore"));
         return [.. patterns.SelectMany(pattern => Match(pattern, ignored)).DistinctBy(file => file.Path)];
     }

@@ -51,6 +51,9 @@ internal sealed class RestBody(HttpRequest request, string spoolFolder, long mos
 
     public async ValueTask<ReadOnlyMemory<byte>> ReadFileAsync(TableDefinition table, string attribute, string name, CancellationToken cancellation)
     {
+        // RFC 9110, 14.5: a part must not be stored as if it were the whole file.
+        if (request.Headers.ContentRange is [var range, ..] && range != $"bytes 0-{request.ContentLength - 1}/{request.ContentLength}")
+            throw OperationError.Bad("Content-Range is not supported in an upload: send the whole file in one request");
         var (files, record) = (FilesFor(table), new ArrayBufferWriter<byte>());
         var content = await ReadAsync(cancellation).ConfigureAwait(false);
         using (var json = new Utf8JsonWriter(record))

@@ -141,6 +141,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         if (AttributeNames.Problem(arguments.Attribute) is { } problem) throw OperationError.Bad(problem);
         var (type, elements) = AttributeTypes.Parse(arguments.Type);
         if (AttributeTypes.Problem(arguments.Attribute, type, elements) is { } unknown) throw OperationError.Bad(unknown);
+        if (arguments.IsRequired) throw OperationError.Bad("'nullable' is not served for create_attribute: declare it in a schema file, or in create_table");
         if (arguments.IsUnique) throw OperationError.Bad("'unique' is not served for create_attribute: declare it in a schema file, or in create_table");
         var wanted = Decimals.Resolved(new AttributeDefinition(0, arguments.Attribute, type, Indexed: true, Elements: elements), out var misfit);
         if (misfit.Length > 0) throw OperationError.Bad($"attribute '{arguments.Attribute}': {misfit}");
@@ -229,7 +230,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         CancellationToken cancellation)
     {
         var database = databases.Require(arguments.Database, 404);
-        var counts = await CountAsync([database], null, isExact: false, caller, cancellation).ConfigureAwait(false);
+        var counts = await CountAsync([database], null, arguments.ExactCount, caller, cancellation).ConfigureAwait(false);
         return writer => TableDescription.WriteAll(writer, database, caller.Sight, counts, computed);
     }
 

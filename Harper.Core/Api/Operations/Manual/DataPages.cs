@@ -53,7 +53,7 @@ internal static class DataPages
           dynamic boolean true: the table also takes and indexes any beside its declared attributes
           consistency text cluster: a majority of the nodes decides each write
           expiration number seconds after which a record expires
-          audit boolean false: keep no history of the records
+          audit boolean has no effect: every table is logged
           replicate boolean false: the table stays on this node
           replicateTo number spread the table: so many copies of a record beside the first
           residency object spread the table by a rule

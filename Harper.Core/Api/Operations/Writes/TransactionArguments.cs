@@ -62,6 +62,7 @@ public sealed record TransactionArguments(DatabaseName Database, ImmutableArray<
     private static TransactionStep ReadStep(ReadOnlyMemory<byte> json, string database, bool maySkip)
     {
         var fields = OperationFields.ParseObject(json);
+        UnsupportedFields.Refuse(fields.Text("operation") ?? "", fields);
         var operation = fields.Text("operation");
         var mode = operation switch
         {
