@@ -63,7 +63,7 @@ internal static class RepairCommand
         if (!mending.Report.LosesNothing && !acceptLoss)
         {
             mending.Discard();
-            output.WriteLine($"Nothing was changed. To go on without what is lost: harper repair {name} --accept-loss");
+            output.WriteLine($"Nothing was changed. To go on without what is lost: harper repair {Terminal.Argument($"{name}")} --accept-loss");
             return false;
         }
 

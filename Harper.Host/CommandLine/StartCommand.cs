@@ -67,7 +67,7 @@ internal static class StartCommand
 
     private static async Task<int> FollowAsync(Process node, HarperConfig config, string file, TextWriter output, TextWriter errors)
     {
-        var stop = $"harper stop --ROOTPATH {config.RootPath}";
+        var stop = $"harper stop --ROOTPATH {Terminal.Argument(config.RootPath)}";
         Console.CancelKeyPress += (_, _) => node.Kill();
         using var said = new StreamReader(new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
         var (open, hasGreeted) = ("", config.Logging.StdStreams);

@@ -34,4 +34,7 @@ internal static class Terminal
     public static string Counted(long count, string thing) => string.Create(CultureInfo.InvariantCulture, $"{count:N0} {thing}{(count == 1 ? "" : "s")}");
 
     private static bool Steers(char letter) => char.IsControl(letter) || letter is (>= '\u202A' and <= '\u202E') or (>= '\u2066' and <= '\u2069');
+
+    /// <summary>A name or a path as one argument of an advised command. All common shells understand double quotes.</summary>
+    public static string Argument(string text) => text.Any(sign => sign is ' ' or '\'' or '&' or '(' or ')' or ';') ? $"\"{text}\"" : text;
 }

@@ -36,9 +36,9 @@ public sealed class FileShapeSpecs(CommandNode fixture) : IClassFixture<CommandN
         Assert.Equal(values, await ValuesAsync(columns));
 
         var node = new NodeAt(new Uri(fixture.Target).Host);
-        var (table, generate_keys) = (_table, said.Contains("generated", StringComparison.Ordinal));
-        List<object> loads = [new { operation = "csv_file_load", table, generate_keys, file_path = fixture.Folder.Below(table) }];
-        if (!text.Contains('{')) loads.Add(new { operation = "csv_data_load", table, generate_keys, data = text.Replace('\'', '"') });
+        var (table, generates) = (_table, said.Contains("generated", StringComparison.Ordinal));
+        List<object> loads = [new { operation = "csv_file_load", table, generate_keys = generates, file_path = fixture.Folder.Below(table) }];
+        if (!text.Contains('{')) loads.Add(new { operation = "csv_data_load", table, generate_keys = generates, data = text.Replace('\'', '"') });
         foreach (var load in loads)
         {
             await fixture.SelectAsync($"DELETE FROM {table}");
@@ -96,7 +96,8 @@ public sealed class FileShapeSpecs(CommandNode fixture) : IClassFixture<CommandN
     public async Task A_wrapped_list_should_be_read_across_buffers_and_name_the_options_without_effect()
     {
         var records = Enumerable.Range(0, 1200).Select(id => new { id, text = new string('x', 500) });
-        var said = await ImportAsync(JsonSerializer.Serialize(new { records, total = 1200 }), 0, "--nulls", "x");
+        var said = await ImportAsync(JsonSerializer.Serialize(new { records, total = 1200 }), 0, "--nulls", "x", "--columns", "txet=null");
+        Assert.Contains("--columns names 'txet', which no record has", said, StringComparison.Ordinal);
         Assert.Contains("--nulls is for CSV", said, StringComparison.Ordinal);
         Assert.Equal("1200", await ValuesAsync("COUNT(*)"));
     }

@@ -22,12 +22,14 @@ public sealed class IgnoredOptionSpecs(OneNode fixture) : IClassFixture<OneNode>
             ("transaction", "'operations':[{'operation':'delete','table':'dog','ids':[1],'where':'n = 2'}]", "where"),
             ("upsert", "'records':[{'id':2,'n':1}],'expires_at':5", "expires_at"), ("csv_data_load", "'data':'id,n\\n2,1','expiresAt':5", "expiresAt"),
             ("create_index", "'attributes':['id','n'],'unique':true", "unique"), ("create_attribute", "'attribute':'m','nullable':false", "nullable"),
-            ("insert", "'records':[{'id':2}]", "required"),
+            ("insert", "'records':[{'id':2}]", "required"), ("create_attribute", "'attribute':'m','type':['Int']", "must be a string"),
+            ("search_by_value", "'attribute':'n','value':1,'comparator':'greater_than'", "comparator"),
         ];
         foreach (var (operation, fields, named) in cases) await _node.RefusesAsync(Call(operation, fields), 400, named);
         Assert.Equal("""200 [{"id":1}]""", await _node.TryAsync(new { operation = "sql", sql = "SELECT id FROM dog" }));
 
-        static JsonElement Call(string operation, string fields) => JsonElement.Parse($"{{'operation':'{operation}','table':'dog',{fields}}}".Replace('\'', '"'));
+        static JsonElement Call(string operation, string fields) =>
+            JsonElement.Parse($"{{'operation':'{operation}','table':'dog',{fields}}}".Replace('\'', '"'));
     }
 
     [Theory]

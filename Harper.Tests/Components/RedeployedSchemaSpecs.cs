@@ -254,6 +254,71 @@ public sealed class RedeployedSchemaSpecs(OneNode fixture) : IClassFixture<OneNo
         await _node.RefusesAsync(Files("code: ID @primaryKey", Ordinary).Deployment(_table), 400, "cannot become");
     }
 
+    [Fact]
+    public async Task A_rule_by_row_should_hide_the_same_records_after_a_rename()
+    {
+        const string ruled = Ordinary + " @rows(read: 'secret IS NULL')", fields = $"{Key} secret: Int locked: Int";
+        await DeployAsync(fields);
+        foreach (var (id, record) in new[] { ("a", "{}"), ("b", "{'secret':1}"), ("c", "{'locked':1}") }) await PutAsync(id, record);
+        var role = $"{_table}: {{data: {{{_table}: {{read: true, rows: {{read: locked IS NULL}}}}}}}}";
+        await _node.DoAsync(Files(fields, ruled).With("roles.yaml", role).Deployment(_table));
+        await _node.DoAsync(new { operation = "add_user", username = _table, password = SecuredNode.Password, role = _table, active = true });
+        await SeesAsync("""["a"]""");
+
+        await _node.DoAsync(new { operation = "rename_attribute", table = _table, attribute = "locked", to = "closed" });
+        await SeesAsync("""["a"]""");
+        await DeployAsync($"{Key} hidden: Int @renamed(from: 'secret')", Ordinary + " @rows(read: 'hidden IS NULL')");
+        await SeesAsync("""["a"]""");
+        await DeployAsync(fields, ruled);
+        await SeesAsync("""["a"]""");
+        await DeployAsync(fields);
+        await SeesAsync("""["a","b"]""");
+
+        async Task SeesAsync(string ids) => Assert.Equal($"200 {ids}", await _node.AskAsync($"/{_table}/?select(id)", user: _table));
+    }
+
+    [Fact]
+    public async Task Operations_and_a_first_schema_should_keep_the_records_and_indexes_of_a_dynamic_table()
+    {
+        var table = _table;
+        await _node.DoAsync(new { operation = "create_table", table, primary_key = "id" });
+        await _node.DoAsync(new { operation = "insert", table, records = new[] { new { id = "x", a = 1, b = "milk", c = 5 } } });
+        await _node.DoAsync(new { operation = "create_index", table, attributes = (string[])["a", "b"] });
+        await _node.DoAsync(new { operation = "create_index", table, full_text = (string[])["b"] });
+        await _node.DoAsync(new { operation = "rename_attribute", table, attribute = "a", to = "n" });
+        await _node.DoAsync(new { operation = "drop_attribute", table, attribute = "c" });
+        await _node.DoAsync(new { operation = "create_attribute", table, attribute = "c", type = "Int", @default = 9 });
+        await DeployAsync($"{Key} title: String @renamed(from: 'b')");
+        foreach (var query in (string[])["n=1&title=milk", "title=matches=milk", "c=5"]) await ReadsAsync($"?{query}&select(id)", "['x']");
+        await _node.DoAsync(new { operation = "drop_index", table, attributes = (string[])["n", "title"] });
+        await _node.DoAsync(new { operation = "drop_index", table, full_text = (string[])["title"] });
+        await ReadsAsync("?n=1&title=matches=milk&select(id)", "['x']");
+    }
+
+    [Fact]
+    public async Task A_table_that_begins_to_replicate_should_say_how_its_earlier_records_follow()
+    {
+        var prefix = Loopback.TakePrefix();
+        await using ComponentNode first = new($"{prefix}.1"), second = new($"{prefix}.2");
+        await Task.WhenAll(first.StartAsync(), second.StartAsync());
+        await second.JoinAsync(_node = first);
+        await first.UntilInStepAsync(1);
+        await first.DoAsync(Files(Key, "@table(replicate: false) @export").Deployment(_table, replicated: true));
+        await PutAsync("early", "{}");
+        var answer = await first.DoAsync(Files(Key, Ordinary).Deployment(_table, replicated: true));
+        Assert.Contains("harper verify", (string?)Assert.Single(answer["warnings"]!.AsArray()), StringComparison.Ordinal);
+        await Wait.UntilAsync(async () =>
+        {
+            await PutAsync("late", "{}");
+            return await second.AskAsync($"/{_table}/late") is ['2', ..];
+        }, "new writes replicate");
+        await Wait.UntilAsync(async () =>
+        {
+            await first.TryAsync(new { operation = "verify_database" });
+            return await second.AskAsync($"/{_table}/early") is ['2', ..];
+        }, "the comparison copies the earlier record");
+    }
+
     private Application Files(string fields, string type) =>
         new() { ["schema.graphql"] = $"type {_table} {type} {{ {fields} }} enum Color {{ RED }} type Place {{ city: String }}".Replace('\'', '"') };
 

@@ -152,7 +152,7 @@ public sealed class CsvColumns
 
     private static string Letters(string name) => string.Concat(name.Where(char.IsLetterOrDigit)).ToUpperInvariant();
 
-    private static string Listed(IEnumerable<string> names)
+    internal static string Listed(IEnumerable<string> names)
     {
         var some = names.Take(MaxShown + 1).Select(name => $"'{(name.Length > 40 ? name[..40] + "..." : name)}'").ToList();
         return some.Count == 0 ? "none" : string.Join(", ", some.Take(MaxShown)) + (some.Count > MaxShown ? " and more" : "");

@@ -14,7 +14,10 @@ internal sealed class JsonNames(LoadOptions options)
     private readonly Dictionary<string, string> _renamed = new(StringComparer.Ordinal);
     private ColumnNames _names = new();
 
-    public IEnumerable<string> Notes => _names.Notes;
+    public IEnumerable<string> Notes => _names.Notes.Concat(
+        from name in options.Columns.Keys
+        where _written.Count < MostNames && !_written.Contains(name)
+        select $"'columns' names '{name}', which no record has");
 
     /// <summary>Once all records were seen, whether they can be loaded as they are.</summary>
     public bool ChangesNothing => _renamed.Count == 0 && options.Columns.Count == 0;

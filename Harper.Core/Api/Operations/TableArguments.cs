@@ -59,6 +59,7 @@ public sealed record AttributeArguments(DatabaseName Database, TableName Table, 
     public static AttributeArguments Parse(OperationFields fields)
     {
         var check = new FieldCheck(fields);
+        if (fields.IsGiven("type") && fields.Text("type") is null) check.Problem("'type' must be a string, such as \"Int\" or \"[Int]\"");
         var arguments = new AttributeArguments(
             new DatabaseName(check.Database()), new TableName(check.RequiredName("table")), check.RequiredName("attribute"), fields.Text("type"))
         {

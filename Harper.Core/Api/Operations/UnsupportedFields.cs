@@ -59,6 +59,7 @@ internal static class UnsupportedFields
 
     private static string? RemedyFor(string operation, string name, OperationFields fields, FrozenSet<string> known)
     {
+        if ((operation, name) is ("search_by_value", "comparator") && fields.Text(name) != "equals") return "use 'search_by_conditions'";
         if (Array.Find(Rules, rule => rule.Fields.Contains(name) && rule.Operations.Contains(operation)) is { } found)
             return AsksForNothing(fields.All[name].Span) ? null : found.Remedy;
         var meant = Array.Find(Decisive, field => known.Contains(field) && !fields.Has(field) && IsMisspelling(name, field));

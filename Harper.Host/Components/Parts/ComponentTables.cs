@@ -114,6 +114,8 @@ internal sealed class ComponentTables(IDatabaseDirectory databases, ComponentSch
             await DeclareAsync([WithPathOf(before, table with { Spec = spec })]).ConfigureAwait(false);
             if (before is null || databases.Find(table.Database) is not { } database) continue;
             warnings.AddRange(renames.Warnings());
+            if (before.Replicate == false && table.Spec.Replicate != false)
+                warnings.Add($"{table.Database}.{table.Spec.Name} replicates from now on: run 'harper verify' to copy its earlier records to the other nodes");
             using (var view = database.OpenView())
             {
                 if (view.Catalog.Find(table.Spec.Name) is { } after) warnings.AddRange(SchemaFit.Review(view, before, after));

@@ -70,8 +70,9 @@ internal sealed class CsvRecordFile : IRecordFile
     {
         if (!HasHeader && !_header.Columns.Names.Contains(_table.PrimaryKey))
         {
-            throw OperationError.Bad($"The file has no header, so no column is '{_table.PrimaryKey}', the key of table '{_table.Name}', and nothing was "
-                + $"loaded. Name its columns, as with 'columns': {{\"column_1\": \"{_table.PrimaryKey}\"}}, or say 'generate_keys': true");
+            throw OperationError.Bad($"No column of the file is '{_table.PrimaryKey}', the key of table '{_table.Name}', so nothing was loaded. "
+                + $"Line {_header.Row.Line} names {CsvColumns.Listed(_header.Row.Cells)}, which were read as values and not as a header. "
+                + $"Name the columns, as with 'columns': {{\"column_1\": \"{_table.PrimaryKey}\"}}, or say 'generate_keys': true");
         }
 
         try

@@ -140,6 +140,7 @@ internal static class ClusterPages
           limit number at most so many
         clear_quarantine: Removes such changes.
           database! text the database
+          timestamp number only this transaction, as get_quarantine shows it
           revive boolean true: only write the records again that a restore has left there
           > {"database": "data"}
 

@@ -18,8 +18,18 @@ internal static class ReceivingDeadlines
 
         CopyCatchUp.Follow(step);
         if (step.Dialect.OnDeadlines(step, idle) || PassesTurn(step, idle) || AsksTurnAgain(step, idle) || ClosesStalled(step, idle)) return;
+        if (step.State.Phase == ReceivingPhase.Streaming && RequestsFormerLocalTables(step)) return;
         if (step.State is not { Phase: ReceivingPhase.Streaming, Pending: 0 } || CopiesLostWrites(step) || TakesOverCopy(step)) return;
         step.Dialect.OnIdle(step, idle);
+    }
+
+    /// <summary>A request excludes the tables with <c>replicate: false</c>, so it is renewed when one of them loses that option.</summary>
+    private static bool RequestsFormerLocalTables(ReceivingSteps step)
+    {
+        var excluded = step.Asked.OwnTables;
+        if (excluded.IsNone || !excluded.Tables.Any(table => step.Moment.Catalog.Find(table) is { Replicate: not false })) return false;
+        ReceivingRequests.Send(step, copy: false);
+        return true;
     }
 
     /// <summary>Nodes that copy from each other in a circle would wait for ever, so this session lets another one try.</summary>

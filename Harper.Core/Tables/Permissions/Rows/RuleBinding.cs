@@ -56,6 +56,10 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
         return (_last = bound).Rights;
     }
 
+    /// <summary>A rule may be older than a rename. Under the former name every row would have null, and so pass <c>IS NULL</c>.</summary>
+    private static string CurrentName(TableDefinition table, string name) =>
+        table.Find(name) is null && table.Derived.Find(name) is null ? FormerNames.RenamingOf(table)?.Present(name) ?? name : name;
+
     private static byte[] Encoded(JsonElement json)
     {
         var value = new RecordBuffer(64);
@@ -180,6 +184,7 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
 
     private FilledValue Filled(string name, RuleOperand operand, TableDefinition table)
     {
+        name = CurrentName(table, name);
         var (type, stored) = (table.Find(name)?.Type, new RecordBuffer(64));
         if (table.Find(name)?.Column is { Narrows: true } column)
             return new(name, ValuesOf(operand, withAny: false) is [var one] && column.TryStore(one, stored) ? stored.Written.ToArray() : []);
@@ -218,10 +223,11 @@ internal sealed class RuleBinding(RolePermission role, string? user, JsonElement
             var others = ValuesOf(right, withAny);
             return ValuesOf(left, withAny).Exists(one => others.Exists(other => RowTest.Comparison.Holds(one, how, other))) ? RowTest.Always : RowTest.Never;
         }
+        name = CurrentName(table, name);
         if (table.Derived.Find(name) is not null) return RowTest.Never;
         if (right is RuleOperand.Now) return new RowTest.Timed(name, how);
         if (RuleReview.ProblemOfColumn(table.Find(name), comparison) is { } problem) return new RowTest.Unbound(problem);
-        if (right is RuleOperand.Stored(var old)) return new RowTest.AgainstOld(name, how, old);
+        if (right is RuleOperand.Stored(var old)) return new RowTest.AgainstOld(name, how, CurrentName(table, old));
         if (how >= RuleOperator.IsNull) return new RowTest.Comparison(name, how, Encoded(ValueOf(right)));
         if (how == RuleOperator.Has && name == table.PrimaryKey) how = RuleOperator.Equal;
         var type = table.Find(name) is { } attribute ? attribute.Column?.CastName() ?? attribute.Elements ?? attribute.Type : null;
