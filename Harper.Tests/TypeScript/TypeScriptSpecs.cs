@@ -45,6 +45,11 @@ public sealed class TypeScriptSpecs
     public async Task Three_browsers_should_write_offline_and_each_write_should_count_once_through_kills_cuts_and_lost_answers() =>
         Assert.Matches(@"pass [1-9]", await ConsoleBrowserSpecs.RunAsync("offline-test", ("PREFIX", Loopback.TakePrefix())));
 
+    [Fact]
+    [StartsProcesses]
+    public async Task A_device_should_answer_as_the_node_does_and_lose_no_work_behind_nginx_on_a_slow_link() =>
+        Assert.Matches(@"pass [1-9]", await ConsoleBrowserSpecs.RunAsync("field-test", ("PREFIX", Loopback.TakePrefix())));
+
     /// <summary>The balancer is haproxy. With a folder in SCREENSHOTS, the pages are saved there.</summary>
     [LongRunFact]
     [StartsProcesses]

@@ -49,14 +49,7 @@ internal sealed class DeviceRounds(RoundHolders holders, DataAccess data, Func<D
         {
             var table = holders.TableOf(round.Database, device);
             var rows = table is not null && known.IsOf(round.Beginning) ? table.Read(known) : new DeviceRows(known, null);
-            if (!(known = rows.State).IsOf(round.Beginning))
-            {
-                throw new OperationError(409, "The store of this device was copied or set back, so nobody knows which of its writes have taken effect")
-                {
-                    // By this a device tells it from the 409 of a proxy.
-                    Kind = "DeviceSetBack",
-                };
-            }
+            if (!(known = rows.State).IsOf(round.Beginning)) throw SetBack(known, table?.HasCommitted(round.Beginning) == true);
 
             if (known.Taken is not null)
             {
@@ -85,6 +78,20 @@ internal sealed class DeviceRounds(RoundHolders holders, DataAccess data, Func<D
 
         throw RoundHolders.Later("Several nodes have the same request");
     }
+
+    /// <param name="rival">The round of another copy of the store. Its tag tells the device which writes that copy may have sent.</param>
+    /// <param name="isCommitted">A node committed the refused round before it learned of the rival.</param>
+    private static OperationError SetBack(RoundState rival, bool isCommitted) =>
+        new(409, "The store of this device was copied or set back, so nobody knows which of its writes have taken effect")
+        {
+            // By this a device tells it from the 409 of a proxy.
+            Kind = "DeviceSetBack",
+            Details = json =>
+            {
+                json.WriteString("tag", rival.Tag);
+                json.WriteBoolean("isCommitted", isCommitted);
+            },
+        };
 
     /// <summary>False: the same write may succeed later, or at another node.</summary>
     private static bool IsRefusal(OperationError error) =>

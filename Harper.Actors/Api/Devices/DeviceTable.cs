@@ -65,6 +65,8 @@ internal sealed class DeviceTable(IDatabaseHandle database, NodeName self, strin
     /// <summary>Whether this node has ended the round without a row.</summary>
     public bool HasRefused(RoundState round) => HolderStart.Of(database).HasRefused(device, round);
 
+    public bool HasCommitted(RoundState round) => Scan($"{device}/").Select(StateOf).Any(state => state.IsOf(round) && state.Taken > 0);
+
     public bool HasUserAtLeast(int rows) => Scan(device[..HashLetters]).Skip(rows - 1).Any();
 
     /// <summary>Adds this node's row to the writes of a session. They are refused if it has changed since it was read.</summary>

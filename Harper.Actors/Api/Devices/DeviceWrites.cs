@@ -130,6 +130,7 @@ internal sealed class DeviceWrites(DataSession session, ResourceDirectory resour
         }
 
         json.WriteEndObject();
+        new DeviceSchema(session, resources, table, json).Write();
 
         void Fill(string name, ReadOnlySpan<byte> value)
         {

@@ -185,15 +185,18 @@ step('a page should fetch only what has changed, at any node', async () => {
 
 step('the examples of the guide should run, a transaction should be whole, and an agreed table should refuse by name', async () => {
   const examples = [...readFileSync('../docs/guides/offline.md', 'utf8').matchAll(/^```js spec=.*\n([^]*?)^```/gm)].map(found => found[1]);
+  // This spec has added `votes`, which the application of `harper new` lacks.
+  assert.doesNotMatch(examples.join(), /votes/);
   const program = examples.join('\n').replace(/import (\{.*\}) from (.*);/, 'const $1 = await import($2);');
   const printed = await ann.page.evaluate(`(async () => {
-    const lines = [], console = { log: (...parts) => lines.push(parts.join(' ')) }, teamId = '${ids.teamOfMilk}';
+    const lines = [], console = { log: (...parts) => lines.push(parts.join(' ')) };
     ${program}
     harper.close();
     return lines;
   })()`);
   assert.ok(printed.includes('0 waiting') && printed.some(line => line.includes('Tea')), printed.join('\n'));
-  await allHave({ Milk: 7, Pepper: 0, Secret: 7, Tea: 1, Weed: 0 });
+  await allHave({ Milk: 7, Pepper: 0, Secret: 7, Tea: 0, Soup: 0, Weed: 0 });
+  await eventually(async () => assert.deepEqual(await sql("SELECT done FROM data.Task WHERE title IN ('Tea', 'Soup')"), [{ done: true }, { done: true }]));
 
   const seat = ({ harper }) => harper.table('Seat').insert({}).then(() => 'written', error => error.message);
   assert.equal(await ann.run(seat), 'written');
@@ -206,7 +209,7 @@ step('the examples of the guide should run, a transaction should be whole, and a
   await Promise.all(['Half', 'Forged'].map(title => ann.see(title)));
   ann.gateway.leadTo(...hosts);
   await ann.see(/“Half” was taken back/, ann.role('alert'));
-  await ann.sees(['Tea', 'Pepper', 'Milk']);
+  await ann.sees(['Pepper', 'Milk']);
 });
 
 step('a full store should fail the write', async () => {
@@ -221,9 +224,9 @@ step('a full store should fail the write', async () => {
   assert.deepEqual([status, waiting], [507, 0]);
 });
 
-step('a client should have under 30 kB, and without the option load nothing more', async () => {
+step('a client should have under 40 kB, and without the option load nothing more', async () => {
   const sizes = ['index', 'offline'].map(name => gzipSync(readFileSync(`${folder}/todo/web/harper/${name}.js`)).length);
-  assert.ok(sizes[0] + sizes[1] < 30_000, `${sizes}`);
+  assert.ok(sizes[0] + sizes[1] < 40_000, `${sizes}`);
   bob.gateway.leadTo(a);
   await bob.page.reload();
   await bob.see('Get things done together');

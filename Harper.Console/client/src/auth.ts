@@ -8,6 +8,11 @@ export interface TokenSource {
   readonly user?: string;
   /** Is called when a client has opened that store. The login should then know its person also without a network. */
   keep?(): void;
+  /**
+   * Gives the login a check that fails while the client with the store is offline.
+   * @internal
+   */
+  useConnection?(requireOnline: () => Promise<unknown>, closed: AbortSignal): void;
 }
 
 /** A user of the nodes, a key or token, a function that fetches a new token, or a source of tokens. */

@@ -32,6 +32,17 @@ export function refusalOf({ status, headers }: Response, body: string): HarperEr
   return new HarperError(status, reason || `The answer was ${status}`);
 }
 
+/** Whether a refusal is a node's own. Proxies and captive portals answer with any status, and some with problem details too. */
+export const isNodeRefusal = ({ headers }: Response, body: string): boolean =>
+  !!headers.get('content-type')?.includes('problem+json') && body.includes('"kind":');
+
+/** For the paths that only a node serves: any other answer means that no node was reached. */
+export function nodeRefusalOf(answer: Response, body: string): HarperError {
+  return isNodeRefusal(answer, body) ? refusalOf(answer, body) : new HarperError(0, `No answer of a node: a proxy answered ${answer.status}`);
+}
+
+export const offlineError = (): HarperError => new HarperError(0, 'This device is offline, and only a node can answer that');
+
 /** A refusal by a role or a rule lists what is missing. */
 function reasonOf({ detail, unauthorized_access: lacking = [] }: { detail: string; unauthorized_access?: unknown[] }): string {
   return [detail, ...lacking.map(one => (typeof one === 'string' ? one : JSON.stringify(one)))].join(': ');

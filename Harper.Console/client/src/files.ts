@@ -24,6 +24,13 @@ export function fileOf(bytes: ArrayBuffer, disposition: string, type: string): F
   return new File([bytes], decodeURIComponent(/filename\*=utf-8''(.*)/.exec(disposition)?.[1] ?? ''), { type });
 }
 
+/** A blob URL has the origin of the page, so a type that can hold scripts must not be shown from one. A data URL has no origin. */
+export async function localUrlOf(file: Blob): Promise<string> {
+  if (file.type.startsWith('image/svg+xml')) return `data:image/svg+xml,${encodeURIComponent(await file.text())}`;
+  const [passive] = /^(image\/(png|jpeg|gif|webp|avif|bmp|heic)|(audio|video)\/[a-z0-9-]+)(?=;|$)/.exec(file.type) ?? [];
+  return URL.createObjectURL(new Blob([file], { type: passive ?? 'application/octet-stream' }));
+}
+
 /** A Blob without a name is called as FormData calls it. */
 const nameOf = (file: Blob): string =>
   encodeURIComponent((file as File).name || 'blob').replace(/['()*]/g, letter => `%${letter.charCodeAt(0).toString(16)}`);

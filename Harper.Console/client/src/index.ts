@@ -14,7 +14,8 @@ export type * from './offline/types.js';
 export { PasswordLogin } from './password.js';
 export type { LiveOptions } from './result.js';
 export type { SignOutOptions } from './stores.js';
-export { add, type Table, type WriteOptions } from './table.js';
+export { add, type Table, type UploadOptions, type WriteOptions } from './table.js';
+export type { Progress } from './transfer.js';
 export type * from './types.js';
 
 export interface Harper<Tables extends Record<keyof Tables, TableType> = Record<string, Untyped>> {
@@ -43,8 +44,7 @@ export function connect<Tables extends Record<keyof Tables, TableType> = Record<
     async call(method, path, body): Promise<any> {
       // Anything else would become a part of the host's name, and the token would go there.
       if (!path.startsWith('/')) throw new TypeError(`The path '${path}' must begin with a slash`);
-      if (device) await (await device).isInStep();
-      const { bytes, headers } = await requests.send(method, path, body);
+      const { bytes, headers } = await (device ? await device : requests).send(method, path, body);
       return contentOf(bytes, headers);
     },
     close() {

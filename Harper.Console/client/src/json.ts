@@ -12,6 +12,8 @@ export function stringify(value: unknown): string {
   return JSON.stringify(value, function (this: Record<string, unknown>, name, part) {
     if (part === null && this[name] instanceof Date) throw new TypeError(`${name} is an invalid date, which would be stored as null`);
     if (part instanceof Set || part instanceof Map) throw new TypeError(`${name} is a ${part.constructor.name}, which would be stored as {}`);
+    if (Array.isArray(part) && part.some(element => element instanceof Blob))
+      throw new TypeError(`${name || 'The body'} is a list of files, which cannot be uploaded: store each file in a record of a related table`);
     if (part instanceof Blob || part instanceof ArrayBuffer)
       throw new TypeError(`${name || 'The body'} holds bytes, which would be lost: give a Blob attribute a File, or send base64`);
     if (typeof part === 'number' && !Number.isFinite(part)) throw new TypeError(`${name} is ${part}, which would be stored as null`);

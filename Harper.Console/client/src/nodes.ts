@@ -1,5 +1,6 @@
 import { type Auth, type Authorize, authorizeBy } from './auth.js';
 import type { OfflineOptions } from './offline/types.js';
+import { type Transfer, upload } from './transfer.js';
 
 export interface Options {
   /** The data port of a node or of a balancer, or several to take in turn when one fails. By default the origin of the page. */
@@ -20,14 +21,18 @@ export class Nodes {
   readonly #auth?: Auth;
   readonly #authorize: Authorize;
   readonly #fetch: typeof fetch;
+  readonly #tracksUploads: boolean;
+  readonly #hasStore: boolean;
 
-  constructor({ url = globalThis.location?.origin ?? [], auth, fetch: own = fetch }: Options) {
+  constructor({ url = globalThis.location?.origin ?? [], auth, offline, fetch: own = fetch }: Options) {
     this.#urls = [url].flat().map(one => one.replace(/\/$/, ''));
     if (this.#urls.length === 0 || !this.#urls.every(one => /^https?:\/\/[^@?#]+$/.test(one)))
       throw new TypeError("url must name the data port of a node, such as 'http://localhost:9926'");
     this.#auth = auth;
     this.#authorize = authorizeBy(auth);
     this.#fetch = (address, request) => own(address, request);
+    this.#tracksUploads = own === globalThis.fetch && 'XMLHttpRequest' in globalThis;
+    this.#hasStore = !!offline;
   }
 
   get current(): string {
@@ -49,16 +54,29 @@ export class Nodes {
   }
 
   /** Sends a request, and once more if its token was refused and there is a new one. `headers` is called just before each. */
-  async send(address: string, request: RequestInit & { signal: AbortSignal }, headers: () => Record<string, string>): Promise<Response> {
-    // With cookies a browser would answer a 401 with a dialog of its own.
-    const sendAs = (authorization?: string) =>
-      this.#fetch(address, { ...request, credentials: 'omit', headers: { ...headers(), ...(authorization && { authorization }) } });
+  async send(
+    address: string, request: RequestInit & { signal: AbortSignal }, headers: () => Record<string, string>, transfer?: Transfer,
+  ): Promise<Response> {
+    const sendAs = (authorization?: string) => {
+      const all = { ...headers(), ...(authorization && { authorization }) };
+      // XMLHttpRequest cannot omit cookies, which must not sign an anonymous request in.
+      if (transfer?.isLarge && authorization && this.#tracksUploads) return upload(address, request, all, transfer);
+      transfer?.sendUntracked();
+      // With cookies a browser would answer a 401 with a dialog of its own.
+      return this.#fetch(address, { ...request, credentials: 'omit', headers: all });
+    };
     const first = await until(request.signal, this.#authorize());
     const answer = await sendAs(first);
-    const next = answer.status === 401 && first && await until(request.signal, this.#authorize(first));
+    const next = this.#refusesToken(answer) && first && await until(request.signal, this.#authorize(first));
     if (!next || next === first) return answer;
     await answer.body?.cancel();
     return sendAs(next);
+  }
+
+  /** A failed renewal ends the sign-in and removes the stored rows, so the error page of a proxy must not cause one. */
+  #refusesToken({ status, headers }: Response): boolean {
+    const isAboutToken = /json|bearer/i.test(`${headers.get('content-type')} ${headers.get('www-authenticate')}`);
+    return status === 401 && (isAboutToken || !this.#hasStore);
   }
 }
 

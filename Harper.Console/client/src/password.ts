@@ -22,6 +22,7 @@ export class PasswordLogin {
   #session?: Session;
   #signOut = new AbortController();
   #isOffered = false;
+  #requireOnline?: () => Promise<unknown>;
 
   private constructor(options: Options) {
     this.#nodes = new Nodes(options);
@@ -81,6 +82,7 @@ export class PasswordLogin {
 
   /** The user of the person with this name, for an invitation. Undefined: there is no such person. */
   async find(name: string): Promise<string | undefined> {
+    await this.#requireOnline?.();
     return (await this.#ask<{ user: string | null }>(`${calls}find`, { name: plain(name) }, this.#session)).user ?? undefined;
   }
 
@@ -97,9 +99,14 @@ export class PasswordLogin {
   }
 
   async token(refused?: string): Promise<string | undefined> {
-    if (refused !== undefined && refused === this.#session?.token) await this.find('').catch(() => undefined);
+    if (refused !== undefined && refused === this.#session?.token) await this.#ask(`${calls}find`, { name: '' }, this.#session).catch(() => undefined);
     // A refused request is not sent again, since somebody else may have signed in by now.
     return refused === undefined ? this.#session?.token : undefined;
+  }
+
+  /** @internal */
+  useConnection(requireOnline: () => Promise<unknown>, closed: AbortSignal): void {
+    this.#requireOnline = async () => closed.aborted || requireOnline();
   }
 
   /** Tries the nodes in turn. Without a body it is a GET. */

@@ -1,16 +1,27 @@
 import { Attempts } from './attempts.js';
-import { errorOf, HarperError, isPassing, refusalOf, signedOutError } from './error.js';
+import { errorOf, HarperError, isNodeRefusal, isPassing, refusalOf, signedOutError } from './error.js';
 import { apart, pause, pauseMsAfter } from './events.js';
 import { Form } from './files.js';
 import { stringify } from './json.js';
 import type { Nodes } from './nodes.js';
 import { Session } from './session.js';
+import { type Progress, Transfer } from './transfer.js';
 
-export interface Answer { node: string; headers: Headers; bytes: ArrayBuffer; readonly text: string; isMissing: boolean }
-interface Call { method: string; path: string; body?: string | Form; headers: Record<string, string>; attempts?: Attempts }
+export interface Answer { node: string; headers: Headers; bytes: ArrayBuffer; readonly text: string; isMissing: boolean; status: number }
+
+export interface SendOptions {
+  onProgress?(progress: Progress): void;
+  /** Is awaited after each attempt that may not have reached a node. It throws to end the request. */
+  checkConnection?(): Promise<void>;
+}
+
+interface Call extends SendOptions { method: string; path: string; body?: string | Form; headers: Record<string, string>; attempts?: Attempts }
 interface Failure { error: HarperError; outcome: string | null }
 
-/** A silent node is left after this time, and a second more for each 100 kB sent. By then it may no longer begin the write, which would overtake its repeat. */
+/** Undefined or false: a proxy may have answered, or nobody. */
+interface Source { isFromNode?: boolean }
+
+/** A silent node is left after this time. By then it may no longer begin the write, which would overtake its repeat. */
 const silenceMs = 10_000;
 
 /** Sends reads and writes until a node has answered them. */
@@ -29,14 +40,15 @@ export class Requests {
     if (session) this.#session.take(undefined, session);
   }
 
-  async send(method: string, path: string, value?: unknown, headers: Record<string, string> = {}): Promise<Answer> {
+  async send(method: string, path: string, value?: unknown, headers: Record<string, string> = {}, options: SendOptions = {}): Promise<Answer> {
     const attempts = method === 'GET' || method === 'HEAD' || method === 'QUERY' ? undefined : new Attempts(this.#clock);
-    const call = { method, path, headers, attempts, body: value === undefined || value instanceof Form ? value : stringify(value) };
+    const call = { ...options, method, path, headers, attempts, body: value === undefined || value instanceof Form ? value : stringify(value) };
     const { signedOut } = this, deadline = AbortSignal.timeout(this.timeoutMs);
     const late = signedOut ? AbortSignal.any([deadline, signedOut]) : deadline;
     for (let failures = 0; ; failures++) {
       const url = this.nodes.current;
       const result = await this.#attempt(url, call, late, failures);
+      if (!result.isFromNode && !attempts) await options.checkConnection?.();
       if (!('error' in result)) return result;
       const { error, outcome } = result;
       if (attempts?.takesArbiter(outcome)) continue;
@@ -52,34 +64,39 @@ export class Requests {
     }
   }
 
-  async #attempt(url: string, { method, path, body, headers, attempts }: Call, late: AbortSignal, failures: number): Promise<Answer | Failure> {
-    const [session, askedAt, silent] = [this.#session.token, performance.now(), new AbortController()];
+  async #attempt(url: string, call: Call, late: AbortSignal, failures: number): Promise<(Answer | Failure) & Source> {
+    const { method, path, body, headers, attempts } = call;
+    const [session, askedAt] = [this.#session.token, performance.now()];
     // Later attempts wait longer, so that a search that is only slow gets its answer.
-    const watch = (bytes: number) => setTimeout(() => silent.abort(new Error(`${url} is silent`)), (failures + 1) * silenceMs + bytes / 100);
-    let timer = watch(body instanceof Form ? body.size : body?.length ?? 0);
-    // A file may take longer than the call's time, so only its size bounds an attempt.
+    const patienceMs = (failures + 1) * silenceMs + (typeof body === 'string' ? body.length / 100 : 0);
+    const transfer = new Transfer(url, patienceMs, body instanceof Form ? body.size : 0, call.onProgress);
+    // A file may take longer than the call's time, so only silence ends an attempt.
     const isDownload = path.endsWith('?download'), end = body instanceof Form || isDownload ? this.signedOut : late;
-    const signal = end ? AbortSignal.any([end, silent.signal]) : silent.signal;
+    const signal = end ? AbortSignal.any([end, transfer.signal]) : transfer.signal;
     try {
       const answer = await this.nodes.send(url + path, { method, body, signal, cache: 'no-store' }, () => ({
         accept: 'application/json, application/problem+json', ...(body && { 'content-type': body instanceof Form ? body.type : 'application/json' }),
         ...(session && { 'x-harper-session': session }), ...attempts?.headers(), ...headers,
-      }));
-      clearTimeout(timer);
-      if (isDownload) timer = watch(Number(answer.headers.get('content-length')));
-      const [bytes, outcome, seen] = [await answer.arrayBuffer(), answer.headers.get('x-harper-outcome'), answer.headers.get('x-harper-session')];
+      }), transfer);
+      transfer.end();
+      const bytes = await (isDownload || body instanceof Form ? transfer.receive(answer) : answer.arrayBuffer());
+      const [outcome, seen] = [answer.headers.get('x-harper-outcome'), answer.headers.get('x-harper-session')];
+      if (answer.ok) transfer.complete();
       if (outcome === 'behind' && this.#session.lack(askedAt)) apart(this.onSessionLost);
       if (outcome !== 'behind' && seen) this.#session.take(session, seen);
       // A missing record is a 404 without words. A missing table or attribute has some.
       const isMissing = method === 'GET' && answer.status === 404 && bytes.byteLength === 0;
-      const whole = { node: url, headers: answer.headers, bytes, isMissing, get text() { return new TextDecoder().decode(bytes); } };
-      return answer.ok || isMissing ? whole : { error: refusalOf(answer, whole.text), outcome };
+      const { status } = answer, isUnchanged = isDownload && status === 304;
+      const isFromNode = !!seen || isUnchanged || (answer.ok && !answer.headers.get('content-type')?.startsWith('text/'));
+      const whole = { node: url, status, headers: answer.headers, bytes, isMissing, isFromNode, get text() { return new TextDecoder().decode(bytes); } };
+      if (answer.ok || isMissing || isUnchanged) return whole;
+      return { error: refusalOf(answer, whole.text), outcome, isFromNode: isNodeRefusal(answer, whole.text) };
     } catch (failure) {
       // Only Node.js says that no connection came about.
       const code = (failure as { cause?: { code?: string } } | undefined)?.cause?.code;
       return { error: errorOf(failure), outcome: code === 'ECONNREFUSED' || code === 'ENOTFOUND' ? 'untouched' : null };
     } finally {
-      clearTimeout(timer);
+      transfer.end();
     }
   }
 }

@@ -1,4 +1,4 @@
-import { errorOf, HarperError, refusalOf } from './error.js';
+import { errorOf, HarperError, nodeRefusalOf } from './error.js';
 import { linesOf, pause, pauseMsAfter } from './events.js';
 import { parse } from './json.js';
 import type { Nodes } from './nodes.js';
@@ -98,7 +98,7 @@ export class LiveStream {
     try {
       const body = JSON.stringify(asked.map(result => ({ path: result.path, after: result.place })));
       const answer = await this.nodes.send(url + path, { method: 'POST', body, signal: ended.signal }, () => headers);
-      if (!answer.ok) throw refusalOf(answer, await answer.text());
+      if (!answer.ok) throw nodeRefusalOf(answer, await answer.text());
       timer = void clearTimeout(timer);
       for await (const lines of linesOf(answer, silenceMs)) {
         if (stop.aborted) return;

@@ -1,16 +1,22 @@
 import { draftOf, type Kind } from './draft.js';
 import { HarperError, signedOutError } from './error.js';
 import { apart, pause, pauseMsAfter } from './events.js';
-import { fileOf, formOf } from './files.js';
+import { fileOf, formOf, localUrlOf } from './files.js';
 import { parse } from './json.js';
 import type { OpenDevice } from './offline/index.js';
 import { conditionOf, keyText, type PlainQuery, queryText, termsOf } from './query.js';
 import type { Answer, Requests } from './requests.js';
 import { type LiveOptions, LiveResult } from './result.js';
 import type { LiveStream } from './stream.js';
+import type { Progress } from './transfer.js';
 import type { Addition, FileAttribute, Insert, Key, Patch, Query, Selectable, Selected, TableType, Where } from './types.js';
 
-export interface WriteOptions {
+export interface UploadOptions {
+  /** Reports how much of a record with files is sent. A queued write reports in the device's `status.upload` instead. */
+  onProgress?(progress: Progress): void;
+}
+
+export interface WriteOptions extends UploadOptions {
   /** The write fails with 412 unless the record has this version. Null: unless there is no record. */
   ifVersion?: string | null;
 }
@@ -38,8 +44,8 @@ export class Table<T extends TableType> {
 
   async get<S extends Selectable<T> = '*'>(key: Key<T>, { select }: { select?: readonly S[] } = {}): Promise<Selected<T, S> | undefined> {
     const path = this.#pathOf({ select }, keyText(key));
-    const remote = () => this.requests.send('GET', path).then(({ isMissing, text }) => (isMissing ? undefined : parse<any>(text)));
-    return this.device ? (await this.device).read({ path, table: this.name, query: { select } }, key, remote) : remote();
+    const remote = () => this.#read(path).then(({ isMissing, text }) => (isMissing ? undefined : parse<any>(text)));
+    return this.device ? (await this.device).reads.get(this.name, key, select, remote) : remote();
   }
 
   /** The record with its version, for `ifVersion`. */
@@ -51,13 +57,32 @@ export class Table<T extends TableType> {
 
   /** The file in a Blob attribute. Undefined: there is no such record, or it has no file. */
   async file(key: Key<T>, attribute: FileAttribute<T>): Promise<File | undefined> {
-    const { isMissing, bytes, headers } = await this.#send('GET', `${this.#fileOf(key, attribute)}?download`);
-    return isMissing ? undefined : fileOf(bytes, this.#header(headers, 'Content-Disposition'), headers.get('content-type') ?? '');
+    const path = `${this.#fileOf(key, attribute)}?download`;
+    const download = async (cached?: { file: File; tag: string }) => {
+      const { isMissing, status, bytes, headers } = await this.#read(path, cached && { 'if-none-match': `"${cached.tag}"` });
+      if (status === 304) return cached;
+      if (isMissing) return undefined;
+      const file = fileOf(bytes, this.#header(headers, 'Content-Disposition'), headers.get('content-type') ?? '');
+      return { file, tag: /"(.*)"/.exec(headers.get('etag') ?? '')?.[1] ?? '' };
+    };
+    return this.device ? (await this.device).reads.file(this.name, key, attribute, download) : (await download())?.file;
+  }
+
+  /** The result of `file` as a URL within this page, as for an `<img>` that works offline. Release it with `URL.revokeObjectURL`. */
+  async fileUrl(key: Key<T>, attribute: FileAttribute<T>): Promise<string | undefined> {
+    const file = await this.file(key, attribute);
+    return file && localUrlOf(file);
   }
 
   /** A URL of the file that needs no sign-in, as for an `<img>`. It ends after `expiresIn` seconds, or when the caller loses the record. */
   async link(key: Key<T>, attribute: FileAttribute<T>, { expiresIn = 3600 }: { expiresIn?: number } = {}): Promise<string | undefined> {
-    const { isMissing, text, node } = await this.#send('GET', `${this.#fileOf(key, attribute)}?link=${expiresIn}`);
+    const path = `${this.#fileOf(key, attribute)}?link=${expiresIn}`, remote = () => this.#link(path, attribute);
+    const found = await (this.device ? (await this.device).reads.link(this.name, key, attribute, remote) : remote());
+    return found instanceof Blob ? localUrlOf(found) : found;
+  }
+
+  async #link(path: string, attribute: string): Promise<string | undefined> {
+    const { isMissing, text, node } = await this.#read(path);
     if (isMissing) return undefined;
     const url = parse<{ url?: string } | null>(text)?.url;
     if (!url?.includes('?signature=')) throw new HarperError(501, `${this.path} gives no link to '${attribute}': it must be a Blob, without a class's own get`);
@@ -65,16 +90,20 @@ export class Table<T extends TableType> {
   }
 
   async find<S extends Selectable<T> = '*'>(query: Query<T, S> = {}): Promise<Selected<T, S>[]> {
-    const path = this.#pathOf(query), remote = async () => parse<any>((await this.requests.send('GET', path)).text);
+    const path = this.#pathOf(query), remote = async () => parse<any>((await this.#read(path)).text);
     if (!this.device) return remote();
-    const asked = this.#liveOf(query);
-    return (await this.device).read(asked, undefined, remote);
+    const asked = { ...this.#liveOf(query), query: copyOf(query) };
+    return (await this.device).reads.find(asked, remote);
   }
 
   async count(where?: Where<T>): Promise<number> {
     if (where && conditionOf(where) === false) return 0;
-    const { headers } = await this.#send('GET', this.#pathOf({ where, limit: 0 }), undefined, { prefer: 'count=exact' });
-    return Number(this.#header(headers, 'Content-Range').split('/')[1]);
+    const path = this.#pathOf({ where, limit: 0 }), asked = this.#liveOf({ where });
+    const remote = async () => {
+      const { headers } = await this.#read(path, { prefer: 'count=exact' });
+      return Number(this.#header(headers, 'Content-Range').split('/')[1]);
+    };
+    return this.device ? (await this.device).reads.count(asked, remote) : remote();
   }
 
   /**
@@ -100,8 +129,8 @@ export class Table<T extends TableType> {
   }
 
   /** Creates a record, and returns its key. Fails with 409 if the key is taken. */
-  async insert(record: Insert<T>): Promise<Key<T>> {
-    const direct = async () => parse<any>((await this.requests.send('POST', this.path, formOf(record) ?? record)).text || 'null');
+  async insert(record: Insert<T>, { onProgress }: UploadOptions = {}): Promise<Key<T>> {
+    const direct = async () => parse<any>((await this.requests.send('POST', this.path, formOf(record) ?? record, {}, { onProgress })).text || 'null');
     return this.device ? this.#queue('insert', undefined, record, direct) : direct();
   }
 
@@ -111,8 +140,8 @@ export class Table<T extends TableType> {
   }
 
   /** Changes some attributes. Fails with 412 if there is no such record, so that a late edit does not bring a deleted one back. */
-  async patch(key: Key<T>, changes: Patch<T>, { ifVersion = '*' }: WriteOptions = {}): Promise<void> {
-    await this.#write('patch', key, changes, { ifVersion });
+  async patch(key: Key<T>, changes: Patch<T>, { ifVersion = '*', onProgress }: WriteOptions = {}): Promise<void> {
+    await this.#write('patch', key, changes, { ifVersion, onProgress });
   }
 
   async delete(key: Key<T>, options: WriteOptions = {}): Promise<void> {
@@ -136,9 +165,9 @@ export class Table<T extends TableType> {
     }
   }
 
-  #write(kind: Kind, key: unknown, value: unknown, { ifVersion }: WriteOptions): Promise<unknown> {
+  #write(kind: Kind, key: unknown, value: unknown, { ifVersion, onProgress }: WriteOptions): Promise<unknown> {
     const condition: Record<string, string> = ifVersion === null ? { 'if-none-match': '*' } : ifVersion === undefined ? {} : { 'if-match': ifVersion || '""' };
-    const direct = () => this.#send(kind.toUpperCase(), this.path + keyText(key), formOf(value) ?? value, condition);
+    const direct = () => this.#send(kind.toUpperCase(), this.path + keyText(key), formOf(value) ?? value, condition, { onProgress });
     // Only a node can compare versions.
     return this.device && ifVersion === (kind === 'patch' ? '*' : undefined) ? this.#queue(kind, key, value, direct) : direct();
   }
@@ -150,7 +179,12 @@ export class Table<T extends TableType> {
 
   /** A request does not overtake the queue while that can be sent. */
   #send(...request: Parameters<Requests['send']>): Promise<Answer> {
-    return this.device?.then(device => device.isInStep()).then(() => this.requests.send(...request)) ?? this.requests.send(...request);
+    return this.device?.then(device => device.send(...request)) ?? this.requests.send(...request);
+  }
+
+  /** With a store, a read is not retried once the device is offline. */
+  #read(path: string, headers?: Record<string, string>): Promise<Answer> {
+    return this.requests.send('GET', path, undefined, headers, { checkConnection: async () => (await this.device)?.checkConnection() });
   }
 
   #liveOf(query: PlainQuery): { path: string; table: string; query: PlainQuery } {

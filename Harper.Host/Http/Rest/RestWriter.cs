@@ -138,6 +138,7 @@ internal sealed class RestWriter(HttpContext context, long started, string spool
     /// <summary>A browser would answer with its dialog for a user of the node, which helps neither a picture in a page nor a person who signs in.</summary>
     private static bool MayAskForPassword(HttpRequest request) =>
         request.Headers["Sec-Fetch-Dest"].ToString() is not ("image" or "video" or "audio" or "track")
+        && request.Headers.XRequestedWith != "harper-client"
         && !request.Headers.Accept.ToString().StartsWith("image/", StringComparison.Ordinal)
         && request.Path.Value?.StartsWith(Security.People.PeopleEndpoint.Path, StringComparison.Ordinal) != true;
 

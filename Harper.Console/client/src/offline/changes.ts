@@ -3,6 +3,7 @@ import { HarperError } from '../error.js';
 import { parse, stringify } from '../json.js';
 import { keyText } from '../query.js';
 import type { Vector } from './place.js';
+import { castRecord, type Schema } from './schema.js';
 import type { QueuedWrite } from './types.js';
 
 export type Row = Record<string, any>;
@@ -25,6 +26,8 @@ export interface Facts {
   words?: Record<string, string[]>;
   /** Computed attributes and relationships. */
   derived?: string[];
+  /** Undefined: a node of version 0.3 has described the table. */
+  schema?: Schema;
 }
 
 /** A record as the device shows it. It is not whole if a query has selected some attributes. */
@@ -53,6 +56,8 @@ export interface Write {
   changes: Change[];
   /** What the device had seen of the database. */
   seen: Vector;
+  /** The device's time when it was queued. Undefined: version 0.3 queued it. */
+  queuedAt?: number;
   /** Is not stored with the write. Undefined: it is waiting. */
   stamp?: Stamp;
 }
@@ -73,7 +78,7 @@ export function keyOf({ table, kind, key, json }: Draft, { key: name = 'id', key
 
 /** `now` stands in for the times that the node will give. It is only shown. */
 export function changeOf(draft: Draft, key: unknown, facts: Facts, before: Known | undefined, now: number): Change {
-  const isPatch = draft.kind === 'patch', values = { ...parse<Row>(draft.json), ...draft.files }, old = before?.row;
+  const isPatch = draft.kind === 'patch', { values } = castRecord(draft, facts), old = before?.row;
   const row: Row = isPatch ? { ...old } : { ...facts.filled, [facts.key ?? 'id']: key };
   const change: Change = { ...draft, key, after: { row, isWhole: !isPatch || before?.isWhole === true }, names: Object.keys(values) };
   for (const [name, value] of Object.entries(values)) {
@@ -96,6 +101,8 @@ export function changeOf(draft: Draft, key: unknown, facts: Facts, before: Known
   }
   return change;
 }
+
+export const leftBy = ({ kind, after }: Change): Known | undefined => (kind === 'delete' ? undefined : after);
 
 export function sumOf(value: unknown, amount: number | bigint): number | bigint {
   const old = typeof value === 'number' || typeof value === 'bigint' ? value : 0;
@@ -125,7 +132,7 @@ async function mapFiles(files: Record<string, Blob>, read: (file: Blob) => Promi
 }
 
 /** Undefined: the browser has lost the file. The node then notes it as a conflict. */
-async function digestOf(file: Blob): Promise<string | undefined> {
+export async function digestOf(file: Blob): Promise<string | undefined> {
   const digest = await file.arrayBuffer().then(bytes => crypto.subtle.digest('SHA-256', bytes), () => undefined);
   return digest && Array.from(new Uint8Array(digest), byte => byte.toString(16).padStart(2, '0')).join('');
 }

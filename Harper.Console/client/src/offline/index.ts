@@ -1,25 +1,32 @@
 // The option `offline`. `connect` loads this file only for a client that has it.
 import type { Auth } from '../auth.js';
 import { type Draft, draftOf, type Kind } from '../draft.js';
-import { errorOf, HarperError, signedOutError } from '../error.js';
+import { errorOf, HarperError, offlineError, signedOutError } from '../error.js';
 import { apart, pause, pauseMsAfter } from '../events.js';
 import type { Nodes } from '../nodes.js';
-import type { Requests } from '../requests.js';
+import type { Answer, Requests, SendOptions } from '../requests.js';
 import type { Listener, LiveOptions } from '../result.js';
 import { removeStores, type SignOutOptions, storage, storeOf } from '../stores.js';
 import type { LiveStream } from '../stream.js';
-import { type Change, changeOf, type Facts, keyOf, type Known, shownOf } from './changes.js';
+import { type Change, changeOf, type Facts, keyOf, leftBy, shownOf } from './changes.js';
+import { FileCache } from './file-cache.js';
 import type { Asked } from './kept-result.js';
+import { Locks } from './locks.js';
 import { clearOtherStores } from './other-stores.js';
 import { nameOf, Queue } from './queue.js';
+import { Reads } from './reads.js';
+import { draftsOf, RefusedWrites } from './refused.js';
 import { Results } from './results.js';
+import { castRecord } from './schema.js';
+import { SeenRecords } from './seen-records.js';
 import { Sender } from './sender.js';
-import { type Refused, resultOf, Store } from './store.js';
-import type { Device, OfflineOptions, QueuedWrite, Status, TableWrites } from './types.js';
+import { Store } from './store.js';
+import { StoredRows } from './stored-rows.js';
+import type { Device, OfflineOptions, QueuedChange, QueuedWrite, RefusedWrite, Status, TableWrites } from './types.js';
 
 export interface Client { nodes: Nodes; requests: Requests; stream: LiveStream; auth?: Auth; user: string; signedOut?: AbortSignal }
 
-interface Asking { drafts: Draft[]; resolve(): void; reject(failure: unknown): void }
+interface Asking { drafts: Draft[]; replaces?: number; resolve(): void; reject(failure: unknown): void }
 
 /** How long the first write to a table waits for what a node says of it. */
 const factsMs = 2000;
@@ -27,17 +34,19 @@ const factsMs = 2000;
 /** A node tells a query its place every 15 seconds. A result that lacks a write after twice that time is at a node that lacks it too. */
 const tidyMs = 5000, mostTidyings = 7;
 
-const mostFetched = 1000;
+/** A device that is offline waits so long for a node before it fails a request, since the network may just have returned. */
+const probeMs = 1000;
 
 export class OpenDevice implements Device<any> {
   readonly #closed = new AbortController();
   readonly #queue: Queue;
   readonly #sender: Sender;
   readonly #results: Results;
-  /** Records that `get` and `find` have brought, or that the device has written. Their user has seen them too. */
-  readonly #fetched = new Map<string, Known>();
-  /** The number of the last committed write that `#fetched` has. */
-  #lastFetched = 0;
+  readonly #locks: Locks;
+  readonly #files: FileCache;
+  readonly #seen: SeenRecords;
+  readonly #refused: RefusedWrites;
+  readonly reads: Reads;
   readonly #onStatus = new Set<() => void>();
   /** The tables that this tab has used, and whether a node has described them since the last failure. */
   readonly #tables = new Map<string, boolean>();
@@ -46,6 +55,7 @@ export class OpenDevice implements Device<any> {
   #asking: Asking[] = [];
   #adding: Promise<void> = Promise.resolve();
   #woken?: AbortController;
+  #probe?: Promise<boolean>;
   #isWanted = false;
   #isGreeted = false;
   #answered?: number;
@@ -54,11 +64,19 @@ export class OpenDevice implements Device<any> {
   #tidyings = new Map<number, number>();
 
   private constructor(private readonly client: Client, private readonly options: OfflineOptions, private readonly store: Store) {
-    this.#queue = new Queue(store, () => this.#onQueue());
-    this.#sender = new Sender(this.#queue, client.nodes, client.requests, this.#closed.signal);
+    const { signal } = this.#closed;
+    const queue = this.#queue = new Queue(store, () => this.#onQueue(), upload => this.#show({ upload }));
+    const locks = this.#locks = new Locks(store.name, signal);
+    const rows = new StoredRows(store, queue);
+    const files = this.#files = new FileCache(store, rows, options.fileCacheBytes ?? 100_000_000);
+    this.#sender = new Sender(queue, files, client.nodes, client.requests, signal);
     const onStale = (isStale: boolean) => this.#contact({ anew: !isStale || this.#status.isOnline, isOffline: isStale });
-    const around = { store, queue: this.#queue, stream: client.stream, isOffline: () => this.#status.isOnline === false, onStale };
+    const isOffline = () => this.#status.isOnline === false;
+    const around = { store, queue, locks, rows, stream: client.stream, isOffline, onStale, onRemoval: () => files.requestSweep() };
     this.#results = new Results(around, options.mostQueries ?? 50);
+    this.#seen = new SeenRecords(queue, this.#results);
+    this.#refused = new RefusedWrites(store, queue, this.#seen, options);
+    this.reads = new Reads(this, queue, rows, files, this.#seen);
   }
 
   static async open(client: Client, options: OfflineOptions): Promise<OpenDevice> {
@@ -91,6 +109,31 @@ export class OpenDevice implements Device<any> {
     return this.#queue.waiting().map(shownOf);
   }
 
+  refused(): Promise<RefusedWrite[]> {
+    return this.#refused.list();
+  }
+
+  async correct(id: number, changes: readonly QueuedChange[]): Promise<void> {
+    const drafts = draftsOf(changes, this.#queue);
+    this.#checkTables(drafts);
+    await this.#inOrder(async () => {
+      await this.#validate(drafts);
+      await this.#refused.correct(id, drafts);
+    });
+  }
+
+  resend(ids?: readonly number[]): Promise<void> {
+    return this.#inOrder(async () => {
+      const chosen = (await this.#refused.list()).filter(({ id, error }) => ids?.includes(id) ?? !error.mayHaveWritten);
+      const writes = chosen.map(({ id, changes }) => ({ id, drafts: draftsOf(changes, this.#queue) }));
+      await Promise.all(writes.map(({ id, drafts }) => this.#add(drafts, id)));
+    });
+  }
+
+  discard(ids: readonly number[]): Promise<void> {
+    return this.#inOrder(() => this.#refused.discard(ids));
+  }
+
   async sent(): Promise<void> {
     await earlierWrites();
     await this.#order;
@@ -108,16 +151,19 @@ export class OpenDevice implements Device<any> {
       return { insert: add('insert'), put: add('put'), patch: add('patch'), delete: add('delete') };
     });
     if (result instanceof Promise) throw new TypeError('A transaction cannot wait for anything: read first, and then write');
-    const facts = drafts.map(({ table }) => this.#factsOf(table)), refusing = facts.find(one => one.refusal);
-    if (refusing) throw new HarperError(refusing.status!, refusing.refusal!);
-    if (new Set(facts.flatMap(one => one.database ?? [])).size > 1) throw new HarperError(400, 'A transaction writes the tables of one database');
+    this.#checkTables(drafts);
     await earlierWrites();
-    if (drafts.length > 0) await (await this.#inOrder(async () => ({ added: this.#add(drafts) }))).added;
+    if (drafts.length === 0) return;
+    const { added } = await this.#inOrder(async () => {
+      await this.#validate(drafts);
+      return { added: this.#add(drafts) };
+    });
+    await added;
   }
 
   clear(options: SignOutOptions = {}): void {
     // A worker has no list of the stores.
-    if (this.#status.waiting + this.#queue.refusedCount > 0 && !options.discard)
+    if (this.#queue.unsavedCount > 0 && !options.discard)
       throw new HarperError(409, 'Writes have not left this device: connect first, or discard them');
     removeStores(this.client.user, options);
     indexedDB.deleteDatabase(this.store.name);
@@ -129,16 +175,17 @@ export class OpenDevice implements Device<any> {
       apart(() => options.onError?.(this.#closed.signal.reason));
       return () => undefined;
     }
-    this.#use(asked.table);
+    this.use(asked.table);
     return this.#results.follow(asked, listener, options);
   }
 
   /** Queues a write, and returns its key. A table that takes no offline writes gets it by `direct` while a node is in reach. */
   async write(draft: Draft, direct: () => Promise<unknown>): Promise<unknown> {
     const { key, added } = await this.#inOrder(async () => {
-      this.#use(draft.table);
+      this.use(draft.table);
       if (!this.#queue.state.tables[draft.table]) await this.#until(() => this.#isDescribed(draft.table), factsMs);
       if (this.#factsOf(draft.table).refusal) return {};
+      await this.#validate([draft]);
       const given = keyOf(draft, this.#factsOf(draft.table));
       return { key: given, added: this.#add([{ ...draft, key: given }]) };
     });
@@ -148,32 +195,41 @@ export class OpenDevice implements Device<any> {
     return direct();
   }
 
-  /** Reads from a node if that has all writes of the device. Otherwise it reads from the store, if that has the answer. */
-  async read(asked: Asked, key: unknown, remote: () => Promise<any>): Promise<any> {
-    const { table, query: { select } } = asked;
-    this.#use(table);
-    const local = async () => {
-      if (key === undefined) return this.#results.find(asked).then(rows => rows && { answer: rows });
-      const found = select ? undefined : await this.#results.get(table, keyOf({ table, kind: 'put', key, json: '' }, this.#factsOf(table)));
-      return found && { answer: found.row };
-    };
-    const stored = await this.isInStep() ? undefined : await local();
-    const answer = stored ? stored.answer : await remote().catch(async failure => {
-      const found = errorOf(failure).status === 0 && await local();
-      return found ? found.answer : Promise.reject(failure);
+  /** A request that only a node can answer. It does not overtake the queue while that can be sent. */
+  async send(method: string, path: string, value?: unknown, headers?: Record<string, string>, options?: SendOptions): Promise<Answer> {
+    await this.requireInStep();
+    return this.client.requests.send(method, path, value, headers, { ...options, checkConnection: () => this.checkConnection() });
+  }
+
+  /** Waits for the queue while that can be sent, and fails if the device is offline. */
+  async requireInStep(): Promise<void> {
+    await this.isInStep();
+    if (this.#status.isOnline !== false) return;
+    await this.checkConnection();
+    await this.isInStep();
+  }
+
+  /** Fails unless a node answers now. */
+  async checkConnection(): Promise<void> {
+    this.#probe ??= this.#sender.isReachable().then(isOnline => {
+      this.#probe = undefined;
+      if (isOnline !== this.#status.isOnline) {
+        this.#show({ isOnline, problem: undefined });
+        this.#contact({ anew: true, isOffline: !isOnline });
+      }
+      return isOnline;
     });
-    if (key !== undefined && answer === undefined) this.#fetched.delete(nameOf(table, keyOf({ table, kind: 'put', key, json: '' }, this.#factsOf(table))));
-    for (const row of select ? [] : [answer ?? []].flat().slice(0, mostFetched))
-      this.#noteFetched(nameOf(table, row[this.#factsOf(table).key ?? 'id']), { row: structuredClone(row), isWhole: true });
-    return answer;
+    const limits = this.#status.isOnline === false ? [pause(probeMs, this.#closed.signal)] : [];
+    if (!await Promise.race([this.#probe, ...limits])) throw this.#closed.signal.reason ?? offlineError();
   }
 
   /** Waits until a node has all writes so far. False: none is in reach, or it lets them wait. */
-  async isInStep(): Promise<boolean> {
+  async isInStep(mostMs: number = Infinity): Promise<boolean> {
     await this.#order;
     await this.#adding;
     const last = this.#queue.writes.at(-1)?.number ?? 0, isSent = () => this.#queue.state.answered >= last;
-    await this.#until(() => this.#status.isOnline === false || !!this.#status.problem || (!!this.#status.isOnline && isSent()), this.client.requests.timeoutMs);
+    const ms = Math.min(mostMs, this.client.requests.timeoutMs);
+    await this.#until(() => this.#status.isOnline === false || !!this.#status.problem || (!!this.#status.isOnline && isSent()), ms);
     return this.#status.isOnline === true && isSent();
   }
 
@@ -197,25 +253,44 @@ export class OpenDevice implements Device<any> {
     signedOut?.addEventListener('abort', onSignedOut, { signal });
     await this.#queue.read();
     if (signedOut?.aborted || isRemoved()) return onSignedOut();
-    if (typeof auth === 'object' && 'token' in auth) auth.keep?.();
+    if (typeof auth === 'object' && 'token' in auth) {
+      auth.keep?.();
+      auth.useConnection?.(async () => this.#status.isOnline === false && this.checkConnection(), signal);
+    }
     if (this.client.user) clearOtherStores(this.store.name).catch(() => undefined);
     globalThis.addEventListener('online', () => this.#contact({ anew: true }), { signal });
     globalThis.addEventListener('offline', () => this.#contact({ anew: true, isOffline: true }), { signal });
+    // A suspended tab may have missed the messages of the others.
+    globalThis.document?.addEventListener('visibilitychange', () => this.#queue.read().catch(() => undefined), { signal });
     void navigator.storage.persisted().then(isPersistent => this.#show({ isPersistent }));
-    const timer = setInterval(() => this.#tidy().catch(() => undefined), tidyMs);
+    const timer = setInterval(() => this.#tidy().then(() => this.#files.sweep()).catch(() => undefined), tidyMs);
     signal.addEventListener('abort', () => clearInterval(timer));
     this.#contact({ anew: true, isOffline: !navigator.onLine });
   }
 
   #factsOf(table: string): Facts {
-    return this.#queue.state.tables[table] ?? {};
+    return this.#queue.factsOf(table);
+  }
+
+  #checkTables(drafts: Draft[]): void {
+    const facts = drafts.map(({ table }) => this.#factsOf(table)), refusing = facts.find(one => one.refusal);
+    if (refusing) throw new HarperError(refusing.status!, refusing.refusal!);
+    if (new Set(facts.flatMap(one => one.database ?? [])).size > 1) throw new HarperError(400, 'A transaction writes the tables of one database');
+  }
+
+  /** Fails for values that a node would refuse. The stored schema may be out of date, so it is fetched again first if a node is in reach. */
+  async #validate(drafts: Draft[]): Promise<void> {
+    const problems = () => drafts.flatMap(draft => castRecord(draft, this.#factsOf(draft.table)).problems).slice(0, 20).join('. ');
+    if (!problems()) return;
+    if (this.#status.isOnline !== false) await this.#sender.greet([...new Set(drafts.map(({ table }) => table))]).catch(() => undefined);
+    if (problems()) throw new HarperError(400, problems());
   }
 
   #isDescribed(table: string): boolean {
     return this.#tables.get(table) || this.#status.isOnline === false || !!this.#status.problem || !this.client.auth;
   }
 
-  #use(table: string): void {
+  use(table: string): void {
     if (this.#tables.has(table)) return;
     this.#tables.set(table, false);
     if (this.client.auth) this.#contact({ anew: true });
@@ -229,32 +304,37 @@ export class OpenDevice implements Device<any> {
   }
 
   /** Writes that are asked for while the disk is busy share its next turn. */
-  #add(drafts: Draft[]): Promise<void> {
+  #add(drafts: Draft[], replaces?: number): Promise<void> {
     if (this.#closed.signal.aborted) throw this.#closed.signal.reason;
     if (!this.client.auth) throw new HarperError(401, 'Must login');
     return new Promise((resolve, reject) => {
-      if (this.#asking.push({ drafts, resolve, reject }) === 1) this.#adding = this.#adding.then(() => this.#addAll());
+      if (this.#asking.push({ drafts, replaces, resolve, reject }) === 1) this.#adding = this.#adding.then(() => this.#addAll());
     });
   }
 
   async #addAll(): Promise<void> {
     const [asking, made] = [this.#asking.splice(0), new Map<string, Change>()];
     try {
+      await this.#results.loadRelated();
       const seen = new Map<string | undefined, Record<string, number>>();
-      const writes = asking.map(({ drafts }) => {
+      const writes = asking.map(({ drafts, replaces }) => {
         const { database } = this.#factsOf(drafts[0]!.table);
         if (!seen.has(database)) seen.set(database, this.#results.seenOf(database));
         // A new record must sort after those that the device has seen, whatever its clock says.
         this.#lastTime = Math.max(Date.now(), this.#lastTime + 1, ...Object.values(seen.get(database)!).map(version => version + 1));
         const changes = drafts.map(draft => {
           const name = nameOf(draft.table, draft.key), earlier = made.get(name);
-          const before = earlier ? leftBy(earlier) : this.#knownOf(draft.table, draft.key);
+          const before = earlier ? leftBy(earlier) : this.#seen.of(draft.table, draft.key);
           return made.set(name, changeOf(draft, draft.key, this.#factsOf(draft.table), before, this.#lastTime)).get(name)!;
         });
-        return { changes, seen: seen.get(database)! };
+        return { changes, replaces, queuedAt: Date.now(), seen: seen.get(database)! };
       });
       const isFirst = this.#queue.writes.length === 0;
-      await this.#queue.add(writes);
+      await this.#queue.add(writes).catch(async failure => {
+        // Cached files can be fetched again, so they make room for a write.
+        if (failure.status !== 507 || !await this.#files.clear()) throw failure;
+        await this.#queue.add(writes);
+      });
       for (const { resolve } of asking) resolve();
       // Some browsers ask the person, so this waits until there is something to lose.
       if (isFirst && !this.#status.isPersistent) void navigator.storage.persist?.().then(isPersistent => this.#show({ isPersistent }));
@@ -263,53 +343,25 @@ export class OpenDevice implements Device<any> {
     }
   }
 
-  /** The record as its user last saw it. */
-  #knownOf(table: string, key: unknown): Known | undefined {
-    const [shown, last] = [this.#results.knownOf(table, key, true), this.#queue.lastChangeOf(table, key)];
-    // A large result shows a delete only after its rest.
-    if (last?.change.kind === 'delete' && !last.write.stamp) return undefined;
-    if (shown?.isWhole || (shown && !last)) return shown;
-    if (last) return leftBy(last.change) ?? shown;
-    return this.#fetched.get(nameOf(table, key)) ?? this.#results.knownOf(table, key, false);
-  }
-
-  #noteFetched(name: string, known: Known | undefined): void {
-    this.#fetched.delete(name);
-    if (known && this.#fetched.set(name, known).size > mostFetched) this.#fetched.delete(this.#fetched.keys().next().value!);
-  }
-
-  /** A committed write soon leaves the queue. The next one must still know its record, or it would bring that back after a delete. */
-  #noteCommitted(): void {
-    for (const { number, changes, stamp } of this.#queue.writes) {
-      if (!stamp) return;
-      if (number <= this.#lastFetched) continue;
-      this.#lastFetched = number;
-      for (const change of changes) {
-        const { table, key } = change, isShown = this.#results.knownOf(table, key, true) !== undefined;
-        this.#noteFetched(nameOf(table, key), isShown ? undefined : leftBy(change));
-      }
-    }
-  }
-
   #onQueue(): void {
     if (this.#closed.signal.aborted) return;
     const { waitingCount: waiting, state: { answered } } = this.#queue;
-    this.#noteCommitted();
+    this.#seen.noteCommitted();
     try {
-      storage()?.setItem(this.store.name, `${waiting + this.#queue.refusedCount}`);
+      storage()?.setItem(this.store.name, `${this.#queue.unsavedCount}`);
     } catch {
       // A full `localStorage` must not fail a write that is stored.
     }
     this.#results.draw();
-    this.#show({ waiting });
-    if (this.#answered !== (this.#answered = answered)) this.#handOver().catch(() => undefined);
+    this.#show({ waiting, refused: this.#queue.refused.length, ...(waiting === 0 && { upload: undefined }) });
+    if (this.#answered !== (this.#answered = answered)) this.#refused.report(this.#closed.signal).catch(() => undefined);
     if (waiting > 0) this.#contact({});
   }
 
   #show(change: Partial<Status>): void {
     const before = this.#status, status = { ...before, ...change };
     const hasChanged = status.problem?.message !== before.problem?.message
-      || (['waiting', 'isOnline', 'isPersistent'] as const).some(name => status[name] !== before[name]);
+      || (['waiting', 'refused', 'upload', 'isOnline', 'isPersistent'] as const).some(name => status[name] !== before[name]);
     if (hasChanged) this.#status = status;
     if (status.isOnline === false && before.isOnline !== false) this.#results.draw();
     if (hasChanged && !this.#closed.signal.aborted) apart(() => this.options.onStatus?.(status));
@@ -352,7 +404,7 @@ export class OpenDevice implements Device<any> {
         await Promise.resolve();
         this.#isWanted = false;
         if (!this.#isGreeted) await this.#greet();
-        if (this.#queue.waitingCount > 0) await navigator.locks.request(`${this.store.name} sending`, { signal }, () => this.#sender.sendAll());
+        if (this.#queue.waitingCount > 0) await this.#sendAll();
         failures = 0;
         this.#show({ isOnline: true, problem: undefined });
       } catch (failure) {
@@ -366,13 +418,23 @@ export class OpenDevice implements Device<any> {
     this.#woken = undefined;
   }
 
+  async #sendAll(): Promise<void> {
+    const { signal } = this.#closed;
+    // A tab of version 0.3 takes the inner lock exclusively. It does not expect another sender, so that lock is never stolen.
+    await this.#locks.hold('sender', signal, lost =>
+      navigator.locks.request(`${this.store.name} sending`, { mode: 'shared', signal }, () => this.#sender.sendAll(lost)));
+    this.#isWanted ||= this.#queue.waitingCount > 0;
+  }
+
   async #greet(): Promise<void> {
     this.#isGreeted = true;
     try {
       const tables = [...new Set([...this.#tables.keys(), ...this.#results.tables, ...Object.keys(this.#queue.state.tables)])].slice(0, 1000);
       await this.#sender.greet(tables);
       for (const table of tables) this.#tables.set(table, true);
-      this.#show({ isOnline: true });
+      // The first write to a related table may come offline, and needs its schema.
+      for (const { table } of tables.flatMap(one => Object.values(this.#factsOf(one).schema?.relationships ?? {}))) if (table !== null) this.use(table);
+      this.#show({ isOnline: true, ...(this.#status.problem?.status === 0 && { problem: undefined }) });
     } catch (failure) {
       this.#isGreeted = false;
       // The stored queries learn by themselves that the person is no longer let in.
@@ -380,25 +442,6 @@ export class OpenDevice implements Device<any> {
       throw failure;
     }
     await this.#results.followStored();
-  }
-
-  /** Gives the application the refused writes. Each stays until it has taken it. */
-  #handOver(): Promise<void> {
-    return navigator.locks.request(`${this.store.name} refused`, { signal: this.#closed.signal }, async () => {
-      for (const { write, status, message, mayHaveWritten } of await this.store.read(['refused'], ({ refused }) => resultOf<Refused[]>(refused.getAll()))) {
-        const error = new HarperError(status, message, mayHaveWritten);
-        // The application learns that the record is gone, and may make it anew.
-        for (const { table, key } of status === 412 ? write.changes : []) this.#fetched.delete(nameOf(table, key));
-        try {
-          if (this.options.onRefused) await this.options.onRefused({ ...shownOf(write), error });
-          else reportError(error);
-        } catch (failure) {
-          reportError(failure);
-          continue;
-        }
-        await this.#queue.change((_, { refused }) => void refused.delete(write.number));
-      }
-    });
   }
 
   /** Removes the committed writes that the results have. */
@@ -420,5 +463,3 @@ export class OpenDevice implements Device<any> {
 
 /** The write of a table reaches the device one microtask after its call, and must not be overtaken by a later call. */
 const earlierWrites = (): Promise<void> => Promise.resolve();
-
-const leftBy = ({ kind, after }: Change): Known | undefined => (kind === 'delete' ? undefined : after);

@@ -5,12 +5,15 @@ import { termsOf } from '../query.js';
 import { type Listener, type LiveOptions, LiveResult } from '../result.js';
 import type { LiveStream } from '../stream.js';
 import type { Known, Row } from './changes.js';
+import { type RelatedRows, withRelated } from './joins.js';
+import type { Locks } from './locks.js';
 import { matches } from './matching.js';
-import { hasAllAttributes, type Overlay, overlayOf } from './overlay.js';
+import { hasAllAttributes, overlaid, type Overlay, overlayOf, selectedOf } from './overlay.js';
 import { Pages } from './pages.js';
 import { type Place, placeOf } from './place.js';
 import type { Queue } from './queue.js';
 import { type Head, resultOf, type Store } from './store.js';
+import type { StoredRows } from './stored-rows.js';
 
 export type Asked = Pick<Head, 'path' | 'table' | 'query'>;
 
@@ -18,6 +21,10 @@ export interface Surroundings {
   store: Store;
   queue: Queue;
   stream: LiveStream;
+  locks: Locks;
+  rows: StoredRows;
+  /** Rows may have left the store. */
+  onRemoval(): void;
   isOffline(): boolean;
   /** The stream of a result has paused (true), or goes on. */
   onStale(isStale: boolean): void;
@@ -54,6 +61,8 @@ export class KeptResult extends LiveResult {
   #saved?: { place?: string; usedAt: number };
   #isSaving = false;
   #isBorrowing = false;
+  #hasRemovals = false;
+  #related: RelatedRows = new Map();
   /** Is set while a large result rests after a drawing, and says whether another one is due. */
   #resting?: { isDue: boolean };
 
@@ -66,14 +75,28 @@ export class KeptResult extends LiveResult {
         for (const { options } of this.readers) apart(() => options.onStale?.(isStale));
       },
     });
-    if (!isKept) return;
+    if (isKept) this.#saveWhileLocked().catch(() => undefined);
+  }
+
+  async #saveWhileLocked(): Promise<void> {
     const { signal } = this.#closed;
-    navigator.locks.request(`${around.store.name} ${asked.path}`, { signal }, async () => {
-      this.isWriter = true;
-      await this.start();
-      this.#save();
-      if (!signal.aborted) await new Promise(release => signal.addEventListener('abort', release));
-    }).catch(() => undefined);
+    while (!signal.aborted) {
+      await this.around.locks.hold(this.path, signal, async lost => {
+        this.isWriter = true;
+        await this.start();
+        this.#save();
+        if (!lost.aborted) await new Promise(release => lost.addEventListener('abort', release));
+      });
+      this.isWriter = false;
+    }
+  }
+
+  /** Loads the stored rows of the relationships that the query selects. True: they have changed. */
+  async loadRelated(): Promise<boolean> {
+    if (this.readers.size === 0) return false;
+    const before = this.#related;
+    this.#related = await this.around.rows.relatedTo(this.asked).catch(() => before);
+    return [...this.#related].some(([name, rows]) => rows !== before.get(name));
   }
 
   /** How far the records have come that are shown. */
@@ -86,6 +109,7 @@ export class KeptResult extends LiveResult {
   start(): Promise<void> {
     return this.#started ??= (async () => {
       const stored = this.isKept ? await this.around.store.load(this.path).catch(() => undefined) : undefined;
+      if (this.around.queue.writes.length > 0) await this.loadRelated();
       if (this.#closed.signal.aborted) return;
       // Another tab has dropped the result while this one waited for its lock.
       if (!stored && this.readers.size === 0) return this.close();
@@ -122,10 +146,12 @@ export class KeptResult extends LiveResult {
     const overlay = overlayOf(table, query, state.tables[table] ?? {}, entries, this.reached.whole, writes);
     for (const [key, entry] of overlay) {
       const last = this.#overlay.get(key) ?? entries.get(key);
-      if (entry && last && areEqual(entry.value, last.value)) overlay.set(key, last);
+      if (entry && last && areEqual(entry.value, last.value)) overlay.set(key, { ...entry, value: last.value });
     }
     this.#overlay = overlay;
-    const rows = rowsOf(this.asked, sorted, overlay);
+    const shown = (overlay.size === 0 ? sorted : overlaid(sorted, overlay).sort(orderBy(termsOf(query)))).slice(0, query.limit);
+    const rows = withRelated(this.asked, shown, { stored: entries, related: this.#related, queue: this.around.queue, reached: this.reached.whole });
+    if (writes.length > 0) void this.loadRelated().then(hasChanged => hasChanged && !this.#closed.signal.aborted && this.draw());
     if (sorted.length + overlay.size > mostDrawnAtOnce) this.#rest(restFactor * (performance.now() - began));
     if (this.#shown?.mayBePartial === mayBePartial && areEqual(this.#shown.rows, rows)) return;
     this.#shown = { rows, mayBePartial };
@@ -145,7 +171,7 @@ export class KeptResult extends LiveResult {
     // A place without a change may still say that the records have a committed write.
     if (this.#base.place !== this.place) {
       this.#base.place = this.place;
-      if (this.#overlay.size > 0) this.draw();
+      if (this.#overlay.size > 0 || (this.#related.size > 0 && this.around.queue.writes.length > 0)) this.draw();
     }
     this.#save();
   }
@@ -167,11 +193,13 @@ export class KeptResult extends LiveResult {
   protected override remove(key: string): void {
     super.remove(key);
     this.#pages.remove(key);
+    this.#hasRemovals = true;
   }
 
   protected override beginAnew(): void {
     super.beginAnew();
     this.#pages = new Pages();
+    this.#hasRemovals = true;
   }
 
   #rest(ms: number): void {
@@ -200,11 +228,11 @@ export class KeptResult extends LiveResult {
   async #borrow(): Promise<void> {
     if (this.#isBorrowing) return;
     this.#isBorrowing = true;
-    const { table, query: { where = {}, offset, select } } = this.asked, facts = this.around.queue.state.tables[table] ?? {};
-    const stored = offset ? [] : await storedEntries(this.around.store, table).catch(() => []);
-    const selected = (row: Row) => (hasAllAttributes(this.asked.query) ? row : Object.fromEntries(select!.map(name => [name, row[name]])));
-    const entries = new Map(stored.filter(({ value }) => matches(where, { row: value, isWhole: true }, facts))
-      .map(entry => [textOfKey(entry.id), { ...entry, value: selected(entry.value) }]));
+    const { table, query } = this.asked, facts = this.around.queue.factsOf(table);
+    const stored = query.offset ? [] : await this.around.rows.of(table).catch(() => []);
+    const entries = new Map([...stored].filter(([, { value }]) => matches(query.where ?? {}, { row: value, isWhole: true }, facts))
+      .map(([key, entry]) => [key, { ...entry, value: selectedOf(entry.value, query, facts), source: entry.value }]));
+    await this.loadRelated();
     this.#base ??= { entries, mayBePartial: true };
     this.draw();
   }
@@ -219,7 +247,9 @@ export class KeptResult extends LiveResult {
       if (isDue()) this.#pages.save(stores, stored, this.#saved = { ...this.asked, place: this.place, usedAt: this.usedAt });
     }).then(() => {
       this.#isSaving = false;
+      if (this.#hasRemovals) this.around.onRemoval();
       this.#save();
+      this.#hasRemovals &&= this.#isSaving;
     }, () => {
       // Without room the result is only live. What is stored of it would grow old, and keep rows that the person has lost.
       this.around.store.forget(this.path).catch(() => undefined);
@@ -230,7 +260,7 @@ export class KeptResult extends LiveResult {
   /** The person may not have these records any more. */
   #refuse(error: HarperError): void {
     this.close();
-    if (this.isKept && error.name === 'HarperError') this.around.store.forget(this.path).catch(() => undefined);
+    if (this.isKept && error.name === 'HarperError') this.around.store.forget(this.path).then(this.around.onRemoval, () => undefined);
     this.endReaders(error, false);
   }
 
@@ -247,22 +277,10 @@ export class KeptResult extends LiveResult {
   }
 }
 
-/** The sorted records with the overlay in place of those that it names. */
-export function rowsOf({ query }: Asked, sorted: Entry[], overlay: Overlay): Row[] {
-  const all = overlay.size === 0 ? sorted
-    : [...sorted.filter(entry => !overlay.has(textOfKey(entry.id))), ...overlay.values()].filter(entry => !!entry).sort(orderBy(termsOf(query)));
-  return all.slice(0, query.limit).map(entry => entry.value);
-}
-
-/** The whole records that the stored results have of a table. Of two forms of a record the later one comes last. */
-export async function storedEntries(store: Store, table: string): Promise<Entry[]> {
-  const heads = (await store.heads()).filter(head => head.table === table && hasAllAttributes(head.query));
-  const results = await Promise.all(heads.map(head => store.load(head.path)));
-  return results.flatMap(result => result?.pages.flat() ?? []).sort((one, other) => one.version! - other.version!);
-}
-
-function areEqual(one: Row, other: Row): boolean {
-  if (Array.isArray(one)) return one.length === other.length && one.every((row, at) => row === other[at]);
+function areEqual(one: any, other: any): boolean {
+  if (one === other) return true;
+  if (Array.isArray(one)) return Array.isArray(other) && one.length === other.length && one.every((part, at) => areEqual(part, other[at]));
+  if (one?.constructor !== Object || other?.constructor !== Object) return false;
   const names = Object.keys(one);
-  return names.length === Object.keys(other).length && names.every(name => one[name] === other[name]);
+  return names.length === Object.keys(other).length && names.every(name => areEqual(one[name], other[name]));
 }

@@ -1,6 +1,8 @@
-// Tests the condition of a query on a record that no node has seen yet. The node's own answer follows, and corrects what is only approximated here.
-import { compare } from '../order.js';
+// Evaluates the condition of a query on a record, as a node would.
 import type { Facts, Known } from './changes.js';
+import { holds } from './comparison.js';
+import { memberOf, typeAt } from './schema.js';
+import { hasWords } from './words.js';
 
 /** Undefined: only a node can tell, as for a relationship or a computed attribute. */
 type Truth = boolean | undefined;
@@ -13,9 +15,13 @@ export function matches(where: object, record: Known, facts: Facts): Truth {
     if (path === '$or' || path === '$and') return (path === '$or' ? anyOf : allOf)(test.map((part: object) => matches(part, record, facts)));
     const paths = facts.words?.[path] ?? [path];
     if (paths.map(headOf).some(name => facts.derived?.includes(name) || (!record.isWhole && !(name in record.row)))) return undefined;
-    const values = paths.flatMap(one => one.split('.').reduce(valuesBelow, [record.row]));
+    const values = paths.flatMap(one => valuesAt(record.row, stepsOf(one, facts)));
+    const type = typeAt(facts, stepsOf(path, facts));
     const comparisons: [string, any][] = test?.constructor === Object && Object.keys(test).length > 0 ? Object.entries(test) : [['eq', test]];
-    return comparisons.every(([word, sought]) => holds(values, word, sought));
+    return allOf(comparisons.map(([word, sought]) => {
+      if (word === 'in') return anyOf(sought.map((one: unknown) => holds(values, 'eq', one, type)));
+      return word.startsWith('matches') ? hasWords(values, word, String(sought)) : holds(values, word, sought, type);
+    }));
   }));
 }
 
@@ -25,31 +31,13 @@ export function namesIn(where: object, facts: Facts): string[] {
     (path === '$or' || path === '$and' ? test.flatMap((part: object) => namesIn(part, facts)) : facts.words?.[path] ?? [headOf(path)]));
 }
 
-const valuesBelow = (outer: any[], name: string): any[] => outer.flatMap(value => value?.[name]).filter(value => value !== undefined);
-
 const headOf = (path: string): string => path.split('.')[0]!;
 
-/** `values` are the elements of a list, or the one value, or nothing for a missing attribute. */
-function holds(values: any[], word: string, given: any): boolean {
-  const sought = given instanceof Date ? given.toISOString() : given;
-  if (word === 'in') return sought.some((one: unknown) => holds(values, 'eq', one));
-  if (word.startsWith('matches')) return hasWords(values, word, sought);
-  if (sought === null) return word === 'ne' ? values.some(value => value !== null) : word === 'eq' && values.includes(null);
-  if (word === 'ne' && values.length === 0) return true;
-  return values.some(value => {
-    if (value === null || typeof value === 'object' || (typeof value === 'string') !== (typeof sought === 'string')) return word === 'ne';
-    if (word === 'contains' || word === 'startsWith' || word === 'endsWith') return String(value)[word === 'contains' ? 'includes' : word](sought);
-    if (word === 'containsAnyCase') return String(value).toLowerCase().includes(String(sought).toLowerCase());
-    const order = compare(value, sought);
-    return { eq: order === 0, ne: order !== 0, lt: order < 0, le: order <= 0, gt: order > 0, ge: order >= 0 }[word];
-  });
-}
+const stepsOf = (path: string, facts: Facts): string[] => (memberOf(facts.schema?.fields, path) ? [path] : path.split('.'));
 
-function hasWords(values: unknown[], word: string, sought: string): boolean {
-  const [present, wanted] = [wordsOf(values.join(' ')), wordsOf(sought)];
-  const found = wanted.map((one, at) =>
-    (word === 'matchesPrefix' && at === wanted.length - 1 ? present.some(other => other.startsWith(one)) : present.includes(one)));
-  return found.includes(true) && (word === 'matches' || !found.includes(false));
+/** A missing attribute has no value, and a missing field within one is null. */
+function valuesAt(row: Known['row'], [name, ...fields]: string[]): unknown[] {
+  const value = memberOf(row, name!);
+  const below = (outer: any[], field: string) => outer.flat(Infinity).map(one => (typeof one === 'object' ? memberOf(one, field) ?? null : null));
+  return value === undefined ? [] : fields.reduce(below, [value]);
 }
-
-const wordsOf = (text: string): string[] => text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? [];

@@ -1,10 +1,8 @@
 import type { HarperError } from '../error.js';
-import { orderBy, textOfKey } from '../order.js';
-import { termsOf } from '../query.js';
 import type { Listener, LiveOptions } from '../result.js';
-import type { Known, Row, Stamp } from './changes.js';
-import { type Asked, KeptResult, rowsOf, storedEntries, type Surroundings } from './kept-result.js';
-import { covers, overlayOf } from './overlay.js';
+import type { Known, Stamp } from './changes.js';
+import { type Asked, KeptResult, type Surroundings } from './kept-result.js';
+import { covers } from './overlay.js';
 import { latestOf, placeOf, type Vector } from './place.js';
 import type { Head } from './store.js';
 
@@ -30,7 +28,7 @@ export class Results {
     result.readers.add(reader);
     result.usedAt = Date.now();
     this.#makeRoom();
-    void result.start().then(() => result.readers.has(reader) && result.greet(reader));
+    void result.start().then(() => this.#around.queue.writes.length > 0 && result.loadRelated()).then(() => result.readers.has(reader) && result.greet(reader));
     return () => {
       if (!result.readers.delete(reader) || result.readers.size > 0) return;
       result.draw();
@@ -74,21 +72,9 @@ export class Results {
       && [...this.#all].every(({ asked, readers, place, reached }) => !tables.has(asked.table) || readers.size === 0 || !place || covers(reached.whole, stamp));
   }
 
-  /** The stored result with the queue on top. Undefined: it is not stored. */
-  async find(asked: Asked): Promise<Row[] | undefined> {
-    const [stored, { state, writes }] = [await this.#around.store.load(asked.path), this.#around.queue];
-    if (!stored?.head.place) return undefined;
-    const sorted = stored.pages.flat().sort(orderBy(termsOf(asked.query))), entries = new Map(sorted.map(entry => [textOfKey(entry.id), entry]));
-    return rowsOf(asked, sorted, overlayOf(asked.table, asked.query, state.tables[asked.table] ?? {}, entries, placeOf(stored.head.place).whole, writes));
-  }
-
-  /** A record of any stored result, with the queue on top. Undefined: the device knows nothing of it. */
-  async get(table: string, key: unknown): Promise<{ row: Row | undefined } | undefined> {
-    const [text, { queue, store }] = [textOfKey(key), this.#around];
-    const entry = (await storedEntries(store, table)).findLast(({ id }) => textOfKey(id) === text);
-    const row = overlayOf(table, {}, queue.state.tables[table] ?? {}, new Map(entry && [[text, entry]]), {}, queue.writes);
-    const [found, last] = [(row.has(text) ? row.get(text) : entry)?.value, queue.lastChangeOf(table, key)?.change];
-    return found || last?.kind === 'delete' ? { row: found } : last?.after.isWhole ? last.after : undefined;
+  /** Lets the next write show with its related rows at once. */
+  async loadRelated(): Promise<void> {
+    await Promise.all([...this.#all].map(result => result.loadRelated()));
   }
 
   /** Without an error the readers are not told. */

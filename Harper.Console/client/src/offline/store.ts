@@ -4,11 +4,14 @@ import type { Entry } from '../order.js';
 import type { PlainQuery } from '../query.js';
 import type { Facts, Stamp, Write } from './changes.js';
 import type { Vector } from './place.js';
+import type { QueuedUntil } from './restore.js';
 
 /** The writes that the device has bound to one node. It sends no others until it knows their outcome. */
 export interface Round { database: string; node: string; tag: string; count: number }
 
 export interface State {
+  /** Tells a store from one that has replaced it. Undefined: version 0.3 created it. */
+  id?: string;
   device: string;
   /** The person as the nodes name it. They take the queue from nobody else. */
   user?: string;
@@ -22,6 +25,11 @@ export interface State {
   /** What the device has written, by database. */
   written: Record<string, Vector>;
   tables: Record<string, Facts>;
+  queuedUntil?: QueuedUntil;
+  /** The application shows the refused writes, so none is dropped for it. */
+  listsRefused?: boolean;
+  /** The numbers of the refused writes that were reported to the application. */
+  reported?: number[];
 }
 
 /** A stored result. Its records lie in pages, because the browser takes a hundred times longer for single ones. */
@@ -46,34 +54,28 @@ export const resultOf = <T>(request: IDBRequest<T>): Promise<T> =>
 export const pagesOf = (path: string): IDBKeyRange => IDBKeyRange.bound([path, 0], [path, Infinity]);
 
 export class Store {
-  private constructor(readonly name: string, private readonly database: IDBDatabase) {}
+  #database!: IDBDatabase;
+  #reopening?: Promise<void>;
+  #isClosed = false;
+
+  private constructor(readonly name: string, readonly onRemoved: () => void) {}
 
   /** `onRemoved` is called when another tab, the person or the browser removes the database. */
   static async open(name: string, onRemoved: () => void): Promise<Store> {
-    const request = indexedDB.open(name, 1);
-    request.onupgradeneeded = ({ target }) => {
-      const made = (target as IDBOpenDBRequest).result;
-      const state: State = { device: crypto.randomUUID(), round: 0, answered: 0, committed: [], written: {}, tables: {} };
-      made.createObjectStore('state').put(state, 0);
-      made.createObjectStore('writes', { keyPath: 'number', autoIncrement: true });
-      made.createObjectStore('refused', { keyPath: 'write.number' });
-      made.createObjectStore('heads', { keyPath: 'path' });
-      made.createObjectStore('pages');
-    };
-    const database = await resultOf(request).catch(failure => Promise.reject(failureOf(failure)));
-    database.onversionchange = database.onclose = () => {
-      database.close();
-      onRemoved();
-    };
-    return new Store(name, database);
+    const store = new Store(name, onRemoved);
+    await store.#connect(({ result }) => createParts(result)).catch(failure => Promise.reject(failureOf(failure)));
+    return store;
   }
 
   close(): void {
-    this.database.close();
+    this.#isClosed = true;
+    this.#database.close();
   }
 
+  /** A lost connection aborts the transactions under way, so a read is tried twice. */
   read<T>(parts: Part[], work: (stores: Parts) => Promise<T>): Promise<T> {
-    return this.#run(parts, 'readonly', 'relaxed', work);
+    const attempt = () => this.#run(parts, 'readonly', 'relaxed', work);
+    return attempt().catch(attempt);
   }
 
   /** Waits for the disk. A queue that went back after a loss of power could not tell which of its writes were sent. */
@@ -105,7 +107,7 @@ export class Store {
     });
   }
 
-  /** Without a path it forgets all results. */
+  /** Without a path it forgets all results, and the cached files. */
   forget(path?: string): Promise<void> {
     return this.writeResults(({ heads, pages }) => {
       if (path === undefined) return [heads, pages].forEach(part => part.clear());
@@ -114,10 +116,41 @@ export class Store {
     });
   }
 
+  async #connect(onMissing: (request: IDBOpenDBRequest) => void): Promise<void> {
+    const request = indexedDB.open(this.name, 1);
+    request.onupgradeneeded = () => onMissing(request);
+    const database = this.#database = await resultOf(request);
+    database.onversionchange = () => this.#noteRemoved();
+    // iOS closes the connections of background pages, and keeps their data.
+    database.onclose = () => this.#reopen().catch(() => undefined);
+    if (this.#isClosed) database.close();
+  }
+
+  #reopen(): Promise<void> {
+    this.#database.close();
+    return this.#reopening ??= this.#connect(({ transaction }) => {
+      transaction!.abort();
+      this.#noteRemoved();
+    }).finally(() => this.#reopening = undefined);
+  }
+
+  #noteRemoved(): void {
+    this.close();
+    this.onRemoved();
+  }
+
   async #run<T>(parts: Part[], mode: IDBTransactionMode, durability: IDBTransactionDurability, work: (stores: Parts) => T | Promise<T>): Promise<T> {
     let transaction: IDBTransaction | undefined;
     try {
-      const own = transaction = this.database.transaction(parts, mode, { durability });
+      const begin = () => this.#database.transaction(parts, mode, { durability });
+      try {
+        transaction = begin();
+      } catch (failure) {
+        if (this.#isClosed) throw failure;
+        await this.#reopen();
+        transaction = begin();
+      }
+      const own = transaction;
       const ended = new Promise((resolve, reject) => Object.assign(own, { oncomplete: resolve, onabort: () => reject(own.error) }));
       const stores = Object.fromEntries(parts.map(part => [part, own.objectStore(part)])) as Parts;
       return (await Promise.all([(async () => work(stores))(), ended]))[0];
@@ -130,6 +163,16 @@ export class Store {
       throw failureOf(transaction?.error ?? failure);
     }
   }
+}
+
+function createParts(database: IDBDatabase): void {
+  const device = crypto.randomUUID();
+  const state: State = { id: device, device, round: 0, answered: 0, committed: [], written: {}, tables: {} };
+  database.createObjectStore('state').put(state, 0);
+  database.createObjectStore('writes', { keyPath: 'number', autoIncrement: true });
+  database.createObjectStore('refused', { keyPath: 'write.number' });
+  database.createObjectStore('heads', { keyPath: 'path' });
+  database.createObjectStore('pages');
 }
 
 function failureOf(failure: any): HarperError {

@@ -16,3 +16,8 @@ export declare const isPassing: (status: number) => boolean;
 export declare const signedOutError: () => HarperError;
 export declare function errorOf(failure: unknown): HarperError;
 export declare function refusalOf({ status, headers }: Response, body: string): HarperError;
+/** Whether a refusal is a node's own. Proxies and captive portals answer with any status, and some with problem details too. */
+export declare const isNodeRefusal: ({ headers }: Response, body: string) => boolean;
+/** For the paths that only a node serves: any other answer means that no node was reached. */
+export declare function nodeRefusalOf(answer: Response, body: string): HarperError;
+export declare const offlineError: () => HarperError;

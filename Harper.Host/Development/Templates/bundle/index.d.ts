@@ -9,7 +9,8 @@ export type * from './offline/types.js';
 export { PasswordLogin } from './password.js';
 export type { LiveOptions } from './result.js';
 export type { SignOutOptions } from './stores.js';
-export { add, type Table, type WriteOptions } from './table.js';
+export { add, type Table, type UploadOptions, type WriteOptions } from './table.js';
+export type { Progress } from './transfer.js';
 export type * from './types.js';
 export interface Harper<Tables extends Record<keyof Tables, TableType> = Record<string, Untyped>> {
     /** The table that is exported under this path. */

@@ -1,5 +1,6 @@
 import { type Auth } from './auth.js';
 import type { OfflineOptions } from './offline/types.js';
+import { type Transfer } from './transfer.js';
 export interface Options {
     /** The data port of a node or of a balancer, or several to take in turn when one fails. By default the origin of the page. */
     url?: string | readonly string[];
@@ -15,7 +16,7 @@ export interface Options {
 /** The addresses of a cluster, and which of them is in use. */
 export declare class Nodes {
     #private;
-    constructor({ url, auth, fetch: own }: Options);
+    constructor({ url, auth, offline, fetch: own }: Options);
     get current(): string;
     get count(): number;
     /** Ends what begins now. Undefined: this kind of `auth` has no sign-out. */
@@ -25,5 +26,5 @@ export declare class Nodes {
     /** Sends a request, and once more if its token was refused and there is a new one. `headers` is called just before each. */
     send(address: string, request: RequestInit & {
         signal: AbortSignal;
-    }, headers: () => Record<string, string>): Promise<Response>;
+    }, headers: () => Record<string, string>, transfer?: Transfer): Promise<Response>;
 }

@@ -1,6 +1,11 @@
 import { type LiveOptions } from './result.js';
+import type { Progress } from './transfer.js';
 import type { Addition, FileAttribute, Insert, Key, Patch, Query, Selectable, Selected, TableType, Where } from './types.js';
-export interface WriteOptions {
+export interface UploadOptions {
+    /** Reports how much of a record with files is sent. A queued write reports in the device's `status.upload` instead. */
+    onProgress?(progress: Progress): void;
+}
+export interface WriteOptions extends UploadOptions {
     /** The write fails with 412 unless the record has this version. Null: unless there is no record. */
     ifVersion?: string | null;
 }
@@ -24,6 +29,8 @@ export declare class Table<T extends TableType> {
     } | undefined>;
     /** The file in a Blob attribute. Undefined: there is no such record, or it has no file. */
     file(key: Key<T>, attribute: FileAttribute<T>): Promise<File | undefined>;
+    /** The result of `file` as a URL within this page, as for an `<img>` that works offline. Release it with `URL.revokeObjectURL`. */
+    fileUrl(key: Key<T>, attribute: FileAttribute<T>): Promise<string | undefined>;
     /** A URL of the file that needs no sign-in, as for an `<img>`. It ends after `expiresIn` seconds, or when the caller loses the record. */
     link(key: Key<T>, attribute: FileAttribute<T>, { expiresIn }?: {
         expiresIn?: number;
@@ -36,11 +43,11 @@ export declare class Table<T extends TableType> {
      */
     live<S extends Selectable<T> = '*'>(query: Query<T, S>, listener: (records: Selected<T, S>[], mayBePartial: boolean) => void, options?: LiveOptions): () => void;
     /** Creates a record, and returns its key. Fails with 409 if the key is taken. */
-    insert(record: Insert<T>): Promise<Key<T>>;
+    insert(record: Insert<T>, { onProgress }?: UploadOptions): Promise<Key<T>>;
     /** Creates or replaces a record. */
     put(key: Key<T>, record: Insert<T>, options?: WriteOptions): Promise<void>;
     /** Changes some attributes. Fails with 412 if there is no such record, so that a late edit does not bring a deleted one back. */
-    patch(key: Key<T>, changes: Patch<T>, { ifVersion }?: WriteOptions): Promise<void>;
+    patch(key: Key<T>, changes: Patch<T>, { ifVersion, onProgress }?: WriteOptions): Promise<void>;
     delete(key: Key<T>, options?: WriteOptions): Promise<void>;
     /** Reads a record and patches it, and begins again if somebody has changed it in between. Fails with 404 if there is none. */
     modify(key: Key<T>, change: (record: T['record']) => Patch<T> | Promise<Patch<T>>): Promise<void>;
