@@ -24,6 +24,9 @@ interface Source { isFromNode?: boolean }
 /** A silent node is left after this time. By then it may no longer begin the write, which would overtake its repeat. */
 const silenceMs = 10_000;
 
+/** A node begins a first attempt only within this time. A slower upload can succeed only as a repeat, which has no such limit. */
+const firstAttemptMsOf = ({ size }: Form): number => 5000 + size / 1000;
+
 /** Sends reads and writes until a node has answered them. */
 export class Requests {
   readonly #session = new Session();
@@ -46,15 +49,23 @@ export class Requests {
     const { signedOut } = this, deadline = AbortSignal.timeout(this.timeoutMs);
     const late = signedOut ? AbortSignal.any([deadline, signedOut]) : deadline;
     for (let failures = 0; ; failures++) {
-      const url = this.nodes.current;
+      const url = this.nodes.current, began = performance.now();
       const result = await this.#attempt(url, call, late, failures);
       if (!result.isFromNode && !attempts) await options.checkConnection?.();
       if (!('error' in result)) return result;
       const { error, outcome } = result;
-      if (attempts?.takesArbiter(outcome)) continue;
       const hasRun = outcome === 'ran' || outcome === 'replayed';
-      if (hasRun || outcome === 'unknown' || !isPassing(error.status))
-        throw attempts && (error.status >= 500 || error.status === 410 || (attempts.inDoubt && !hasRun)) ? doubtful(error) : error;
+      const wasSlow = value instanceof Form && performance.now() - began > firstAttemptMsOf(value);
+      const isFinal = hasRun || outcome === 'unknown' || !isPassing(error.status);
+      const needsArbiter = attempts?.takesArbiter(outcome);
+      if (wasSlow && attempts?.inDoubt === false && (needsArbiter || !isFinal) && !signedOut?.aborted) {
+        attempts.failed(outcome);
+        attempts.inDoubt = true;
+        if (!outcome) this.nodes.leave(url);
+        continue;
+      }
+      if (needsArbiter) continue;
+      if (isFinal) throw attempts && (error.status >= 500 || error.status === 410 || (attempts.inDoubt && !hasRun)) ? doubtful(error) : error;
       attempts?.failed(outcome);
       this.nodes.leave(url);
       await pause(pauseMsAfter(Math.min(failures, 4)), late);
@@ -69,7 +80,11 @@ export class Requests {
     const [session, askedAt] = [this.#session.token, performance.now()];
     // Later attempts wait longer, so that a search that is only slow gets its answer.
     const patienceMs = (failures + 1) * silenceMs + (typeof body === 'string' ? body.length / 100 : 0);
-    const transfer = new Transfer(url, patienceMs, body instanceof Form ? body.size : 0, call.onProgress);
+    const transfer = new Transfer(url, patienceMs, body instanceof Form ? body.size : 0, progress => {
+      const isTooSlow = attempts?.inDoubt === false && performance.now() - askedAt > firstAttemptMsOf(body as Form);
+      if (isTooSlow && progress.sent < progress.total) transfer.abort();
+      else call.onProgress?.(progress);
+    });
     // A file may take longer than the call's time, so only silence ends an attempt.
     const isDownload = path.endsWith('?download'), end = body instanceof Form || isDownload ? this.signedOut : late;
     const signal = end ? AbortSignal.any([end, transfer.signal]) : transfer.signal;

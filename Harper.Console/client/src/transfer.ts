@@ -63,6 +63,10 @@ export class Transfer {
     return bytes.buffer;
   }
 
+  abort(): void {
+    this.#silent.abort(new Error(`${this.url} is silent`));
+  }
+
   end(): void {
     clearTimeout(this.#timer);
   }
@@ -73,7 +77,7 @@ export class Transfer {
 
   #restart(extraMs: number = 0): void {
     this.end();
-    this.#timer = setTimeout(() => this.#silent.abort(new Error(`${this.url} is silent`)), this.silenceMs + extraMs);
+    this.#timer = setTimeout(() => this.abort(), this.silenceMs + extraMs);
   }
 }
 

@@ -12,6 +12,8 @@ internal static class ValueMatch
     public static bool Matches(in EncodedRecord record, SearchCondition.Comparison comparison)
     {
         if (!RecordReader.TryFind(record, comparison.Path[0], out var value)) return !comparison.IsStored && Matches(AttributePath.Undefined, comparison);
+        // A patch removes an attribute by leaving it undefined, which is no stored null.
+        if (comparison is { IsStored: true, Operand.Class: ValueClass.Null } && new ValueReader(value).Kind == ValueKind.Undefined) return false;
         return MatchesFrom(value, comparison);
     }
 

@@ -85,7 +85,7 @@ function compare(queries, ofDevice, ofNode) {
   const without = (rows, others) => (rows.filter ? rows.filter(row => !others.some?.(other => isDeepStrictEqual(row, other))).slice(0, 1) : rows);
   const differences = queries.flatMap((query, at) => (ofNode[at] === 400 || isDeepStrictEqual(ofDevice[at], ofNode[at]) ? []
     : { query, device: without(ofDevice[at], ofNode[at]), node: without(ofNode[at], ofDevice[at]) }));
-  assert.equal(differences.length, 0, inspect(differences.slice(0, 5), { depth: 9, breakLength: 200, compact: 9 }));
+  assert.equal(differences.length, 0, inspect(differences.slice(0, 5), { depth: 9, breakLength: Infinity, compact: 9 }));
   return ofNode.filter(rows => rows.length > 0).length;
 }
 
@@ -120,7 +120,7 @@ async function runRound(writes, queries) {
 }
 
 export function specifyParity() {
-  step('parity: the device should validate, cast, compare, sort and join as the node does', async () => {
+  step('the device should validate, cast, compare, sort and join as the node does', async () => {
     await openApp(live);
     await isStored(3, ['Item', 'Box']);
     for (let round = 0; round < rounds; round++) {
@@ -129,7 +129,7 @@ export function specifyParity() {
     }
   });
 
-  step('parity: the device should find the same words as the node, in any script', async () => {
+  step('the device should find the same words as the node, in any script', async () => {
     const writes = words.map((word, at) => ({ table: 'Item', kind: 'put', key: `w${at}`, value: { text: word } }));
     const { found } = await runRound(writes, words.map(word => ['Item', { where: { search: { matchesPrefix: word } }, select: ['id', 'text'], sort: 'id' }]));
     assert.ok(found >= words.length);

@@ -36,7 +36,7 @@ save('nginx/nginx.conf', `
       proxy_http_version 1.1;
       proxy_buffering off;
       location /app/ {}
-      location /unlimited/ { client_max_body_size 0; proxy_request_buffering off; proxy_pass http://${host}:9926/; }
+      location /unlimited/ { client_max_body_size 0; proxy_pass http://${host}:9926/; }
       location / {
         ${outages.map(status => `if (-f $document_root/outage/${status}) { return ${status} ${status === 200 ? '"<h1>Maintenance</h1>"' : ''}; }`).join('\n')}
         proxy_pass http://${host}:9926;

@@ -59,7 +59,8 @@ export function holds(values: unknown[], comparator: string, constant: unknown, 
   if (type === '$column' && !scalars.every(value => isComparable(value, constant))) return undefined;
   if (sought === undefined) return undefined;
   return scalars.some(value => {
-    const order = orderOf(type === 'Date' && typeof value === 'string' ? timeOf(value) : value, sought);
+    const areNumbers = type === 'ID' && isNumber(value) && isNumber(constant);
+    const order = orderOf(type === 'Date' && typeof value === 'string' ? timeOf(value) : value, areNumbers ? constant : sought);
     // An identifier equals its digits.
     const mayBeIdentifier = type === 'ID' || type === 'String' || typeof value === 'bigint' || typeof sought === 'bigint';
     const isEqual = order === 0 || (mayBeIdentifier && String(value) === String(sought));

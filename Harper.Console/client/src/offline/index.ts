@@ -70,7 +70,11 @@ export class OpenDevice implements Device<any> {
     const rows = new StoredRows(store, queue);
     const files = this.#files = new FileCache(store, rows, options.fileCacheBytes ?? 100_000_000);
     this.#sender = new Sender(queue, files, client.nodes, client.requests, signal);
-    const onStale = (isStale: boolean) => this.#contact({ anew: !isStale || this.#status.isOnline, isOffline: isStale });
+    const onStale = (isStale: boolean) => {
+      this.#contact({ anew: !isStale || this.#status.isOnline, isOffline: isStale });
+      // That greeting waits behind an upload.
+      if (this.#status.upload) this.checkConnection().catch(() => undefined);
+    };
     const isOffline = () => this.#status.isOnline === false;
     const around = { store, queue, locks, rows, stream: client.stream, isOffline, onStale, onRemoval: () => files.requestSweep() };
     this.#results = new Results(around, options.mostQueries ?? 50);
@@ -214,12 +218,13 @@ export class OpenDevice implements Device<any> {
     this.#probe ??= this.#sender.isReachable().then(isOnline => {
       this.#probe = undefined;
       if (isOnline !== this.#status.isOnline) {
-        this.#show({ isOnline, problem: undefined });
+        this.#show({ isOnline, problem: isOnline ? undefined : offlineError() });
         this.#contact({ anew: true, isOffline: !isOnline });
       }
       return isOnline;
     });
-    const limits = this.#status.isOnline === false ? [pause(probeMs, this.#closed.signal)] : [];
+    // A live query that is late also counts as offline, but may only be on a slow link.
+    const limits = this.#status.problem?.status === 0 ? [pause(probeMs, this.#closed.signal)] : [];
     if (!await Promise.race([this.#probe, ...limits])) throw this.#closed.signal.reason ?? offlineError();
   }
 
