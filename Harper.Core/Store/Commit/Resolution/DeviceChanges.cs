@@ -54,7 +54,8 @@ internal static class DeviceChanges
         patch.AddAll(change.Value);
         for (var stored = new RecordReader(before); change.Kind == ChangeKind.Put && stored.MoveNext();)
         {
-            if (stored.Name != Placement.Attribute && HasValue(stored.Value) && change.Value.Shape.IndexOf(stored.Name) < 0)
+            var isPresent = new ValueReader(stored.Value).Kind != ValueKind.Undefined;
+            if (stored.Name != Placement.Attribute && isPresent && change.Value.Shape.IndexOf(stored.Name) < 0)
                 patch.Set(stored.Name, DeviceEdit.NoValue);
         }
 

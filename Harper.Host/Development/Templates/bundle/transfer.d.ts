@@ -18,6 +18,7 @@ export declare class Transfer {
     /** The last report, which small and untracked uploads get too. */
     complete(): void;
     receive(answer: Response): Promise<ArrayBuffer>;
+    abort(): void;
     end(): void;
 }
 /** Stands in for fetch, which does not report the progress of an upload. */
