@@ -204,7 +204,10 @@ internal sealed partial class HarperHost : IAsyncDisposable
         var tokens = new JwtTokens(keys, access.OperationTokenLife, access.RefreshTokenLife, TimeProvider.System);
         var sessions = new SessionStore(node.Running.Databases, access.EnableSessions, access.SessionLife, node.Running.Services.Clock);
         var passes = await SignInComposition.StartAsync(Config, node, users, loggers, _stopping.Token).ConfigureAwait(false);
-        var authentication = new Authentication(users, tokens, sessions, passes, access, loggers.CreateLogger<Authentication>());
+        var authentication = new Authentication(users, tokens, sessions, passes, access, loggers.CreateLogger<Authentication>())
+        {
+            Audit = AuditComposition.Create(Config, loggers),
+        };
         credentials.Use(authentication);
         LogPhase(log, "users read");
 

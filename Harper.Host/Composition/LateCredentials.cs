@@ -15,5 +15,8 @@ internal sealed class LateCredentials : IPeerCredentials
     public void Use(IPeerCredentials real) => _real = real;
 
     public ValueTask<Caller?> AuthenticateAsync(string authorization, CancellationToken cancellation) =>
-        _real?.AuthenticateAsync(authorization, cancellation) ?? throw new OperationError(503, "the node is starting, try again");
+        ((IPeerCredentials)this).AuthenticateAsync(authorization, remote: null, cancellation);
+
+    ValueTask<Caller?> IPeerCredentials.AuthenticateAsync(string authorization, System.Net.IPAddress? remote, CancellationToken cancellation) =>
+        _real?.AuthenticateAsync(authorization, remote, cancellation) ?? throw new OperationError(503, "the node is starting, try again");
 }

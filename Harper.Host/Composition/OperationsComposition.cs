@@ -121,6 +121,7 @@ internal sealed class OperationsComposition
         var permissions = new RolePermissions(databases, users) { TrustsPeers = config.Get<string>(ConfigCatalogue.OperationsFromPeers) == "all" };
         _dispatcherOf = catalog => new OperationDispatcher(catalog, permissions, node.Cluster.Forwarding, settings, loggers.CreateLogger<OperationDispatcher>())
         {
+            Audit = authentication.Audit,
             CatchUpAsync = data.CatchUpAsync,
             IsAlone = writes.IsAlone,
             Tables = new NamedTables(databases, settings.Memory),

@@ -160,8 +160,8 @@ internal sealed partial class OperationsEndpoint(
         if (seen?.Reads is { } reads) caller = caller with { Seen = reads };
         if (refusal is null && CurrentRead.IsAsked(context.Request.Headers)) await dispatcher.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
         var answer = await (named?.Id is { } id
-            ? named.RunAsync(context, Repeats, seen!, id.For(caller.User, body.Bytes.Span), fields, ToItsEnd(fields, caller))
-            : dispatcher.RunAsync(fields, caller, CallOrigin.Http, context.RequestAborted)).ConfigureAwait(false);
+            ? named.RunAsync(context, Repeats, seen!, id.For(caller.User, body.Bytes.Span), fields, ToItsEnd(fields, caller, context.Connection.RemoteIpAddress))
+            : dispatcher.RunAsync(fields, caller, CallOrigin.Http, context.Connection.RemoteIpAddress, context.RequestAborted)).ConfigureAwait(false);
         if (subscribes && answer.Events is { } events)
         {
             await SubscribeAsync(context, caller, events).ConfigureAwait(false);
@@ -174,8 +174,8 @@ internal sealed partial class OperationsEndpoint(
         if (isRepeated) Preparation.Offer(connection, context, body.Bytes, fields);
     }
 
-    private Func<WriteName, Task<OperationAnswer>> ToItsEnd(OperationFields fields, Caller caller) =>
-        name => dispatcher.RunAsync(fields, caller with { WriteName = name }, CallOrigin.Http, CancellationToken.None);
+    private Func<WriteName, Task<OperationAnswer>> ToItsEnd(OperationFields fields, Caller caller, IPAddress? remote) =>
+        name => dispatcher.RunAsync(fields, caller with { WriteName = name }, CallOrigin.Http, remote, CancellationToken.None);
 
     private async Task SubscribeAsync(HttpContext context, Caller caller, SearchEvents events)
     {

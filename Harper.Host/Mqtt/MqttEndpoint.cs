@@ -35,7 +35,7 @@ internal sealed class MqttEndpoint(
         async ValueTask<Caller> IdentifyAsync(string? header)
         {
             var certified = certificates is null ? null : await certificates.UserOfAsync(shown, isOnlyProof: header is null, default).ConfigureAwait(false);
-            return await authentication.IdentifyAsync(header, remote, default, certified: certified).ConfigureAwait(false);
+            return await authentication.IdentifyAsync(header, remote, default, certified: certified, api: "mqtt").ConfigureAwait(false);
         }
     }
 

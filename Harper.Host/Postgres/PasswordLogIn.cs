@@ -6,7 +6,7 @@ using Harper.Host.Security;
 namespace Harper.Host.Postgres;
 
 /// <summary>The log-in of a connection that has only a name and a password, where a token may stand as the password. Both are judged as over HTTP.</summary>
-internal sealed class PasswordLogIn(Authentication authentication, string user, string password)
+internal sealed class PasswordLogIn(Authentication authentication, string user, string password, IPAddress remote)
 {
     private readonly bool _isToken = Authentication.IsToken(password);
     private (Caller Caller, Func<bool> HasRights)? _known;
@@ -24,5 +24,5 @@ internal sealed class PasswordLogIn(Authentication authentication, string user, 
     }
 
     private ValueTask<Caller> IdentifyAsync() => authentication.AuthenticateAsync(
-        _isToken ? $"Bearer {password}" : $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"))}", IPAddress.None, default);
+        _isToken ? $"Bearer {password}" : $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"))}", remote, default, api: "postgres");
 }

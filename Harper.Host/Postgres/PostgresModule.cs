@@ -1,5 +1,6 @@
 using System.Net;
 using System.Runtime.CompilerServices;
+using Harper.Actors.Operations;
 using Harper.Actors.Postgres;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
@@ -20,6 +21,7 @@ internal sealed class PostgresModule(HarperConfig config) : INodeModule
 {
     private readonly PostgresPorts? _ports = config.Postgres is (null, null) ? null : PortsOf(config);
     private DuplicateKeyCheck? _duplicates;
+    private ClusterSessions? _sessions;
 
     /// <summary>Computes the defaults and checks of declared tables, also on a node that opens no port of this protocol.</summary>
     public static IExpressionDialect Dialect { get; } = new LateDialect();
@@ -34,13 +36,17 @@ internal sealed class PostgresModule(HarperConfig config) : INodeModule
         node.Sql.InformationSchema = static (source, host) => CatalogTable.Standard(source, host);
         _duplicates = new DuplicateKeyCheck(node.Data.Databases);
         node.Cluster.AddAlarms(_duplicates.Alarms);
+
+        // A node without these ports still lists the sessions of others, and may lead, and so have their locks.
+        _sessions = new ClusterSessions(node.Cluster.Others, node.Cluster.View, node.Data);
+        node.Operations.Add(new SqlSessionOperations(_sessions));
         _ports?.Register(node);
     }
 
     public void Serve(ModuleContext node)
     {
         _duplicates?.StartIfDue();
-        _ports?.Serve(node);
+        _ports?.Serve(node, _sessions!);
     }
 
     public Task MoveClientsAsync(bool isLeaving) => _ports?.MoveClientsAsync() ?? Task.CompletedTask;

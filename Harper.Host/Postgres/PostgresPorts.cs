@@ -1,3 +1,5 @@
+using System.Net;
+using Harper.Actors.Operations;
 using Harper.Actors.Operations.Status;
 using Harper.Actors.Postgres;
 using Harper.Core.Configuration;
@@ -22,14 +24,14 @@ internal sealed class PostgresPorts(HarperConfig config)
     {
         if (config.Postgres.Port is { } plain)
         {
-            yield return Listener(ConfigCatalogue.PostgresPort, plain, connection =>
-                ServeAsync(connection, PostgresModule.IsLoopback(connection.RemoteEndPoint), null));
+            yield return Listener(ConfigCatalogue.PostgresPort, plain, (connection, exceeded) =>
+                ServeAsync(connection, exceeded, PostgresModule.IsLoopback(connection.RemoteEndPoint), null));
         }
 
         if (config.Postgres.SecurePort is not { } secure) yield break;
         var handshakes = new TlsListener(new TlsListenerOptions(security.Certificates.Tls, "postgres"), loggers.CreateLogger<TlsListener>());
-        yield return Listener(ConfigCatalogue.PostgresSecurePort, secure, connection =>
-            ServeAsync(connection, isPrivate: false, () => handshakes.HandleAsync(connection, secured => ServeAsync(secured, isPrivate: true, null))));
+        yield return Listener(ConfigCatalogue.PostgresSecurePort, secure, (connection, exceeded) => ServeAsync(
+            connection, exceeded, isPrivate: false, () => handshakes.HandleAsync(connection, secured => ServeAsync(secured, exceeded, isPrivate: true, null))));
     }
 
     public void Register(ModuleContext node)
@@ -38,13 +40,17 @@ internal sealed class PostgresPorts(HarperConfig config)
         node.Monitoring.AddMetrics(reading => _server?.AddTo(reading));
     }
 
-    public void Serve(ModuleContext node)
+    public void Serve(ModuleContext node, ClusterSessions sessions)
     {
         var idle = TimeSpan.FromMilliseconds(Math.Clamp(config.Get<TimeSpan>(ConfigCatalogue.PostgresIdle).TotalMilliseconds, 1000, int.MaxValue));
-        _started.SetResult(_server = new PgServer(new PgParts(
-            node.Data, node.Sql, new PgLimits { Idle = idle },
-            (user, password) => new PasswordLogIn(node.Authentication, user, password).CallerAsync, () => node.Cluster.Life.WhyNoClients,
-            node.Running.AdoptAsync, node.Loggers.CreateLogger<PgServer>())));
+        var limits = new PgLimits { Idle = idle, Statement = config.Get<TimeSpan>(ConfigCatalogue.PostgresStatementTimeout) };
+
+        // On these ports only statement_timeout limits a read.
+        var data = node.Data.With(node.Data.Settings with { ReadDeadline = TimeSpan.MaxValue });
+        sessions.Local = _server = new PgServer(new PgParts(
+            data, node.Sql, limits, (user, password, remote) => new PasswordLogIn(node.Authentication, user, password, remote).CallerAsync,
+            () => node.Cluster.Life.WhyNoClients, node.Running.AdoptAsync, node.Loggers.CreateLogger<PgServer>(), sessions, node.Authentication.Audit));
+        _started.SetResult(_server);
     }
 
     public Task MoveClientsAsync() => _server?.MoveClientsAsync(isStopping: false) ?? Task.CompletedTask;
@@ -55,18 +61,28 @@ internal sealed class PostgresPorts(HarperConfig config)
         return new(_server?.MoveClientsAsync(isStopping: true) ?? Task.CompletedTask);
     }
 
-    private HttpListenerOptions Listener(ConfigKey key, ListenAddress address, ConnectionDelegate serve) =>
-        new(key.Path, address)
+    /// <param name="serve">Takes a connection, and the limit that it exceeds.</param>
+    private HttpListenerOptions Listener(ConfigKey key, ListenAddress address, Func<ConnectionContext, string?, Task> serve)
+    {
+        var limit = new ConnectionLimit(config.Get<long>(ConfigCatalogue.PostgresConnections));
+        return new(key.Path, address)
         {
-            Protocol = serve,
-            MaxConnections = config.Get<long>(ConfigCatalogue.PostgresConnections),
+            Protocol = connection => limit.RunAsync(RemoteOf(connection).Address, exceeded => serve(connection, exceeded)),
+            MaxConnections = limit.Sockets,
             OwnThreads = 0,
             UnreadBytes = 64 << 10,
         };
+    }
 
-    private async Task ServeAsync(ConnectionContext connection, bool isPrivate, Func<Task>? secure)
+    private static IPEndPoint RemoteOf(ConnectionContext connection) => connection.RemoteEndPoint as IPEndPoint ?? new(IPAddress.None, 0);
+
+    private async Task ServeAsync(ConnectionContext connection, string? exceeded, bool isPrivate, Func<Task>? secure)
     {
-        if (await _started.Task.ConfigureAwait(false) is { } server)
-            await server.ServeAsync(new PgSocket(connection.Transport, isPrivate, secure, connection.ConnectionClosed)).ConfigureAwait(false);
+        var socket = new PgSocket(connection.Transport, isPrivate, secure, connection.ConnectionClosed)
+        {
+            Remote = RemoteOf(connection),
+            ExceededLimit = exceeded,
+        };
+        if (await _started.Task.ConfigureAwait(false) is { } server) await server.ServeAsync(socket).ConfigureAwait(false);
     }
 }

@@ -30,23 +30,28 @@ internal sealed class Authentication(
 
     public Passes Passes => passes;
 
+    public AuditLog Audit { get; init; } = AuditLog.Off;
+
     /// <summary>Identifies an HTTP caller.</summary>
     /// <param name="remote">Null for the domain socket, whose callers are super_user.</param>
     /// <param name="session">The content of the session's cookie.</param>
     /// <param name="certified">The user that the client's certificate names; null if there is no certificate or it names no user.</param>
     /// <exception cref="OperationError">401: the caller shows no credentials, or wrong ones.</exception>
-    public async ValueTask<Caller> AuthenticateAsync(string? authorization, IPAddress? remote, CancellationToken cancellation, string? session = null, string? certified = null)
+    public async ValueTask<Caller> AuthenticateAsync(
+        string? authorization, IPAddress? remote, CancellationToken cancellation, string? session = null, string? certified = null, string api = "http")
     {
-        var caller = await IdentifyAsync(authorization, remote, cancellation, session, certified).ConfigureAwait(false);
+        var caller = await IdentifyAsync(authorization, remote, cancellation, session, certified, api).ConfigureAwait(false);
         return caller.IsNobody ? throw new OperationError(401, "Must login") : caller;
     }
 
     /// <summary>Identifies an HTTP caller; gives <see cref="Caller.Nobody"/> if the caller shows no credentials.</summary>
-    public ValueTask<Caller> IdentifyAsync(string? authorization, IPAddress? remote, CancellationToken cancellation, string? session = null, string? certified = null)
+    public ValueTask<Caller> IdentifyAsync(
+        string? authorization, IPAddress? remote, CancellationToken cancellation, string? session = null, string? certified = null, string api = "http")
     {
-        if (!string.IsNullOrEmpty(authorization)) return FindRecent(authorization) is { } known ? new ValueTask<Caller>(known.Caller) : FromHeaderAsync(authorization, cancellation);
+        if (!string.IsNullOrEmpty(authorization))
+            return FindRecent(authorization) is { } known ? new(known.Caller) : FromHeaderAsync(authorization, AuditSource.Of(api, remote), cancellation);
         if (session is not null && FromSession(session) is { } caller) return new ValueTask<Caller>(caller);
-        if (certified is not null) return new ValueTask<Caller>(FromCertificate(certified));
+        if (certified is not null) return new ValueTask<Caller>(FromCertificate(certified, AuditSource.Of(api, remote)));
         if (remote is null || config.AuthorizeLocal && IsLoopback(remote)) return new ValueTask<Caller>(Local);
         return new ValueTask<Caller>(Caller.Nobody);
     }
@@ -61,12 +66,17 @@ internal sealed class Authentication(
     public RecentLogIn? FindRecent(string header) => _recent.Find(header);
 
     /// <summary>Identifies a peer on a socket between nodes, never by its address (D28).</summary>
-    async ValueTask<Caller?> IPeerCredentials.AuthenticateAsync(string authorization, CancellationToken cancellation)
+    ValueTask<Caller?> IPeerCredentials.AuthenticateAsync(string authorization, CancellationToken cancellation) =>
+        ((IPeerCredentials)this).AuthenticateAsync(authorization, remote: null, cancellation);
+
+    async ValueTask<Caller?> IPeerCredentials.AuthenticateAsync(string authorization, IPAddress? remote, CancellationToken cancellation)
     {
+        var source = AuditSource.Of("replication", remote);
         try
         {
             // Such a socket would outlast a pass.
-            return await FromHeaderAsync(authorization, cancellation).ConfigureAwait(false) is { Pass: null } user ? user : null;
+            return await FromHeaderAsync(authorization, source, cancellation).ConfigureAwait(false) is { Pass: null } user
+                ? user with { PeerAddress = remote } : null;
         }
         catch (OperationError refused) when (refused.Status is 401 or 403)
         {
@@ -89,21 +99,22 @@ internal sealed class Authentication(
     public static bool IsToken(string password) => (TokenOf(password) == password && password.AsSpan().Count('.') == 2) || ApiKey.UserOf(password) is not null
         || SessionTicket.OfToken(password) is not null;
 
-    private async ValueTask<Caller> FromHeaderAsync(string header, CancellationToken cancellation)
+    private async ValueTask<Caller> FromHeaderAsync(string header, AuditSource source, CancellationToken cancellation)
     {
         if (header.Length > MaxHeaderChars) throw new OperationError(401, "Login failed");
         if (TokenOf(header) is { } token)
-            return await FromPassAsync(header, token, cancellation).ConfigureAwait(false) ?? await FromTokenAsync(header, token).ConfigureAwait(false);
+            return await FromPassAsync(header, token, source, cancellation).ConfigureAwait(false)
+                ?? await FromTokenAsync(header, token, source).ConfigureAwait(false);
         if (header.Trim().Equals("Bearer", StringComparison.OrdinalIgnoreCase)) throw new OperationError(401, "invalid token");
         if (!header.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)) throw new OperationError(401, "Must login");
         var (username, password) = ReadBasic(header.AsSpan("Basic ".Length).Trim());
-        if (ApiKey.UserOf(password) is not null) return (await FromPassAsync(header, password, cancellation).ConfigureAwait(false))!;
+        if (ApiKey.UserOf(password) is not null) return (await FromPassAsync(header, password, source, cancellation).ConfigureAwait(false))!;
 
         var version = users.Version;
         var account = users.Find(username);
         // The password is checked first, because only the owner of an account may learn that it is inactive.
-        if (!await users.VerifyAsync(account, password, cancellation).ConfigureAwait(false)) throw Refused(username, "Login failed");
-        if (!account!.Active) throw Refused(username, "Cannot complete request: User is inactive");
+        if (!await users.VerifyAsync(account, password, cancellation).ConfigureAwait(false)) throw Refused(username, source, "Login failed");
+        if (!account!.Active) throw Refused(username, source, "Cannot complete request: User is inactive");
         var caller = CallerOf(account);
         if (config.LogSuccessful) log.Log(LogLevel.Information, LogSeverity.Notify, "User {Username} logged in", username);
         else _recent.Add(header, caller, () => users.IsAt(version));
@@ -111,7 +122,7 @@ internal sealed class Authentication(
     }
 
     /// <summary>Null: the token is not a provider's, a person's or a key.</summary>
-    private async ValueTask<Caller?> FromPassAsync(string header, string token, CancellationToken cancellation)
+    private async ValueTask<Caller?> FromPassAsync(string header, string token, AuditSource source, CancellationToken cancellation)
     {
         try
         {
@@ -126,19 +137,30 @@ internal sealed class Authentication(
         }
         catch (TokenRefusal refusal)
         {
-            if (passes.Refused.Note(passes.NameIn(token), refusal.Message) is { Name: { } name } noted) Refused(name, noted.Reason);
+            if (passes.Refused.Note(passes.NameIn(token), refusal.Message) is { Name: { } name } noted) LogRefusal(name, noted.Reason);
+            Audit.WriteFailedLogin(passes.NameIn(token), source);
             throw refusal.Answer;
         }
     }
 
     /// <summary>A token is valid while its user exists, is active, and has the password for which the token was issued.</summary>
-    private async ValueTask<Caller> FromTokenAsync(string header, string token)
+    private async ValueTask<Caller> FromTokenAsync(string header, string token, AuditSource source)
     {
         var version = users.Version;
-        var claims = await tokens.ReadAsync(token).ConfigureAwait(false);
+        TokenClaims claims;
+        try
+        {
+            claims = await tokens.ReadAsync(token).ConfigureAwait(false);
+        }
+        catch (OperationError refusal) when (refusal.Status is 401 or 403)
+        {
+            Audit.WriteFailedLogin(null, source);
+            throw;
+        }
+
         if (claims.Use != TokenUse.Operation || claims.Role is not null) throw new OperationError(401, "invalid token");
-        if (users.Find(claims.Username) is not { } account || account.Credential != claims.Credential) throw Refused(claims.Username, "invalid token");
-        var caller = account.Active ? CallerOf(account) : throw Refused(claims.Username, "Cannot complete request: User is inactive");
+        if (users.Find(claims.Username) is not { } account || account.Credential != claims.Credential) throw Refused(claims.Username, source, "invalid token");
+        var caller = account.Active ? CallerOf(account) : throw Refused(claims.Username, source, "Cannot complete request: User is inactive");
         _recent.Add(header, caller, () => users.IsAt(version) && tokens.IsStillValid(token));
         return caller;
     }
@@ -149,11 +171,11 @@ internal sealed class Authentication(
             ? CallerOf(account) with { Session = session }
             : null;
 
-    private Caller FromCertificate(string username)
+    private Caller FromCertificate(string username, AuditSource source)
     {
         if (users.Find(username) is not { IsKey: false } account)
-            throw Refused(username, $"The client certificate stands for '{username}', who is no user of this node");
-        if (!account.Active) throw Refused(username, "Cannot complete request: User is inactive");
+            throw Refused(username, source, $"The client certificate stands for '{username}', who is no user of this node");
+        if (!account.Active) throw Refused(username, source, "Cannot complete request: User is inactive");
         return CallerOf(account);
     }
 
@@ -163,11 +185,18 @@ internal sealed class Authentication(
         return new Caller(account.Username, role.SuperUser) { Role = role };
     }
 
+    /// <summary>Records a failed login. Some clients send a token as the user name, which must not reach the audit line.</summary>
+    public OperationError Refused(string username, AuditSource source, string reason)
+    {
+        LogRefusal(username, reason);
+        Audit.WriteFailedLogin(IsToken(username) ? null : username, source);
+        return new OperationError(401, reason);
+    }
+
     /// <summary>Logs a refusal, if the operator has asked for that.</summary>
-    public OperationError Refused(string username, string reason)
+    private void LogRefusal(string username, string reason)
     {
         if (config.LogFailed) log.Log(LogLevel.Warning, LogSeverity.Notify, "User {Username} was refused: {Reason}", username[..Math.Min(username.Length, MaxLoggedChars)], reason);
-        return new OperationError(401, reason);
     }
 
     private static (string Username, string Password) ReadBasic(ReadOnlySpan<char> encoded)

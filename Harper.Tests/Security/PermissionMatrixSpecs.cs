@@ -52,6 +52,8 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
         ["list_running_queries"] = "{}",
         ["list_slow_queries"] = "{}",
         ["cancel_query"] = """{"id":"none"}""",
+        ["list_sessions"] = "{}",
+        ["end_session"] = """{"pid":1}""",
         ["user_info"] = "{}",
         ["cluster_members"] = "{}",
     };
@@ -63,7 +65,7 @@ public sealed class PermissionMatrixSpecs : IAsyncLifetime
     private static readonly string[] ForDeployments = ["deploy_component", "drop_component", "component_status", "restart", "restart_service", "restart_status"];
 
     /// <summary>Nodes may ask for these, and the node that is asked decides what they get.</summary>
-    private static readonly string[] ForMembers = ["kept_conflicts", "offer_accounts", "exchange_bucket"];
+    private static readonly string[] ForMembers = ["kept_conflicts", "offer_accounts", "exchange_bucket", "peer_sessions"];
 
     private static readonly string[] Open = ["create_authentication_tokens", "refresh_operation_token", "login", "logout"];
 

@@ -12,7 +12,7 @@ internal static class RoleKinds
     private static readonly string[] Tables = ["create_table", "drop_table", "drop_attribute", "create_index", "drop_index"];
     private static readonly string[] Databases = ["create_database", "drop_database"];
 
-    private static readonly string[] OwnQueries = ["list_running_queries", "list_slow_queries", "cancel_query"];
+    private static readonly string[] OwnQueries = ["list_running_queries", "list_slow_queries", "cancel_query", "list_sessions", "end_session"];
 
     /// <summary>What every user may, whatever the role.</summary>
     public static readonly string[] Everybody =

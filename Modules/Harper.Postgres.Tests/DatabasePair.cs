@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Harper.Tests.Support;
 using Xunit;
 
@@ -6,7 +7,7 @@ namespace Harper.Tests.Postgres;
 /// <summary>A new database of one name in a node and in a real PostgreSQL.</summary>
 /// <param name="Ours">The address of the node.</param>
 /// <param name="Real">That of PostgreSQL.</param>
-internal sealed record DatabasePair(string Name, string Ours, string Real)
+internal sealed partial record DatabasePair(string Name, string Ours, string Real)
 {
     public static readonly string Tools = Path.Combine(Repository.Root, "Modules", "Harper.Postgres.Tests", "Tools");
 
@@ -22,6 +23,8 @@ internal sealed record DatabasePair(string Name, string Ours, string Real)
 
     public static void AssertSame(string expected, string actual)
     {
+        // Only a node has indexes that its planner cannot use. AcceptedClauseSpecs checks these notices.
+        actual = IndexNotice().Replace(actual, "");
         Assert.True(expected == actual, $"Only PostgreSQL:\n{Only(expected, actual)}\nOnly the node:\n{Only(actual, expected)}");
 
         static string Only(string one, string other) => string.Join('\n', one.Split('\n').Except(other.Split('\n')));
@@ -33,4 +36,7 @@ internal sealed record DatabasePair(string Name, string Ours, string Real)
     /// <summary>Runs a file with psql, which stops at the first error.</summary>
     public Task<string> LoadAsync(string host, string file, params string[] options) =>
         RunAsync(host, ["psql", "-X", "-v", "ON_ERROR_STOP=1", "-f", file, .. options]);
+
+    [GeneratedRegex("""(?m)^(psql:\S+ )?NOTICE:  index "\w+" (serves only|.* makes no query faster).*\n""")]
+    private static partial Regex IndexNotice();
 }

@@ -22,6 +22,12 @@ internal sealed class PgProbe(Socket socket) : IDisposable
     /// <summary>The fields of the last error, by their letters.</summary>
     public Dictionary<char, string> Fields { get; private set; } = [];
 
+    /// <summary>The notices and warnings of the last answer.</summary>
+    public List<string> Notices { get; } = [];
+
+    /// <summary>What a cancel request for this session must send.</summary>
+    public (int Pid, int Secret) Key { get; private set; }
+
     public static async Task<PgProbe> ConnectAsync(string host, int port = 5432)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -41,6 +47,13 @@ internal sealed class PgProbe(Socket socket) : IDisposable
         var probe = await ConnectAsync(host);
         Assert.Equal("ready I", await probe.SendAsync(Greeting("admin", database), Message('p', SecuredNode.Password)));
         return probe;
+    }
+
+    /// <summary>Sends a cancel request, and returns when the node has handled it.</summary>
+    public static async Task<string> CancelAsync(string host, (int Pid, int Secret) key)
+    {
+        using var probe = await ConnectAsync(host);
+        return await probe.SendAsync(Message(' ', PgMessage.Cancel, key.Pid, key.Secret)[1..]);
     }
 
     public static byte[] Greeting(string user, string database = "data") => Message(' ', 3 << 16, "user", user, "database", database, "")[1..];
@@ -72,6 +85,7 @@ internal sealed class PgProbe(Socket socket) : IDisposable
     public async Task<string> SendAsync(params byte[][] messages)
     {
         var (lines, whole, head) = (new List<string>(), 0, new byte[5]);
+        Notices.Clear();
         try
         {
             await _stream.WriteAsync(messages.SelectMany(message => message).ToArray());
@@ -83,6 +97,8 @@ internal sealed class PgProbe(Socket socket) : IDisposable
                 if (head[0] == 'E') lines.RemoveRange(whole, lines.Count - whole);
                 if (head[0] == 'E') Fields = Encoding.UTF8.GetString(body).TrimEnd('\0').Split('\0').ToDictionary(field => field[0], field => field[1..]);
                 if (LineOf(new PgMessage((char)head[0], body)) is { } line) lines.Add(line);
+                if (head[0] == 'N') Notices.Add(Encoding.UTF8.GetString(body).Replace('\0', ' '));
+                if (head[0] == 'K') Key = (BinaryPrimitives.ReadInt32BigEndian(body), BinaryPrimitives.ReadInt32BigEndian(body.AsSpan(4)));
                 if (head[0] == 'C') whole = lines.Count;
             }
         }

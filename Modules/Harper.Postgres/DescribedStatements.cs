@@ -47,7 +47,10 @@ internal sealed class DescribedStatements(DatabaseCatalog[] catalogs)
     {
         /// <summary>Null: the transaction has definitions of its own.</summary>
         public static Premises? Of(PgType[] given, PgSession session) => session.Transaction is { Pending.Schema: null, Settings: var settings }
-            ? new Premises(given, session.Caller.Sight, settings.Database, settings.Path) : null;
+            ? new Premises(given, session.Caller.Sight, settings.Database, PathOf(settings)) : null;
+
+        private static string[] PathOf(PgSettings settings) =>
+            settings.Path.Contains(PgCatalog.UserSchema) ? [.. settings.Path, settings.User] : settings.Path;
 
         public bool AreSameAs(Premises other) => ReferenceEquals(Sight, other.Sight) && Database == other.Database && Path.SequenceEqual(other.Path)
             && Given.Select(type => type.Oid).SequenceEqual(other.Given.Select(type => type.Oid));

@@ -5,7 +5,7 @@ namespace Harper.Actors.Postgres;
 
 /// <summary>Runs the code of a DO within the transaction of its session.</summary>
 /// <param name="run">Runs one statement of SQL, and gives the number of its rows.</param>
-internal sealed class PgBlockRun(PgTransaction transaction, Func<PgStatement, ValueTask<long>> run)
+internal sealed class PgBlockRun(PgTransaction transaction, DdlAudit audit, Func<PgStatement, ValueTask<long>> run)
 {
     /// <summary>No client can give a savepoint this name.</summary>
     private const string Savepoint = "";
@@ -26,7 +26,7 @@ internal sealed class PgBlockRun(PgTransaction transaction, Func<PgStatement, Va
         }
         catch (OperationError error) when (block.Handlers.Find(one => one.Takes(PgError.StateOf(error))) is { } taking)
         {
-            transaction.Release(Savepoint, isUndone: true);
+            audit.RollBack(transaction.Release(Savepoint, isUndone: true));
             handler = taking;
         }
         finally

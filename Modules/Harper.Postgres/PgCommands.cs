@@ -4,7 +4,8 @@ using Harper.Core.Sql.Postgres;
 namespace Harper.Actors.Postgres;
 
 /// <summary>Runs the statements about a session and its transaction.</summary>
-internal sealed class PgCommands(PgSession session, PgReplies replies)
+/// <param name="isLast">No statement follows in the same query.</param>
+internal sealed class PgCommands(PgSession session, PgReplies replies, bool isLast)
 {
     private readonly PgTransaction _transaction = session.Transaction;
 
@@ -31,8 +32,33 @@ internal sealed class PgCommands(PgSession session, PgReplies replies)
             (_transaction.IsInBlock, _) = (true, _transaction.Began);
         }
 
-        foreach (var (name, value) in set.Values) _transaction.Set(name, value, set.IsLocal);
+        if (set.IsLocal && isLast && !_transaction.IsInBlock)
+            replies.Warning("25P01", "SET LOCAL and SET TRANSACTION can only be used in transaction blocks");
+        foreach (var (name, value) in set.Values)
+        {
+            var before = _transaction.Settings;
+            _transaction.Set(name, value, set.IsLocal);
+            if (name.StartsWith("default_transaction_", StringComparison.Ordinal)) KeepModes(before);
+            if (name == "idle_in_transaction_session_timeout" && _transaction.Settings.Timeout(name) > session.Parts.Limits.Holding)
+                replies.Warning("01000", $"an idle transaction with writes, locks or cursors still ends after {session.Parts.Limits.Holding.TotalSeconds} s");
+        }
+
         return set.Tag;
+    }
+
+    /// <summary>An open transaction keeps its isolation level and access mode when their defaults change.</summary>
+    private void KeepModes(PgSettings before)
+    {
+        if (!_transaction.IsInBlock) return;
+        foreach (var mode in (string[])[PgSettings.Isolation, "transaction_read_only"])
+            _transaction.Set(settings => settings.With(mode, before[mode]), isLocal: true);
+    }
+
+    private void ResetAll()
+    {
+        var before = _transaction.Settings;
+        _transaction.Set(_ => _transaction.First, isLocal: false);
+        KeepModes(before);
     }
 
     private async ValueTask<string> EndAsync(bool commits)
@@ -41,6 +67,7 @@ internal sealed class PgCommands(PgSession session, PgReplies replies)
         await session.ClosePortalsAsync(portal => commits ? !portal.IsWithHold : !portal.IsHeld).ConfigureAwait(false);
         if (commits) await session.CommitAsync().ConfigureAwait(false);
         else _transaction.RollBack();
+        session.Audit.RollBack();
         return commits ? "COMMIT" : "ROLLBACK";
     }
 
@@ -66,7 +93,7 @@ internal sealed class PgCommands(PgSession session, PgReplies replies)
                 throw PgError.Of("25001", "DISCARD ALL cannot run inside a transaction block");
         }
 
-        if (tag is "DISCARD ALL" or "RESET") _transaction.Set(_ => _transaction.First, isLocal: false);
+        if (tag is "DISCARD ALL" or "RESET") ResetAll();
         if (tag is "DISCARD ALL") _transaction.Locks.ReleaseAllOfSession();
         if (tag is "DISCARD ALL" or "DISCARD SEQUENCES") _transaction.Sequences.Discard();
         if (tag is "DISCARD ALL" or "DEALLOCATE ALL") session.ForgetAll();
@@ -77,6 +104,7 @@ internal sealed class PgCommands(PgSession session, PgReplies replies)
     private ValueTask RollBackToAsync(string savepoint)
     {
         var number = _transaction.Release(savepoint, isUndone: true);
+        session.Audit.RollBack(number);
         return session.ClosePortalsAsync(portal => portal.Savepoint >= number);
     }
 }

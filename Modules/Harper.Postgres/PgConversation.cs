@@ -31,6 +31,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
         try
         {
             channel.Ending = _ending.Token;
+            _replies.MinimumLevel = () => _transaction.Settings["client_min_messages"];
             _replies.Welcome(_transaction.Settings.ProcessId, Secret);
             await ReadyAsync().ConfigureAwait(false);
             while ((_ahead ?? await NextAsync().ConfigureAwait(false)) is { Kind: not 'X' } message)
@@ -38,6 +39,15 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
                 (_ahead, _isReady, _skipsToSync) = (null, false, _skipsToSync && message.Kind != 'S');
                 if (!_skipsToSync) await AnswerAsync(message).ConfigureAwait(false);
             }
+        }
+        catch (PgFarewell) when (session.IsTerminated)
+        {
+            throw PgSession.Terminated();
+        }
+        catch (PgFarewell idle) when (_isReady && _transaction.IsInBlock && PgError.StateOf(idle.Reason) == "57P05"
+            && _transaction.Settings.Timeout("idle_in_transaction_session_timeout") is not null)
+        {
+            throw new PgFarewell("25P03", "terminating connection due to idle-in-transaction timeout");
         }
         finally
         {
@@ -52,6 +62,13 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
     {
         _ = (isAtOnce ? _ending : _leaving).CancelAsync();
         if (isAtOnce) session.Cancel();
+    }
+
+    /// <summary>Rolls back and closes the connection. Safe for any thread.</summary>
+    public void Terminate()
+    {
+        session.MarkTerminated();
+        End(isAtOnce: true);
     }
 
     private async ValueTask<PgMessage> NextAsync()
@@ -75,6 +92,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
             if (failure is OperationCanceledException && _ending.IsCancellationRequested) throw SentAway();
             _replies.Error(server.ErrorOf(failure), _text, isFatal: false);
             _transaction.Fail();
+            if (!_transaction.IsInBlock) session.Audit.RollBack();
             if (!_transaction.IsInBlock) await session.ClosePortalsOfTransactionAsync().ConfigureAwait(false);
             _skipsToSync = !isWhole;
         }
@@ -111,6 +129,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
         session.Release();
         if (!_transaction.IsInBlock) await _transaction.DiscardStagesAsync().ConfigureAwait(false);
         await _transaction.Locks.TellReleasesAsync().ConfigureAwait(false);
+        session.Activity.BecomeIdle(_transaction);
         _replies.Ready(_transaction.HasFailed ? 'E' : _transaction.IsInBlock ? 'T' : 'I');
         await channel.FlushAsync().ConfigureAwait(false);
     }
@@ -181,6 +200,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
     {
         _text = portal.Prepared.Statement.Text;
         server.CountStatement();
+        session.Activity.Begin(_text, _transaction);
         var tag = await _execution.RunAsync(portal, most, isLast).ConfigureAwait(false);
         if (isLast && !_transaction.IsInBlock) await session.CommitAsync().ConfigureAwait(false);
         if (tag is [_, ..]) _replies.Complete(tag);

@@ -42,6 +42,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             var lowering = await PgLowering.OfAsync(_statement, _transaction.ContextOf(host), [.. portal.Prepared.Types], null).ConfigureAwait(false);
             var draft = new SchemaDraft(host.Session.CatalogOf(database), lowering);
             Definitions.Apply(draft, _statement);
+            if (_statement is Drop { IsForced: true }) await session.Control.TerminateAllAsync(database.Name.Value).ConfigureAwait(false);
             var rows = new RowConsequences(draft, _transaction.Pending);
             if (rows.Names.Any()) _transaction.Pending.AdmitDefinition(database.Name);
             if (await LockAsync(database.Name, rows).ConfigureAwait(false)) continue;
@@ -62,7 +63,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
     private void Tell(string state, string words)
     {
         if (state is ['0', '1', ..]) replies.Warning(state, words);
-        else if (_transaction.Settings["client_min_messages"].ToUpperInvariant() is not ("WARNING" or "ERROR")) replies.Remark(state, words);
+        else replies.Remark(state, words);
     }
 
     /// <summary>Returns when this node has all that was decided for it. Null: it does not exist, and the statement has IF EXISTS.</summary>

@@ -1,4 +1,5 @@
 using Harper.Actors.Operations.Sql;
+using Harper.Core.Commit;
 using Harper.Core.Postgres;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Planning;
@@ -54,13 +55,17 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
                     .ConfigureAwait(false);
             case LockTables tables:
                 return await session.WatchAsync(portal, () => PgTableLocking.RunAsync(session, tables, isLast, portal.Cancelling.Token)).ConfigureAwait(false);
-            case PgDefinition:
-                return await session.WatchAsync(portal, new PgDefining(session, _replies, portal).RunAsync).ConfigureAwait(false);
+            case PgDefinition.Maintain { Tag: "CHECKPOINT" }:
+                return await CheckpointAsync().ConfigureAwait(false);
+            case PgDefinition definition:
+                if (definition.Warning is { } warning) _replies.Warning("01000", warning);
+                var defining = session.WatchAsync(portal, new PgDefining(session, _replies, portal).RunAsync).AsTask();
+                return await session.Audit.RecordAsync(definition, defining).ConfigureAwait(false);
             case PgBlock block:
-                await new PgBlockRun(_transaction, RunUnseenAsync).RunAsync(block).ConfigureAwait(false);
+                await new PgBlockRun(_transaction, session.Audit, RunUnseenAsync).RunAsync(block).ConfigureAwait(false);
                 return "DO";
             case Set or Command or Empty:
-                return await new PgCommands(session, _replies).RunAsync(portal.Prepared.Statement).ConfigureAwait(false);
+                return await new PgCommands(session, _replies, isLast).RunAsync(portal.Prepared.Statement).ConfigureAwait(false);
             default:
                 var sent = await session.WatchAsync(portal, () => SendAsync(portal, portal, most, isLast)).ConfigureAwait(false);
                 return sent == most ? null : portal.Tag ?? $"SELECT {sent}";
@@ -81,6 +86,18 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
         var plan = lowering.Plan(write?.NewRows ?? write?.Change!.Query ?? lowering.Query(QueryOf(statement)!).Query);
         var target = write is null ? null : new SqlTarget(write.Table.Database, write.Table.Definition.Name, write.Mode, []);
         return PlanSteps.Of(plan, target).ToAsyncEnumerable();
+    }
+
+    /// <summary>With asynchronous durability, commits may not have reached the disk yet.</summary>
+    private async Task<string> CheckpointAsync()
+    {
+        foreach (var database in session.Parts.Data.Databases.All.Where(database => session.Caller.Sight.Sees(database.Name)))
+        {
+            if (await database.CommitAsync(new CommitRequest.Sync()).ConfigureAwait(false) is CommitResult.Rejected refusal)
+                throw PgError.Of("58030", $"could not sync database \"{database.Name}\": {refusal.Message}");
+        }
+
+        return "CHECKPOINT";
     }
 
     /// <returns>The number of its rows, which are passed over.</returns>

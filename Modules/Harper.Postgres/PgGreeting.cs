@@ -22,7 +22,7 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
             var version = first.Int32();
             if (version == PgMessage.Cancel)
             {
-                server.Cancel(first.Int32(), first.Int32());
+                await _parts.Sessions.CancelAsync(first.Int32(), first.Int32()).ConfigureAwait(false);
                 return null;
             }
 
@@ -49,13 +49,15 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
     private async Task<PgSession> LogInAsync(Dictionary<string, string> given, int process)
     {
         if (server.WhyNoClients is { } why) throw PgError.Of("57P03", why);
+        if (socket.ExceededLimit is { } limit) throw PgError.Of("53300", $"sorry, too many clients already: {limit}");
         if (!socket.IsPrivate)
-            throw PgError.Of("28000", "a password crosses only inside TLS or on loopback: connect to postgres.securePort with sslmode=require");
+            throw PgError.Of("28000", "a password crosses only inside TLS or on loopback: connect to postgres.securePort with sslmode=verify-full");
         if (!given.Remove("user", out var user)) throw PgError.Of("28000", "no user name specified in startup packet");
         channel.Replies.AskPassword();
         await channel.FlushAsync().ConfigureAwait(false);
         var answer = await channel.ReadAsync(_parts.Limits.LogIn).ConfigureAwait(false);
-        var logIn = _parts.LogInOf(user, answer.Kind == 'p' ? answer.Text() : throw PgError.Protocol("expected password response"));
+        var password = answer.Kind == 'p' ? answer.Text() : throw PgError.Protocol("expected password response");
+        var logIn = _parts.LogInOf(user, password, socket.Remote.Address);
         var caller = await logIn().ConfigureAwait(false);
         SqlOperation.CheckListed(caller, "sql");
         given.Remove("database", out var database);
@@ -66,10 +68,20 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
             await asking.Locks.TryCatchUpAsync(new DatabaseName(database), socket.Closed).ConfigureAwait(false);
         }
 
-        var settings = new PgSettings(caller.User ?? user, DatabaseOf(database ?? "", caller)) { ProcessId = process, FindZone = NamedZones.Find };
-        settings = settings with { MayBeReplica = caller.SuperUser };
+        var settings = new PgSettings(caller.User ?? user, DatabaseOf(database ?? "", caller))
+        {
+            ProcessId = process,
+            FindZone = NamedZones.Find,
+            UuidTime = UuidClock.Next,
+            MayBeReplica = caller.SuperUser,
+        };
+        if (_parts.Limits.Statement > TimeSpan.Zero) settings = settings.With("statement_timeout", $"{(long)_parts.Limits.Statement.TotalMilliseconds}ms");
         channel.MaxBytes = PgLimits.MessageBytes;
-        return new PgSession(_parts, logIn, caller, given.Aggregate(settings, (all, one) => all.With(one.Key, one.Value)), socket.Closed);
+        return new PgSession(_parts, logIn, caller, given.Aggregate(settings, (all, one) => all.With(one.Key, one.Value)), socket.Closed)
+        {
+            Remote = socket.Remote,
+            Warn = message => channel.Replies.Warning("01000", message),
+        };
     }
 
     private bool Exists(string name, Caller caller) =>

@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Net;
 using Akka.Actor;
 using Harper.Actors.Data;
 using Harper.Actors.Operations;
@@ -14,14 +15,20 @@ namespace Harper.Actors.Postgres;
 internal delegate ValueTask<Caller> PgLogIn();
 
 /// <summary>What the host gives to the port of PostgreSQL's protocol.</summary>
-/// <param name="LogInOf">Takes a user's name and a password or a token.</param>
+/// <param name="LogInOf">Takes a user's name, a password or a token, and the client's address.</param>
 /// <param name="WhyNoClients">Null: the node serves.</param>
 /// <param name="Adopt">Starts a child of the node's root.</param>
 internal sealed record PgParts(
-    DataAccess Data, SqlSettings Sql, PgLimits Limits, Func<string, string, PgLogIn> LogInOf, Func<string?> WhyNoClients,
-    Func<Props, string, Task<IActorRef>> Adopt, ILogger Log);
+    DataAccess Data, SqlSettings Sql, PgLimits Limits, Func<string, string, IPAddress, PgLogIn> LogInOf, Func<string?> WhyNoClients,
+    Func<Props, string, Task<IActorRef>> Adopt, ILogger Log, ClusterSessions Sessions, AuditLog Audit);
 
 /// <summary>What the host knows of one connection.</summary>
 /// <param name="IsPrivate">A password may cross it.</param>
 /// <param name="SecureAsync">Begins TLS, and serves the connection anew within it; null: that is not offered.</param>
-internal sealed record PgSocket(IDuplexPipe Pipe, bool IsPrivate, Func<Task>? SecureAsync, CancellationToken Closed);
+internal sealed record PgSocket(IDuplexPipe Pipe, bool IsPrivate, Func<Task>? SecureAsync, CancellationToken Closed)
+{
+    public required IPEndPoint Remote { get; init; }
+
+    /// <summary>The connection limit that it exceeds, so that it may only cancel a statement; null: none.</summary>
+    public string? ExceededLimit { get; init; }
+}

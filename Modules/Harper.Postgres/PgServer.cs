@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Akka.Actor;
 using Harper.Actors.Node;
+using Harper.Actors.Operations;
 using Harper.Core.Keys;
 using Harper.Core.Memory;
 using Harper.Core.Metrics;
@@ -12,7 +13,7 @@ using Microsoft.Extensions.Logging;
 namespace Harper.Actors.Postgres;
 
 /// <summary>What the clients of PostgreSQL's protocol on one node share (ADR 24). Safe for any thread.</summary>
-internal sealed partial class PgServer
+internal sealed partial class PgServer : ILocalSessions
 {
     /// <summary>How long transactions may go on when the node sends its clients away.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(3);
@@ -22,7 +23,7 @@ internal sealed partial class PgServer
     private readonly Lazy<Task<IActorRef>> _actor;
     private volatile bool _isStopping;
     private volatile DescribedStatements _described = new([]);
-    private long _begun, _statements;
+    private long _statements;
 
     public PgServer(PgParts parts) => (Parts, _actor) = (parts, new(() => parts.Adopt(PostgresActor.Props(this), NodePaths.Postgres)));
 
@@ -41,7 +42,9 @@ internal sealed partial class PgServer
         using var channel = new PgChannel(socket.Pipe, Parts.Limits, Parts.Data.Memory);
         try
         {
-            var process = (int)(Interlocked.Increment(ref _begun) % int.MaxValue);
+            int process;
+            do process = Parts.Sessions.NextProcessId();
+            while (_clients.ContainsKey(process));
             if (await new PgGreeting(this, socket, channel).RunAsync(process).ConfigureAwait(false) is { } session)
                 await ServeAsync(channel, session).ConfigureAwait(false);
         }
@@ -51,9 +54,14 @@ internal sealed partial class PgServer
         }
     }
 
-    public void Cancel(int process, int secret)
+    public IEnumerable<SqlSession> List() => _clients.Values.Select(client => client.Session.Activity.Describe(client.Session));
+
+    public bool Signal(SessionSignal signal)
     {
-        if (_clients.TryGetValue(process, out var client) && client.Secret == secret) client.Session.Cancel();
+        if (!_clients.TryGetValue(signal.Pid, out var client) || (signal.Secret is { } secret && secret != client.Secret)) return false;
+        if (signal.Terminates) client.Terminate();
+        else client.Session.Cancel();
+        return true;
     }
 
     /// <summary>Ends each connection after its transaction, and those that are left after a while.</summary>

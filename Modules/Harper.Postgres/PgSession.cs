@@ -1,3 +1,4 @@
+using System.Net;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Memory;
@@ -14,17 +15,39 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     private readonly Dictionary<string, PgPortal> _portals = [];
     private readonly MemoryLease _lease = new(parts.Data.Memory);
     private volatile PgPortal? _running;
+    private volatile bool _isTerminated;
     private long _bytes, _leased;
 
     public PgParts Parts => parts;
 
     public Caller Caller { get; private set; } = caller;
 
-    public PgTransaction Transaction => field ??= new(parts, settings) { Cursors = _portals.Keys };
+    public PgTransaction Transaction => field ??= new(parts, settings) { Cursors = _portals.Keys, Sessions = Control };
+
+    public required IPEndPoint Remote { get; init; }
+
+    /// <summary>Sends a warning to the client.</summary>
+    public required Action<string> Warn { get; init; }
+
+    public SessionActivity Activity { get; } = new(parts.Sql.Time);
+
+    public SessionControl Control => field ??= new(this);
+
+    public DdlAudit Audit => field ??= new(this);
+
+    /// <summary>That of the running statement.</summary>
+    public CancellationToken Cancellation => _running?.Cancelling.Token ?? closed;
+
+    public bool IsTerminated => _isTerminated;
 
     public bool IsActive => _running is not null;
 
     public bool HasOpenRows => _portals.Values.Any(portal => portal.Rows is not null);
+
+    public static PgFarewell Terminated() => new("57P01", "terminating connection due to administrator command");
+
+    /// <summary>From now on no statement starts and nothing commits. Safe for any thread.</summary>
+    public void MarkTerminated() => _isTerminated = true;
 
     /// <summary>Safe for any thread.</summary>
     public void Cancel() => _ = _running?.Cancelling.CancelAsync();
@@ -37,6 +60,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         portal.Cancelling.CancelAfter(Transaction.Settings.Timeout("statement_timeout") ?? Timeout.InfiniteTimeSpan);
         try
         {
+            if (_isTerminated) throw Terminated();
             return await work().ConfigureAwait(false);
         }
         catch
@@ -72,7 +96,18 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     public async ValueTask CommitAsync()
     {
         if (Transaction.Pending.HasChanges) await CheckRightsAsync().ConfigureAwait(false);
-        await Transaction.CommitAsync(Caller).ConfigureAwait(false);
+        if (_isTerminated) throw Terminated();
+        try
+        {
+            await Transaction.CommitAsync(Caller).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            Audit.FailCommit(failure);
+            throw;
+        }
+
+        Audit.Commit();
         foreach (var portal in _portals.Values) portal.IsHeld = portal.IsWithHold;
     }
 
@@ -146,6 +181,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     public async ValueTask DisposeAsync()
     {
         Transaction.RollBack();
+        Audit.RollBack();
         Transaction.Locks.ReleaseAllOfSession();
         using (_lease) await ClosePortalsAsync(static _ => true).ConfigureAwait(false);
         await Transaction.DiscardStagesAsync().ConfigureAwait(false);

@@ -36,6 +36,9 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <inheritdoc cref="PgContext.Cursors"/>
     public IEnumerable<string> Cursors { get; init; } = [];
 
+    /// <inheritdoc cref="PgContext.Sessions"/>
+    public ISessionControl? Sessions { get; init; }
+
     public PgLocks Locks => field ??= new(parts, this);
 
     public PgSequences Sequences { get; } = new(parts);
@@ -72,7 +75,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         PgError.Of("40001", "could not serialize access due to concurrent update: nothing was written, so repeat the transaction");
 
     public PgContext ContextOf(ISqlHost host, IStatementLocks? locks = null) =>
-        new(host, Settings, Began) { Pending = Pending, Set = Set, Locks = locks, Counters = Sequences, Cursors = Cursors };
+        new(host, Settings, Began) { Pending = Pending, Set = Set, Locks = locks, Counters = Sequences, Cursors = Cursors, Sessions = Sessions };
 
     /// <param name="value">Null: the one that the session began with.</param>
     public string Set(string name, string? value, bool isLocal)

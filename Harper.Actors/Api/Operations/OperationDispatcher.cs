@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using System.Text.Json;
 using Harper.Actors.Operations.Permissions;
 using Harper.Actors.Operations.Prepared;
@@ -32,6 +33,8 @@ public sealed partial class OperationDispatcher(
     /// <summary>Waits until this node has all that the cluster has decided.</summary>
     internal Func<CancellationToken, Task> CatchUpAsync { get; init; } = _ => Task.CompletedTask;
 
+    internal AuditLog Audit { get; init; } = AuditLog.Off;
+
     /// <summary>Whether this node is known to have no peer.</summary>
     internal Func<bool> IsAlone { get; init; } = () => false;
 
@@ -63,7 +66,20 @@ public sealed partial class OperationDispatcher(
         return await RunAsync(fields, caller, origin, cancellation).ConfigureAwait(false);
     }
 
-    public async Task<OperationAnswer> RunAsync(OperationFields fields, Caller caller, CallOrigin origin, CancellationToken cancellation)
+    public Task<OperationAnswer> RunAsync(OperationFields fields, Caller caller, CallOrigin origin, CancellationToken cancellation) =>
+        RunAsync(fields, caller, origin, caller.PeerAddress ?? caller.JoinsFrom, cancellation);
+
+    /// <param name="remote">The caller's address, for the audit line; null: it has none.</param>
+    internal Task<OperationAnswer> RunAsync(OperationFields fields, Caller caller, CallOrigin origin, IPAddress? remote, CancellationToken cancellation)
+    {
+        var running = DispatchAsync(fields, caller, origin, cancellation);
+        var name = fields.Text("operation") is { } given && Catalog.Has(given) ? Catalog.Find(given).Name : "";
+        if (!AuditedOperations.IsChange(name, fields) && !AuditedOperations.IsLogin(name)) return running;
+        var api = origin == CallOrigin.Socket ? "replication" : "http";
+        return Audit.RecordAsync(name, fields, caller.User, caller.Node is { } node ? new(api, node) : AuditSource.Of(api, remote), running);
+    }
+
+    private async Task<OperationAnswer> DispatchAsync(OperationFields fields, Caller caller, CallOrigin origin, CancellationToken cancellation)
     {
         Interlocked.Increment(ref _inFlight);
         var operation = fields.Text("operation")!;
@@ -111,6 +127,7 @@ public sealed partial class OperationDispatcher(
     {
         var entry = Catalog.Find(fields.Text("operation")!);
         if (entry.Prepare is null || fields.Has("impersonate") || fields.Has(Consistency.Field) || log.IsEnabled(LogLevel.Information)) return null;
+        if (AuditedOperations.IsChange(entry.Name, fields)) return null;
         var call = new OperationCall(entry.Name, fields, caller, CallOrigin.Http);
         try
         {

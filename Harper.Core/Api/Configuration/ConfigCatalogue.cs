@@ -145,6 +145,10 @@ public static class ConfigCatalogue
     internal static readonly ConfigKey PostgresSecurePort = Add(new("postgres.securePort", Port) { Says = "The same with TLS, for clients anywhere" });
     internal static readonly ConfigKey PostgresConnections = Add(new("postgres.maxConnections", Whole) { Default = "500", Min = 2, Max = 100_000, Says = "Connections of each of these ports; one address may have half" });
     internal static readonly ConfigKey PostgresIdle = Add(new("postgres.idleTimeout", Duration) { Default = "1h", Says = "A connection that is silent for so long is closed" });
+    internal static readonly ConfigKey PostgresStatementTimeout = Add(new("postgres.statementTimeout", Milliseconds)
+    {
+        Default = "0", Min = 0, Max = int.MaxValue, Says = "The `statement_timeout` with which a session starts; 0 is no limit",
+    });
     internal static readonly ConfigKey MqttPort = Add(new("mqtt.network.port", Port) { Says = "Where [MQTT](../guides/mqtt.md) listens, usually 1883. Unlike in the original, none is open by default" });
     internal static readonly ConfigKey MqttSecurePort = Add(new("mqtt.network.securePort", Port) { Says = "The same with TLS, usually 8883" });
     internal static readonly ConfigKey MqttMtls = Add(new("mqtt.network.mtls", Anything) { Below = ClientCertificates, Says = "As `operationsApi.network.mtls`, for MQTT" });
@@ -271,6 +275,10 @@ public static class ConfigCatalogue
     public static readonly ConfigKey RotationMaxSize = Add(new("logging.rotation.maxSize", Size) { Default = "64M", Min = 1000, Thousand = 1000, SetByNodes = true, Says = "How long the log file may be" });
     public static readonly ConfigKey RotationPath = Add(new("logging.rotation.path", ConfigKind.Path) { Says = "Where it is set aside; `logging.root` by default" });
     public static readonly ConfigKey RotationRetention = Add(new("logging.rotation.retention", Duration) { Default = "30d", SetByNodes = true, Says = "How long what was set aside is kept; then it is deleted. Unless set, the oldest files also go beyond 5 % of the disk" });
+    internal static readonly ConfigKey AuditEvents = Add(new("logging.auditEvents", Flag)
+    {
+        Default = "true", Says = "Administrative changes and failed logins leave an [audit line](../operate/security.md#audit-lines) at every log level",
+    });
     public static readonly ConfigKey LogFailed = Add(new("logging.auditAuthEvents.logFailed", Flag) { Default = "false", SetByNodes = true, Says = "Failed log-ins are logged" });
     public static readonly ConfigKey LogSuccessful = Add(new("logging.auditAuthEvents.logSuccessful", Flag) { Default = "false", SetByNodes = true, Says = "Log-ins are logged" });
 

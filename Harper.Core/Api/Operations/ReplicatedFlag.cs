@@ -20,7 +20,7 @@ internal static class ReplicatedFlag
         "publish", "read_messages", "create_database", "create_table", "create_attribute", "set_residency",
         "add_node", "update_node", "remove_node", "cluster_network", "cluster_overview", "component_status", "verify_database",
         "get_conflicts", "restore_conflict",
-        "undo_table", "check_bucket", "clear_conflicts",
+        "undo_table", "check_bucket", "clear_conflicts", "list_sessions", "end_session",
         "configure_cluster", "replace_node", "move_node", "cluster_status", "registration_info",
         "user_info", "get_job", "login", "logout", "create_authentication_tokens", "refresh_operation_token");
 

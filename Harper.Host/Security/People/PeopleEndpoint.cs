@@ -73,7 +73,8 @@ internal sealed class PeopleEndpoint(
         var (user, password, device) = (PersonName.UserOf(Text(body, "name")), Text(body, "password"), JsonMembers.Text(body, "device"));
         var person = user is null ? null
             : await accounts.VerifyAsync(user, password, context.Connection.RemoteIpAddress, device, context.RequestAborted).ConfigureAwait(false);
-        if (person is null) throw authentication.Refused(user ?? "?", "The name or the password is wrong");
+        if (person is null)
+            throw authentication.Refused(user ?? "?", AuditSource.Of("http", context.Connection.RemoteIpAddress), "The name or the password is wrong");
         return await BeginSessionAsync(person, context.RequestAborted).ConfigureAwait(false);
     }
 

@@ -43,6 +43,9 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     /// <inheritdoc cref="ClusterLocks.IsCutOff"/>
     public bool IsCutOff => _cluster.IsCutOff;
 
+    /// <summary>Identifies the session at the leader.</summary>
+    public Guid SessionId => _holder.Id;
+
     /// <inheritdoc cref="LockHolder.Depth"/>
     public int Depth => _holder.Depth;
 

@@ -1,3 +1,5 @@
+using Harper.Core.Operations;
+
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>What the meaning of one statement depends on besides its text.</summary>
@@ -33,4 +35,10 @@ internal sealed class PgContext(ISqlHost host, PgSettings settings, DateTimeOffs
     public IEnumerable<string> Cursors { get; init; } = [];
 
     public PendingRows Pending { get; init; } = PendingRows.None;
+
+    /// <summary>Null: the statement belongs to no session.</summary>
+    public ISessionControl? Sessions { get; init; }
+
+    /// <summary>The sessions and locks of the cluster. A statement fetches them once, so that its joins agree.</summary>
+    public Task<ClusterActivity> Activity => field ??= Sessions?.ReadAsync() ?? throw PgError.NotServed("reading sessions in this place");
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using Harper.Core.Operations;
 using Harper.Core.Sql.Syntax;
 
@@ -29,7 +30,7 @@ internal sealed record PgSettings(string User, string Database)
         ["server_version_num"] = ("150000", []),
         ["server_encoding"] = ("UTF8", []),
         ["client_encoding"] = ("UTF8", ["utf-8", "'utf-8'", "unicode", "sql_ascii"]),
-        ["DateStyle"] = ("ISO, MDY", ["iso", "iso,mdy", "iso, dmy", "iso,dmy", "iso, ymd", "iso,ymd"]),
+        ["DateStyle"] = ("ISO, MDY", null),
         ["IntervalStyle"] = ("postgres", null),
         ["integer_datetimes"] = ("on", []),
         ["standard_conforming_strings"] = ("on", ["true"]),
@@ -93,6 +94,9 @@ internal sealed record PgSettings(string User, string Database)
     /// <summary>Reads the rules of a zone by its name; null: there is none.</summary>
     public Func<string, Func<long, long>?> FindZone { get; init; } = _ => null;
 
+    /// <summary>The time for <c>uuidv7()</c> in 4,096ths of a millisecond since 1970. Each call returns a greater value.</summary>
+    public Func<long> UuidTime { get; init; } = () => throw PgError.NotServed("uuidv7 in this place");
+
     public PgZone Zone { get; private init; } = PgZone.Utc;
 
     /// <summary>The schemas in which a bare name is sought.</summary>
@@ -136,10 +140,15 @@ internal sealed record PgSettings(string User, string Database)
             throw PgError.Of("54000", $"a session has at most {MaxChanged} parameters of {MaxChars} characters");
         if (known.Same is { } same)
         {
-            return same.Append(this[name]).Contains(value, StringComparer.OrdinalIgnoreCase) ? this
-                : throw PgError.NotServed($"{name} = {SqlText.Short(value)}", RemedyFor(name));
+            var initial = name == "session_authorization" ? User : known.Value;
+            if (!same.Append(initial).Contains(value, StringComparer.OrdinalIgnoreCase))
+                throw PgError.NotServed($"{name} = {SqlText.Short(value)}", RemedyFor(name));
+
+            // The alternatives of these two are distinct values, which SHOW returns. Those of the others are only spellings.
+            return name is "extra_float_digits" or "synchronous_commit" ? this with { Changed = Changed.SetItem(name, value.ToLowerInvariant()) } : this;
         }
 
+        value = SettingValues.Validated(name, value, this);
         if (known.Value is "on" or "off") value = PgText.Truth(value) ? "on" : "off";
         if (name is Isolation or "default_transaction_isolation") value = LevelOf(name, value);
         if (name == ReplicationRole) value = ReplicationRoleOf(value);
@@ -166,7 +175,9 @@ internal sealed record PgSettings(string User, string Database)
         value.ToLowerInvariant() is ("read uncommitted" or "read committed" or "repeatable read" or "serializable") and var level ? level
             : throw PgError.BadArgument($"invalid value for parameter \"{name}\": \"{SqlText.Short(value)}\"");
 
-    private static long Milliseconds(string value) => long.TryParse(value, out var count) ? count : (long)(PgInterval.Parse(value).Length / 1000);
+    private static long Milliseconds(string value) =>
+        decimal.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var count) ? (long)Math.Round(count)
+            : (long)(PgInterval.Parse(value).Length / 1000);
 
     private static OperationError Unknown(string name) => PgError.NotServed($"the parameter \"{SqlText.Short(name)}\"", "SHOW ALL lists those that are");
 

@@ -27,6 +27,9 @@ public sealed record Caller(string? User, bool SuperUser, string? Node = null)
     /// <summary>The address from which a caller with a token has come.</summary>
     internal System.Net.IPAddress? JoinsFrom { get; init; }
 
+    /// <summary>The address of a user who has logged in at the replication port.</summary>
+    internal System.Net.IPAddress? PeerAddress { get; init; }
+
     /// <summary>Null: the caller is a stored user, a node or the node's own code.</summary>
     internal Pass? Pass { get; init; }
 

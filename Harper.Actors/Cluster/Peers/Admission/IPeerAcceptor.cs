@@ -21,4 +21,8 @@ public interface IPeerCredentials
     /// <summary>The user; null when the header authenticates none. <c>authorizeLocal</c> does not apply here (D28).</summary>
     /// <exception cref="Harper.Core.Operations.OperationError">503: the header could not be checked now; the message says why.</exception>
     ValueTask<Caller?> AuthenticateAsync(string authorization, CancellationToken cancellation);
+
+    /// <summary>The same with the caller's address, for audit lines.</summary>
+    internal ValueTask<Caller?> AuthenticateAsync(string authorization, System.Net.IPAddress? remote, CancellationToken cancellation) =>
+        AuthenticateAsync(authorization, cancellation);
 }

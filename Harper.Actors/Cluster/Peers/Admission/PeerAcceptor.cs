@@ -113,7 +113,7 @@ public sealed partial class PeerAcceptor(
                 Caller? user;
                 try
                 {
-                    user = await credentials.AuthenticateAsync(authorization!, stopping).ConfigureAwait(false);
+                    user = await credentials.AuthenticateAsync(authorization!, origin.Claim.Source, stopping).ConfigureAwait(false);
                 }
                 catch (OperationError undecided)
                 {

@@ -78,6 +78,9 @@ internal sealed class RelayedCalls(MembershipView view, PeerBoard board, PeerCal
         // Conflicts hold values, which the far node would give as far as they may flow to this one.
         "kept_conflicts" => view.Current.Plan.Peers.Values.Where(peer => peer.Peer == to || peer.Hubs.IsEmpty).SelectMany(peer => peer.Links.Keys)
             .All(database => from.SendsFor(database) == TableFilter.All),
+
+        // Statements hold values too.
+        "peer_sessions" => !fields.Flag("queries"),
         _ => Passing.Contains(operation) || isForwardable(operation),
     };
 

@@ -39,6 +39,9 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     /// <inheritdoc cref="TablesMachine.LockWaiters"/>
     public int LockWaiters => actors.Machine?.LockWaiters ?? 0;
 
+    /// <inheritdoc cref="TablesMachine.ListLocks"/>
+    public List<LockStatus> ListLocks() => actors.Machine?.ListLocks() ?? [];
+
     /// <summary>The members of ours that are known to run a version without declarations.</summary>
     public Func<List<NodeName>> OlderMembers { get; set; } = () => [];
 

@@ -172,6 +172,9 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
         return ValueTask.CompletedTask;
     }
 
+    /// <summary>Empty unless this node leads.</summary>
+    public List<LockStatus> ListLocks() => [.. _locks.SelectMany(term => term.Value.List())];
+
     private LeaderLocks LocksOf(ILeadership lead) =>
         _locks.GetOrAdd(lead, static (lead, others) => new LeaderLocks(lead, mayHaveHolders: lead.EarlierTerm > 0 && others.All.Count > 0), parts.Others);
 

@@ -267,6 +267,7 @@ internal static class ClusterPages
         request_outcome: Tells a peer whether this node has run a repeated write, or lets it run a first attempt.
         session_marks: Tells a peer which changes of each database this node has, for a session whose token is full.
         device_round: Tells a peer which writes of a device this node has taken, or lets it take them.
+        peer_sessions: Lists the SQL sessions and locks of this node for a peer, or signals a session.
         node_time: Tells a peer the time of this node.
         range_digest: Gives a peer the digests of ranges of rows.
         exchange_rows: Merges a range of rows with a peer.

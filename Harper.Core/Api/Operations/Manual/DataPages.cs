@@ -170,6 +170,11 @@ internal static class DataPages
         cancel_query: Ends a running query.
           id! text as list_running_queries shows it
           > {"id": "17"}
+        list_sessions: Lists the sessions on the PostgreSQL ports of all nodes, with their statements and the sessions that block them.
+        end_session: Rolls back and disconnects a session on the PostgreSQL port of any node.
+          pid! number as list_sessions shows it
+          cancel_only boolean cancels the running statement, and keeps the session
+          > {"pid": 4711}
 
         # History
         read_audit_log: Shows the changes of a table.

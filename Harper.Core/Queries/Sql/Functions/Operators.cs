@@ -69,6 +69,7 @@ internal static class Operators
         "STRING" or "TEXT" or "CHAR" or "VARCHAR" or "NCHAR" or "NVARCHAR" => type is [_, double most] ? TextFunctions.Part(Text(value)!, 0, most) : Text(value),
         "INT" or "INTEGER" or "SMALLINT" or "BIGINT" or "LONG" => Numeric(value) is double number ? Of(Math.Truncate(number)) : Numeric(value) as BigInteger?,
         "DECIMAL" or "NUMERIC" when type is [_, _, var digits] => NumberFunctions.Round(value, digits),
+        "DECIMAL" or "NUMERIC" when type is [_, _] => NumberFunctions.Round(value, 0d),
         "NUMBER" or "FLOAT" or "DOUBLE" or "REAL" or "DECIMAL" or "NUMERIC" => Of(Number(value)),
         "BOOLEAN" or "BOOL" => Of(value is string text && bool.TryParse(text, out var truth) ? truth : Truth(Numeric(value))),
         "DATE" => DateFunctions.TimeOf(value) is { } day ? DateFormat.Of(day, "YYYY-MM-DD") : null,

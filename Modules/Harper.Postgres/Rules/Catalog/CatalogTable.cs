@@ -18,10 +18,13 @@ internal sealed class CatalogTable(string name, string columns, Func<PgContext, 
     /// <summary>A column of each table of <c>pg_catalog</c> that <c>*</c> leaves out.</summary>
     public const string TableOid = "tableoid";
 
-    public static readonly CatalogTable[] All = [.. RelationTables.All, .. SystemTables.All, .. StandardTables.All];
+    public static readonly CatalogTable[] All = [.. RelationTables.All, .. SystemTables.All, .. StandardTables.All, .. ActivityTables.All];
 
     /// <summary>Its rows tell the types of columns.</summary>
     public bool NeedsSamples { get; init; }
+
+    /// <summary>Gives the rows of a table for which other nodes must be asked.</summary>
+    public Func<PgContext, Task<IEnumerable<object?[]>>>? Fetch { get; init; }
 
     public override string Kind => Schema == PgCatalog.Own ? "r" : "v";
 
@@ -45,7 +48,8 @@ internal sealed class CatalogTable(string name, string columns, Func<PgContext, 
         : Find(PgCatalog.Standard, PgNames.Folded(source.Table.Value))
             ?.RowsFor(new PgContext(host, new PgSettings("", DatabaseName.Data.Value), DateTimeOffset.UnixEpoch));
 
-    public RowSource RowsFor(PgContext context) => new MadeRows(Readable.Select(column => column.Name), rows is null ? 1 : 100, () => ReadAsync(context));
+    public RowSource RowsFor(PgContext context) =>
+        new MadeRows(Readable.Select(column => column.Name), rows is null && Fetch is null ? 1 : 100, () => ReadAsync(context));
 
     private static (string, PgType, bool, object?) Parse(string column)
     {
@@ -83,7 +87,7 @@ internal sealed class CatalogTable(string name, string columns, Func<PgContext, 
         }
 
         var schemas = Enumerable.Range(0, Columns.Length).Where(place => NamesSchema(Columns[place].Name)).ToList();
-        foreach (var given in rows?.Invoke(context) ?? [])
+        foreach (var given in Fetch is null ? rows?.Invoke(context) ?? [] : await Fetch(context).ConfigureAwait(false))
         {
             var next = 0;
             var row = Array.ConvertAll(Columns, column => column.IsGiven ? Held(given[next++]) : column.Value);

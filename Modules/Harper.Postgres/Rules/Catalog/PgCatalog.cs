@@ -11,7 +11,7 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>What exists for one caller during one statement. Each database is a schema, and that of the connection may have more within it.</summary>
 internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 {
-    public const string Own = "pg_catalog", Standard = "information_schema", PublicName = "public";
+    public const string Own = "pg_catalog", Standard = "information_schema", PublicName = "public", UserSchema = "$user";
     public const int OwnOid = 11, UserOid = 10;
 
     private const int FirstOid = 16_384;
@@ -39,7 +39,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     public IEnumerable<string> Schemas =>
         Databases.Concat(SchemaOf(settings.Database).Inner.Select(inner => new PgHome(settings.Database, inner.Name).Schema)).Union([Own, Standard]);
 
-    public IEnumerable<PgHome> Path => settings.Path.Select(name => SchemaOf(new PgName(name))).OfType<PgHome>();
+    public IEnumerable<PgHome> Path => settings.Path
+        .Select(name => SchemaOf(new PgName(name == UserSchema && InnerOf(settings.User) is not null ? settings.User : name))).OfType<PgHome>();
 
     /// <summary>The schema that the name <c>public</c> means.</summary>
     public string Public => SchemaOf(new PgName(PublicName))!.Value.Database;

@@ -85,7 +85,10 @@ internal static class Definitions
         if (alter.Kind is PgKind.View or PgKind.Sequence) draft.Require(alter.Kind, alter.Name);
         switch (kind, alter.Steps)
         {
-            case (_, [PgAlteration.Ignored { Column: null }]) or (PgKind.Index, [PgAlteration.SetOptions]):
+            case (_, [PgAlteration.Ignored { Column: null }]):
+                break;
+            case (PgKind.Index, [PgAlteration.SetOptions set]):
+                PgTableParser.CheckIndexOptions(set.Options);
                 break;
             case (_, [PgAlteration.Rename { IsOfSchema: true } moved]) when draft.Renamed(name, moved) == name:
                 break;

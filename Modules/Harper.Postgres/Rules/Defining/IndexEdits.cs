@@ -54,6 +54,7 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
         var isConstraint = index.Role is IndexRole.PrimaryKey or IndexRole.UniqueConstraint;
         var chosen = given is null ? NameOf(index, isConstraint) : Free(given);
         if (isConstraint) new ConstraintEdits(draft, name).Free(chosen);
+        if (!isConstraint && IndexNotice.For(index, Table) is { } notice) draft.Notices.Add(("00000", $"index \"{chosen}\" {notice}"));
         draft.Put(Table with { Indexes = Table.Indexes.Add(index with { Name = chosen }) });
     }
 
@@ -75,7 +76,6 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
             throw PgError.Of("42704", $"access method \"{SqlText.Short(index.Method)}\" does not exist");
         if (index.IsUnique && index.Method != "btree")
             throw PgError.Of(PgError.NotServedState, $"access method \"{index.Method}\" does not support unique indexes");
-        if (index.Method == "gin") draft.Notices.Add(("01000", "an index USING gin is kept in the catalog, but makes no query faster"));
     }
 
     private string NameOf(IndexDeclaration index, bool isConstraint)

@@ -158,13 +158,18 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
     private void CopyConstraints(Like like)
     {
         var source = draft.Table(like.Table);
+        var copiesComments = like.Included.Contains("comments");
         foreach (var check in like.Included.Contains("constraints") ? source.Checks : [])
-            draft.Put(Table with { Checks = Table.Checks.Add(new CheckDeclaration(_constraints.Free(check.Name), check.Condition)) });
+        {
+            var copy = new CheckDeclaration(_constraints.Free(check.Name), check.Condition) { Comment = copiesComments ? check.Comment : null };
+            draft.Put(Table with { Checks = Table.Checks.Add(copy) });
+        }
+
         foreach (var index in like.Included.Contains("indexes") ? source.Indexes : [])
         {
             if (index.Role == IndexRole.PrimaryKey && Table.PrimaryKey is not null)
                 throw PgError.Of("42P16", $"multiple primary keys for table \"{name}\" are not allowed");
-            new IndexEdits(draft, name).Add(index with { Comment = null }, given: null);
+            new IndexEdits(draft, name).Add(copiesComments ? index : index with { Comment = null }, given: null);
         }
     }
 }

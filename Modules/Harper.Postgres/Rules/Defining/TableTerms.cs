@@ -10,7 +10,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     private static readonly string[] Changing =
     [
         "now", "clock_timestamp", "statement_timestamp", "transaction_timestamp", "current_timestamp", "current_date", "current_time", "localtime",
-        "localtimestamp", "random", "gen_random_uuid", "uuid_generate_v4", "nextval", "currval", "lastval", "setval", "age",
+        "localtimestamp", "random", "gen_random_uuid", "uuid_generate_v4", "uuidv4", "uuidv7", "nextval", "currval", "lastval", "setval", "age",
     ];
 
     /// <summary>The leader computes stored expressions for every road, and has no session to ask.</summary>

@@ -156,6 +156,8 @@ internal sealed class TermLowering(PgScope scope)
             case ("pg_sleep", [var seconds]):
                 var pause = QueryParser.AllOf(at, MadeRows.Delayed(_statement.Convert(seconds, PgType.Float8).Value));
                 return new Typed(new SubQuery(pause, SubQueryKind.Value).Of(at), PgType.Void);
+            case var _ when BackendFunctions.Has(name):
+                return BackendFunctions.Lower(at, name, arguments, _statement);
             case var _ when AdvisoryFunction.Find(name) is { } advisory:
                 return advisory.Lower(at, arguments, _statement);
             case (_, [var value]) when PgType.Find(name) is { Category: not 'X' } type:

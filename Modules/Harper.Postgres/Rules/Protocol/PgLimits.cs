@@ -20,6 +20,9 @@ internal sealed record PgLimits
     /// <summary>How long a statement waits for a lock if it has no <c>lock_timeout</c>.</summary>
     public TimeSpan LockWait { get; init; } = TimeSpan.FromMinutes(10);
 
+    /// <summary>The <c>statement_timeout</c> with which a session starts; zero: no limit.</summary>
+    public TimeSpan Statement { get; init; }
+
     public TimeSpan LogIn { get; init; } = TimeSpan.FromSeconds(10);
 
     public TimeSpan Idle { get; init; } = TimeSpan.FromHours(1);

@@ -17,6 +17,9 @@ internal sealed class PgReplies
 
     public ReadOnlyMemory<byte> Written => _bytes.WrittenMemory[.._whole];
 
+    /// <summary>Returns the session's <c>client_min_messages</c>.</summary>
+    public Func<string> MinimumLevel { get; set; } = () => "notice";
+
     public bool IsFull => _whole >= FullBytes;
 
     public void Clear() => (_bytes, _whole) = (_bytes.Length > 2 * FullBytes ? new ByteBuilder() : _bytes.Clear(), 0);
@@ -43,9 +46,15 @@ internal sealed class PgReplies
 
     public void Complete(string tag) => End(Text(Begin('C'), tag));
 
-    public void Warning(string state, string message) => End(Notice('N', "WARNING", state, message).Byte(0));
+    public void Warning(string state, string message)
+    {
+        if (MinimumLevel() != "error") End(Notice('N', "WARNING", state, message).Byte(0));
+    }
 
-    public void Remark(string state, string message) => End(Notice('N', "NOTICE", state, message).Byte(0));
+    public void Remark(string state, string message)
+    {
+        if (MinimumLevel() is not ("warning" or "error")) End(Notice('N', "NOTICE", state, message).Byte(0));
+    }
 
     /// <param name="text">The statement that the place of the error counts in.</param>
     public void Error(OperationError error, string text, bool isFatal)

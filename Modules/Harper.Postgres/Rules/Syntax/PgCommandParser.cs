@@ -78,7 +78,8 @@ internal sealed class PgCommandParser(PgTokens tokens)
         var (isLocal, name) = (!tokens.Is("session", "authorization") && tokens.TakeAny("session", "local") == "local", Parameter());
         tokens.TakeAny("to", "=");
         if (name == "timezone" && tokens.Take("interval")) return new Set("SET", isLocal, [(name, PgZone.NameOf(Offset()))]);
-        var value = tokens.TakeAny("default", "local") is not null ? null : string.Join(", ", tokens.List(Value));
+        var isReset = tokens.Take("default") || (name == "timezone" && tokens.Take("local"));
+        var value = isReset ? null : string.Join(", ", tokens.List(Value));
         return new Set("SET", isLocal || name == "transaction_read_only", [(name, value)]);
 
         string Value() => tokens.IsAtEnd ? throw tokens.Unexpected() : name == "search_path" ? PgNames.Quoted(tokens.Take().Value)

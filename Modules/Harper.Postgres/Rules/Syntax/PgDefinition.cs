@@ -10,6 +10,9 @@ internal abstract record PgDefinition(string Tag) : PgStatement
     /// <summary>It has IF EXISTS or IF NOT EXISTS.</summary>
     public bool IsConditional { get; init; }
 
+    /// <summary>Names a clause that released versions accept, although it is not obeyed.</summary>
+    public string? Warning { get; init; }
+
     public sealed record CreateTable(PgName[] Name, List<PgAlteration> Parts, List<PgOption> Options) : PgDefinition("CREATE TABLE");
 
     public sealed record CreateTableAs(PgName[] Name, List<PgName> Columns, List<PgOption> Options, PgQuery Query, bool HasData)
@@ -44,6 +47,9 @@ internal abstract record PgDefinition(string Tag) : PgStatement
     public sealed record Drop(PgKind Kind, List<PgName[]> Objects, bool Cascades) : PgDefinition($"DROP {Kind.ToString().ToUpperInvariant()}")
     {
         public bool IsConcurrent { get; init; }
+
+        /// <summary>WITH (FORCE): the sessions of the database are terminated first.</summary>
+        public bool IsForced { get; init; }
     }
 
     public sealed record Truncate(List<PgName[]> Objects, bool RestartsIdentity, bool Cascades) : PgDefinition("TRUNCATE TABLE");
@@ -62,7 +68,7 @@ internal abstract record PgDefinition(string Tag) : PgStatement
 internal sealed record PgExpression(int At, PgTerm Term, string Text);
 
 /// <summary>One of the options after WITH or SET, such as <c>fillfactor = 100</c>.</summary>
-/// <param name="Value">Null: RESET, or none was given.</param>
+/// <param name="Value">Null: RESET.</param>
 internal sealed record PgOption(string Name, string? Value);
 
 internal sealed record PgIndexPart(PgExpression Value, string? OperatorClass, bool IsDescending, bool AreNullsFirst);

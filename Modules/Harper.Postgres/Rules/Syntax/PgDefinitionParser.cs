@@ -72,7 +72,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         PgDefinition created = kind switch
         {
             PgKind.Table => Table(tokens.ObjectPath()),
-            PgKind.Sequence => new CreateSequence(tokens.ObjectPath(), _sequences.Options()),
+            PgKind.Sequence => new CreateSequence(tokens.ObjectPath(), SequenceOptions()),
             PgKind.Type => Enumeration(tokens.ObjectPath()),
             PgKind.View => View(replaces: false),
             PgKind.Schema => Schema(),
@@ -119,7 +119,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
             Included = _tables.Included(),
             AreNullsEqual = _tables.AreNullsEqual(),
         };
-        _tables.Storage();
+        PgTableParser.CheckIndexOptions(_tables.Storage());
         return index with { Where = tokens.Take("where") ? tokens.Expression(queries.Terms.Parse) : null };
     }
 
@@ -132,6 +132,9 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         return new PgIndexPart(value, operators, isDescending, tokens.Take("nulls", "first") || (!tokens.Take("nulls", "last") && isDescending));
     }
 
+    private PgSequenceOptions SequenceOptions() =>
+        _sequences.Options() is { Name: null } options ? options : throw PgError.Syntax("invalid sequence option SEQUENCE NAME");
+
     private CreateEnum Enumeration(PgName[] name)
     {
         if (!tokens.Take("as", "enum")) throw PgError.NotServed("CREATE TYPE other than AS ENUM", at: tokens.At);
@@ -141,12 +144,14 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     private CreateView View(bool replaces)
     {
         var (name, columns) = (tokens.ObjectPath(), tokens.Names());
-        if (_tables.Storage().Find(option => option.Name is not ("security_barrier" or "security_invoker")) is { } other)
+        var options = _tables.Storage();
+        if (options.Find(option => option.Name is not ("security_barrier" or "security_invoker")) is { } other)
             throw PgError.NotServed($"a view with {SqlText.Short(other.Name)}");
         var (at, query) = (tokens.Expect("as").At, queries.Parse());
         var view = new CreateView(name, columns, query, tokens.TextFrom(at), replaces);
         tokens.Refuse("with", name: "a view WITH CHECK OPTION");
-        return view;
+        var asksForOwner = options.Exists(option => option.Name == "security_invoker" && !PgText.Truth(option.Value!));
+        return asksForOwner ? view with { Warning = "security_invoker = false is ignored: a view always reads with the rights of its reader" } : view;
     }
 
     private CreateDatabase Schema()
@@ -157,9 +162,10 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         return new CreateDatabase(PgKind.Schema, name);
     }
 
-    /// <summary>A locale is passed over, since <c>pg_database</c> tells that all texts are ordered by their code points.</summary>
+    /// <summary>Dumps name the locale of their source, so a locale with another sort order gives a warning and no error.</summary>
     private CreateDatabase Database(string name)
     {
+        string? warning = null;
         tokens.Take("with");
         while (!tokens.IsAtEnd)
         {
@@ -174,9 +180,12 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
                 _ => option is "owner" or "tablespace" or "strategy" or "locale" or "lc_collate" or "lc_ctype" or "locale_provider",
             };
             if (!isKept) throw PgError.NotServed($"CREATE DATABASE with {SqlText.Short(option).ToUpperInvariant()} {SqlText.Short(value)}", at: at);
+            var namesLocale = option is "locale" or "lc_collate" or "lc_ctype" or "locale_provider";
+            if (namesLocale && value.Split('.')[0] is not ("c" or "posix" or "default" or "libc" or "builtin"))
+                warning = $"{option.ToUpperInvariant()} {SqlText.Short(value)} is ignored: the database uses C.UTF-8, which sorts by code point";
         }
 
-        return new CreateDatabase(PgKind.Database, name);
+        return new CreateDatabase(PgKind.Database, name) { Warning = warning };
     }
 
     private Alter Alteration()
@@ -193,7 +202,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
 
     private PgAlteration StepOf(PgKind kind)
     {
-        if (kind == PgKind.Sequence) return tokens.IsAtEnd ? throw tokens.Unexpected() : new PgAlteration.SetSequence(_sequences.Options());
+        if (kind == PgKind.Sequence) return tokens.IsAtEnd ? throw tokens.Unexpected() : new PgAlteration.SetSequence(SequenceOptions());
         if (kind == PgKind.Database && tokens.TakeAny("set", "reset") is { } verb)
         {
             var name = string.Join('.', tokens.Path());
@@ -222,8 +231,8 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         var kind = Kind();
         var (isConcurrent, isConditional) = (kind == PgKind.Index && tokens.Take("concurrently"), tokens.Take("if", "exists"));
         var names = tokens.List(tokens.ObjectPath);
-        if (kind == PgKind.Database && !tokens.Take("with", "(", "force", ")")) tokens.Take("(", "force", ")");
-        return new Drop(kind, names, _tables.Cascades()) { IsConditional = isConditional, IsConcurrent = isConcurrent };
+        var isForced = kind == PgKind.Database && (tokens.Take("with", "(", "force", ")") || tokens.Take("(", "force", ")"));
+        return new Drop(kind, names, _tables.Cascades()) { IsConditional = isConditional, IsConcurrent = isConcurrent, IsForced = isForced };
     }
 
     private Truncate Truncation()

@@ -18,10 +18,23 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
         ["replica", "identity", "default"], ["replica", "identity", "full"], ["replica", "identity", "nothing"],
     ];
 
+    /// <summary>These tune the pages of PostgreSQL's indexes, and change no result.</summary>
+    private static readonly string[] IndexOptions =
+    [
+        "fillfactor", "deduplicate_items", "vacuum_cleanup_index_scale_factor", "buffering", "fastupdate", "gin_pending_list_limit",
+        "pages_per_range", "autosummarize",
+    ];
+
     private readonly PgSequenceParser _sequences = new(tokens);
 
     private bool IsAtConstraint =>
         tokens.IsAny("constraint", "primary", "unique", "check", "foreign") || tokens.Is("exclude", "using") || tokens.Is("exclude", "(");
+
+    public static void CheckIndexOptions(List<PgOption> options)
+    {
+        if (options.Find(option => option.Value is not null && !IndexOptions.Contains(option.Name)) is { } unknown)
+            throw PgError.BadArgument($"unrecognized parameter \"{SqlText.Short(unknown.Name)}\"");
+    }
 
     public List<PgAlteration> Parts() => tokens.Take("(", ")") ? []
         : tokens.Enclosed<PgAlteration>(() => tokens.Take("like") ? Likeness() : IsAtConstraint ? TableConstraint() : Column());
@@ -49,7 +62,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
             return new Ignored();
         }
 
-        if (tokens[1].Is("(") && tokens.TakeAny("set", "reset") is not null) return new SetOptions(Options());
+        if (tokens[1].Is("(") && tokens.TakeAny("set", "reset") is { } action) return new SetOptions(Options(isReset: action == "reset"));
         RefuseOtherSteps();
         var verb = tokens.TakeAny("add", "drop", "alter", "rename") ?? throw tokens.Unexpected();
         if (verb == "add" && IsAtConstraint) return TableConstraint();
@@ -77,11 +90,12 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
         return options;
     }
 
-    public List<PgOption> Options() => tokens.Enclosed(() =>
+    public List<PgOption> Options(bool isReset = false) => tokens.Enclosed(() =>
     {
         var name = string.Join('.', tokens.Path());
+        if (isReset) return new PgOption(name, null);
         tokens.Take("=");
-        return new PgOption(name, tokens.IsAny(",", ")") ? null : OptionValue());
+        return new PgOption(name, tokens.IsAny(",", ")") ? "true" : OptionValue());
     });
 
     public string OptionValue() =>
@@ -184,7 +198,14 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
         if (tokens.Take("default"))
             return column.Default is null ? column with { Default = tokens.Expression(terms.Operand) } : throw Twice("multiple default values specified");
         if (tokens.Take("generated", "always", "as", "("))
-            return column with { Generated = tokens.Before("stored", tokens.Before(")", tokens.Expression(terms.Parse))) };
+        {
+            var generated = tokens.Before(")", tokens.Expression(terms.Parse));
+
+            // The expression is immutable, so storing a virtual column gives the same values as computing it on each read.
+            tokens.TakeAny("stored", "virtual");
+            return column.Generated is null ? column with { Generated = generated } : throw Twice("multiple generation clauses specified");
+        }
+
         if (tokens.Take("generated")) return column.Identity is null ? column with { Identity = Identity() } : throw Twice("multiple identity specifications");
         AddConstraint constraint = tokens.Take("references") ? Reference(name, [own]) : tokens.Take("check") ? Check(name) : Key(name, [own]);
         return column with { Constraints = [.. column.Constraints, WithTiming(constraint)] };
@@ -197,7 +218,9 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
     private PgIdentity Identity()
     {
         var isAlways = tokens.Before("as", IsAlways());
-        return new PgIdentity(isAlways, tokens.Expect("identity").Take("(") ? tokens.Before(")", _sequences.Options()) : new PgSequenceOptions());
+        var options = tokens.Expect("identity").Take("(") ? tokens.Before(")", _sequences.Options()) : new PgSequenceOptions();
+        return options.Type is null ? new PgIdentity(isAlways, options)
+            : throw PgError.Syntax("conflicting or redundant options: an identity has the type of its column, so leave out AS");
     }
 
     private AddConstraint TableConstraint()
@@ -222,7 +245,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
         if (columns is null && tokens.Take("using", "index")) return new AddKey(name, isPrimary, []) { Index = tokens.Name() };
         var areNullsEqual = !isPrimary && AreNullsEqual();
         var key = new AddKey(name, isPrimary, columns ?? tokens.Enclosed(tokens.Name)) { AreNullsEqual = areNullsEqual, Included = Included() };
-        Storage();
+        CheckIndexOptions(Storage());
         return key;
     }
 

@@ -54,6 +54,11 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
         return verdict;
     }
 
+    public List<LockStatus> List()
+    {
+        lock (_gate) return lead.Lost.IsCancellationRequested ? [] : _sessions.List();
+    }
+
     /// <inheritdoc cref="LockSessions.Hear"/>
     public void Hear(LockRequest request)
     {

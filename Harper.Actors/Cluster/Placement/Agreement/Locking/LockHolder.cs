@@ -57,6 +57,8 @@ internal sealed class LockHolder(ClusterLocks cluster)
     /// <summary>How many batches the transaction has. A savepoint keeps this number.</summary>
     public int Depth => _batches.Count;
 
+    public Guid Id => _id;
+
     public int CountOfTransaction => _exclusions.Count - _writeIntents;
 
     public int CountOfSession => _ofSession.Count;

@@ -35,6 +35,8 @@ internal sealed class LockQueues
     /// <param name="owner">Null: somebody who holds nothing.</param>
     public bool IsFree(LockOwner? owner, WantedLock wanted) => !_entries.TryGetValue(wanted.Name, out var entry) || !entry.IsBlocked(owner, wanted.Mode);
 
+    public IEnumerable<LockOwner> BlockersOf(LockOwner waiter) => EntryOf(waiter).Blockers(waiter, waiter.Awaited.Peek().Mode);
+
     /// <summary>Gives a lock without a look at the others.</summary>
     public void Grant(LockOwner owner, WantedLock wanted)
     {

@@ -45,6 +45,8 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
 
     public long OpensAtMs => opensAtMs;
 
+    public List<LockStatus> List() => LockStatus.ListOf(_sessions, Queues);
+
     /// <summary>Does what a request asks, as far as it can be done now.</summary>
     /// <returns>Null: it is done. With <see cref="LockRefusal.Waiting"/> the session may stand in a queue.</returns>
     public LockRefusal? Ask(LockRequest request, long nowMs, out LockSession session)

@@ -1,0 +1,82 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Harper.Core.Operations;
+
+namespace Harper.Actors.Operations;
+
+/// <summary>Writes one line of JSON for each administrative change and each failed login, on any API. Safe for any thread.</summary>
+/// <param name="write">Null: auditing is off.</param>
+internal sealed class AuditLog(Action<string>? write, TimeProvider time)
+{
+    /// <summary>Anybody can fail to log in, and must not be able to push the other lines out of the log.</summary>
+    public const int MaxLoginsPerMinute = 600;
+
+    private const int MaxUserChars = 250, MaxTargetChars = 2000;
+
+    public static readonly AuditLog Off = new(null, TimeProvider.System);
+
+    private readonly Lock _gate = new();
+    private long _minuteBegan = time.GetTimestamp();
+    private long _logins, _skipped;
+
+    /// <param name="code">The HTTP status or SQLSTATE of a failure. Its message may quote values, and is not logged.</param>
+    public void Write(AuditEvent audited, AuditOutcome outcome, string? code = null)
+    {
+        if (write is null) return;
+        var line = new JsonObject
+        {
+            ["user"] = audited.User is { } user ? AuditedOperations.Cut(user, MaxUserChars) : null,
+            ["from"] = audited.Source.Address,
+            ["api"] = audited.Source.Api,
+            ["action"] = audited.Action,
+            ["outcome"] = JsonNamingPolicy.SnakeCaseLower.ConvertName(outcome.ToString()),
+        };
+        if (code is not null) line["code"] = code;
+        if (audited.Target is not "") line["target"] = AuditedOperations.Cut(audited.Target, MaxTargetChars);
+        if (Interlocked.Exchange(ref _skipped, 0) is > 0 and var skipped) line["skipped_logins"] = skipped;
+        write(line.ToJsonString());
+    }
+
+    public void WriteFailedLogin(string? user, AuditSource source)
+    {
+        bool isWithinLimit;
+        lock (_gate)
+        {
+            if (time.GetElapsedTime(_minuteBegan).TotalMinutes >= 1) (_minuteBegan, _logins) = (time.GetTimestamp(), 0);
+            isWithinLimit = ++_logins <= MaxLoginsPerMinute;
+        }
+
+        if (isWithinLimit) Write(new AuditEvent(user, source, "login"), AuditOutcome.Denied);
+        else Interlocked.Increment(ref _skipped);
+    }
+
+    /// <summary>Runs an operation that is a change or a login, and records its outcome.</summary>
+    public async Task<OperationAnswer> RecordAsync(string operation, OperationFields fields, string? user, AuditSource source, Task<OperationAnswer> running)
+    {
+        int? status = null;
+        try
+        {
+            var answer = await running.ConfigureAwait(false);
+            status = answer.Status;
+            return answer;
+        }
+        finally
+        {
+            var code = status >= 400 ? status.Value.ToString(CultureInfo.InvariantCulture) : null;
+            if (!AuditedOperations.IsLogin(operation))
+                Write(new AuditEvent(user, source, operation, AuditedOperations.TargetOf(fields)), OutcomeOf(status), code);
+            else if (status == 401)
+                WriteFailedLogin(fields.Text("username"), source);
+        }
+    }
+
+    /// <param name="status">Null: the caller went away.</param>
+    private static AuditOutcome OutcomeOf(int? status) => status switch
+    {
+        < 400 => AuditOutcome.Success,
+        401 or 403 => AuditOutcome.Denied,
+        null or 504 => AuditOutcome.Unknown,
+        _ => AuditOutcome.Failed,
+    };
+}

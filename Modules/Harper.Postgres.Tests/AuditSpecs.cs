@@ -1,0 +1,88 @@
+using System.Text.Json.Nodes;
+using Harper.Actors.Operations;
+using Harper.Core.Operations;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Postgres.PgProbe;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>Administrative changes and failed logins leave one line each, at the default log level.</summary>
+public sealed class AuditSpecs(Kennel kennel) : IClassFixture<Kennel>
+{
+    private const string Secret = "a-long-and-secret-phrase";
+
+    private readonly LocalNode _node = kennel.Node;
+
+    [Fact]
+    public async Task An_operation_should_leave_its_caller_target_and_outcome()
+    {
+        await _node.CallAsync(new { operation = "add_role", role = "eves", permission = new { super_user = false } });
+        await _node.CallAsync(new { operation = "add_user", role = "eves", username = "eve", password = Secret, active = true });
+        await _node.RunAsync(new { operation = "alter_user", role = "super_user", username = "eve" }, "eve", Secret);
+        await _node.RunAsync(new { operation = "drop_schema", schema = "eves" });
+        await _node.CallAsync(new { operation = "set_configuration", logging_level = "warn" });
+        await AssertLinesAsync(
+            "eve",
+            "admin http add_role success role=eves with permission",
+            "admin http add_user success username=eve role=eves active=true with password",
+            "eve http alter_user denied 403 username=eve role=super_user",
+            "admin http drop_database failed 404 database=eves",
+            "admin http set_configuration success with logging_level");
+    }
+
+    [Fact]
+    public async Task DDL_should_have_the_outcome_of_its_transaction()
+    {
+        using var probe = await LogInAsync(_node.Address);
+        await Wait.UntilAsync(async () => await probe.AskAsync("CREATE TABLE IF NOT EXISTS warm ()") == "CREATE TABLE; ready I", "the node leads");
+        await probe.AskAsync($"BEGIN; CREATE TABLE ddl (t text DEFAULT '{Secret}'); SAVEPOINT s; DROP TABLE ddl; ROLLBACK TO s; COMMIT");
+        await probe.AskAsync("TRUNCATE ddl; CREATE TABLE ddl ()");
+        await probe.AskAsync("DO $$ BEGIN ALTER TABLE ddl ADD n int; PERFORM 1 / 0; EXCEPTION WHEN others THEN DROP TABLE ddl; END $$");
+        string[] lines =
+        [
+            "DROP TABLE rolled_back", "CREATE TABLE success", "CREATE TABLE failed 42P07", "TRUNCATE TABLE rolled_back",
+            "ALTER TABLE rolled_back", "DROP TABLE success",
+        ];
+        await AssertLinesAsync("ddl", [.. lines.Select(line => $"admin postgres {line} database=data name=ddl")]);
+    }
+
+    [Fact]
+    public async Task A_failed_login_should_leave_one_line_that_its_name_cannot_break()
+    {
+        using var probe = await ConnectAsync(_node.Address);
+        await probe.SendAsync(Greeting("mal\"\nlory"), Message('p', Secret));
+        await _node.RunAsync(new { operation = "user_info" }, "mallory", Secret);
+        await _node.RunAsync(new { operation = "login", username = "mallory", password = Secret });
+        await AssertLinesAsync("lory", "mal\"\nlory postgres login denied", "mallory http login denied", "mallory http login denied");
+    }
+
+    [Fact]
+    public void A_flood_of_failed_logins_should_be_counted_and_hide_no_change()
+    {
+        List<string> lines = [];
+        var (log, source) = (new AuditLog(lines.Add, TimeProvider.System), new AuditSource("mqtt", "127.0.0.1"));
+        for (var attempt = 0; attempt < AuditLog.MaxLoginsPerMinute + 5; attempt++) log.WriteFailedLogin("ann", source);
+        log.Write(new AuditEvent("admin", source, "drop_user"), AuditOutcome.Success);
+        Assert.Equal(AuditLog.MaxLoginsPerMinute + 1, lines.Count);
+        Assert.Contains("\"skipped_logins\":5", lines[^1]);
+    }
+
+    private async Task AssertLinesAsync(string about, params string[] expected)
+    {
+        List<JsonObject> lines = [];
+        var log = "";
+        await Wait.UntilAsync(ReadAsync, "the audit lines are written");
+        Assert.All(lines, line => Assert.StartsWith("127.", (string?)line["from"]));
+        Assert.Equal(expected, lines.Select(line => string.Join(' ', line.Where(field => field.Key != "from").Select(field => (string?)field.Value))));
+        Assert.DoesNotContain(Secret, log);
+
+        async Task<bool> ReadAsync()
+        {
+            log = await File.ReadAllTextAsync(Path.Combine(_node.Root, "log", "hdb.log"));
+            var texts = log.Split('\n').SkipLast(1).Select(line => line.Split("[Audit]: ")).Where(parts => parts.Length == 2);
+            lines = [.. texts.Where(parts => parts[1].Contains(about, StringComparison.Ordinal)).Select(parts => JsonNode.Parse(parts[1])!.AsObject())];
+            return lines.Count >= expected.Length;
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using Harper.Core.Operations;
+using Harper.Core.Sql.Nesting;
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>The functions that take the process ID of a session. They wait for other nodes, so each call becomes a subquery.</summary>
+internal static class BackendFunctions
+{
+    private const string Blocking = "pg_blocking_pids", Cancel = "pg_cancel_backend", Terminate = "pg_terminate_backend";
+
+    public static bool Has(string name) => name is Blocking or Cancel or Terminate;
+
+    public static Typed Lower(int at, string name, Typed[] arguments, PgLowering statement)
+    {
+        var hasTimeout = name == Terminate && arguments.Length == 2;
+        var pid = arguments.Length == 1 || hasTimeout ? statement.TryConvert(arguments[0], PgType.Int4) : null;
+        var timeout = hasTimeout ? statement.TryConvert(arguments[1], PgType.Int8) : Typed.Of(at, 0d, PgType.Int8);
+        if (pid is null || timeout is null) throw PgLowering.Undefined(at, name, Array.ConvertAll(arguments, argument => argument.Type));
+
+        // Like an advisory lock, a signal must not be evaluated for a row that the statement discards.
+        var hasEffect = name != Blocking;
+        if (hasEffect) statement.LockCalls++;
+        var call = new Provided(scope =>
+        {
+            scope.Run.TakesLocks |= hasEffect;
+            if (hasEffect) scope.State.VolatileCalls++;
+            var given = ListedRows.Computing([pid.Value, timeout.Value], scope);
+            return new MadeRows([MadeRows.Ordinal], 1, () => given.ReadAsync().Select((object?[] row, CancellationToken _) =>
+                CallAsync(name, row, statement.Context)));
+        });
+        return new Typed(new SubQuery(QueryParser.AllOf(at, call), SubQueryKind.Value).Of(at), hasEffect ? PgType.Bool : PgType.Int4.Array);
+    }
+
+    private static async ValueTask<object?[]> CallAsync(string name, object?[] arguments, PgContext context)
+    {
+        if (arguments is not [{ } first, { } second, ..]) return [null];
+        var (pid, timeout) = ((int)PgValue.Long(first), PgValue.Long(second));
+        if (timeout < 0) throw PgError.Of("22003", "\"timeout\" must not be negative");
+        var activity = await context.Activity.ConfigureAwait(false);
+        if (name == Blocking) return [activity.BlockersOf(pid).Select(object? (blocker) => (double)blocker).ToArray()];
+        return [await context.Sessions!.SignalAsync(activity, new SessionSignal(pid, name == Terminate), timeout).ConfigureAwait(false)];
+    }
+}

@@ -1,0 +1,39 @@
+using Harper.Core.Sql.Syntax;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>Validates the values of settings that take keywords, and returns them as SHOW prints them.</summary>
+internal static class SettingValues
+{
+    private static readonly string[] MessageLevels =
+        ["debug", "debug1", "debug2", "debug3", "debug4", "debug5", "log", "info", "notice", "warning", "error"];
+
+    public static string Validated(string name, string value, PgSettings current) => name.ToLowerInvariant() switch
+    {
+        "datestyle" => DateStyle(value, current[name]),
+        "client_min_messages" => MessageLevel(value),
+        "harper.read" => value.ToLowerInvariant(),
+        "harper.consistency" or "harper.residency" when value is not "" =>
+            throw PgError.NotServed($"SET {name}", "use ALTER DATABASE SET, or CREATE TABLE WITH"),
+        _ => value,
+    };
+
+    private static string DateStyle(string value, string current)
+    {
+        foreach (var word in value.ToUpperInvariant().Split(',', StringSplitOptions.TrimEntries))
+        {
+            if (word is "MDY" or "DMY" or "YMD") current = $"ISO, {word}";
+            else if (word != "ISO") throw PgError.NotServed($"DateStyle = {SqlText.Short(value)}", "dates are always printed as ISO");
+        }
+
+        return current;
+    }
+
+    private static string MessageLevel(string value) => value.ToLowerInvariant() switch
+    {
+        // PostgreSQL accepted these until version 12, and older drivers still send them.
+        "fatal" or "panic" => "error",
+        var level when MessageLevels.Contains(level) => level,
+        _ => throw PgError.BadArgument($"invalid value for parameter \"client_min_messages\": \"{SqlText.Short(value)}\""),
+    };
+}

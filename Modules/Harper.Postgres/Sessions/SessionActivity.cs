@@ -1,0 +1,48 @@
+using Harper.Actors.Operations;
+using Harper.Core.Operations;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>What a session is doing, for <c>pg_stat_activity</c>. The session writes it, and any thread reads it.</summary>
+internal sealed class SessionActivity(TimeProvider time)
+{
+    private const int MaxQueryChars = 1024;
+
+    private readonly long _started = time.GetUtcNow().ToUnixTimeMilliseconds();
+    private volatile Status _status = new("idle", "");
+
+    public void Begin(string query, PgTransaction transaction)
+    {
+        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        if (query.Length > MaxQueryChars) query = query[..(char.IsLowSurrogate(query[MaxQueryChars]) ? MaxQueryChars - 1 : MaxQueryChars)];
+        _status = new Status("active", query, now, now, transaction.Began.ToUnixTimeMilliseconds(), transaction.Locks.SessionId);
+    }
+
+    public void BecomeIdle(PgTransaction transaction) => _status = _status with
+    {
+        State = transaction.HasFailed ? "idle in transaction (aborted)" : transaction.IsInBlock ? "idle in transaction" : "idle",
+        Changed = time.GetUtcNow().ToUnixTimeMilliseconds(),
+        TransactionStart = transaction.IsInBlock ? _status.TransactionStart : null,
+    };
+
+    public SqlSession Describe(PgSession session)
+    {
+        var (status, settings) = (_status, session.Transaction.Settings);
+        return new SqlSession(settings.ProcessId, session.Parts.Sessions.Self, settings.User, settings.Database, status.State)
+        {
+            Identity = ClusterSessions.IdentityOf(session.Caller),
+            LockOwner = status.LockOwner,
+            Application = settings["application_name"],
+            ClientAddress = AuditSource.AddressOf(session.Remote.Address),
+            ClientPort = session.Remote.Port,
+            SessionStart = _started,
+            TransactionStart = status.TransactionStart,
+            QueryStart = status.QueryStart,
+            StateChange = status.Changed ?? _started,
+            Query = status.Query,
+        };
+    }
+
+    private sealed record Status(
+        string State, string Query, long? Changed = null, long? QueryStart = null, long? TransactionStart = null, Guid LockOwner = default);
+}
