@@ -17,7 +17,7 @@ internal sealed class PgContext(ISqlHost host, PgSettings settings, DateTimeOffs
     /// <summary>In whole milliseconds, so that a stored <c>now()</c> equals it.</summary>
     public long Now => began.ToUnixTimeMilliseconds() * 1000;
 
-    public PgCatalog Catalog { get; } = new(host, settings);
+    public PgCatalog Catalog { get; private set; } = new(host, settings);
 
     /// <summary>Takes the name of a setting, its value and whether that is local, and returns the value that it then has. A write has none.</summary>
     public Func<string, string?, bool, string>? Set { get; init; }
@@ -41,4 +41,12 @@ internal sealed class PgContext(ISqlHost host, PgSettings settings, DateTimeOffs
 
     /// <summary>The sessions and locks of the cluster. A statement fetches them once, so that its joins agree.</summary>
     public Task<ClusterActivity> Activity => field ??= Sessions?.ReadAsync() ?? throw PgError.NotServed("reading sessions in this place");
+
+    /// <inheritdoc cref="PgCatalog.Listing"/>
+    public PgContext Listing(CatalogOwner[] owners)
+    {
+        var copy = (PgContext)MemberwiseClone();
+        copy.Catalog = Catalog.Listing(owners);
+        return copy;
+    }
 }

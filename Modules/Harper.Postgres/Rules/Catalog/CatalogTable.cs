@@ -48,8 +48,9 @@ internal sealed class CatalogTable(string name, string columns, Func<PgContext, 
         : Find(PgCatalog.Standard, PgNames.Folded(source.Table.Value))
             ?.RowsFor(new PgContext(host, new PgSettings("", DatabaseName.Data.Value), DateTimeOffset.UnixEpoch));
 
-    public RowSource RowsFor(PgContext context) =>
-        new MadeRows(Readable.Select(column => column.Name), rows is null && Fetch is null ? 1 : 100, () => ReadAsync(context));
+    /// <param name="owners">Only their rows are needed; null: all are.</param>
+    public RowSource RowsFor(PgContext context, CatalogOwner[]? owners = null) => new MadeRows(
+        Readable.Select(column => column.Name), rows is null && Fetch is null ? 1 : 100, () => ReadAsync(owners is null ? context : context.Listing(owners)));
 
     private static (string, PgType, bool, object?) Parse(string column)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Permissions;
@@ -16,8 +17,11 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     private const int FirstOid = 16_384;
 
+    /// <summary>Picking these out of a schema reads all its declarations, so it is done once.</summary>
+    private static readonly ConditionalWeakTable<DatabaseSchema, Declaration[]> SchemasAndEnums = [];
+
     private readonly ConcurrentDictionary<TableDefinition, PgTable> _tables = new(concurrencyLevel: 1, capacity: 1, ReferenceEqualityComparer.Instance);
-    private readonly ConcurrentDictionary<string, List<PgRelation>> _others = new(concurrencyLevel: 1, capacity: 1);
+    private readonly ConcurrentDictionary<(string Schema, string Name), PgRelation?> _others = new(concurrencyLevel: 1, capacity: 1);
 
     /// <summary>While the query of a view is lowered, the database of that view.</summary>
     private string? _home;
@@ -37,7 +41,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
             .Select(catalog => catalog.Database.Value).Union([settings.Database]).Order(StringComparer.Ordinal);
 
     public IEnumerable<string> Schemas =>
-        Databases.Concat(SchemaOf(settings.Database).Inner.Select(inner => new PgHome(settings.Database, inner.Name).Schema)).Union([Own, Standard]);
+        Databases.Concat(Declared<DatabaseDeclaration>(SchemaOf(settings.Database)).Select(inner => new PgHome(settings.Database, inner.Name).Schema))
+            .Union([Own, Standard]);
 
     public IEnumerable<PgHome> Path => settings.Path
         .Select(name => SchemaOf(new PgName(name == UserSchema && InnerOf(settings.User) is not null ? settings.User : name))).OfType<PgHome>();
@@ -63,8 +68,14 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     public IEnumerable<string> NamesOfPath => Path.Select(home => home.Schema == settings.Database ? UsualName : home.Schema).Distinct();
 
     /// <summary>All that is listed.</summary>
-    public List<PgObject> Objects => field ??= Databases.Union([Own, Standard]).ToHashSet() is var listed
-        ? [.. ByOid.Values.Where(one => one.Home.Prefix is not "" || listed.Contains(one.Schema))] : [];
+    public List<PgObject> Objects { get => field ??= Listed(ByOid.Values); private set; }
+
+    public List<PgEnum> ListedEnums => Listed(Enums.DistinctBy(one => one.Oid));
+
+    public CatalogIndex Index => field ??= LoadIndex();
+
+    /// <summary>The catalog tables of this statement that <see cref="CatalogPushdown"/> has restricted, by their aliases.</summary>
+    public Dictionary<string, (CatalogTable Table, CatalogOwner[] Owners)> PushedDown => field ??= [];
 
     public IEnumerable<PgRelation> Relations => Objects.OfType<PgRelation>();
 
@@ -80,13 +91,24 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private List<DatabaseCatalog> Seen => field ??= [.. host.Node.Databases.Where(catalog => Sight.Sees(catalog.Database) && !catalog.IsDropped)];
 
     private List<PgEnum> Enums =>
-        field ??= [.. Seen.SelectMany(catalog => catalog.Schema.Enums.Select(declared => EnumOf(catalog.Database.Value, declared)))];
+        field ??= [.. Seen.SelectMany(catalog => Declared<EnumDeclaration>(catalog.Schema).Select(declared => EnumOf(catalog.Database.Value, declared)))];
+
+    private ConcurrentDictionary<CatalogOwner, List<PgObject>> Owned => field ??= new(concurrencyLevel: 1, capacity: 1);
 
     private Dictionary<long, PgObject> ByOid => field ??= Numbered();
 
     public static long OidOf(string name) => name == Own ? OwnOid : FirstOid + ((uint)StableHash.Of(name) % (int.MaxValue - (2 * FirstOid)));
 
-    public PgObject? ObjectOf(long oid) => ByOid.GetValueOrDefault(oid);
+    public PgObject? ObjectOf(long oid) => Index.ByOid.TryGetValue(oid, out var owner) ? ObjectsOf(owner).Find(part => part.Oid == oid) : null;
+
+    /// <summary>A copy that lists only the objects of these owners. It still finds all others.</summary>
+    public PgCatalog Listing(CatalogOwner[] owners)
+    {
+        var objects = Listed(owners.SelectMany(ObjectsOf));
+        var copy = (PgCatalog)MemberwiseClone();
+        copy.Objects = objects;
+        return copy;
+    }
 
     public PgRelation? Find(long oid) => ObjectOf(oid) as PgRelation;
 
@@ -205,7 +227,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     public long? FindOid(string text, PgType type)
     {
         // An oid is final only when all objects are numbered, since two names may hash alike.
-        _ = ByOid;
+        _ = Index;
         var path = PathOf(text);
         return type.Name switch
         {
@@ -216,6 +238,9 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
             _ => SchemaOf(path[^1]) is { } home ? OidOf(home.Schema) : null,
         };
     }
+
+    private static IEnumerable<T> Declared<T>(DatabaseSchema schema) =>
+        SchemasAndEnums.GetValue(schema, static all => [.. all.Inner, .. all.Enums]).OfType<T>();
 
     private static PgName[] PathOf(string text) => Array.ConvertAll(PgNames.Split(text, '.'), name => new PgName(name, text.Contains('"')));
 
@@ -254,18 +279,19 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     private PgRelation? Find(string schema, PgName name) => schema is Own or Standard ? CatalogTable.Find(schema, name.Value)
         : SchemaOf(schema) is var declared && (declared.View(name.Value) is not null || declared.Sequence(name.Value) is not null)
-            ? OthersOf(schema).Find(other => other.StoredName == name.Value)
-        : name.Among(DefinitionsOf(schema), table => table.Name.Value) is [var only] ? TableOf(schema, only) : null;
+            ? OtherOf(schema, name.Value)
+        : FindExactly(schema, name.Value)
+            ?? (!name.IsQuoted && name.Among(DefinitionsOf(schema), table => table.Name.Value) is [var only] ? TableOf(schema, only) : null);
 
-    /// <summary>The views and sequences of a schema. A role that does not see a table is not told of those that name it.</summary>
-    private List<PgRelation> OthersOf(string schema) => _others.GetOrAdd(schema, _ =>
+    private PgTable? FindExactly(string schema, string name) => Seen.Find(catalog => catalog.Database.Value == schema) is { } found
+        && found.Tables.GetValueOrDefault(new TableName(name)) is { } table && Sight.Sees(found.Database, table.Name) ? TableOf(schema, table) : null;
+
+    /// <summary>A view or a sequence. A role that does not see a table is not told of those that name it.</summary>
+    private PgRelation? OtherOf(string schema, string stored) => _others.GetOrAdd((schema, stored), _ =>
     {
         var declared = SchemaOf(schema);
-        return
-        [
-            .. declared.Views.Where(view => view.Reads.All(source => Sees(source.Name))).Select(view => new PgView(HomeOf(schema, view.Name), view)),
-            .. declared.Sequences.Where(one => one.Owner is null || Sees(one.Owner.Table)).Select(one => new PgSequence(HomeOf(schema, one.Name), one)),
-        ];
+        if (declared.View(stored) is { } own) return Sees(stored) ? new PgView(HomeOf(schema, stored), own) : null;
+        return declared.Sequence(stored) is { } one && (one.Owner is null || Sees(one.Owner.Table)) ? new PgSequence(HomeOf(schema, stored), one) : null;
 
         bool Sees(string name) => declared.View(name) is { } view ? view.Reads.All(source => Sees(source.Name))
             : Sight.Sees(new DatabaseName(schema), new TableName(name));
@@ -293,11 +319,38 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private IEnumerable<PgObject> ObjectsOf(string schema)
     {
         var tables = DefinitionsOf(schema).Select(table => TableOf(schema, table)).OrderBy(table => table.StoredName, StringComparer.Ordinal).ToList();
-        var byName = tables.ToDictionary(table => table.StoredName, StringComparer.Ordinal);
+        var others = SchemaOf(schema).Views.Concat<Declaration>(SchemaOf(schema).Sequences);
+        return WithParts(schema, tables, others.Select(other => OtherOf(schema, other.Name)).OfType<PgRelation>());
+    }
+
+    private List<PgObject> ObjectsOf(CatalogOwner owner) => Owned.GetOrAdd(owner, _ =>
+        owner.IsEnum ? [EnumOf(owner.Database, SchemaOf(owner.Database).Enum(owner.StoredName)!)]
+        : FindExactly(owner.Database, owner.StoredName) is { } table ? WithParts(owner.Database, [table], [])
+        : [Find(owner.Database, new PgName(owner.StoredName))!]);
+
+    private CatalogIndex LoadIndex()
+    {
+        var index = CatalogIndex.For(new(Seen, Sight, settings.Database, [.. Databases]), () => ByOid.Values);
+        foreach (var (owner, oids) in index.Renumbered)
+        {
+            foreach (var (part, oid) in ObjectsOf(owner).Zip(oids)) part.Oid = oid;
+        }
+
+        return index;
+    }
+
+    private List<T> Listed<T>(IEnumerable<T> objects) where T : PgObject
+    {
+        var listed = Databases.Union([Own, Standard]).ToHashSet();
+        return [.. objects.Where(one => one.Home.Prefix is not "" || listed.Contains(one.Schema))];
+    }
+
+    private List<PgObject> WithParts(string schema, List<PgTable> tables, IEnumerable<PgRelation> others)
+    {
         return
         [
-            .. tables, .. tables.SelectMany(table => table.Indexes), .. OthersOf(schema),
-            .. tables.SelectMany(table => PgConstraint.AllOf(table, byName.GetValueOrDefault)),
+            .. tables, .. tables.SelectMany(table => table.Indexes), .. others,
+            .. tables.SelectMany(table => PgConstraint.AllOf(table, name => FindExactly(schema, name))),
             .. from table in tables
                from declared in table.DeclaredColumns
                where PgDefault.ExpressionOf(declared.Column) is not null

@@ -15,7 +15,10 @@ internal abstract class PgObject(PgHome home, string key)
     public string Schema => home.Schema;
 
     /// <summary>It follows from the name, so that every node gives the same.</summary>
-    public long Oid { get; set; } = PgCatalog.OidOf($"{home.Database}/{key}");
+    public long Oid { get => field == 0 ? HashedOid : field; set; }
+
+    /// <summary>Its <see cref="Oid"/> unless that collides with another.</summary>
+    public long HashedOid { get; } = PgCatalog.OidOf($"{home.Database}/{key}");
 
     public virtual string? Comment => null;
 }

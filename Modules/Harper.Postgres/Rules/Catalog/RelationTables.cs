@@ -134,12 +134,12 @@ internal static class RelationTables
         var checks = catalog.Constraints.OfType<PgConstraint.Check>().ToLookup(PgRelation (check) => check.Table);
 
         // PostgreSQL keeps foreign keys by triggers, so tools look for them only in tables that have some.
-        var related = catalog.Constraints.OfType<PgConstraint.ForeignKey>().SelectMany(key => new PgRelation[] { key.Table, key.Parent }).ToHashSet();
+        var related = catalog.Constraints.OfType<PgConstraint.ForeignKey>().Select(PgRelation (key) => key.Table).ToHashSet();
         return catalog.Relations.Select(one => Row(
             one.Oid, one.Name, OidOf(one.Schema), RowTypeOf(one), one is PgIndex index ? MethodOf(index.Declared.Method) : one.Kind == "r" ? Heap : 0,
             (one as PgTable)?.Records ?? -1, one is PgTable { Indexes.Count: > 0 }, one.Kind,
-            (one as PgTable)?.Columns.Count ?? (one as PgIndex)?.Parts.Length ?? one.Shape.Count(), checks[one].Count(), one is PgView, related.Contains(one),
-            one.Kind == "r" ? "d" : "n"));
+            (one as PgTable)?.Columns.Count ?? (one as PgIndex)?.Parts.Length ?? one.Shape.Count(), checks[one].Count(), one is PgView,
+            related.Contains(one) || catalog.Index.Referenced.Contains(one.Oid), one.Kind == "r" ? "d" : "n"));
 
         // Tools tell tables and views from indexes by this.
         static long RowTypeOf(PgRelation one) => one is PgIndex or PgSequence ? 0 : OidOf($"{one.Home.Database}/type/{one.StoredName}");

@@ -19,11 +19,11 @@ internal static class SystemTables
             + "*typreceive:regproc *typsend:regproc typmodin:regproc typmodout:regproc typanalyze:regproc typalign:char=i *typstorage:char typnotnull:bool "
             + "typbasetype typtypmod:int4=-1 typndims:int4 *typcollation typdefaultbin:text typdefault:text typacl:_text",
             all => PgType.All.Select(type => RowOf(type, Own, type.Name))
-                .Concat(all.Catalog.Objects.OfType<PgEnum>()
+                .Concat(all.Catalog.ListedEnums
                     .SelectMany(one => new[] { RowOf(one.Type, one.Schema, one.Name), RowOf(one.Type.Array, one.Schema, "_" + one.Name) })))
         { Oid = Dependencies.Types },
         new("pg_enum", "*oid *enumtypid *enumsortorder:float4 *enumlabel:name", all =>
-            from one in all.Catalog.Objects.OfType<PgEnum>()
+            from one in all.Catalog.ListedEnums
             from label in one.Declared.Labels.Index()
             select Row(OidOf($"{one.Oid}/{label.Item}"), one.Oid, label.Index + 1, label.Item)),
         new("pg_proc", "*oid *proname:name pronamespace:oid=11 proowner:oid=10 prolang provariadic prokind:char=f prosecdef:bool proisstrict:bool=t "

@@ -22,6 +22,9 @@ internal sealed class FromLowering(PgScope outer)
     /// <summary>The whole FROM of a SELECT; null: the statement is another.</summary>
     public PgFrom? Whole { get; init; }
 
+    /// <summary>The WHERE of that SELECT.</summary>
+    public PgTerm? WholeWhere { get; init; }
+
     /// <param name="where">Holds for every row of these tables that reaches the answer.</param>
     public Joined Lower(PgFrom? from, PgTerm? where) => _statement.Nested(() => from switch
     {
@@ -124,7 +127,8 @@ internal sealed class FromLowering(PgScope outer)
         _statement.Naming?.AddCatalogTable(alias);
         var columns = own.Readable.Select(column => new ScopeColumn(column.Name, at => new Typed(new Column(at, [alias], column.Name), column.Type))
         { IsHidden = column.Name == CatalogTable.TableOid });
-        var rows = Lowered.SourceOf(new Provided(_ => own.RowsFor(_statement.Context)), alias);
+        var owners = new CatalogPushdown(outer).OwnersOf(written, alias, Whole, WholeWhere);
+        var rows = Lowered.SourceOf(new Provided(_ => own.RowsFor(_statement.Context, owners)), alias);
         return new Joined([rows], PgNamespace.Of(written, own.Name, columns, own.Schema));
     }
 

@@ -26,7 +26,7 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
     {
         if (select.Groups.Count + select.Order.Count + (select.Distinct?.Count ?? 0) > MaxTerms)
             throw PgError.TooComplex($"it sorts and groups by over {MaxTerms} values");
-        var tables = new FromLowering(outer) { Whole = select.From };
+        var tables = new FromLowering(outer) { Whole = select.From, WholeWhere = select.Where };
         var (from, names) = tables.Lower(select.From, select.Where);
         var scope = outer.Inner(names) with { Windows = select.Windows, Expand = Expand };
         var outputs = Outputs(select.Items, scope);
