@@ -135,10 +135,14 @@ public sealed class JoinTrafficSpecs(JoinTrafficSpecs.Trade trade) : IClassFixtu
     public async Task Long_joins_should_leave_a_replica_room_for_other_questions()
     {
         var (joiners, begun, ending) = (Cluster.Nodes.ConvertAll(node => node.Spread.Joiner), new int[Cluster.Nodes.Count], new TaskCompletionSource());
+        var blocked = 0;
         foreach (var (place, node) in Cluster.Nodes.Index().Skip(1))
         {
             node.Spread.Joiner = async (_, _, _, _) =>
             {
+                // Only the first replica blocks. Two could each refuse a different statement, and then none would end.
+                Interlocked.CompareExchange(ref blocked, place, 0);
+                if (blocked != place) return null;
                 Interlocked.Increment(ref begun[place]);
                 await ending.Task;
                 return null;

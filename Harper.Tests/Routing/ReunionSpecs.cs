@@ -20,6 +20,7 @@ public sealed class ReunionSpecs
         await WriteAsync("insert", "dog", "old", 2);
         await WriteAsync("insert", "placed", "old", 1);
         await Wait.UntilAsync(() => ids.All(id => RoutedCluster.Stored(writer, id, "placed") is null), "the records have left their writer");
+        await cluster.UntilAttributesAgreeAsync();
 
         await cluster.StopAsync(away);
         foreach (var node in cluster.Nodes) await node.CallAsync(new { operation = "pause_link", hostname = away.Name });

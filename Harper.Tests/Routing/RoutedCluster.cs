@@ -112,6 +112,16 @@ internal sealed class RoutedCluster(ResidencySettings settings, Func<ClusterNode
         $"{table} is routed and proven",
         ask: async () => string.Join('\n', await Task.WhenAll(Nodes.Select(node => node.CallAsync(new { operation = "residency_status" })))));
 
+    /// <summary>
+    /// A write adds its new attributes to the table's definition, which replicates asynchronously. Until then another node refuses a query that names one,
+    /// even if the replicas already have the rows.
+    /// </summary>
+    public Task UntilAttributesAgreeAsync() => Wait.UntilAsync(
+        () => Nodes.SelectMany(node => node.Spread.All)
+            .GroupBy(table => (table.Database.Name, table.Name), table => table.Definition?.Attributes.Length)
+            .All(counts => counts.Distinct().Count() == 1),
+        "all nodes know the attributes of the sharded tables");
+
     /// <summary>Waits until each node's writes reach each other node by its own stream. Before that a first copy may pass them, and no log has them.</summary>
     public async Task UntilStreamingAsync()
     {

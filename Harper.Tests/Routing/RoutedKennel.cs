@@ -67,6 +67,7 @@ public sealed class RoutedKennel : IAsyncLifetime
         }
 
         await Wait.UntilAsync(() => Cluster.Nodes.TrueForAll(node => RoutedCluster.Stored(node, Size, "whole") is { Exists: false }), "all have the rest");
+        await Cluster.UntilAttributesAgreeAsync();
         await UntilCalmAsync();
     }
 

@@ -139,6 +139,7 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
         }).ToList();
         var writer = Cluster.Nodes.Find(node => node.Name == layout.Nodes[lists[0][0]].Name.Value)!;
         await writer.CallAsync(new { operation = "insert", table = "owl", records = new[] { new { id = 1, flock = 0 } }, replicatedConfirmation = 1 });
+        await Cluster.UntilAttributesAgreeAsync();
         var reader = await ReaderAsync("owl");
 
         var other = lists.FindIndex(list => list.SequenceEqual([lists[0][1], lists[0][0]]));
@@ -265,6 +266,7 @@ public sealed class ShareScanSpecs : IClassFixture<RoutedKennel>, IThresholdTria
         {
             foreach (var region in records.GroupBy(record => record.region))
                 await writer.CallAsync(new { operation = "insert", table, records = region.ToList() });
+            await cluster.UntilAttributesAgreeAsync();
             await Wait.UntilAsync(
                 async () =>
                 {

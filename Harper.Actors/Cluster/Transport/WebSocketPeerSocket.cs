@@ -62,7 +62,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
     }
 
     /// <summary>Specs set this to delay received messages.</summary>
-    internal static Func<Task>? BeforeDelivery { get; set; }
+    internal static Func<IPeerSocket, Task>? BeforeDelivery { get; set; }
 
     public string Description { get; }
 
@@ -104,7 +104,7 @@ internal sealed class WebSocketPeerSocket : IPeerSocket
             }
             Interlocked.Add(ref _bytesReceived, message.Value.Length);
             Interlocked.Increment(ref _messagesReceived);
-            if (BeforeDelivery is { } delay) await delay();
+            if (BeforeDelivery is { } delay) await delay(this);
             return message;
         }
         catch (PeerTransportException fault)
