@@ -17,6 +17,7 @@ public sealed class CertificateLifeSpecs : IAsyncDisposable
     public async Task The_certificate_of_a_new_node_should_be_short_enough_for_Apple_devices()
     {
         var node = await StartAsync($"{Loopback.TakePrefix()}.1");
+        await Wait.UntilAsync(() => node.Certificates!.View.Current is not null, "the node has made its certificates");
         var shown = node.Certificates!.View.Current!.Shown("https", null, DateTimeOffset.UtcNow)!.Certificate;
         Assert.InRange((shown.NotAfter - shown.NotBefore).TotalDays, 800, 825);
     }
