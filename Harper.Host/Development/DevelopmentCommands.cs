@@ -12,11 +12,13 @@ internal static class DevelopmentCommands
         var language = new Option<string?>("--language", "-l") { Description = "Write notes, their page and a class in javascript, typescript or csharp" };
         language.CompletionSources.Add("javascript", "typescript", "csharp");
         var table = new Option<string?>("--table") { Description = "The same for this table of a running node, by default with a class in javascript" };
-        var command = new Command("new", "Write an application to begin with: without options, a to-do list for teams.") { folder, language, table };
+        var template = new Option<string?>("--template") { Description = "The page of the to-do list: plain (default, no build) or react (with Vite)" };
+        template.CompletionSources.Add("plain", "react");
+        var command = new Command("new", "Write an application to begin with: without options, a to-do list for teams.") { folder, template, language, table };
         command.SetAction((parsed, cancellation) => CommandFailure.GuardAsync(async () =>
         {
             var served = parsed.GetValue(table) is { } name ? await ServedTable.OfNodeAsync(name, cancellation).ConfigureAwait(false) : null;
-            new NewApplication(parsed.GetRequiredValue(folder), parsed.GetValue(language), served).Write(Console.Out);
+            new NewApplication(parsed.GetRequiredValue(folder), parsed.GetValue(language), served, parsed.GetValue(template)).Write(Console.Out);
             return 0;
         }, Console.Error));
         return command;

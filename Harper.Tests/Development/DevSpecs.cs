@@ -139,6 +139,8 @@ public sealed class DevSpecs(OneNode fixture) : IClassFixture<OneNode>, IDisposa
         static void Refused(string words, Action wish) => Assert.Contains(words, Assert.Throws<CommandFailure>(wish).Message);
 
         Refused("no empty folder", () => New("typescript"));
+        Refused("plain and react", () => new NewApplication(data, Template: "vue").Write(TextWriter.Null));
+        Refused("leave out --language", () => new NewApplication(data, "csharp", Template: "react").Write(TextWriter.Null));
         Refused("javascript, typescript and csharp", () => new NewApplication(data, "cobol", ServedTable.Notes).Write(TextWriter.Null));
         Refused("rules of its own (rows)", () => ServedTable.Of(JsonElement.Parse("""{"name":"a","primary_key":"id","rows":{"read":"false"}}""")));
         Refused("harper new", () => _ = new DevSettings(_folder.Path, "127.0.0.1", 9926, data));

@@ -25,12 +25,14 @@ export async function startLinks(hosts) {
 /**
  * The one address of a browser. `leadTo` breaks what is open, and names the nodes that get its requests in turn: none is no network.
  * The next `losing` rounds reach their node, and their answers do not come back. `heard` has all that came on streams.
+ * While `page` is set, every request gets a maintenance page with its `status` and `type`.
  */
 export async function startGateway(address) {
   let [nodes, turn] = [[], 0];
   const gateway = { url: `http://${address}:9926`, losing: 0, lost: 0, heard: '', paths: [] };
   const server = createServer(async (question, answer) => {
     const { method, url: path, headers } = question, body = await buffer(question).catch(() => undefined);
+    if (gateway.page) return answer.writeHead(gateway.page.status, { 'content-type': gateway.page.type }).end('<h1>Back soon</h1>');
     if (nodes.length === 0 || !body) return answer.destroy();
     gateway.paths.push(path);
     const isLost = body.includes('"writes":') && gateway.losing > 0 && gateway.losing--;

@@ -107,8 +107,8 @@ step('each addition should count once and no deleted row return, although the cl
     gateway.leadTo(host);
   }
   await Promise.all([bob.says(''), eve.says('')]);
-  await bob.see(/taken back: .* was deleted/, bob.role('alert'));
-  await eve.see(/taken back/, eve.role('alert'));
+  await bob.see(/not saved. It was deleted/, bob.role('alert'));
+  await eve.see(/was not saved/, eve.role('alert'));
   await eventually(async () => assert.match(await ann.page.locator('#state').getAttribute('title'), /may have taken some already/));
   assert.deepEqual(await tasksAt(nodes[1]), { Milk: 2, Roof: 0, Salt: 0, Secret: 0 });
 
@@ -152,7 +152,7 @@ step('the queue should outlast an expired session and a trimmed log, and rows th
   await eventually(async () => assert.doesNotMatch(await ann.stored(['pages']), /Milk|Salt/));
   await ann.enter('Sign in');
   await allHave({ Milk: 7, Salt: 0, Secret: 7 });
-  await Promise.all([ann.sees(['Salt', 'Milk']), eve.sees(['Secret']), bob.see(/taken back/, bob.role('alert'))]);
+  await Promise.all([ann.sees(['Salt', 'Milk']), eve.sees(['Secret']), bob.see(/was not saved/, bob.role('alert').nth(1))]);
   assert.match(eve.gateway.heard, /"reset".*log/);
   await eventually(async () => assert.doesNotMatch(await bob.stored(['pages']), /Milk|Salt|Home/));
   const { conflicts } = await nodes[0].call('get_conflicts', { table: 'Task' });
@@ -208,7 +208,7 @@ step('the examples of the guide should run, a transaction should be whole, and a
   }), ids.teamOfMilk);
   await Promise.all(['Half', 'Forged'].map(title => ann.see(title)));
   ann.gateway.leadTo(...hosts);
-  await ann.see(/“Half” was taken back/, ann.role('alert'));
+  await ann.see(/“Half” was not saved/, ann.role('alert'));
   await ann.sees(['Pepper', 'Milk']);
 });
 

@@ -76,6 +76,8 @@ const ask = (token, path, { body, method = body ? 'POST' : 'GET', accept = 'appl
   headers: { accept, ...(body && { 'content-type': 'application/json' }), ...(token && { authorization: `Bearer ${token}` }) },
 });
 
+const linkOf = async person => address + (await (await ask(await person.token(), `/Task/${task.id}.picture?link`)).json()).url;
+
 const run = (program, words, environment) => new Promise(resolve =>
   execFile(program, words, { env: { ...process.env, ...environment }, timeout: deadlineMs }, (_, output, errors) => resolve(output + errors)));
 
@@ -196,7 +198,7 @@ step('a third person should get nothing of the team on any road, and put nothing
   for (const [road, text] of await roadsOf(member)) assert.match(text, /fence/, `${road}: ${text}`);
   for (const [road, text] of await roadsOf(stranger)) assert.ok(text.includes(last.title) && !/fence|Milk|Book|Home|@ann/.test(text), `${road}: ${text}`);
 
-  const link = await bob.picture.evaluate(image => new URL(image.src).search), { id, teamId } = task;
+  const link = new URL(await linkOf(bob)).search, { id, teamId } = task;
   const refused = [
     [404, `/Task/${id}`], [404, `/Team/${teamId}`], [404, `/Task/${id}.picture`], [404, `/Task/${id}.picture?link`], [403, `/Task/${last.id}.picture${link}`],
     [403, '/Task/', { body: { teamId, title: 'Spam' } }], [403, '/Member/', { body: { teamId, user: '@eve' } }],
@@ -211,7 +213,7 @@ step('a third person should get nothing of the team on any road, and put nothing
 });
 
 step('whoever is removed should lose all tasks at once, and the link to the picture too', async () => {
-  const link = await bob.picture.evaluate(image => image.src);
+  const link = await linkOf(bob);
   assert.equal(await (await fetch(link)).text(), drawing);
   await ann.press('Remove bob');
   await bob.sees([last.title]);

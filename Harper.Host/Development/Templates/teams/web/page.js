@@ -1,15 +1,18 @@
 // The page writes to the tables, and draws only what its live queries bring back. So your own changes and those of others take the same way.
 // With the option `offline` the client keeps both on this device, so none of the code below asks whether there is a network.
-import { action, draw, find } from './dom.js';
+import { action as plainAction, draw, find } from './dom.js';
 import { connect, PasswordLogin } from './harper/index.js';
+import { describeError, describeRefusal, describeStatus } from './messages.js';
 
 const PAGE = 50;
 const login = await PasswordLogin.of().catch((error) => {
-  find('#problem').textContent = error.message;
+  find('#problem').textContent = describeError(error);
   throw error;
 });
-const stops = new Map();
-let harper, team, teams = [], members = [], limit = PAGE;
+const stops = new Map(), pictures = new Set();
+let harper, team, teams = [], members = [], limit = PAGE, status = {};
+
+const action = (work) => plainAction(work, describeError);
 
 /** A person's user is the name with an @ before it. */
 const nameOf = (user) => user?.replace(/^@/, '') ?? '';
@@ -20,7 +23,7 @@ function follow(table, query, show, keep = true) {
   stops.set(table, query && harper.table(table).live(query, show, {
     keep,
     onStale: (isStale) => { if (!isSecureContext) showStatus({ isOnline: !isStale }); },
-    onError: (error) => { if (login.user) find('#problem').textContent = error.message; },
+    onError: (error) => { if (login.user) find('#problem').textContent = describeError(error); },
   }));
 }
 
@@ -28,15 +31,46 @@ function follow(table, query, show, keep = true) {
 
 navigator.serviceWorker?.register('worker.js').catch(() => undefined);
 
-function showStatus({ isOnline, waiting, isPersistent, problem }) {
-  const words = [isOnline === false && 'Offline', waiting > 0 && `${waiting} ${waiting === 1 ? 'change' : 'changes'} waiting`];
-  find('#state').textContent = words.filter(Boolean).join(' · ');
-  find('#state').title = [problem?.message, waiting > 0 && !isPersistent && 'The browser may drop them when it needs room.'].filter(Boolean).join('\n');
+function showStatus(next) {
+  const before = status;
+  status = { ...next };
+  find('#state').textContent = describeStatus(status);
+  find('#state').title = status.problem?.message ?? '';
+  const isInstalled = matchMedia('(display-mode: standalone)').matches;
+  find('#install').hidden = status.isOnline !== false || !status.waiting || status.isPersistent || isInstalled;
+  if (status.refused !== undefined && status.refused !== before.refused) showRefusals();
+  if (status.isOnline && !before.isOnline) for (const image of pictures) if (image.hasFailed) loadPicture(image);
 }
 
-function showRefusal({ changes: [{ kind, table, value }], error }) {
-  const what = `${kind === 'insert' ? 'The new' : 'The change of a'} ${table.toLowerCase()}${value.title ? ` “${value.title}”` : ''}`;
-  find('#problem').append(`${what} was taken back: ${error.message}. `);
+/** A write that the node has refused stays on this device, with its picture, until it is sent again or discarded. */
+async function showRefusals() {
+  try {
+    const device = await harper.device;
+    const refusals = await device.refused();
+    if (login.user) drawRefusals(refusals, device);
+  } catch (error) {
+    if (login.user) find('#problem').textContent = describeError(error);
+  }
+}
+
+function drawRefusals(refusals, device) {
+  find('#unsaved').hidden = refusals.length === 0;
+  draw(find('#refusals'), refusals, (row, refusal) => {
+    const { id, changes: [first, ...others], error } = refusal;
+    const { title, keep } = find('form', row).elements;
+    Object.assign(find('p', row), { textContent: describeRefusal(refusal), title: error.message });
+    title.defaultValue = first.value?.title ?? '';
+    title.hidden = title.disabled = !first.value?.title;
+    find('.check', row).hidden = !first.value?.picture;
+    find('.quiet', row).onclick = action(() => device.discard([id]));
+    find('form', row).onsubmit = action(async () => {
+      const value = { ...first.value };
+      if (!title.hidden) value.title = title.value;
+      if (!keep.checked) delete value.picture;
+      await device.correct(id, [{ ...first, value }, ...others]);
+      await device.resend([id]);
+    });
+  });
 }
 
 // ---- Signing in
@@ -49,8 +83,10 @@ function start() {
   showTeams([]);
   find('#no-team').hidden = true;
   showStatus({});
+  drawRefusals([]);
+  for (const image of pictures) forgetPicture(image);
   if (!login.user) return;
-  harper = connect({ auth: login, offline: isSecureContext && { onStatus: showStatus, onRefused: showRefusal } });
+  harper = connect({ auth: login, offline: isSecureContext && { onStatus: showStatus, onRefused: showRefusals } });
   follow('Team', { sort: 'name' }, showTeams);
   login.signedOut.addEventListener('abort', start, { once: true });
 }
@@ -64,7 +100,7 @@ find('#welcome form').onsubmit = action(async ({ target: form, submitter }) => {
 
 find('#person button').onclick = action(() => login.signOut().catch((error) => {
   if (error.status !== 409) throw error;
-  return confirm('Some changes have not left this device. Sign out and lose them?') && login.signOut({ discard: true });
+  return confirm('Some changes are only on this device. Sign out and lose them?') && login.signOut({ discard: true });
 }));
 
 // ---- Teams and their people
@@ -79,6 +115,8 @@ function showTeams(all) {
   find('#team').hidden = find('#people').hidden = !team;
   find('#team-name').textContent = team?.name ?? '';
   if (team?.id !== before?.id) openTeam();
+  // A new team may get its owner only when a node has stored it.
+  else if (team?.owner !== before?.owner) showMembers(members.slice(1));
 }
 
 function openTeam() {
@@ -133,6 +171,7 @@ function followTasks(most) {
   const where = { teamId: team?.id, ...(words && { search: { matchesPrefix: words } }) };
   follow('Task', team && { where, sort: '-created', limit }, (tasks) => {
     draw(find('#tasks'), tasks, showTask);
+    for (const image of pictures) if (!image.isConnected) forgetPicture(image);
     find('#no-task').textContent = words ? 'No task has these words.' : 'Nothing to do yet. Add the first task above.';
     find('#no-task').hidden = tasks.length > 0;
     find('#more').hidden = tasks.length < limit;
@@ -150,24 +189,34 @@ function showTask(row, { id, title, done, author, picture }) {
   }));
   Object.assign(find('.remove', row), { ariaLabel: `Delete ${title}`, onclick: action(() => tasks.delete(id)) });
 
-  // An <img> sends no sign-in, so it gets a link that expires. The tag changes when the file does.
-  image.alt = `Picture of ${title}`;
-  const linkOf = async () => (picture instanceof Blob ? dataUrlOf(picture) : tasks.link(id, 'picture'));
+  // A picture that has not left this device is still the chosen file. A stored one has a tag, which changes with its content.
   const tag = picture && (picture.tag ?? 'waiting');
-  if (picture && image.tag !== tag) linkOf().then((link) => { if (image.tag === tag) image.src = link ?? ''; }, () => { image.tag = undefined; });
-  image.tag = tag;
+  if (picture && image.tag !== tag) loadPicture(Object.assign(image, { task: id, tag }));
+  image.alt = `Picture of ${title}`;
   find('.picture', row).hidden = !picture;
   find('.picture', row).onclick = action(async () => {
-    Object.assign(find('dialog img'), { src: await linkOf(), alt: image.alt });
+    if (!image.src) await loadPicture(image);
+    if (!image.src) throw new Error('This picture is not on this device yet.');
+    Object.assign(find('dialog img'), { src: image.src, alt: image.alt });
     find('dialog').showModal();
   });
 }
 
-/** A picture that has not left this device is still the file that was chosen. */
-function dataUrlOf(file) {
-  const reader = new FileReader();
-  reader.readAsDataURL(file);
-  return new Promise((resolve, reject) => Object.assign(reader, { onload: () => resolve(reader.result), onerror: () => reject(reader.error) }));
+/** The client keeps the pictures that were taken or seen. Others are loaded when the network returns. */
+async function loadPicture(image) {
+  const { task, tag } = image;
+  pictures.add(image);
+  const url = await harper.table('Task').fileUrl(task, 'picture').catch(() => undefined);
+  if (image.tag !== tag || !pictures.has(image)) return URL.revokeObjectURL(url);
+  image.hasFailed = !url;
+  if (!url) return;
+  URL.revokeObjectURL(image.src);
+  image.src = url;
+}
+
+function forgetPicture(image) {
+  URL.revokeObjectURL(image.src);
+  pictures.delete(image);
 }
 
 find('#search').oninput = () => followTasks(PAGE);

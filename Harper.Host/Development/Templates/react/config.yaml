@@ -1,0 +1,7 @@
+rest: true
+graphqlSchema:
+  files: '*.graphql'
+roles:
+  files: roles.yaml
+static:
+  files: dist/**
