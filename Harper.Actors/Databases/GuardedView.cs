@@ -30,6 +30,8 @@ internal sealed class GuardedView(IReadView view, EngineGuard guard) : IReadView
 
     public IEnumerable<RecordKey> PassingKeys(TableDefinition table) => view.PassingKeys(table);
 
+    public IEnumerable<RecordKey> LivePassingKeys(TableDefinition table) => view.LivePassingKeys(table);
+
     public TableStore? StoreOf(TableDefinition table) => view.StoreOf(table);
 
     public long Count(TableDefinition table, bool exact) => view.Count(table, exact);

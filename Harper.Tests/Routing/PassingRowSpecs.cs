@@ -44,6 +44,24 @@ public sealed class PassingRowSpecs : IDisposable
     }
 
     [Fact]
+    public void A_scan_should_not_read_the_old_deletes_that_wait_for_a_replica()
+    {
+        Write(Loan(), Insert("b0"));
+        for (var job = 1; job <= 50; job++)
+        {
+            Write(Loan(), Delete($"b{job - 1}"));
+            Write(Loan(), Insert($"b{job}"));
+            using var view = _database.Engine.OpenView(_database.Now);
+            Assert.Equal([KeyCodec.FromText($"b{job}")], view.LivePassingKeys(_database.Table));
+            Assert.Equal(job + 1, view.PassingKeys(_database.Table).Count());
+        }
+
+        Write(Loan(), Insert("b7"));
+        using var later = _database.Engine.OpenView(_database.Now);
+        Assert.Equal([KeyCodec.FromText("b50"), KeyCodec.FromText("b7")], later.LivePassingKeys(_database.Table));
+    }
+
+    [Fact]
     public void A_loan_from_before_a_passing_row_went_should_be_refused_for_that_key_only()
     {
         var early = Loan();

@@ -45,6 +45,9 @@ public interface IReadView : IDisposable
     /// </summary>
     internal IEnumerable<RecordKey> PassingKeys(TableDefinition table) => [];
 
+    /// <summary>Like <see cref="PassingKeys"/>, but it may leave out deleted rows.</summary>
+    internal IEnumerable<RecordKey> LivePassingKeys(TableDefinition table) => PassingKeys(table);
+
     /// <summary>The table's entries and counts; null: the view must see every record that a search passes over.</summary>
     internal TableStore? StoreOf(TableDefinition table) => null;
 

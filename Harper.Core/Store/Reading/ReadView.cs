@@ -72,6 +72,18 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
     public IEnumerable<RecordKey> PassingKeys(TableDefinition table) =>
         state.ById.TryGetValue(table.Id, out var known) ? known.Keeping.Passing.Keys(() => state.Store.Cursor(Family.Index), table.Id, statistics.Commits) : [];
 
+    public IEnumerable<RecordKey> LivePassingKeys(TableDefinition table)
+    {
+        if (!state.ById.TryGetValue(table.Id, out var known)) return [];
+        return known.Keeping.LivePassing.Keys(() => state.Store.Cursor(Family.Index), table.Id, statistics.Commits, IsDeleted);
+
+        bool IsDeleted(RecordKey key)
+        {
+            var value = new ByteBuilder(1024);
+            return state.Store.TryGet(Family.Rows, [.. StoreKeys.Table(table.Id), .. key.Span], value) && RowCodec.IsTombstone(value.Written);
+        }
+    }
+
     public HeldStretch ReadHeld(ReadOnlyMemory<byte> after, long maxBytes)
     {
         var found = ImmutableArray.CreateBuilder<HeldTransaction>();

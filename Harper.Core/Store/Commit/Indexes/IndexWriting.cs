@@ -151,6 +151,7 @@ internal sealed class IndexWriting
         if (after is not { } next) return;
         AddTimed(row, PassingIndex.Attribute, next, false, PassingIndex.SpaceOf(row.Table.Id));
         row.Table.Keeping.Passing.Lower(next, row.Table.ChangedIn);
+        row.Table.Keeping.LivePassing.Lower(next, row.Table.ChangedIn);
     }
 
     private void Move(PendingRow row, ushort attribute, double? before, double? after)

@@ -31,6 +31,9 @@ internal sealed class KeeperNotes
 
     public PassingFloor Passing { get; } = new();
 
+    /// <summary>Ignores deleted rows, which pile up while one of their replicas is down.</summary>
+    public PassingFloor LivePassing { get; } = new();
+
     public DecidingLists Lists { get; } = new();
 
     public Commit.ReplacedRows Replaced { get; } = new();

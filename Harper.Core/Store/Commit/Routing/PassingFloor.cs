@@ -33,9 +33,13 @@ internal sealed class PassingFloor
 
     /// <param name="open">Gives a cursor over the store as it is now. An older snapshot may have entries below the floor.</param>
     /// <param name="commits">The store has at least so many.</param>
-    public IEnumerable<RecordKey> Keys(Func<IStoreCursor> open, int table, long commits)
+    /// <param name="isDeleted">Lets the floor rise above these rows too. It reads the store as it is now, and all callers of one floor must pass it.</param>
+    public IEnumerable<RecordKey> Keys(Func<IStoreCursor> open, int table, long commits, Predicate<RecordKey>? isDeleted = null)
     {
-        return From(Raised(floor => From(floor).Select(entry => entry.Version).FirstOrDefault(None), commits)).Select(entry => entry.Key);
+        return From(Raised(FirstVersion, commits)).Select(entry => entry.Key);
+
+        double FirstVersion(double floor) =>
+            From(floor).Where(entry => isDeleted?.Invoke(entry.Key) != true).Select(entry => entry.Version).FirstOrDefault(None);
 
         IEnumerable<(double Version, RecordKey Key)> From(double floor) => floor == None ? [] : PassingIndex.Read(open, table, Math.BitDecrement(floor));
     }

@@ -93,7 +93,7 @@ internal sealed class RoutedReader(RoutedTable routed, TableDefinition table, do
     {
         using var view = routed.Table.Database.OpenView();
         var places = new List<IndexPlace>();
-        foreach (var key in view.PassingKeys(routed.Table.In(view.Catalog) ?? throw RoutedReads.Dropped(routed.Table)))
+        foreach (var key in view.LivePassingKeys(routed.Table.In(view.Catalog) ?? throw RoutedReads.Dropped(routed.Table)))
             if (view.TryRead(table, key, out var record) && question.PlaceOf(record) is { } place && question.IsAhead(place)) places.Add(place);
         return new(places.Order(question.Walk).Select(place => new ScannedRow(place, null)));
     }
