@@ -28,6 +28,9 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
 
     public IEnumerable<ViewDeclaration> Views => Declared.Values.OfType<ViewDeclaration>();
 
+    /// <summary>How many indexes and constraints have each name, so that choosing a new name need not read all tables.</summary>
+    private ImmutableDictionary<string, int> PartNames { get; init; } = [];
+
     public TableDeclaration? Table(string name) => Declared.GetValueOrDefault($"table/{name}") as TableDeclaration;
 
     public SequenceDeclaration? Sequence(string name) => Declared.GetValueOrDefault($"sequence/{name}") as SequenceDeclaration;
@@ -54,16 +57,28 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
         this, static schema => (from child in schema.Tables from key in child.ForeignKeys select (child, key)).ToLookup(one => one.key.Table))[table];
 
     /// <summary>Adds a declaration, or replaces the one of its kind and name.</summary>
-    public DatabaseSchema With(Declaration declaration) => this with { Declared = Declared.SetItem(declaration.RowKey, declaration) };
+    public DatabaseSchema With(Declaration declaration) => Replace(declaration.RowKey, declaration);
 
-    public DatabaseSchema Without(Declaration declaration) => this with { Declared = Declared.Remove(declaration.RowKey) };
+    public DatabaseSchema Without(Declaration declaration) => Replace(declaration.RowKey, null);
+
+    /// <summary>The only way in which declarations change, because <see cref="PartNames"/> must follow. Null removes one.</summary>
+    public DatabaseSchema Replace(string key, Declaration? declaration)
+    {
+        var names = PartNames.ToBuilder();
+        foreach (var name in PartNamesOf(Declared.GetValueOrDefault(key)))
+            if (--names[name] == 0) names.Remove(name);
+        foreach (var name in PartNamesOf(declaration)) names[name] = names.GetValueOrDefault(name) + 1;
+        return this with { Declared = declaration is null ? Declared.Remove(key) : Declared.SetItem(key, declaration), PartNames = names.ToImmutable() };
+    }
+
+    /// <summary>False: no table has an index or a constraint of this name, which may begin with the prefix of a schema.</summary>
+    public bool MayHaveIndexOrConstraint(string name) => PartNames.ContainsKey(LastPartOf(name));
 
     /// <summary>Takes a stored row.</summary>
-    public DatabaseSchema With(SchemaRow row, double version) =>
-        new(row.Declaration is null ? Declared.Remove(row.Key) : Declared.SetItem(row.Key, row.Declaration), Versions.SetItem(row.Key, version));
+    public DatabaseSchema With(SchemaRow row, double version) => Replace(row.Key, row.Declaration) with { Versions = Versions.SetItem(row.Key, version) };
 
     /// <summary>Forgets a row that is no longer stored.</summary>
-    public DatabaseSchema Without(string key) => new(Declared.Remove(key), Versions.Remove(key));
+    public DatabaseSchema Without(string key) => Replace(key, null) with { Versions = Versions.Remove(key) };
 
     /// <summary>
     /// What declarations name and what does not exist. Two transactions can bring that about, such as one that drops a table and one that adds a foreign
@@ -100,6 +115,14 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
 
         return changes;
     }
+
+    private static string LastPartOf(string name) => name[(name.LastIndexOf('.') + 1)..];
+
+    private static IEnumerable<string> PartNamesOf(Declaration? declaration) => declaration is not TableDeclaration table ? []
+        : table.Indexes.Select(index => index.Name)
+            .Concat(table.Checks.Select(check => check.Name))
+            .Concat(table.ForeignKeys.Select(key => key.Name))
+            .Select(LastPartOf);
 
     private IEnumerable<string> Dangling(List<TableDeclaration> tables) => (
         from table in tables

@@ -36,17 +36,17 @@ internal sealed class PendingSchema
     {
         if (IsEmpty) return stored;
         if (_last is { } last && ReferenceEquals(last.Item1, stored)) return last.Item2;
-        var (declared, tables) = (stored.Schema.Declared, stored.Tables.ToDictionary());
+        var (schema, tables) = (stored.Schema, stored.Tables.ToDictionary());
         foreach (var row in _rows.Values)
         {
-            declared = row.Declaration is null ? declared.Remove(row.Key) : declared.SetItem(row.Key, row.Declaration);
+            schema = schema.Replace(row.Key, row.Declaration);
             if (row.Declaration is TableDeclaration table) tables[new TableName(table.Name)] = DeclaredTables.Pending(table, RowsOf(table.Life, stored));
             else if (row.Table is { } dropped) tables.Remove(new TableName(dropped));
         }
 
         var seen = new DatabaseCatalog(stored.Database, tables.ToFrozenDictionary())
         {
-            Schema = stored.Schema with { Declared = declared },
+            Schema = schema,
             Hidden = stored.Hidden,
         };
         return (_last = Tuple.Create(stored, seen)).Item2;

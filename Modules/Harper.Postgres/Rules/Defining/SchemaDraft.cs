@@ -176,7 +176,7 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
     public string NewId() => lowering.Context.Host.Node.NewId().ToString("N");
 
     private static TableDeclaration? TableOfIndex(DatabaseSchema schema, string index) =>
-        schema.Tables.FirstOrDefault(table => IndexesOf(schema, table).Contains(index));
+        schema.MayHaveIndexOrConstraint(index) ? schema.Tables.FirstOrDefault(table => IndexesOf(schema, table).Contains(index)) : null;
 
     private static string NameIn(PgHome? home, PgName[] path) => (home?.Stored(path[^1]) ?? path[^1]).Value;
 
