@@ -160,7 +160,8 @@ internal sealed partial class OperationsEndpoint(
         if (seen?.Reads is { } reads) caller = caller with { Seen = reads };
         if (refusal is null && CurrentRead.IsAsked(context.Request.Headers)) await dispatcher.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
         var answer = await (named?.Id is { } id
-            ? named.RunAsync(context, Repeats, seen!, id.For(caller.User, body.Bytes.Span), fields, ToItsEnd(fields, caller, context.Connection.RemoteIpAddress))
+            ? named.RunAsync(context, Repeats, seen!, id.For(caller.User, body.Bytes.Span), fields,
+                ToItsEnd(fields, caller, context.Connection.RemoteIpAddress))
             : dispatcher.RunAsync(fields, caller, CallOrigin.Http, context.Connection.RemoteIpAddress, context.RequestAborted)).ConfigureAwait(false);
         if (subscribes && answer.Events is { } events)
         {

@@ -12,6 +12,7 @@ namespace Harper.Tests.Postgres;
 public sealed class PortLimitSpecs
 {
     [Fact]
+    [Slow]
     public async Task A_COPY_and_a_cursor_should_outlast_the_deadline_of_a_search()
     {
         await using var node = await StartAsync();
