@@ -51,6 +51,8 @@ public sealed class DataAccess(
 
     internal List<NodeName> PeersWithoutRenames => spread?.Peers.WithoutRenames() ?? [];
 
+    internal bool AllKnowOnlineSchemas => spread?.Peers.AllKnowOnlineSchemas() ?? true;
+
     /// <inheritdoc cref="PublicRole"/>
     internal RolePermission PublicRights => _public.In(databases.All.Select(database => database.Engine.Catalog));
 

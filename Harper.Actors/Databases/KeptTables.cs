@@ -27,7 +27,7 @@ internal static class KeptTables
         var tables = hidden.Concat(view.Catalog.Tables.Values.OrderBy(table => table.Name.Value, StringComparer.Ordinal));
         foreach (var table in tables.Where(table => !(table.Replicate ?? replicates)))
         {
-            var spec = TableSpec.Of(table) with { Attributes = table.Attributes };
+            var spec = TableSpec.Of(table) with { Attributes = table.WithAllIndexes.Attributes };
             if (!table.IsOfSql) to.Commit([new CommitRequest.Schema([new SchemaEdit.EnsureTable(spec, Declared: true)])], now);
             using var rows = view.ScanRows(table);
             var changes = ImmutableArray.CreateBuilder<CopiedChange>();

@@ -149,6 +149,7 @@ internal sealed class NodeComposition
         MaxRecordsPerTransaction = settings.Commit.MaxTransactionRecords,
         MaxTransactionBytes = settings.Commit.MaxTransactionBytes,
         MaxWorkingBytes = memory.WorkingBytes,
+        BuildsIndexesInSlices = true,
         Computed = new Schema.ComputedExpressions(),
         Dialect = Postgres.PostgresModule.Dialect,
     };

@@ -67,7 +67,8 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
         Assert.Null(await searcher.SearchAsync(
         [
             new Lower(new Dictionary<Threshold, int> { [IndexBytesOfBuild] = 1, [ShortAnswer] = 1, [DeletedAtOnce] = 1 }), new Commit('a', Via.Rest, named),
-            .. Enumerable.Repeat(new Read('a', Shop.Plain, "a"), 5), new Deploy('a', Release.PlainIsIndexed),
+            .. Enumerable.Repeat(new Read('a', Shop.Plain, "a"), 5), new Commit('a', Via.Rest, named with { Key = "b" }),
+            new Deploy('a', Release.PlainIsIndexed),
             new Search('b', query), new Commit('a', Via.Rest, named with { Key = "b" }), new DeleteFound('a', Via.Rest, query),
         ]));
         Assert.True(TinyThresholds.WasCrossed(IndexBytesOfBuild) && TinyThresholds.WasCrossed(ShortAnswer) && TinyThresholds.WasCrossed(DeletedAtOnce));

@@ -14,8 +14,12 @@ namespace Harper.Actors.Postgres;
 /// Runs a statement that changes a schema. It drafts the change, locks what that touches, and drafts again until it holds all of it. The change then waits in
 /// the transaction, beside its writes (ADR 35).
 /// </summary>
-internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal portal)
+/// <param name="isLast">No statement follows before the transaction ends by itself.</param>
+internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal portal, bool isLast)
 {
+    /// <summary>Rewriting so few rows is quick, erases dropped values, and keeps scans on their fast path.</summary>
+    private const int MostRewrittenRows = 1000;
+
     private readonly PgDefinition _statement = (PgDefinition)portal.Prepared.Statement;
     private readonly PgTransaction _transaction = session.Transaction;
     private readonly IDatabaseDirectory _databases = session.Parts.Data.Databases;
@@ -36,17 +40,32 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         if (_statement is Maintain maintain) return Checked(maintain);
         if (_transaction.Settings["transaction_read_only"] == "on") throw PgError.Of("25006", $"cannot execute {_statement.Tag} in a read-only transaction");
         if (await OpenDatabaseAsync().ConfigureAwait(false) is not { } database) return _statement.Tag;
+        if (_statement is CreateIndex index && isLast && !_transaction.IsInBlock && !_transaction.Pending.HasChanges)
+        {
+            await new PgIndexCreation(session, this, database, index).RunAsync(_cancellation).ConfigureAwait(false);
+            return _statement.Tag;
+        }
+
+        return await ChangeAsync(database, draft => Definitions.Apply(draft, _statement), _cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Adds a change of the schema to the transaction.</summary>
+    /// <param name="edit">Runs again after each wait for locks.</param>
+    /// <returns>The tag.</returns>
+    public async Task<string> ChangeAsync(IDatabaseHandle database, Action<SchemaDraft> edit, CancellationToken cancellation)
+    {
+        _held.Clear();
         while (true)
         {
-            using var host = session.HostOf(_statement, _cancellation);
+            using var host = session.HostOf(_statement, cancellation);
             var lowering = await PgLowering.OfAsync(_statement, _transaction.ContextOf(host), [.. portal.Prepared.Types], null).ConfigureAwait(false);
             var draft = new SchemaDraft(host.Session.CatalogOf(database), lowering);
-            Definitions.Apply(draft, _statement);
+            edit(draft);
             if (_statement is Drop { IsForced: true }) await session.Control.TerminateAllAsync(database.Name.Value).ConfigureAwait(false);
-            var rows = new RowConsequences(draft, _transaction.Pending);
+            var rows = new RowConsequences(draft, _transaction.Pending, table => AvoidsRewrite(database, table));
             if (rows.Names.Any()) _transaction.Pending.AdmitDefinition(database.Name);
-            if (await LockAsync(database.Name, rows).ConfigureAwait(false)) continue;
-            if (rows.Names.Any()) await new PgRewrite(session, _statement, draft, _cancellation).ApplyAsync(rows).ConfigureAwait(false);
+            if (await LockAsync(database.Name, rows, cancellation).ConfigureAwait(false)) continue;
+            if (rows.Names.Any()) await new PgRewrite(session, _statement, draft, cancellation).ApplyAsync(rows).ConfigureAwait(false);
             foreach (var (state, words) in draft.Notices) Tell(state, words);
             return _statement is CreateTableAs { HasData: true } create && rows.Changed is not []
                 ? await FillAsync(create, draft.Database, draft.NameFor(create.Name), portal.Values(lowering.Context)).ConfigureAwait(false) : _statement.Tag;
@@ -114,15 +133,30 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
     }
 
     /// <returns>False: the statement held all locks before it read the catalog.</returns>
-    private async Task<bool> LockAsync(DatabaseName database, RowConsequences rows)
+    private async Task<bool> LockAsync(DatabaseName database, RowConsequences rows, CancellationToken cancellation)
     {
-        var mode = _statement is CreateIndex or Comment && rows.Rewritten is [] ? LockMode.ShareRowExclusive : LockMode.AccessExclusive;
+        var mode = ModeFor(rows);
+        var ofParents = mode == LockMode.ShareUpdateExclusive ? LockMode.RowShare : LockMode.ShareRowExclusive;
         var wanted = rows.Names.Select(name => WantedLock.OfTable(database, new TableName(name), mode))
-            .Concat(rows.Parents.Select(name => WantedLock.OfTable(database, new TableName(name), LockMode.ShareRowExclusive)))
+            .Concat(rows.Parents.Select(name => WantedLock.OfTable(database, new TableName(name), ofParents)))
             .Concat(rows.Sources.Select(name => WantedLock.OfTable(database, new TableName(name), LockMode.AccessShare)))
             .Where(_held.Add).ToList();
-        return wanted is not [] && await _transaction.Locks.TryTakeAsync(database, wanted, LockWait.Wait, _cancellation).ConfigureAwait(false);
+        return wanted is not [] && await _transaction.Locks.TryTakeAsync(database, wanted, LockWait.Wait, cancellation).ConfigureAwait(false);
     }
+
+    private bool AvoidsRewrite(IDatabaseHandle database, string table) =>
+        database.Engine.Counts.Rows.GetValueOrDefault(new TableName(table)) > MostRewrittenRows && session.Parts.Data.AllKnowOnlineSchemas;
+
+    /// <summary>Writers go on while a constraint is validated that already holds for their writes.</summary>
+    private LockMode ModeFor(RowConsequences rows) => _statement switch
+    {
+        _ when rows.Rewritten is not [] => LockMode.AccessExclusive,
+        CreateIndex { IsConcurrent: true } when !rows.AddsValidUniqueIndex => LockMode.ShareUpdateExclusive,
+        Drop { IsConcurrent: true } => LockMode.ShareUpdateExclusive,
+        Alter { Steps: [_, ..] steps } when steps.TrueForAll(step => step is PgAlteration.ValidateConstraint) => LockMode.ShareUpdateExclusive,
+        CreateIndex or Comment => LockMode.ShareRowExclusive,
+        _ => LockMode.AccessExclusive,
+    };
 
     private async Task<string> FillAsync(CreateTableAs create, string database, string table, object?[] values)
     {

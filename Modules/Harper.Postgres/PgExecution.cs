@@ -59,7 +59,7 @@ internal sealed class PgExecution(PgSession session, PgChannel channel)
                 return await CheckpointAsync().ConfigureAwait(false);
             case PgDefinition definition:
                 if (definition.Warning is { } warning) _replies.Warning("01000", warning);
-                var defining = session.WatchAsync(portal, new PgDefining(session, _replies, portal).RunAsync).AsTask();
+                var defining = session.WatchAsync(portal, new PgDefining(session, _replies, portal, isLast).RunAsync).AsTask();
                 return await session.Audit.RecordAsync(definition, defining).ConfigureAwait(false);
             case PgBlock block:
                 await new PgBlockRun(_transaction, session.Audit, RunUnseenAsync).RunAsync(block).ConfigureAwait(false);

@@ -1,4 +1,7 @@
 using Harper.Actors.Agreement;
+using Harper.Actors.Data;
+using Harper.Core.Agreement;
+using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
@@ -29,12 +32,26 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         }
     }
 
-    /// <summary>A stage has judged all but the foreign keys. The leader judges again at the commit, since a row may have come by another road.</summary>
+    /// <summary>A stage has judged all but the foreign keys. The leader validates again only if rows have changed since this snapshot.</summary>
     private void Validate(RowConsequences rows)
     {
+        // The version is read first, so that the snapshot has at least that.
+        var version = AgreedOrigin.LatestIn(session.Parts.Data.Databases.Require(_database, 404).Engine.Positions.Through);
+        var pending = _transaction.Pending;
+        var changes = pending.Schema!.Value.Changes;
         using var host = WholeTable.OpenHost(session, statement, cancellation);
         var constraints = new PgConstraints(session.Parts, _database, _transaction.ContextOf(host));
-        foreach (var (table, kept) in rows.ToValidate) constraints.Validate(kept, table);
+        foreach (var (table, kept) in rows.ToValidate)
+        {
+            if (!constraints.Validate(kept, table)) continue;
+            var read = ConstraintValidation.NewForeignKeys(kept, draft.Schema.Table(table)!).Select(key => key.Table).Append(table);
+            changes = changes.HavingValidated(table, read.All(HasOnlyCommittedRows) ? version : null);
+        }
+
+        _transaction.Define(pending.Under(_database, changes, []));
+
+        bool HasOnlyCommittedRows(string table) => !pending.Tables.ContainsKey(new TableName(table))
+            && constraints.Rows.Table(table) is { Declaration.Life.Began: > 0 } stored && constraints.Rows.HasAll(stored);
     }
 
     /// <summary>A deferred check knows its row by the present columns, so it cannot wait until they have changed.</summary>
@@ -52,6 +69,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
     {
         var pending = WithoutChecksOf(rows.Folded);
         var changes = pending.Schema?.Changes ?? PendingSchema.None;
+        foreach (var change in rows.Defaulted) await StoreDefaultsAsync(change).ConfigureAwait(false);
         foreach (var change in rows.Rewritten)
         {
             var life = change.Before!.Life;
@@ -68,6 +86,26 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
         }
 
         _transaction.Define(pending.Under(_database, changes.With(draft.Before, draft.Schema), rows.Folded));
+    }
+
+    private async Task StoreDefaultsAsync(TableChange change)
+    {
+        using var whole = WholeTable.OpenHost(session, statement, cancellation);
+        var table = (PgTable)_transaction.ContextOf(whole).Catalog.Find([new PgName(_database.Value), new PgName(change.Before!.Name)])!;
+        using var own = session.HostOf(statement, cancellation);
+        var lowering = await PgLowering.OfAsync(statement, _transaction.ContextOf(own), [], []).ConfigureAwait(false);
+
+        // The defaults are constant, so the rewrite of one row gives those of all.
+        await foreach (var (row, _) in WholeTable.RowsAsync(whole, table, _transaction.Pending.Of(table)).Take(1).ConfigureAwait(false))
+        {
+            var sample = await new RewrittenRows(draft, change, table).OfAsync([new RowAtHand(row, [])], 0, lowering).FirstAsync(cancellation)
+                .ConfigureAwait(false);
+            foreach (var column in change.After.Columns.Where(column => column.Number > change.Before.LastColumn))
+            {
+                var value = StoredValues.In(sample, column.Name);
+                if (!StoredValues.IsNull(value)) draft.Put(change.After.Name, column with { MissingValue = Convert.ToBase64String(value.Span) });
+            }
+        }
     }
 
     private async Task CopyAsync(TableChange change, TableStage stage)

@@ -1,4 +1,5 @@
 using System.Net;
+using Harper.Actors.Databases;
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Memory;
@@ -96,6 +97,8 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     public async ValueTask CommitAsync()
     {
         if (Transaction.Pending.HasChanges) await CheckRightsAsync().ConfigureAwait(false);
+        var builds = Transaction.Pending.Schema is var (name, changes) && Parts.Data.Databases.Find(name) is { } database
+            ? new IndexBuildWait(database, changes.Tables) : null;
         if (_isTerminated) throw Terminated();
         try
         {
@@ -108,6 +111,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         }
 
         Audit.Commit();
+        if (builds is not null) await ((Task)builds.WaitAsync(closed)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var portal in _portals.Values) portal.IsHeld = portal.IsWithHold;
     }
 

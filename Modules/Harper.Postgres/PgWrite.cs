@@ -39,7 +39,7 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         var isBlind = isAlone && _statement is PgStatement.CopyIn or PgStatement.Insert { Conflict: null };
         var outcome = await Restarts.RunAsync(session.Parts, session.Transaction, async reason =>
         {
-            if (locks is null || reason is RestartReason.LockBusy or RestartReason.CommitConflict or RestartReason.DuplicateKey)
+            if (locks is null || reason is RestartReason.LockBusy or RestartReason.CommitConflict or RestartReason.DuplicateKey or RestartReason.IndexBuilding)
             {
                 isBlind &= reason is null;
                 locks = new PgStatementLocks(session, _statement, cancellation) { Parameters = (prepared.Types, values) };

@@ -4,6 +4,7 @@ using Harper.Actors.Databases;
 using Harper.Actors.Describe;
 using Harper.Actors.Node;
 using Harper.Actors.Supervision;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
@@ -12,17 +13,21 @@ namespace Harper.Actors.Tables;
 
 /// <summary>
 /// Has one child per table of the database, as the catalog lists them. A table that is dropped and created again gets a new child. Child of DatabaseActor. It
-/// is restarted after a failure, and creates its children from the catalog again.
+/// is restarted after a failure, and creates its children from the catalog again. It also drives the index builds of the database.
 /// </summary>
 internal sealed class TablesActor : DescribedActor, IWithTimers
 {
     /// <summary>Tables without a timer of their own are looked at after this many of the shortest intervals, so that an idle node wakes less often.</summary>
     private const int IntervalsPerLook = 5;
 
+    private static readonly TimeSpan BuildRetryInterval = TimeSpan.FromSeconds(1);
+
     private readonly DatabaseHandle _database;
     private readonly NodeServices _services;
     private readonly Dictionary<TableName, (Guid Incarnation, IActorRef Actor)> _tables = [];
     private readonly HashSet<string> _stopping = [];
+    private bool _isBuilding;
+    private string? _buildFailure;
 
     public TablesActor(DatabaseHandle database, NodeServices services)
     {
@@ -31,6 +36,8 @@ internal sealed class TablesActor : DescribedActor, IWithTimers
         Receive<TableProtocol.CatalogChanged>(message => Follow(message.Catalog));
         Receive<Terminated>(message => OnTerminated(message.ActorRef));
         Receive<TableProtocol.EvictionDue>(OnEvictionDue);
+        Receive<CommitResult>(OnSliceDone);
+        Receive<NextSlice>(_ => BuildIndexes());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -58,6 +65,30 @@ internal sealed class TablesActor : DescribedActor, IWithTimers
             if (_tables.TryGetValue(definition.Name, out var table)) table.Actor.Tell(new TableProtocol.DefinitionChanged(definition));
             else Start(definition);
         }
+
+        if (!_isBuilding) BuildIndexes();
+    }
+
+    /// <summary>Only one slice waits for the writer at a time, so a commit is never behind more than one.</summary>
+    private void BuildIndexes()
+    {
+        _isBuilding = _database.Engine.Catalog.HasIndexBuilds;
+        if (!_isBuilding) return;
+        _database.CommitAsync(new IndexBuilds.Slice()).PipeTo(Self, failure: error => new CommitResult.Rejected(CommitRejection.StoreFailed, error.Message));
+    }
+
+    private void OnSliceDone(CommitResult result)
+    {
+        if (result is not CommitResult.Rejected rejected)
+        {
+            BuildIndexes();
+            return;
+        }
+
+        if (rejected.Reason != CommitRejection.Stopping && rejected.Message != _buildFailure)
+            Context.GetLogger().Warning("Database [{0}]: an index build is paused, and will be retried: {1}", _database.Name, rejected.Message);
+        _buildFailure = rejected.Message;
+        Timers.StartSingleTimer(nameof(NextSlice), new NextSlice(), BuildRetryInterval);
     }
 
     /// <summary>A write can give a row a time in any table, so the tables that do not scan by themselves are told when one is due.</summary>
@@ -99,4 +130,6 @@ internal sealed class TablesActor : DescribedActor, IWithTimers
         _stopping.Remove(table.Path.Name);
         Follow(_database.Engine.Catalog);
     }
+
+    private sealed record NextSlice;
 }

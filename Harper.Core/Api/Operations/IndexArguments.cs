@@ -32,14 +32,16 @@ internal sealed record IndexArguments(DatabaseName Database, TableName Table, De
     {
         if (Index is { IsOfWords: false, Attributes: [var only] } && table.Find(only) is not null) return new SchemaEdit.AddIndex(Table, only);
         var problem = IndexDeclarations.Problem(table, Index)
-            ?? (table.Indexes.Length >= DeclaredIndex.MaxOfTable && Find(table) is null
+            ?? (table.WithAllIndexes.Indexes.Length >= DeclaredIndex.MaxOfTable && Find(table) is null
                 ? $"a table has at most {DeclaredIndex.MaxOfTable} indexes over several attributes, computed ones or words; drop one" : null);
         return problem is null ? new SchemaEdit.WantIndex(Table, Index, IsWanted: true) : throw OperationError.Bad($"Cannot index {Name}: {problem}");
     }
 
     public SchemaEdit Removal(TableDefinition table)
     {
-        if (Index is { IsOfWords: false, Attributes: [var only] } && table.Find(only) is { Indexed: true })
+        if (AttributeIn(table) is { IsUnique: false } attribute && table.Builds.Any(build => build.IsOf(attribute)))
+            return new SchemaEdit.WantIndex(Table, Index, IsWanted: false);
+        if (AttributeIn(table) is { Indexed: true })
             throw OperationError.Bad($"The index {Name} cannot be dropped: that of a single stored attribute stays as long as the attribute");
         if (Find(table) is null) throw OperationError.NotFound($"The index {Name} does not exist");
         return IndexDeclarations.OfSchema(table).Exists(Index.IsSameAs)
@@ -47,5 +49,8 @@ internal sealed record IndexArguments(DatabaseName Database, TableName Table, De
             : new SchemaEdit.WantIndex(Table, Index, IsWanted: false);
     }
 
-    private DeclaredIndex? Find(TableDefinition table) => table.Indexes.FirstOrDefault(Index.IsSameAs);
+    private AttributeDefinition? AttributeIn(TableDefinition table) =>
+        Index is { IsOfWords: false, Attributes: [var only] } ? table.WithAllIndexes.Find(only) : null;
+
+    private DeclaredIndex? Find(TableDefinition table) => table.WithAllIndexes.Indexes.FirstOrDefault(Index.IsSameAs);
 }

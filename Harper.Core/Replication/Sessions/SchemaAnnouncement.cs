@@ -65,7 +65,7 @@ public static class SchemaAnnouncement
         table.Name, table.SchemaDefined,
         !withOptions ? ForOriginals(table) :
         [
-            .. table.Attributes.Select(attribute => new AnnouncedAttribute(
+            .. table.WithAllIndexes.Attributes.Select(attribute => new AnnouncedAttribute(
                 attribute.Name, attribute.Type, attribute.IsPrimaryKey, attribute.Indexed, attribute.Nullable, (int)attribute.Assigned, attribute.Elements)
             { Born = attribute.Born, HasLeft = attribute.HasLeft, IsUnique = attribute.IsUnique, Unchecked = attribute.Unchecked.Name() }),
         ],

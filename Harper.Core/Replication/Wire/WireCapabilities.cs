@@ -69,6 +69,9 @@ public static class WireCapabilities
     /// <summary>As the leader, the node skips the foreign keys of tables written under <c>session_replication_role = replica</c>.</summary>
     internal const string ReplicaRole = "replica-role-1";
 
+    /// <summary>The node knows the declarations of online schema changes (ADR 43).</summary>
+    internal const string OnlineSchemas = "schemas-2";
+
     /// <summary>Only some nodes say this: while it is attached, the node keeps every record of spread tables.</summary>
     internal const string KeepsAll = "keeps-all";
 
@@ -79,6 +82,6 @@ public static class WireCapabilities
     public static readonly System.Collections.Immutable.ImmutableArray<string> All =
     [
         Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain, Rows, Runs,
-        Schemas, PersonRoles, ReplicaRole,
+        Schemas, PersonRoles, ReplicaRole, OnlineSchemas,
     ];
 }

@@ -76,6 +76,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
         StrictGuard.OnOpened(state);
         var engine = new DatabaseEngine(state);
         if (DeclaredIndexing.IsBehind(state)) engine.Commit([], now);
+        for (var goesOn = !settings.BuildsIndexesInSlices; goesOn && engine.Catalog.HasIndexBuilds;)
+            goesOn = engine.Commit([new IndexBuilds.Slice()], now).Results is [CommitResult.Maintained];
         if (state.HasBorders && settings.GuardsBorders && Scrubbing.AtStart(state) is { Count: > 0 } stale) engine.Commit(stale, now);
         return engine;
     }
@@ -185,7 +187,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
         SumDates.Of(_state.Store, _state.ById[table.Id], record.Key, record.Version);
 
     double IDatabaseEngine.UnloggedAt(TableDefinition table) => ReadUnlogged().Where(change => change.Table == table.Name).Select(change => change.At)
-        .Concat(_state.ById[table.Id].Stored.DroppedAttributes.Select(dropped => dropped.Life.At)).DefaultIfEmpty().Max();
+        .Concat(_state.ById[table.Id].Stored.DroppedAttributes.Select(dropped => dropped.Life.At))
+        .Append(table.Declaration is { HasUnloggedColumns: true } declared ? _catalog.Schema.Versions.GetValueOrDefault(declared.RowKey) : 0).Max();
 
     long IDatabaseEngine.ChangedIn(TableDefinition table) => _state.ById.GetValueOrDefault(table.Id)?.ChangedIn ?? long.MaxValue;
 

@@ -69,6 +69,12 @@ internal static class DatabaseLoading
         var kind = MetaKeys.Kind(key);
         var first = MetaKeys.First(key);
         if (kind == MetaKind.Survey) return;
+        if (kind == MetaKind.IndexBuilds)
+        {
+            IndexBuilds.Load(state, key, stored);
+            return;
+        }
+
         if (!MetaKeys.TryOpen(key, stored, out var value))
         {
             // When a position is lost, data is fetched again. When a definition is lost, no data can be read.

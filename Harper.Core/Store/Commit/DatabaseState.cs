@@ -162,7 +162,8 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
         table.Definition with { Name = stage, Id = table.Id | 0x1000_0000, DroppedUpTo = table.Definition.Declaration!.Life.SwappedAt };
 
     private FrozenDictionary<TableName, TableDefinition> ForReaders(bool hidden) =>
-        Tables.Where(pair => HiddenTables.Has(pair.Key) == hidden).ToFrozenDictionary(pair => pair.Key, pair => ForReaders(pair.Value));
+        Tables.Where(pair => HiddenTables.Has(pair.Key) == hidden)
+            .ToFrozenDictionary(pair => pair.Key, pair => ForReaders(pair.Value).Hiding(pair.Value.Builds));
 
     private static TableDefinition ForReaders(TableState table) =>
         DynamicAttributes.ForReaders(table.Stored) is var definition && table.FormerValues?.Shown is { } former && !former.IsSame(definition.Former)

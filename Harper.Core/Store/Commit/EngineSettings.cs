@@ -25,6 +25,9 @@ public sealed record EngineSettings
     /// <summary>False: the database only takes again what the same node has stored before.</summary>
     internal bool GuardsBorders { get; init; } = true;
 
+    /// <summary>False: nobody sends <see cref="IndexBuilds.Slice"/>, as in offline tools, so each index is built within one commit.</summary>
+    internal bool BuildsIndexesInSlices { get; init; }
+
     public int MaxRecordsPerTransaction { get; init; } = 100_000;
 
     public long MaxTransactionBytes { get; init; } = 64L << 20;

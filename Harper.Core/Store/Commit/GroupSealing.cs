@@ -41,6 +41,7 @@ internal sealed class GroupSealing
         foreach (var (key, stored) in _uncopied) DefinitionCopies.Put(group.Batch, key, stored);
         _uncopied.Clear();
         DeclaredIndexing.Follow(group);
+        foreach (var table in group.ChangedTables) IndexBuilds.Seal(group, table);
         if (group.Unindexed is { } unindexed) IndexBuilding.Remove(group.Batch, unindexed);
         foreach (var table in group.ChangedTables)
             if (!table.IsDropped) table.FormerValues?.Follow(group.State.Store);
@@ -85,6 +86,7 @@ internal sealed class GroupSealing
             if (Permissions.TableRule.DeclaredIn(table.Definition.NestedTypes) is not null) RaiseFormat(group, MetaKeys.RuledFormat);
             if (table.Definition.Indexes.Any(index => index.IsOfWords)) RaiseFormat(group, MetaKeys.WordsFormat);
             if (table.IsSchema || table.Renaming is not null) RaiseFormat(group, MetaKeys.DeclaredFormat);
+            if (!table.Builds.IsEmpty || table.Definition.Declaration is { HasOnlineChanges: true }) RaiseFormat(group, MetaKeys.OnlineFormat);
         }
     }
 

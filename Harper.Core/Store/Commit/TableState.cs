@@ -75,6 +75,9 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
 
     public bool RowsMoved { get; set; }
 
+    /// <summary>The indexes of <see cref="Definition"/> that writes maintain, and that queries do not use yet.</summary>
+    public ImmutableArray<IndexBuild> Builds { get; set; } = [];
+
     public Reading.TableSurveys Surveys { get; } = new();
 
     public SurveyKeeping Surveying => field ??= new SurveyKeeping(this);

@@ -14,18 +14,26 @@ internal sealed class ConstraintValidation(ConstraintJudge judge)
     public IReadOnlyList<string> UncheckedTables { get; init; } = [];
 
     /// <param name="before">The table as it was declared; null: none of its rows was judged yet.</param>
-    public void Validate(TableDeclaration? before, TableDefinition table)
+    /// <returns>False: it gains none.</returns>
+    public bool Validate(TableDeclaration? before, TableDefinition table)
     {
         var (now, constraints) = (table.Declaration!, judge.Of(table));
         var required = now.Columns.Where(column => column.IsRequired && column.Name != now.Key
+            && !(column.MissingValue is not null && column.Number > before?.LastColumn)
             && before?.Columns.Any(old => old.Number == column.Number && old.IsRequired) != true).ToList();
-        var checks = now.Checks.Where(check => check.IsValid && before?.Checks.Any(old => old.IsValid && old.Condition.Text == check.Condition.Text) != true);
-        ValidateRows(table, required, [.. checks]);
-        foreach (var key in constraints.Keys.Where(key => !key.IsOfRows && before?.Indexes.Any(old => Implies(old, key.Index)) != true))
-            ValidateKey(table, key);
-        foreach (var reference in constraints.Parents.Where(one => one.Key.IsValid && before?.ForeignKeys.Any(old => Implies(old, one.Key)) != true))
-            ValidateReference(reference);
+        var checks = now.Checks.Where(check => check.IsValid && before?.Checks.Any(old => old.IsValid && old.Condition.Text == check.Condition.Text) != true)
+            .ToList();
+        var keys = constraints.Keys.Where(key => key is { IsOfRows: false, Index.IsValid: true } && before?.Indexes.Any(old => Implies(old, key.Index)) != true)
+            .ToList();
+        var references = constraints.Parents.FindAll(one => NewForeignKeys(before, now).Contains(one.Key));
+        ValidateRows(table, required, checks);
+        foreach (var key in keys) ValidateKey(table, key);
+        foreach (var reference in references) ValidateReference(reference);
+        return required.Count + checks.Count + keys.Count + references.Count > 0;
     }
+
+    public static IEnumerable<ForeignKeyDeclaration> NewForeignKeys(TableDeclaration? before, TableDeclaration now) =>
+        now.ForeignKeys.Where(key => key.IsValid && before?.ForeignKeys.Any(old => Implies(old, key)) != true);
 
     /// <summary>For a table whose rows were all replaced, so that those of other tables may have lost their parents.</summary>
     public void ValidateChildren(TableDefinition table)
@@ -35,7 +43,7 @@ internal sealed class ConstraintValidation(ConstraintJudge judge)
     }
 
     private static bool Implies(IndexDeclaration old, IndexDeclaration index) =>
-        old.IsUnique && old.Where?.Text == index.Where?.Text && old.AreNullsEqual == index.AreNullsEqual
+        old.IsUnique && old.IsValid && old.Where?.Text == index.Where?.Text && old.AreNullsEqual == index.AreNullsEqual
         && old.Parts.Select(part => (part.Column, part.Expression?.Text)).SequenceEqual(index.Parts.Select(part => (part.Column, part.Expression?.Text)));
 
     private static bool Implies(ForeignKeyDeclaration old, ForeignKeyDeclaration key) =>

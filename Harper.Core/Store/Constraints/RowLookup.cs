@@ -36,7 +36,7 @@ internal sealed class RowLookup(TableDeclaration table, ImmutableArray<IndexPart
     /// <summary>The unique indexes of a table for which no index of stored values serves, such as one on <c>lower(email)</c>.</summary>
     public static IEnumerable<RowLookup> NeedingDigests(TableDeclaration? table) =>
         from index in table?.Indexes ?? []
-        where index.IsUnique
+        where index.Role != IndexRole.Plain
         let lookup = new RowLookup(table!, index.Parts)
         where !lookup.Types.All(IsIndexable)
         select lookup;

@@ -107,6 +107,13 @@ internal abstract class RowSpace
             yield return new RecordKey(cursor.Key[prefix.Length..].ToArray());
     }
 
+    /// <summary>The table without the indexes that are still being built. The definitions of a catalog are like that already.</summary>
+    protected virtual TableDefinition WithCompleteIndexes(TableDefinition table) => table;
+
+    /// <summary>Called when only an incomplete index would serve a lookup.</summary>
+    /// <returns>True: the request can be retried later, which is cheaper than a scan.</returns>
+    protected virtual bool OnIncompleteIndex(TableDefinition table) => false;
+
     /// <summary>All forms that rows have had since the stored indexes were written.</summary>
     protected abstract (IReadOnlyList<RowForm> Forms, RecentRows Index) Written(TableDefinition table);
 
@@ -131,8 +138,18 @@ internal abstract class RowSpace
         if (PlaceOf(lookup, table.PrimaryKey) is >= 0 and var ofKey)
             return StoredValues.IsNull(values[ofKey]) || values[ofKey].Length > RecordKey.MaxBytes ? [] : [KeyOf(table, values[ofKey])];
         var (forms, recent) = Written(table);
-        var stored = ByDeclaredIndex(table, lookup, values, identity) ?? ByAttribute(table, lookup, values) ?? ByScan(table, lookup, identity);
-        return recent.Candidates(forms, lookup, identity, Expressions).Concat(stored);
+        var readable = WithCompleteIndexes(table);
+        var stored = ByIndex(readable);
+        if (stored is null && !readable.Builds.IsEmpty && ByIndex(readable.WithAllIndexes) is not null)
+        {
+            var mayWait = OnIncompleteIndex(table);
+            stored = ByIndex(WithCompleteIndexes(table));
+            if (stored is null && mayWait) throw IndexNotReady.Error(table);
+        }
+
+        return recent.Candidates(forms, lookup, identity, Expressions).Concat(stored ?? ByScan(table, lookup, identity));
+
+        IEnumerable<RecordKey>? ByIndex(TableDefinition indexed) => ByDeclaredIndex(indexed, lookup, values, identity) ?? ByAttribute(indexed, lookup, values);
     }
 
     private IEnumerable<RecordKey>? ByDeclaredIndex(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values, RecordKey identity)

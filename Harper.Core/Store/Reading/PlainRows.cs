@@ -16,7 +16,7 @@ internal sealed class PlainRows(TableDefinition table, IRowDictionary names)
         if (!RowCodec.TryReadHead(stored, out head)) return null;
         if (head.ShapeId == _lastId) return _last;
         var shape = names.Shape(_lastId = head.ShapeId);
-        if (names.Renaming is { } renaming) shape = renaming.Relabel(shape);
+        if (names.Renaming is { } renaming) shape = renaming.ShapeOfRow(shape);
         return _last = shape is null || shape.NamesHolders || shape.IndexOf(table.PrimaryKey) < 0 ? null : shape;
     }
 }

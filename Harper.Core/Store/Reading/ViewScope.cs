@@ -47,7 +47,8 @@ internal sealed class ViewScope(IReadView view, ReplicationPositions positions) 
 
     private IEnumerable<RelatedRow> ReadIndex(TableDefinition table, AttributeDefinition attribute, RecordKey value)
     {
-        using var records = view.ScanIndex(table, attribute, new IndexRange(value.Bytes, true, value.Bytes, true));
+        // The index may still be building. The caller tests each record.
+        using var records = attribute.Indexed ? view.ScanIndex(table, attribute, new IndexRange(value.Bytes, true, value.Bytes, true)) : view.Scan(table);
         while (records.MoveNext())
         {
             yield return RowOf(records.Current);

@@ -9,11 +9,14 @@ namespace Harper.Core.Records;
 /// former name counts for the present one. Safe for any thread.
 /// </summary>
 /// <param name="former">For each former name the present one; null: the attribute was dropped.</param>
-internal sealed class Renaming(ImmutableDictionary<string, string?> former)
+/// <param name="missing">The values for rows that lack an attribute. Changes do not get them.</param>
+internal sealed class Renaming(ImmutableDictionary<string, string?> former, params (string Name, byte[] Value)[] missing)
 {
     private const int MostShapes = 4096;
 
     private readonly ConcurrentDictionary<Shape, Shape?> _relabelled = new();
+    private readonly ConcurrentDictionary<Shape, (Shape Shape, bool[] IsKept)> _narrowed = new();
+    private readonly ConcurrentDictionary<Shape, EncodedRecord> _lacking = new();
     private readonly ShapeCache _shapes = new();
 
     public ImmutableDictionary<string, string?> Former => former;
@@ -33,8 +36,51 @@ internal sealed class Renaming(ImmutableDictionary<string, string?> former)
 
     public EncodedRecord Apply(in EncodedRecord record) => Relabel(record.Shape) is { } shape ? record with { Shape = shape } : Chosen(record, _ => default);
 
+    /// <summary>The shape under which a stored row can be read as it is; null: it loses or gains values.</summary>
+    public Shape? ShapeOfRow(Shape stored) => Relabel(stored) is { } shape && (missing is [] || Lacking(shape).Shape.Count == 0) ? shape : null;
+
     /// <summary>Returns the same instance when nothing changes.</summary>
     public Row Apply(Row row)
+    {
+        row = Renamed(row);
+        if (missing is [] || !row.Alive || Lacking(row.Value.Shape) is not { Shape.Count: > 0 } lacking) return row;
+        return row with { Value = RecordBuilder.Overlay(row.Value, lacking, _shapes) };
+    }
+
+    private EncodedRecord Lacking(Shape shape)
+    {
+        if (_lacking.TryGetValue(shape, out var known)) return known;
+        var builder = new RecordBuilder(_shapes);
+        foreach (var (name, value) in missing)
+            if (Present(name) is { } present && shape.IndexOf(present) < 0) builder.Set(present, value);
+        var lacking = builder.Build();
+        if (_lacking.Count < MostShapes) _lacking[shape] = lacking;
+        return lacking;
+    }
+
+    /// <summary>The fast path for a record that only loses dropped attributes; null: it has two names of one attribute.</summary>
+    private EncodedRecord? WithoutDropped(in EncodedRecord record)
+    {
+        if (!_narrowed.TryGetValue(record.Shape, out var plan))
+        {
+            var names = record.Shape.Names.Select(Present).OfType<string>().ToImmutableArray();
+            if (names.Distinct().Count() < names.Length) return null;
+            plan = (_shapes.Intern(names), [.. record.Shape.Names.Select(name => Present(name) is not null)]);
+            if (_narrowed.Count < MostShapes) _narrowed[record.Shape] = plan;
+        }
+
+        var (values, length, place) = (new byte[record.Values.Length], 0, 0);
+        for (var reader = new RecordReader(record); reader.MoveNext();)
+        {
+            if (!plan.IsKept[place++]) continue;
+            reader.Value.CopyTo(values.AsSpan(length));
+            length += reader.Value.Length;
+        }
+
+        return new EncodedRecord(plan.Shape, values.AsMemory(0, length));
+    }
+
+    private Row Renamed(Row row)
     {
         var shape = Relabel(row.Value.Shape);
         if (row.Value.Shape.Equals(shape) && !row.Adds.Any(add => former.ContainsKey(add.Name))) return row;
@@ -55,6 +101,7 @@ internal sealed class Renaming(ImmutableDictionary<string, string?> former)
     /// <summary>Of two values with one stamp, every node takes the same: that under the present name, or else that under the first name.</summary>
     private EncodedRecord Chosen(in EncodedRecord record, Func<string, Stamp> stampOf)
     {
+        if (WithoutDropped(record) is { } narrowed) return narrowed;
         var winners = record.Shape.Names.Where(name => Present(name) is not null).GroupBy(Present)
             .Select(same => same.OrderByDescending(stampOf).ThenBy(former.ContainsKey).ThenBy(name => name, StringComparer.Ordinal).First()).ToHashSet();
         var chosen = new RecordBuilder(_shapes);

@@ -27,6 +27,10 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
 
     internal bool HasRoutedTables { get; } = Tables.Values.Any(table => table.IsRouted);
 
+    internal bool HasIndexBuilds => Tables.Values.Concat(Hidden.Values).Any(table => !table.Builds.IsEmpty);
+
+    internal bool HasOnlineChanges { get; } = Tables.Values.Any(table => table.Declaration is { HasOnlineChanges: true });
+
     internal bool HasFormerNames { get; } = Tables.Values.Any(table => FormerNames.RenamingOf(table) is not null);
 
     /// <summary>The cluster decides the writes to some table (rule 39).</summary>

@@ -18,9 +18,9 @@ internal static class FormerNames
 
     private static readonly ConditionalWeakTable<string, Renaming?> Known = [];
 
-    /// <summary>Null: the table has no former names.</summary>
+    /// <summary>Null: the table has neither former names nor <see cref="MissingValues"/>.</summary>
     public static Renaming? RenamingOf(TableDefinition table) =>
-        table.NestedTypes is { } types ? Known.GetValue(types, static text => In(text) is { IsEmpty: false } former ? new Renaming(former) : null) : null;
+        table.NestedTypes is { } types ? Known.GetValue(types, RenamingIn) : null;
 
     public static bool AreSame(ImmutableDictionary<string, string?> one, ImmutableDictionary<string, string?> other) =>
         one.Count == other.Count && one.All(other.Contains);
@@ -73,5 +73,11 @@ internal static class FormerNames
         {
             return None;
         }
+    }
+
+    private static Renaming? RenamingIn(string nestedTypes)
+    {
+        var (former, missing) = (In(nestedTypes), MissingValues.In(nestedTypes));
+        return former.IsEmpty && missing is [] ? null : new Renaming(former, missing);
     }
 }

@@ -183,15 +183,30 @@ public sealed record TableDefinition
 
     internal ImmutableArray<DeclaredIndex> Indexes { get; init; } = [];
 
+    /// <summary>The incomplete indexes, which this definition hides from queries. Only the catalog sets them.</summary>
+    internal ImmutableArray<IndexBuild> Builds { get; init; } = [];
+
+    /// <summary>The table as it is described and announced, including the indexes of <see cref="Builds"/>. No query may use it.</summary>
+    internal TableDefinition WithAllIndexes { get => Builds.IsEmpty ? this : field!; private init; }
+
     /// <summary>The dropped attributes, whose values stay in the rows. Only the catalog sets them, for a table that has had no room for a name.</summary>
     internal ImmutableHashSet<string>? DroppedNames { get; init; }
 
     /// <summary>Only the catalog sets them.</summary>
     internal FormerValues Former { get; init; } = FormerValues.None;
 
-    private AttributeLookup Names { get; } = new();
+    private AttributeLookup Names { get; init; } = new();
 
     public AttributeDefinition? Find(string attribute) => Names.Find(Attributes, attribute);
+
+    internal TableDefinition Hiding(ImmutableArray<IndexBuild> builds) => builds.IsEmpty ? this : this with
+    {
+        Builds = builds,
+        WithAllIndexes = this,
+        Names = new(),
+        Attributes = [.. Attributes.Select(one => builds.Any(build => build.IsOf(one)) ? one with { Indexed = false } : one)],
+        Indexes = Indexes.RemoveAll(index => builds.Any(build => build.IsOf(index))),
+    };
 
     /// <summary>Whether a peer's unchecked type widens that of an attribute here. What was dropped and made anew keeps its own.</summary>
     internal bool TakesWiderType(string attribute, UncheckedType type, double tableBorn, double attributeBorn) =>

@@ -44,7 +44,8 @@ internal sealed class SchemaCalls(IReadOnlyList<DeclaredTable> declared, ScriptS
         primaryKey = table.PrimaryKey,
         keyType = table.KeyType,
         path = table.Exported ? table.ExportPath ?? table.Name.Value : null,
-        attributes = table.Attributes.Select(attribute => new { name = attribute.Name, type = attribute.Type, indexed = attribute.Indexed, isPrimaryKey = attribute.IsPrimaryKey }),
+        attributes = table.WithAllIndexes.Attributes
+            .Select(attribute => new { name = attribute.Name, type = attribute.Type, indexed = attribute.Indexed, isPrimaryKey = attribute.IsPrimaryKey }),
         derived = table.Derived.Items.Select(attribute => new { name = attribute.Name, type = attribute.Type, database = attribute.Relationship?.Database.Value, table = attribute.Relationship?.Table.Value }),
     });
 }

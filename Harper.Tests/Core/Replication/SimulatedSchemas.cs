@@ -133,12 +133,19 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
             6 when freeName is not null => (_schema.RenameTable(name, freeName), freeName),
             7 when column != "id" =>
                 (_schema.With(table.Indexes.Length > 1 ? table with { Indexes = table.Indexes[..1] } : Declaring.Indexed(table, column)), name),
+            8 when freeColumn is not null && !table.Life.Former.ContainsKey(freeColumn) => (_schema.With(WithDefault(table, freeColumn)), name),
             _ => (_schema, name),
         };
         if (after.Table(target) is { NeedsRewrite: true } changed) Begin(leader, name, after, changed);
         else if (after.Table(target) is not { } next) Commit(leader, _ => after, [], () => _rows.Remove(name));
-        else Commit(leader, _ => after, [], () => _rows[name] = next.Life.Began == 0 ? _rows[name].Clear() : _rows[name]);
+        else Commit(leader, _ => after, [], () => _rows[name] = next.Life.Began == 0 ? _rows[name].Clear() : WithDefaults(next, _rows[name]));
     }
+
+    private static TableDeclaration WithDefault(TableDeclaration table, string column) =>
+        table.WithColumn(new(column, new ColumnType(TypeFamily.Integer)) { MissingValue = Convert.ToBase64String([7]) });
+
+    private static Rows WithDefaults(TableDeclaration table, Rows rows) => table.Columns[^1] is { MissingValue: not null, Number: var number }
+        ? rows.SetItems(rows.Where(row => !row.Value.ContainsKey(number)).Select(row => KeyValuePair.Create(row.Key, row.Value.Add(number, 7)))) : rows;
 
     private void Begin(SimulatedNode leader, string source, DatabaseSchema after, TableDeclaration table)
     {
@@ -183,7 +190,8 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
     }
 
     private ImmutableDictionary<int, int> NewRow(TableDeclaration table) =>
-        table.Columns.Skip(1).Where(_ => chance.Next(4) > 0).ToImmutableDictionary(column => column.Number, _ => ++_counter);
+        table.Columns.Skip(1).Where(column => chance.Next(4) > 0 || column.MissingValue is not null)
+            .ToImmutableDictionary(column => column.Number, _ => ++_counter);
 
     private void Commit(SimulatedNode leader, Func<DatabaseSchema, DatabaseSchema>? change, IEnumerable<LocalWrite> writes, Action expect) =>
         Assert.True(Decide(leader, (change is null ? [] : PendingSchema.None.With(_schema, change(_schema)).Writes).Concat(writes).ToList(), expect));

@@ -1,3 +1,4 @@
+using Harper.Core.Constraints;
 using Harper.Core.Operations;
 using Harper.Core.Sql.Postgres;
 
@@ -23,6 +24,9 @@ internal enum RestartReason
 
     /// <summary>The commit found a duplicate. Another run takes the ON CONFLICT path, or reports the duplicate with its details.</summary>
     DuplicateKey,
+
+    /// <summary>A constraint needed an index that was still being built.</summary>
+    IndexBuilding,
 }
 
 internal sealed class RestartException(RestartReason reason) : Exception
@@ -38,6 +42,8 @@ internal static class Restarts
 
     private const int MaxDuplicates = 5, LongestPauseMs = 100;
 
+    private static readonly TimeSpan IndexPause = TimeSpan.FromMilliseconds(250);
+
     /// <param name="attempt">Gets the reason for the restart, or null the first time. A failed attempt must leave nothing but locks.</param>
     public static async Task<T> RunAsync<T>(
         PgParts parts, PgTransaction transaction, Func<RestartReason?, Task<T>> attempt, CancellationToken cancellation)
@@ -45,6 +51,7 @@ internal static class Restarts
         var (began, waitedBefore) = (parts.Sql.Time.GetTimestamp(), transaction.Locks.TimeWaited);
         var (restarts, duplicates, pauseMs) = (0, 0, 1);
         RestartReason? reason = null;
+        var first = began;
         while (true)
         {
             try
@@ -54,6 +61,12 @@ internal static class Restarts
             catch (RestartException restart)
             {
                 reason = ++restarts < MaxRestarts ? restart.Reason : throw PgTransaction.Overtaken();
+                continue;
+            }
+            catch (OperationError error) when (IndexNotReady.Is(error.Message) && parts.Sql.Time.GetElapsedTime(first) < parts.Limits.LockWait)
+            {
+                await Task.Delay(IndexPause, cancellation).ConfigureAwait(false);
+                (reason, began, waitedBefore) = (RestartReason.IndexBuilding, parts.Sql.Time.GetTimestamp(), transaction.Locks.TimeWaited);
                 continue;
             }
             catch (OperationError error) when (error.Status == 412)

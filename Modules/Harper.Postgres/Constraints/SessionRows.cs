@@ -89,6 +89,9 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
         data.Caller.Rules is null || !data.Caller.On(database, table.Name).Granted.HasFlag(Grants.Read)
         || data.Shows(data.Table(database, table.Name, Grants.Read), new VisibleRecord(key, record, 0, null));
 
+    /// <summary>Only writes are retried, and a transaction with one snapshot would never see the complete index.</summary>
+    protected override bool OnIncompleteIndex(TableDefinition table) => sequences is not null && !context.Settings.ReadsOneMoment;
+
     protected override (IReadOnlyList<RowForm> Forms, RecentRows Index) Written(TableDefinition table) =>
         Pending.Of(database, table.Name) is { Recent: { } index } own ? (own.Forms, index) : ([], new RecentRows());
 

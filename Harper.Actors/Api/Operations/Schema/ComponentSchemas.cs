@@ -15,6 +15,9 @@ namespace Harper.Actors.Operations.Schema;
 /// </summary>
 public sealed partial class ComponentSchemas(IGraphQlSchemaReader reader, IDatabaseDirectory databases, ILogger<ComponentSchemas> log)
 {
+    /// <summary>A longer index build goes on in the background, so that it holds up neither a start nor a deployment.</summary>
+    private static readonly TimeSpan IndexWait = TimeSpan.FromSeconds(10);
+
     /// <summary>The peers that know no former names of attributes.</summary>
     internal Func<List<NodeName>> WithoutRenames { get; init; } = () => [];
 
@@ -65,8 +68,11 @@ public sealed partial class ComponentSchemas(IGraphQlSchemaReader reader, IDatab
             var (database, _) = await databases.CreateAsync(table.Database).ConfigureAwait(false);
             if (RenameProblems.HasNews(table.Spec, database.Engine.Catalog.Find(table.Spec.Name)) && WithoutRenames() is [var peer, ..])
                 return RenameProblems.Beside(peer);
+            var builds = new IndexBuildWait(database, [table.Spec.Name]);
             await database.CommitOrThrowAsync<CommitResult.SchemaChanged>(
                 new CommitRequest.Schema([new SchemaEdit.EnsureTable(table.Spec, Declared: true)])).ConfigureAwait(false);
+            using var timeout = new CancellationTokenSource(IndexWait);
+            await ((Task)builds.WaitAsync(timeout.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return null;
         }
         catch (OperationError error)

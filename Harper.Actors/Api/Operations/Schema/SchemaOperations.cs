@@ -153,7 +153,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
                 throw OperationError.Bad($"attribute '{arguments.Attribute}' exists with another type: leave 'type' out, or change it in a schema file");
             if (arguments.IsReplicated)
                 throw OperationError.Bad("'create_attribute' indexes an attribute that exists on this node alone: use 'create_index' with 'replicated'");
-            await EditAsync(database, new SchemaEdit.AddIndex(arguments.Table, arguments.Attribute)).ConfigureAwait(false);
+            await EditAndBuildAsync(database, arguments.Table, new SchemaEdit.AddIndex(arguments.Table, arguments.Attribute)).ConfigureAwait(false);
             return OperationAnswer.Message($"attribute '{arguments.Database}.{arguments.Table}.{arguments.Attribute}' is indexed.");
         }
         if (table.Find(arguments.Attribute) is not null)
@@ -163,7 +163,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
             Rules = wanted.Column is null ? null : wanted,
             Default = arguments.Default,
         };
-        await EditAsync(database, edit).ConfigureAwait(false);
+        await EditAndBuildAsync(database, arguments.Table, edit).ConfigureAwait(false);
         return OperationAnswer.Message($"attribute '{arguments.Database}.{arguments.Table}.{arguments.Attribute}' successfully created.");
     }
 
@@ -205,7 +205,7 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
     {
         DatabaseLookup.RefuseOwnSchema(arguments.Database);
         var database = databases.Require(arguments.Database, 404);
-        await EditAsync(database, edit(database.Require(arguments.Table, 404))).ConfigureAwait(false);
+        await EditAndBuildAsync(database, arguments.Table, edit(database.Require(arguments.Table, 404))).ConfigureAwait(false);
         return OperationAnswer.Message($"index {arguments.Name} successfully {done}.");
     }
 
@@ -248,6 +248,14 @@ public sealed class SchemaOperations(IDatabaseDirectory databases) : IOperationF
         RecordCounts.OfAsync(
             Data, described, (database, table) =>
                 only is null ? caller.Sight.Sees(database.Name, table.Name) : only == table.Name, isExact, caller, cancellation);
+
+    private static async Task EditAndBuildAsync(IDatabaseHandle database, TableName table, SchemaEdit edit)
+    {
+        var builds = new IndexBuildWait(database, [table]);
+        await EditAsync(database, edit).ConfigureAwait(false);
+        if (!await builds.WaitAsync(CancellationToken.None).ConfigureAwait(false))
+            throw new OperationError(409, $"The index build on '{database.Name}.{table}' was cancelled or has stalled: see 'index_builds' in describe_table");
+    }
 
     private static Task EditAsync(IDatabaseHandle database, SchemaEdit edit) =>
         database.CommitOrThrowAsync<CommitResult.SchemaChanged>(new CommitRequest.Schema([edit]));

@@ -51,15 +51,16 @@ internal static class TableDescription
         json.WriteStartArray("attributes");
         // A role that may read the whole table sees its attributes here; the original shows it none (D38).
         var permission = sight.On(database.Name, table.Name);
-        foreach (var attribute in table.Attributes)
+        foreach (var attribute in table.WithAllIndexes.Attributes)
             if (permission.Knows(attribute.Name, attribute.IsPrimaryKey)) WriteAttribute(json, table, attribute);
         foreach (var attribute in computed ? table.Derived.Items : [])
             if (attribute.Relationship is null && permission.Knows(attribute.Name, false)) WriteComputed(json, attribute);
         json.WriteEndArray();
-        var indexes = table.Indexes.Where(index => !Core.Constraints.RowLookup.IsOfDigests(index))
+        var indexes = table.WithAllIndexes.Indexes.Where(index => !Core.Constraints.RowLookup.IsOfDigests(index))
             .Where(index => index.Attributes.All(name => permission.Knows(name, name == table.PrimaryKey))).ToList();
         WriteIndexes(json, [.. indexes.Where(index => !index.IsOfWords)]);
         WriteWordIndexes(json, table, indexes.FindAll(index => index.IsOfWords));
+        if (sight.SuperUser) WriteBuilds(json, table, statistics.Rows.GetValueOrDefault(table.Name));
         json.WriteNumber("db_size", hidesRows ? 0 : statistics.Bytes);
         if (table.Replicate is { } replicate) json.WriteBoolean("replicate", replicate);
         if (table.ExpirationSeconds is { } expiration) json.WriteString("expiration", expiration.ToString(CultureInfo.InvariantCulture) + "s");
@@ -135,6 +136,22 @@ internal static class TableDescription
         json.WriteEndArray();
     }
 
+    private static void WriteBuilds(Utf8JsonWriter json, TableDefinition table, long rows)
+    {
+        if (table.Builds.IsEmpty) return;
+        json.WriteStartArray("index_builds");
+        foreach (var build in table.Builds)
+        {
+            json.WriteStartObject();
+            json.WriteString("index", build.IndexIn(table)?.Name);
+            json.WriteNumber("records_done", Math.Min(build.RowsDone, rows));
+            json.WriteNumber("records_total", rows);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
     /// <summary>Writes an index once for each FullText field that it serves. One that an operation has made has no name.</summary>
     private static void WriteWordIndexes(Utf8JsonWriter json, TableDefinition table, List<DeclaredIndex> indexes)
     {
@@ -142,9 +159,9 @@ internal static class TableDescription
         var described =
             from index in indexes
             from field in FullTextFields.Of(table).Where(field => field.Sources.SequenceEqual(index.Attributes)).DefaultIfEmpty()
-            select (field?.Name, index.Attributes);
+            select (field?.Name, index.Attributes, table.Indexes.Contains(index));
         json.WriteStartArray("full_text_indexes");
-        foreach (var (name, attributes) in described)
+        foreach (var (name, attributes, isReady) in described)
         {
             json.WriteStartObject();
             if (name is not null) json.WriteString("name", name);
@@ -153,7 +170,7 @@ internal static class TableDescription
             json.WritePropertyName("query_modes");
             json.WriteRawValue("""["any","all","prefix"]""");
             json.WritePropertyName("readiness");
-            json.WriteRawValue("""{"state":"ready"}""");
+            json.WriteRawValue(isReady ? """{"state":"ready"}""" : """{"state":"building"}""");
             json.WriteEndObject();
         }
         json.WriteEndArray();

@@ -98,6 +98,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             CarriesTraces = capabilities.Contains(WireCapabilities.Traces), CarriesPatience = capabilities.Contains(WireCapabilities.Patience),
             SkipsMessages = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.Messages),
             LacksSchemas = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.Schemas),
+            LacksOnlineSchemas = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.OnlineSchemas),
         };
         _credit = new CreditGate(capabilities.Contains(WireCapabilities.Credit));
         _link = new OutgoingLink(connection.Link ?? new PeerLink(), name, services.Settings.Compression, capabilities);
@@ -226,7 +227,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
         if (before != next.Phase) Tell();
     }
 
-    private string? UnknownSchema(SendingEvent happened) => _changes.LacksSchemas && _database is { Engine.Catalog.Hidden.Count: > 0 } && AsksForRows(happened)
+    private string? UnknownSchema(SendingEvent happened) => _database is not null && _changes.WouldMisread(_database.Engine.Catalog) && AsksForRows(happened)
         ? Exclusions.WordsOf(TableFeature.OlderMember, _database.Name.Value, _connection.Peer.Value) : null;
 
     private bool AsksForRows(SendingEvent happened) =>

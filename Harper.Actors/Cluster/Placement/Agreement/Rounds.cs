@@ -4,6 +4,7 @@ using Harper.Actors.Consensus;
 using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
+using Harper.Core.Constraints;
 using Harper.Core.Operations;
 using Harper.Core.Records;
 using Microsoft.Extensions.Logging;
@@ -51,7 +52,22 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         return Refusal(parts, reason);
     }
 
+    /// <summary>A write that needs an incomplete index waits here, outside the rounds, for a part of its deadline.</summary>
     public async Task<Verdict> DecideAsync(Proposal proposal, CancellationToken cancellation)
+    {
+        for (var began = Stopwatch.GetTimestamp(); ;)
+        {
+            var database = parts.Databases.Find(decided.Name);
+            var catalog = database?.Engine.Catalog;
+            var verdict = await DecideOnceAsync(proposal, cancellation).ConfigureAwait(false);
+            if (verdict.Result is not CommitResult.Rejected rejected || !IndexNotReady.Is(rejected.Message) || database is null) return verdict;
+            var left = CatchUpDeadline - Stopwatch.GetElapsedTime(began);
+            if (!await database.WaitUntilAsync(() => !ReferenceEquals(database.Engine.Catalog, catalog), left, cancellation).ConfigureAwait(false))
+                return verdict;
+        }
+    }
+
+    private async Task<Verdict> DecideOnceAsync(Proposal proposal, CancellationToken cancellation)
     {
         var (waiting, bytes) = (new Waiting(proposal, cancellation), proposal.Request.Bytes);
         bool wasRunning;

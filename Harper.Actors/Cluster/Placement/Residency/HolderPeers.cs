@@ -33,7 +33,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
     private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Polling> _polls = new();
     private readonly ConcurrentDictionary<NodeName, bool> _attaching = new(), _keeping = new(), _ruling = new(), _older = new();
-    private readonly ConcurrentDictionary<NodeName, bool> _ignoringRoles = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _ignoringRoles = new(), _online = new();
     private readonly ConcurrentDictionary<NodeName, bool> _lacksReplicaRole = new();
     private long _meetings;
 
@@ -57,6 +57,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _ruling[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Rows) == true;
         _older[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Schemas) == false;
         _lacksReplicaRole[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.ReplicaRole) == false;
+        _online[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.OnlineSchemas) != false;
         _attaching[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Attached) == true;
         _keeping[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.KeepsAll) == true;
 
@@ -81,6 +82,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     internal List<NodeName> WithoutSchemas() => [.. _older.Where(peer => peer.Value && IsPeer(peer.Key)).Select(peer => peer.Key).Order()];
 
     internal bool LacksReplicaRole(NodeName peer) => _lacksReplicaRole.GetValueOrDefault(peer);
+
+    /// <summary>A member that this node has not met since its start may run any release. Originals get no declarations, and do not count.</summary>
+    internal bool AllKnowOnlineSchemas() => view.Current.Plan.Peers.Keys.All(peer => _online.GetValueOrDefault(peer));
 
     public bool IsCapable(NodeName peer) => _capable.GetValueOrDefault(peer);
 

@@ -179,6 +179,10 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
     /// <summary>The peer is one of ours that has not announced <see cref="WireCapabilities.Schemas"/>. Its vector must not pass over a declaration.</summary>
     internal bool LacksSchemas { get; init; }
 
+    internal bool LacksOnlineSchemas { get; init; }
+
+    internal bool WouldMisread(DatabaseCatalog declared) => (LacksSchemas && declared.Hidden.Count > 0) || (LacksOnlineSchemas && declared.HasOnlineChanges);
+
     /// <summary>A message was left out for that reason. Any thread may read this.</summary>
     internal bool HasSkippedMessages { get; private set; }
 

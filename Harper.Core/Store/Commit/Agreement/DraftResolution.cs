@@ -89,7 +89,7 @@ internal sealed class DraftResolution
 
         if (_bytes + bytes > Proposal.MaxBytes) return new(CommitRejection.TooLarge, Proposal.TooLarge);
         if (_unique.Refuse(changes, Locks) is { } taken) return taken;
-        if (_schema is not null && ConstrainedWrites.RefuseStored(_group, _schema.Changed, request) is { } broken) return broken;
+        if (_schema is not null && ConstrainedWrites.RefuseStored(_group, _schema, request) is { } broken) return broken;
         if (RefuseLocked(request) is { } locked) return locked;
         _transactions.Add(new Transaction(stamp, request.User, finished.MoveToImmutable()));
         (_last, _bytes) = (stamp, _bytes + bytes);
@@ -112,6 +112,9 @@ internal sealed class DraftResolution
             // The request may fit a round of its own.
             if (result is CommitResult.Rejected { Reason: CommitRejection.TooLarge } && _transactions.Count > 0) break;
             results.Add(result);
+
+            // A later write that needs the new index would build all of it within this draft.
+            if (_schema?.Changed.Exists(changed => changed.Table.Builds.Any(build => !build.IsCommitted)) == true) break;
         }
 
         return new CommitResult.Drafted(results.DrainToImmutable(), _transactions.DrainToImmutable(), _since);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Records;
@@ -15,6 +16,9 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
     /// <summary>The tables that it has declared, each as it was before; null: there was none of that name.</summary>
     public List<(TableDefinition? Before, TableState Table)> Changed { get; } = [];
 
+    /// <summary>For each of these tables, the constraints that its stored rows are known to satisfy; null: none.</summary>
+    public Dictionary<TableName, TableDeclaration?> Satisfied { get; } = [];
+
     /// <param name="request">Gets the declarations as they are stored.</param>
     public CommitResult.Rejected? Apply(ref CommitRequest.Local request)
     {
@@ -27,6 +31,8 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
         var writes = request.Writes.Select((write, index) =>
             index < proposed.Count && write.Mode == WriteMode.Put ? Stored(proposed[index], write.Key).ToWrite() : write).ToImmutableArray();
         request = request with { Writes = writes };
+        foreach (var row in proposed)
+            if (row.Declaration is TableDeclaration declared) Satisfied[new TableName(row.Table!)] = SatisfiedBy(declared, row.ValidatedAt);
         var earlier = group.State.Schema;
         var declarations = writes.Take(proposed.Count).Where(write => write.Mode == WriteMode.Put);
         SchemaFollowing.Precede(group, declarations.Select(write => new Change(write.Table, write.Key, ChangeKind.Put, write.Value)), stamp);
@@ -69,9 +75,33 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
         return written.Concat([table.DecidedTo, table.Definition.Began, table.Definition.DroppedUpTo]).Max() > since ? Overtaken($"Table '{name}'") : null;
     }
 
+    /// <summary>Decides how much of a session's validation still holds, so that the writer need not scan the table (ADR 43).</summary>
+    private TableDeclaration? SatisfiedBy(TableDeclaration table, double validatedAt)
+    {
+        if (table.Life is { Began: 0, Stage: { } stage })
+        {
+            // Constraints are compared by their texts, which a rename has changed.
+            return table.Life.Former.IsEmpty && Find(stage)?.Definition.Declaration is { } staged ? staged with { ForeignKeys = [] } : null;
+        }
+
+        if (Find(table.Name)?.Definition.Declaration is not { } before || before.Life.Began != table.Life.Began) return null;
+        if (validatedAt <= 0) return before;
+        var read = ConstraintValidation.NewForeignKeys(before, table).Select(key => key.Table).Append(table.Name).ToList();
+        if (!read.TrueForAll(HasLastingRows)) return before;
+        return read.TrueForAll(name => RefuseChanged(new TableName(name), validatedAt) is null) ? table : before.AsValidated();
+
+        TableState? Find(string name) => group.State.Tables.GetValueOrDefault(new TableName(name));
+
+        // Only the leader's clock says which rows have expired.
+        bool HasLastingRows(string name) => Find(name) is { Definition.Declaration.Life: var life } state
+            && Math.Max(life.Began, life.SwappedAt) <= validatedAt
+            && !Eviction.IsDue(group.State.Store, state, double.PositiveInfinity);
+    }
+
     private SchemaRow Stored(SchemaRow row, RecordKey key)
     {
         var earlier = group.State.Tables.TryGetValue(HiddenTables.Schema, out var rows) ? group.Find(rows, key).Current : null;
+        row = row with { ValidatedAt = 0 };
         var namesakes = SchemaRow.Namesakes(row.Key).ToList();
         row = earlier is { Alive: true } ? row with { Seen = 0, Line = SchemaRow.LineOf(earlier.Value), IsFirst = SchemaRow.IsFirstIn(earlier.Value) }
             : row with { Seen = 0, Line = stamp.Version, IsFirst = namesakes is not [] && !namesakes.Exists(group.State.Schema.Versions.ContainsKey) };

@@ -144,12 +144,16 @@ internal static class SchemaFollowing
     /// <param name="earlier">The table as a schema file may have exported it; null: as it is.</param>
     private static void Alter(CommitGroup group, TableState table, TableDeclaration declared, TableDefinition? earlier = null)
     {
+        var changesRecords = declared.HasUnloggedColumns && table.Definition.Declaration is { } old
+            && (old.LastColumn, old.Columns.Length) != (declared.LastColumn, declared.Columns.Length);
         AttributeRenames.Follow(group, table, declared.Life.Former);
         var (before, spec, last) = (table.Definition, DeclaredTables.SpecOf(declared), table.Stored.LastAttributeId);
         var after = TableChanges.WithOptions(before, spec) with { Declaration = declared, Attributes = [.. spec.Attributes.Select(Numbered)] };
         if ((earlier ?? before) is { Exported: true, Declaration.IsExported: false } byFile)
             after = after with { Exported = true, ExportPath = byFile.ExportPath, HasNoTopics = byFile.HasNoTopics };
         AttributeRenames.Revise(group, table, after, last);
+        if (declared.HasMissingValues && table.Renaming is { } renaming) AttributeRenames.Relabel(group, table, renaming);
+        if (changesRecords) group.State.NoteUnlogged(table.Name);
 
         AttributeDefinition Numbered(AttributeDefinition wanted) =>
             wanted with { Id = before.Find(wanted.Name) is { } present && (present.Indexed || !wanted.Indexed) ? present.Id : ++last };

@@ -51,6 +51,7 @@ internal sealed class UniqueValues(CommitGroup group)
     /// <summary>The keys of two records that have the same value; null: there are none.</summary>
     public (RecordKey, RecordKey)? FindTwins(TableState table, AttributeDefinition attribute)
     {
+        IndexBuilding.Complete(group.State, table, attribute);
         var (prefix, value, alike) = (StoreKeys.Attribute(table.Id, attribute.Id), new ByteBuilder(), new List<RecordKey>());
         byte[] before = [];
         using var cursor = group.State.Store.Cursor(Family.Index);
@@ -108,6 +109,7 @@ internal sealed class UniqueValues(CommitGroup group)
 
     private List<PendingRow> Candidates(TableState table, AttributeDefinition attribute, RecordKey value)
     {
+        IndexBuilding.Complete(group.State, table, attribute);
         List<PendingRow> candidates = [.. _unindexed!.GetValueOrDefault((table.Id, attribute.Id, value)) ?? []];
         StoreKeys.IndexStart(_scratch.Clear(), table.Id, attribute.Id);
         IndexKeys.Escape(_scratch, IndexKeys.Cut(value.Span));

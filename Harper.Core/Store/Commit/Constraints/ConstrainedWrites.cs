@@ -36,6 +36,7 @@ internal sealed class ConstrainedWrites
     public static bool Concerns(TableState table) => table.Definition.Declaration is not null || table.Name == HiddenTables.Sequences;
 
     public static CommitResult.Rejected RefusalOf(OperationError error) =>
+        IndexNotReady.Is(error.Message) ? new(CommitRejection.Overloaded, error.Message) :
         new(error.Status switch { 409 => CommitRejection.RecordExists, 413 => CommitRejection.TooLarge, _ => CommitRejection.InvalidValue }, error.Message)
         {
             State = error.Sql?.State,
@@ -43,19 +44,18 @@ internal sealed class ConstrainedWrites
         };
 
     /// <summary>Judges the rows of the tables that a transaction has declared anew. It comes when its changes are applied.</summary>
-    public static CommitResult.Rejected? RefuseStored(
-        CommitGroup group, List<(TableDefinition? Before, TableState Table)> changed, CommitRequest.Local request)
+    public static CommitResult.Rejected? RefuseStored(CommitGroup group, SchemaDraft draft, CommitRequest.Local request)
     {
         var judge = JudgeOf(group);
         ((WriterRows)judge.Rows).Changes = null;
         var validation = new ConstraintValidation(judge) { UncheckedTables = request.Locks?.UncheckedTables ?? [] };
         try
         {
-            foreach (var (before, table) in changed)
+            foreach (var (before, table) in draft.Changed)
             {
                 if (table.Definition.Declaration is not { Placement.IsByCluster: true, StagedAs: null } declared) continue;
                 var isSameLife = before?.Declaration?.Life.Began == declared.Life.Began;
-                validation.Validate(isSameLife ? before!.Declaration : null, table.Definition);
+                validation.Validate(draft.Satisfied[table.Name], table.Definition);
                 if (!isSameLife) validation.ValidateChildren(table.Definition);
             }
 
@@ -176,6 +176,7 @@ internal sealed class ConstrainedWrites
 
         if (write.ExpiresAt is not null && _judge.Of(row.Table.Definition).Children is [var reference, ..])
             throw OperationError.Bad($"A row of '{table.Name}' cannot expire, because the foreign key '{reference.Key.Name}' refers to it: delete it instead");
+        if (kind == ChangeKind.Put) value = MissingValues.WithNulls(table, value, _group.Shapes);
         if (table.HasGenerated) value = WithGenerated(table, write, value, before, kind == ChangeKind.Put ? null : before);
         if (!table.Placement.IsByCluster) CheckAlone(table, kind, value);
         return (kind, value);

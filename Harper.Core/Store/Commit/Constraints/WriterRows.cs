@@ -103,6 +103,16 @@ internal sealed class WriterRows(CommitGroup group) : RowSpace
         throw SequenceCounter.Exhausted(declared);
     }
 
+    protected override TableDefinition WithCompleteIndexes(TableDefinition table) =>
+        table.Hiding(group.State.Tables[table.Name].Builds.RemoveAll(static build => build.IsComplete));
+
+    /// <summary>A transaction cannot wait for an index that it declares itself.</summary>
+    protected override bool OnIncompleteIndex(TableDefinition table)
+    {
+        IndexBuilding.Complete(group.State, group.State.Tables[table.Name], static build => !build.IsCommitted);
+        return true;
+    }
+
     protected override (IReadOnlyList<RowForm> Forms, RecentRows Index) Written(TableDefinition table) => FormsOf(table);
 
     protected override IEnumerable<KeyedRow> Stored(TableDefinition table)

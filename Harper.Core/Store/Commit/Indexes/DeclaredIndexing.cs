@@ -1,6 +1,4 @@
 using Harper.Core.Constraints;
-using Harper.Core.Keys;
-using Harper.Core.Records;
 using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
@@ -13,8 +11,6 @@ namespace Harper.Core.Commit;
 /// </summary>
 internal static class DeclaredIndexing
 {
-    private const int BatchBytes = 4 << 20;
-
     /// <summary>The mark names the life of the database, because mending a damaged one begins a new life and does not look at these entries.</summary>
     public static Guid? MarkOf(DatabaseState state, Guid incarnation) => state.HasDeclaredIndexes ? incarnation : null;
 
@@ -39,18 +35,18 @@ internal static class DeclaredIndexing
     public static void BuildAhead(CommitGroup group, TableState table)
     {
         var wanted = Wanted(group.State, table);
-        BuildNew(group.State, table, wanted);
+        BuildNew(group, table, wanted);
         var indexes = table.Definition.Indexes.InsertRange(0, wanted.Except(table.Definition.Indexes));
         TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Indexes = indexes } });
     }
 
-    private static void BuildNew(DatabaseState state, TableState table, List<DeclaredIndex> wanted)
+    private static void BuildNew(CommitGroup group, TableState table, List<DeclaredIndex> wanted)
     {
         for (var at = 0; at < wanted.Count; at++)
         {
             if (wanted[at].Id != 0) continue;
             var free = Enumerable.Range(1, ushort.MaxValue).First(id => !table.Definition.Indexes.Concat(wanted).Any(index => index.Id == id));
-            Build(state, table, wanted[at] = wanted[at] with { Id = free });
+            IndexBuilding.Build(group, table, wanted[at] = wanted[at] with { Id = free });
         }
     }
 
@@ -61,7 +57,7 @@ internal static class DeclaredIndexing
         {
             var (before, wanted) = (table.Definition.Indexes, Wanted(state, table));
             if (wanted.SequenceEqual(before) && wanted.TrueForAll(index => index.Id != 0)) continue;
-            BuildNew(state, table, wanted);
+            BuildNew(group, table, wanted);
             foreach (var gone in before.Where(index => index.Id != 0 && !wanted.Exists(kept => kept.Id == index.Id)))
             {
                 var prefix = PrefixOf(table, gone);
@@ -79,6 +75,9 @@ internal static class DeclaredIndexing
     /// <summary>Notes that an operation wants an index, or no longer does. <see cref="Follow"/> does the work.</summary>
     public static void Ask(CommitGroup group, TableState table, DeclaredIndex asked, bool isWanted)
     {
+        if (!isWanted && asked is { IsOfWords: false, Attributes: [var only] } && table.Definition.Derived.Find(only) is null
+            && table.Definition.Find(only) is { Indexed: true, IsUnique: false } attribute)
+            IndexBuilds.Cancel(group, table, attribute);
         var indexes = table.Definition.Indexes;
         var known = indexes.FirstOrDefault(asked.IsSameAs);
         if ((known?.IsOwn ?? false) == isWanted) return;
@@ -107,22 +106,4 @@ internal static class DeclaredIndexing
     }
 
     private static byte[] PrefixOf(TableState table, DeclaredIndex index) => StoreKeys.Attribute(DeclaredIndex.SpaceOf(table.Id), index.Id);
-
-    /// <summary>Writes the entries before the definition that shows them. What a crash or an earlier version left under the id goes first.</summary>
-    private static void Build(DatabaseState state, TableState table, DeclaredIndex index)
-    {
-        var (store, range, rows) = (state.Store, PrefixOf(table, index), StoreKeys.Table(table.Id));
-        var (entries, made) = (new IndexWriting(), EntriesOf(state));
-        using var batch = store.CreateBatch();
-        batch.DeleteRange(Family.Index, range, StoreKeys.After(range));
-        using var cursor = store.Cursor(Family.Rows);
-        for (cursor.Seek(rows); cursor.Valid && cursor.Key.StartsWith(rows); cursor.Next())
-        {
-            var key = new RecordKey(cursor.Key[StoreKeys.TablePrefix..].ToArray());
-            made.Add(table, index, key, null, RowCodec.Read(cursor.Value.ToArray(), table.Shapes), entries);
-            if (Threshold.IndexBytesOfBuild.IsReached(entries.Bytes, BatchBytes)) IndexBuilding.Flush(store, entries, batch);
-        }
-
-        IndexBuilding.Flush(store, entries, batch);
-    }
 }

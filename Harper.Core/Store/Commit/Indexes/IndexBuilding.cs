@@ -1,3 +1,4 @@
+using Harper.Core.Keys;
 using Harper.Core.Reading;
 using Harper.Core.Records;
 using Harper.Core.Schema;
@@ -8,40 +9,44 @@ using Harper.Core.Values;
 namespace Harper.Core.Commit;
 
 /// <summary>
-/// Builds the index of an attribute from existing rows. The entries are written in batches of their own, before the definition that makes the index visible. A
+/// Writes the index entries of existing rows. They go straight to the store, ahead of the group's batch, whose rows then update them like any others. A
 /// crash or a refusal in between leaves entries under an unused id. So the next attribute with that id is built too, which removes them first.
 /// </summary>
 internal static class IndexBuilding
 {
-    private const int BatchBytes = 4 << 20;
+    /// <summary>Work is measured in bytes of entries. A slice covers about 1,000 small rows, and the declaring commit ten times as many.</summary>
+    private const int SliceCost = 200_000, InlineCost = 2_000_000, InlineRows = 10_000;
+
+    /// <summary>What reading a row costs in that measure.</summary>
+    private const int RowCost = 100, RowBytesPerCost = 8;
 
     public static void Build(CommitGroup group, TableState table, AttributeDefinition attribute)
     {
-        var (store, survey) = (group.State.Store, table.Surveying.Make(group, attribute));
-        using var batch = store.CreateBatch();
-        var range = StoreKeys.Attribute(table.Id, attribute.Id);
-        batch.DeleteRange(Family.Index, range, StoreKeys.After(range));
-        store.Write(batch, sync: false);
-        batch.Clear();
+        var survey = table.Surveying.Make(group, attribute);
+        var build = new IndexBuild(attribute.Id, isDeclared: false);
+        Begin(group, table, build, DeclaredIndex.Of([attribute.Name]), new RowSurveyor([survey]));
+        if (build.IsComplete) survey.Complete();
+    }
 
-        var prefix = StoreKeys.Table(table.Id);
-        using var cursor = store.Cursor(Family.Rows);
-        cursor.Seek(prefix);
-        var (entries, surveyor) = (new IndexWriting(), new RowSurveyor([survey]));
-        var bytes = 0;
-        for (; cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+    public static void Build(CommitGroup group, TableState table, DeclaredIndex index) =>
+        Begin(group, table, new IndexBuild(index.Id, isDeclared: true), index, surveyor: null);
+
+    public static void FillSlice(DatabaseState state, TableState table, IndexBuild build) =>
+        Fill(state, table, build, build.IndexIn(table.Definition)!, SliceCost);
+
+    /// <summary>Completes backfills at once, for a request that needs their indexes and cannot wait outside the writer.</summary>
+    public static void Complete(DatabaseState state, TableState table, Func<IndexBuild, bool> isNeeded)
+    {
+        foreach (var build in table.Builds)
         {
-            var row = RowCodec.Read(cursor.Value.ToArray(), table.Shapes);
-            surveyor.Note(cursor.Key[StoreKeys.TablePrefix..], row);
-            if (IndexWriting.Visible(row) is not { } record || !RecordReader.TryFind(record, attribute.Name, out var value)) continue;
-            entries.Add(table.Id, attribute.Id, cursor.Key[StoreKeys.TablePrefix..], value);
-            if (!Threshold.IndexBytesOfBuild.IsReached(bytes += value.Length + cursor.Key.Length, BatchBytes)) continue;
-            Flush(store, entries, batch);
-            bytes = 0;
+            if (!isNeeded(build) || build.IndexIn(table.Definition) is not { } index) continue;
+            while (!build.IsComplete) Fill(state, table, build, index, InlineCost);
         }
+    }
 
-        Flush(store, entries, batch);
-        survey.Complete();
+    public static void Complete(DatabaseState state, TableState table, AttributeDefinition attribute)
+    {
+        if (!table.Builds.IsEmpty) Complete(state, table, build => build.IsOf(attribute));
     }
 
     /// <summary>Removes the entries of those of the attributes that have no index now.</summary>
@@ -59,10 +64,60 @@ internal static class IndexBuilding
         return cursor.Valid && cursor.Key.SequenceCompareTo(StoreKeys.Attribute(table.Id, StoreKeys.ExpiryAttribute)) < 0;
     }
 
-    public static void Flush(IOrderedStore store, IndexWriting entries, IStoreBatch batch)
+    private static void Begin(CommitGroup group, TableState table, IndexBuild build, DeclaredIndex index, RowSurveyor? surveyor)
     {
+        var state = group.State;
+        var range = StoreKeys.Attribute(build.IsDeclared ? DeclaredIndex.SpaceOf(table.Id) : table.Id, build.Id);
+        using (var batch = state.Store.CreateBatch())
+        {
+            batch.DeleteRange(Family.Index, range, StoreKeys.After(range));
+            state.Store.Write(batch, sync: false);
+        }
+
+        // If this group has also dropped the index, the stored definition still has it, and a rollback must find it complete.
+        var isRecreated = !build.IsDeclared && group.Unindexed?.Contains((table, build.Id)) == true;
+        if (isRecreated || !state.Settings.BuildsIndexesInSlices)
+        {
+            while (!build.IsComplete) Fill(state, table, build, index, InlineCost, surveyor);
+        }
+        else if (table.Rows <= InlineRows)
+        {
+            Fill(state, table, build, index, InlineCost, surveyor);
+        }
+
+        if (build.IsComplete) return;
+        var before = table.Builds;
+        table.Builds = before.Add(build);
+        group.OnUndo(() => table.Builds = before);
+    }
+
+    private static void Fill(DatabaseState state, TableState table, IndexBuild build, DeclaredIndex index, int maxCost, RowSurveyor? surveyor = null)
+    {
+        var (prefix, shapes, entries) = (StoreKeys.Table(table.Id), table.Shapes, new IndexWriting());
+        var declared = build.IsDeclared ? DeclaredIndexing.EntriesOf(state) : null;
+        var (rows, readCost, isFull) = (0, 0L, false);
+        using var cursor = state.Store.Cursor(Family.Rows);
+        for (cursor.Seek([.. prefix, .. build.NextKey]); HasRow() && !isFull; cursor.Next())
+        {
+            var key = cursor.Key[StoreKeys.TablePrefix..];
+            var row = RowCodec.Read(cursor.Value.ToArray(), shapes);
+            surveyor?.Note(key, row);
+            if (declared is not null) declared.Add(table, index, new RecordKey(key.ToArray()), null, row, entries);
+            else if (IndexWriting.Visible(row) is { } record && RecordReader.TryFind(record, index.Attributes[0], out var value))
+                entries.Add(table.Id, build.Id, key, value);
+            if (row.IsListed) rows++;
+            readCost += RowCost + (cursor.Value.Length / RowBytesPerCost);
+            isFull = Threshold.IndexBytesOfBuild.IsReached(readCost + entries.Bytes, maxCost);
+        }
+
+        using var batch = state.Store.CreateBatch();
         entries.WriteTo(batch);
-        store.Write(batch, sync: false);
-        batch.Clear();
+        if (batch.Bytes > 0) state.Store.Write(batch, sync: false);
+        build.RowsDone += rows;
+        build.Slices++;
+        if (HasRow()) build.NextKey = cursor.Key[StoreKeys.TablePrefix..].ToArray();
+        else build.IsComplete = true;
+
+        bool HasRow() => cursor.Valid && cursor.Key.StartsWith(prefix);
     }
 }

@@ -27,6 +27,14 @@ internal sealed class SurveyKeeping(TableState table)
         return survey;
     }
 
+    /// <summary>A survey from before an index has no keys. Its replacement is completed in the background, beside the backfill.</summary>
+    public void Restart(CommitGroup group, AttributeDefinition attribute)
+    {
+        var survey = new AttributeSurvey(attribute, AttributeSurvey.NeedsKeys(attribute, table.Definition)) { Since = group.State.Commits + 1 };
+        table.Surveys.Take(survey);
+        if (!TableSurveys.AreKept(table.Rows)) table.Surveys.Forget(survey);
+    }
+
     /// <summary>No stored row has a value of this new attribute.</summary>
     public void NoteAbsent(CommitGroup group, AttributeDefinition attribute)
     {

@@ -57,7 +57,7 @@ internal static class AttributeRenames
     }
 
     /// <summary>The rows that the group holds were read under the earlier names.</summary>
-    private static void Relabel(CommitGroup group, TableState table, Renaming renaming)
+    public static void Relabel(CommitGroup group, TableState table, Renaming renaming)
     {
         foreach (var row in group.Touched.Where(row => row.Table == table))
         {

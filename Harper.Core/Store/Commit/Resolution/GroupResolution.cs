@@ -89,6 +89,7 @@ internal static class GroupResolution
         CommitRequest.StoreDisguised disguised => ResidencyResolution.Store(group, disguised),
         CommitRequest.LookForFormerValues look => FormerValueWatch.Resolve(group, look),
         CommitRequest.HearOfFormerValues heard => FormerValueWatch.Resolve(group, heard),
+        IndexBuilds.Slice => IndexBuilds.Advance(group),
         CommitRequest.Scrub scrub => Scrubbing.Resolve(group, scrub),
         CommitRequest.Sync => ResidencyResolution.Sync(group),
         CommitRequest.FillValues fill => ResidencyResolution.Fill(group, fill),

@@ -81,6 +81,7 @@ internal sealed class WriterScope(CommitGroup group) : RuleScope(group.Now, grou
 
     private IEnumerable<RecordKey> Stored(TableDefinition table, AttributeDefinition attribute, RecordKey value)
     {
+        IndexBuilding.Complete(group.State, group.State.Tables[table.Name], attribute);
         var prefix = new ByteBuilder(64);
         StoreKeys.IndexStart(prefix, table.Id, attribute.Id);
         IndexKeys.Escape(prefix, IndexKeys.Cut(value.Span));

@@ -47,6 +47,7 @@ internal enum MetaKind : byte
     Survey = 60,
     Disguised = 70,
     FormerValues,
+    IndexBuilds = 80,
 }
 
 /// <summary>Keys of the meta family, and the checksum around its values.</summary>
@@ -85,8 +86,14 @@ internal static class MetaKeys
     /// </summary>
     public const byte WordsFormat = 10;
 
+    /// <summary>
+    /// The format of a database that has had an online schema change. Earlier versions would query an incomplete index, and miss the default of an added
+    /// column.
+    /// </summary>
+    public const byte OnlineFormat = 11;
+
     /// <summary>The highest format that this version opens.</summary>
-    public const byte LatestFormat = WordsFormat;
+    public const byte LatestFormat = OnlineFormat;
 
     public static void Write(ByteBuilder to, MetaKind kind, int first = 0, int second = 0)
     {

@@ -52,7 +52,8 @@ internal sealed record RuleHop(string From, bool FromIsList, TableName Table, st
         : other.Refuses(TableFeature.RuleIntoTable) ?? (IsFound(other, To) ? null : NeedsIndex(other, To));
 
     /// <summary>Whether records are found by the attribute without a scan.</summary>
-    public static bool IsFound(TableDefinition table, string attribute) => attribute == table.PrimaryKey || table.Find(attribute) is { Indexed: true };
+    public static bool IsFound(TableDefinition table, string attribute) =>
+        attribute == table.PrimaryKey || table.WithAllIndexes.Find(attribute) is { Indexed: true };
 
     public static string NeedsIndex(TableDefinition table, string attribute) =>
         $"{table.Name}.{attribute} needs @indexed, because the rule finds records by it";

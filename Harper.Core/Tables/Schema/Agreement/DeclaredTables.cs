@@ -20,12 +20,13 @@ internal static class DeclaredTables
             0, column.Name, IsPrimaryKey: column.Name == table.Key, Nullable: !column.IsRequired,
             Indexed: column.Name != table.Key && indexes.Exists(columns => columns[0] == column.Name)).As(column.Type));
         if (table.Key == TableDeclaration.HiddenKey) attributes = attributes.Prepend(new AttributeDefinition(0, table.Key, "String", IsPrimaryKey: true));
+        var composite = IndexDeclarations.AddTo(null, indexes.FindAll(columns => columns.Length > 1));
         return new TableSpec(new TableName(table.StagedAs ?? table.Name), table.Key, [.. attributes])
         {
             SchemaDefined = true,
             Sealed = true,
             Exported = table.IsExported,
-            NestedTypes = FormerNames.AddTo(IndexDeclarations.AddTo(null, indexes.FindAll(columns => columns.Length > 1)), table.Life.Former),
+            NestedTypes = MissingValues.AddTo(FormerNames.AddTo(composite, table.Life.Former), table),
             Residency = table.Placement.Residency is { } rule ? new TableResidency(ResidencyRule.Parse(rule), 0, IsFromSchema: true) : null,
         };
     }
@@ -57,6 +58,7 @@ internal static class DeclaredTables
             Sealed = true,
             NestedTypes = spec.NestedTypes,
             Indexes = [],
+            Builds = [],
             AgreedSince = table.Placement.IsByCluster ? AgreedFromStart : 0,
             Declaration = table,
             IsPending = true,

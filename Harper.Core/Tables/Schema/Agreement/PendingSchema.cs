@@ -27,6 +27,8 @@ internal sealed class PendingSchema
         .Concat(Staged.Select(table => SchemaRow.EndOf(table.Life.Stage!)))
         .Concat(_read.Select(table => SchemaRow.Unchanged(table.Key, table.Value)));
 
+    public List<TableName> Tables => [.. _rows.Values.Select(row => row.Table).OfType<string>().Select(name => new TableName(name))];
+
     /// <summary>The tables whose rows wait in a stage for the commit.</summary>
     public IEnumerable<TableDeclaration> Staged =>
         _rows.Values.Select(row => row.Declaration).OfType<TableDeclaration>().Where(table => table.Life is { Began: 0, Stage: not null });
@@ -63,10 +65,20 @@ internal sealed class PendingSchema
             if (Equals(next, before.Declared.GetValueOrDefault(key))) continue;
             if (next is TableDeclaration { NeedsRewrite: true }) throw new InvalidOperationException($"The rows of '{next.Name}' were not rewritten.");
             if (next is TableDeclaration { Life.Form: 0 } created) next = created.Emptied();
-            rows = rows.SetItem(key, new SchemaRow(key, next, rows.GetValueOrDefault(key)?.Seen ?? before.Versions.GetValueOrDefault(key)));
+            var row = rows.GetValueOrDefault(key) ?? new SchemaRow(key, null, before.Versions.GetValueOrDefault(key));
+            rows = rows.SetItem(key, row with { Declaration = next });
         }
 
         return new PendingSchema(rows, _read);
+    }
+
+    /// <summary>Notes that a statement has validated the rows of a table. The earliest version of the transaction counts.</summary>
+    /// <param name="version">Null: the result depends on uncommitted rows, so the leader must validate them again.</param>
+    public PendingSchema HavingValidated(string table, double? version)
+    {
+        if (_rows.GetValueOrDefault(TableDeclaration.RowKeyOf(table)) is not { } row) return this;
+        var at = version > 0 ? version.Value : double.NegativeInfinity;
+        return new(_rows.SetItem(row.Key, row with { ValidatedAt = row.ValidatedAt == 0 ? at : Math.Min(at, row.ValidatedAt) }), _read);
     }
 
     /// <summary>Makes the commit depend on a table having the rows that it had at a version.</summary>

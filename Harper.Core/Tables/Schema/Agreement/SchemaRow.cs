@@ -11,7 +11,7 @@ namespace Harper.Core.Schema;
 /// <param name="Seen">In a proposal: the version of the row that its transaction has seen, or 0 if there was none.</param>
 internal sealed record SchemaRow(string Key, Declaration? Declaration, double Seen = 0)
 {
-    private const string Declared = "declaration", SeenAt = "seen", LineAt = "line", First = "first";
+    private const string Declared = "declaration", SeenAt = "seen", LineAt = "line", First = "first", Validated = "validated";
 
     private static readonly ShapeCache Shapes = new(8);
     private static readonly string[] Relations = ["table", "view", "sequence"];
@@ -21,6 +21,9 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
 
     /// <summary>Its cluster had none of its <see cref="Namesakes"/> when its line began, so an earlier one is of another cluster.</summary>
     public bool IsFirst { get; init; }
+
+    /// <summary>In a proposal: the version at which its session has validated the rows against the new constraints; 0: it has not.</summary>
+    public double ValidatedAt { get; init; }
 
     /// <summary>The table that a row of this key declares; null: it declares something else.</summary>
     public string? Table => Key.StartsWith("table/", StringComparison.Ordinal) ? Key["table/".Length..] : Key is ['~', .. var stage] ? stage : null;
@@ -41,7 +44,11 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
         KeyOf(key),
         RecordReader.TryFind(record, Declared, out var text) ? Schema.Declaration.Parse(Encoding.UTF8.GetString(new ValueReader(text).ReadText())) : null,
         RecordReader.TryFind(record, SeenAt, out var seen) ? new ValueReader(seen).ReadNumber() : 0)
-    { Line = LineOf(record), IsFirst = IsFirstIn(record) };
+    {
+        Line = LineOf(record),
+        IsFirst = IsFirstIn(record),
+        ValidatedAt = RecordReader.TryFind(record, Validated, out var validated) ? new ValueReader(validated).ReadNumber() : 0,
+    };
 
     /// <summary>The keys of the other kinds of relation, with which a row shares its name.</summary>
     public static IEnumerable<string> Namesakes(string key) =>
@@ -73,6 +80,7 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
         record.SetText(HiddenTables.Key, Key);
         if (Declaration is not null) record.SetText(Declared, Declaration.ToText());
         if (Seen > 0) record.SetNumber(SeenAt, Seen);
+        if (ValidatedAt > 0) record.SetNumber(Validated, ValidatedAt);
         if (Line > 0) record.SetNumber(LineAt, Line);
         if (IsFirst) record.SetNumber(First, 1);
         var mode = Declaration is null && Table is { } table && HiddenTables.IsStage(table) ? WriteMode.Delete : WriteMode.Put;

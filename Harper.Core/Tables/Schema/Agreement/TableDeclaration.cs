@@ -38,19 +38,26 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
 
     internal bool HasGenerated => Columns.Any(column => column.Generated is not null);
 
+    /// <summary>Release 0.3.0 would misread the declaration.</summary>
+    internal bool HasOnlineChanges => HasMissingValues || Indexes.Any(index => !index.IsValid);
+
+    internal bool HasMissingValues => Columns.Any(column => column.MissingValue is not null);
+
+    /// <summary>Columns were added or dropped without a rewrite, so records have changed without an entry in the log.</summary>
+    internal bool HasUnloggedColumns => HasMissingValues || (Placement.IsByCluster && Life.Former.ContainsValue(null));
+
     /// <summary>The attribute by which its rows are stored.</summary>
     internal string Key => PrimaryKey is { Parts: [{ Column: { } only }], Deferral: Deferral.NotDeferrable } && Find(only) is { Type.CanBeKey: true }
         ? only : HiddenKey;
 
     /// <summary>
-    /// The rows of its life do not fit it any more: it has another name or key, or a column has a name under which rows hold another one. An agreed table is
-    /// also rewritten to erase a dropped column. The replicas of a spread table compare their rows by name, so it can have no former names.
+    /// The rows of its life do not fit it any more: it has another name or key, or a column has a name under which rows hold another one.
+    /// The replicas of a spread table compare their rows by name, so it can have no former names.
     /// </summary>
     internal bool NeedsRewrite => Life.Form != 0 && (
         Life.Table != Name
         || Life.Former.GetValueOrDefault(Life.Key, Life.Key) != Key
         || Columns.Any(column => Life.Former.ContainsKey(column.Name))
-        || (Placement.IsByCluster && Life.Former.ContainsValue(null))
         || (Placement.Residency is not null && !Life.Former.IsEmpty));
 
     /// <summary>Stages sort last, so a node hears of the table that takes one over before it hears that the stage has ended.</summary>
@@ -78,11 +85,23 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
         return ((int)hash << 2) | 2;
     }
 
+    /// <summary>The same table, with every constraint that is enforced for new writes marked as valid.</summary>
+    public TableDeclaration AsValidated() => this with
+    {
+        Checks = [.. Checks.Select(check => check with { IsValid = true })],
+        ForeignKeys = [.. ForeignKeys.Select(key => key with { IsValid = true })],
+        Indexes = [.. Indexes.Select(index => index.IsUnique ? index with { Phase = null } : index)],
+    };
+
     /// <summary>The same table without its rows.</summary>
     public TableDeclaration Emptied()
     {
         var columns = string.Join('\0', Columns.Select(column => $"{column.Name}\0{column.Type.Spelling}").Append(Key));
-        return this with { Life = new TableLife(Name, Key, (int)StableHash.Of(columns) | 1) };
+        return this with
+        {
+            Life = new TableLife(Name, Key, (int)StableHash.Of(columns) | 1),
+            Columns = HasMissingValues ? [.. Columns.Select(column => column with { MissingValue = null })] : Columns,
+        };
     }
 
     /// <summary>A row of an earlier declaration as one of this. Columns go by their numbers, and values stay as they are.</summary>

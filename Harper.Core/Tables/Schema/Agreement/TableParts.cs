@@ -15,6 +15,16 @@ internal enum ReferentialAction : byte { NoAction, Restrict, Cascade, SetNull, S
 /// <summary>What an index stands for. The last two are constraints as well.</summary>
 internal enum IndexRole : byte { Plain, UniqueIndex, UniqueConstraint, PrimaryKey }
 
+/// <summary>How far CREATE UNIQUE INDEX CONCURRENTLY has come.</summary>
+internal enum IndexPhase : byte
+{
+    /// <summary>Writes maintain the index, and may still add duplicates.</summary>
+    Backfill,
+
+    /// <summary>No write may add a duplicate, but earlier ones may exist.</summary>
+    Validation,
+}
+
 internal sealed record ColumnDeclaration(string Name, ColumnType Type)
 {
     /// <summary>Counted from 1. It outlasts a rename, and its table does not give it again.</summary>
@@ -24,6 +34,9 @@ internal sealed record ColumnDeclaration(string Name, ColumnType Type)
 
     /// <summary>In PostgreSQL's dialect; null: it has none, or a <see cref="Sequence"/>.</summary>
     public string? Default { get; init; }
+
+    /// <summary>The encoded value, in base64, of the rows that were stored before the column was added; null: they have none.</summary>
+    public string? MissingValue { get; init; }
 
     /// <summary>The sequence whose next value is its default, as for a serial or an identity.</summary>
     public string? Sequence { get; init; }
@@ -72,7 +85,13 @@ internal sealed record IndexDeclaration(string Name, IndexRole Role, ImmutableAr
 
     public string? Comment { get; init; }
 
-    internal bool IsUnique => Role != IndexRole.Plain;
+    /// <summary>Null: the index is valid.</summary>
+    public IndexPhase? Phase { get; init; }
+
+    internal bool IsValid => Phase is null;
+
+    /// <summary>Writes are checked for duplicates.</summary>
+    internal bool IsUnique => Role != IndexRole.Plain && Phase != IndexPhase.Backfill;
 
     internal IEnumerable<string> Reads => Parts.SelectMany(part => part.Reads).Concat(Where?.Columns ?? []).Concat(Included);
 }

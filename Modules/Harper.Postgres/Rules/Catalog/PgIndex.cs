@@ -1,3 +1,4 @@
+using Harper.Core.Constraints;
 using Harper.Core.Schema;
 
 namespace Harper.Core.Sql.Postgres;
@@ -15,7 +16,7 @@ internal sealed class PgIndex(PgTable table, IndexDeclaration declared) : PgRela
 
     public bool IsPrimary => declared.Role == IndexRole.PrimaryKey;
 
-    public bool IsUnique => declared.IsUnique;
+    public bool IsUnique => declared.Role != IndexRole.Plain;
 
     public bool IsConstraint => declared.Role is IndexRole.PrimaryKey or IndexRole.UniqueConstraint;
 
@@ -40,6 +41,15 @@ internal sealed class PgIndex(PgTable table, IndexDeclaration declared) : PgRela
     /// <summary>The class that PostgreSQL chooses where an index names none.</summary>
     public static string DefaultClassOf(PgType type) =>
         (type.Element is not null ? "array" : type.Category == 'E' ? "enum" : type == PgType.Varchar ? "text" : type.Name) + "_ops";
+
+    /// <summary>An index over several columns takes two builds, because its first column is indexed alone too.</summary>
+    public bool IsServedBy(IndexBuild build)
+    {
+        if (build.IndexIn(table.Definition) is not { IsOfWords: false } built) return false;
+        return RowLookup.IsOfDigests(built)
+            ? new RowLookup(table.Definition.Declaration!, declared.Parts).Recipe == built.Recipe
+            : declared.Parts.Select(part => part.Column).Take(built.Attributes.Length).SequenceEqual(built.Attributes);
+    }
 
     /// <summary>As <c>pg_get_indexdef</c> gives it.</summary>
     public string Definition(PgContext context, bool isPretty = false)

@@ -53,13 +53,14 @@ internal static class RelationTables
     private static CatalogTable[] OfIndexes =>
     [
         new("pg_index", "*indexrelid *indrelid *indnatts:int2 *indnkeyatts:int2 *indisunique:bool *indnullsnotdistinct:bool *indisprimary:bool "
-            + "indisexclusion:bool *indimmediate:bool indisclustered:bool indisvalid:bool=t indcheckxmin:bool indisready:bool=t indislive:bool=t "
+            + "indisexclusion:bool *indimmediate:bool indisclustered:bool *indisvalid:bool indcheckxmin:bool indisready:bool=t indislive:bool=t "
             + "indisreplident:bool *indkey:int2vector *indcollation:oidvector *indclass:oidvector *indoption:int2vector *indexprs:text *indpred:text", all =>
             from one in all.Catalog.Indexes
             let keys = one.Declared.Parts
             select Row(
                 one.Oid, one.Table.Oid, one.Parts.Length, keys.Length, one.IsUnique, one.Declared.AreNullsEqual, one.IsPrimary,
-                one.Declared.Deferral == Deferral.NotDeferrable, one.Parts.Select(part => one.Table.NumberOf(part.Column)), new int[keys.Length],
+                one.Declared.Deferral == Deferral.NotDeferrable, one.Declared.IsValid,
+                one.Parts.Select(part => one.Table.NumberOf(part.Column)), new int[keys.Length],
                 keys.Select(part => ClassOf(one, part, all).Oid), keys.Select(part => (part.IsDescending ? 1 : 0) + (part.AreNullsFirst ? 2 : 0)),
                 keys.Any(part => part.Column is null) ? ExpressionTree.OfParts(one) : null, one.Declared.Where is null ? null : ExpressionTree.Of(one))),
         new("pg_am", "*oid *amname:name amhandler:regproc *amtype:char",
@@ -101,6 +102,13 @@ internal static class RelationTables
             all => all.Catalog.Tables.Select(one => Row(one.Oid, one.Schema, one.Name, one.Records))),
         new("pg_stat_user_indexes", "*relid *indexrelid *schemaname:name *relname:name *indexrelname:name idx_scan:int8?",
             all => all.Catalog.Indexes.Select(one => Row(one.Table.Oid, one.Oid, one.Schema, one.Table.Name, one.Name))),
+        new("pg_stat_progress_create_index", "pid:int4? datid:oid? *datname:name *relid *index_relid *command:text *phase:text lockers_total:int8 "
+            + "lockers_done:int8 current_locker_pid:int8 blocks_total:int8 blocks_done:int8 *tuples_total:int8 *tuples_done:int8", all =>
+            from table in all.Catalog.Tables
+            from build in table.Definition.Builds
+            let index = table.Indexes.FindLast(one => one.IsServedBy(build))
+            let done = table.Records is { } total ? Math.Min(build.RowsDone, total) : default(long?)
+            select Row(table.Database.Value, table.Oid, index?.Oid ?? 0, "CREATE INDEX", "building index", table.Records, done)),
         new("pg_statio_all_tables", "*relid *schemaname:name *relname:name heap_blks_read:int8? heap_blks_hit:int8? idx_blks_read:int8? idx_blks_hit:int8?",
             all => all.Catalog.Tables.Select(one => Row(one.Oid, one.Schema, one.Name))),
     ];

@@ -8,7 +8,7 @@ internal sealed class ConflictTarget(TableDeclaration table, PgScope scope)
 {
     public List<IndexDeclaration> Of(PgConflict conflict)
     {
-        var unique = table.Indexes.Where(index => index.IsUnique).ToList();
+        var unique = table.Indexes.Where(index => index.IsUnique && index.IsValid).ToList();
         var meant = conflict switch
         {
             { Constraint: { } name } => Named(unique, name),

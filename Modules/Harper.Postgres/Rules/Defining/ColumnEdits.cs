@@ -36,7 +36,9 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
         }
         else if (column is not { Default: null, Sequence: null })
         {
-            draft.Fills[(name, column.Number)] = new ColumnFill.Computed(written.Default!.Term);
+            var value = written.Default!.Term;
+            var isConstant = draft.Before.Table(name) is not null && !column.MayDraw && !new PgScope(draft.Lowering).Lower(value).IsVolatile;
+            draft.Fills[(name, column.Number)] = new ColumnFill.Computed(value, isConstant);
         }
     }
 

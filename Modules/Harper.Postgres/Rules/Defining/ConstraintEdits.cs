@@ -21,7 +21,7 @@ internal sealed class ConstraintEdits(SchemaDraft draft, string name)
 
     /// <summary>The unique index by which a foreign key finds its parent; null: there is none.</summary>
     public static IndexDeclaration? IndexFor(TableDeclaration parent, ImmutableArray<string> columns) => parent.Indexes
-        .Where(index => index is { IsUnique: true, Where: null } && index.Parts.Length == columns.Length
+        .Where(index => index is { IsUnique: true, IsValid: true, Where: null } && index.Parts.Length == columns.Length
             && index.Parts.Select(part => part.Column!).ToHashSet().SetEquals(columns))
         .OrderBy(index => index.Deferral != Deferral.NotDeferrable).FirstOrDefault();
 

@@ -55,7 +55,7 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
         var chosen = given is null ? NameOf(index, isConstraint) : Free(given);
         if (isConstraint) new ConstraintEdits(draft, name).Free(chosen);
         if (!isConstraint && IndexNotice.For(index, Table) is { } notice) draft.Notices.Add(("00000", $"index \"{chosen}\" {notice}"));
-        draft.Put(Table with { Indexes = Table.Indexes.Add(index with { Name = chosen }) });
+        draft.Put(Table with { Indexes = Table.Indexes.Add(index with { Name = chosen, Phase = null }) });
     }
 
     /// <summary>Refuses the name of a new index if it is taken in the schema of the table.</summary>
@@ -94,6 +94,7 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
     {
         var found = Table.Indexes.FirstOrDefault(one => one.Name == index) ?? throw PgError.Of("42704", $"index \"{index}\" does not exist");
         if (found.Role > IndexRole.UniqueIndex) throw PgError.Of("55000", $"index \"{index}\" is already associated with a constraint");
+        if (!found.IsValid) throw PgError.Of("55000", $"index \"{index}\" is not valid");
         if (!found.IsUnique || found.Where is not null || found.Parts.Any(part => part.Column is null || part.IsDescending))
             throw PgError.Of("42809", $"\"{index}\" is not a plain unique index on columns");
         draft.Put(Table with { Indexes = Table.Indexes.Remove(found) });

@@ -17,7 +17,8 @@ internal sealed class RowConsequences
     private readonly SchemaDraft _draft;
     private readonly List<TableChange> _all;
 
-    public RowConsequences(SchemaDraft draft, PendingRows pending)
+    /// <param name="avoidsRewrite">Whether columns of the table with this name are added and dropped without a rewrite.</param>
+    public RowConsequences(SchemaDraft draft, PendingRows pending, Func<string, bool> avoidsRewrite)
     {
         _draft = draft;
         _all = draft.Schema.Tables
@@ -28,7 +29,7 @@ internal sealed class RowConsequences
             .Concat(Changed.Where(change => change.Before is not null && !JudgesAlike(change)).Select(change => change.Before!.Name));
         Folded = [.. affected.Where(written.Contains).Select(name => new TableName(name))];
         Rewritten = _all.FindAll(change => change.Before is { } before && !draft.Emptied.Contains(before.Name)
-            && (change.After.NeedsRewrite || IsFilled(change.After) || Folded.Contains(new TableName(before.Name))));
+            && (change.After.NeedsRewrite || RewritesColumns(change, avoidsRewrite) || Folded.Contains(new TableName(before.Name))));
         foreach (var change in Changed) TableOptions.RefuseWhatCannotHold(draft.Schema, change.Before, change.After, Rewritten.Contains(change));
     }
 
@@ -36,6 +37,9 @@ internal sealed class RowConsequences
 
     /// <summary>The tables whose rows begin a new life.</summary>
     public List<TableChange> Rewritten { get; }
+
+    /// <summary>The tables whose rows get the defaults of new columns on reading.</summary>
+    public IEnumerable<TableChange> Defaulted => Changed.Except(Rewritten).Where(change => change.Before is not null && IsFilled(change.After));
 
     /// <summary>The tables whose pending writes end here, by their names before the statement.</summary>
     public HashSet<TableName> Folded { get; }
@@ -46,6 +50,9 @@ internal sealed class RowConsequences
             .Concat(Rewritten.Select(change => change.After.Name))
             .Concat(Changed.SelectMany(change => NamesOfIndexes(change.After).Except(NamesOfIndexes(change.Before))))
             .Distinct();
+
+    public bool AddsValidUniqueIndex => Changed.Exists(change => change.After.Indexes.Any(index =>
+        index is { IsUnique: true, IsValid: true } && change.Before?.Indexes.Any(old => old.Name == index.Name) != true));
 
     /// <summary>The tables whose rows must stay while new foreign keys rely on them.</summary>
     public IEnumerable<string> Parents =>
@@ -78,6 +85,16 @@ internal sealed class RowConsequences
 
     private bool IsComputed(string table, ImmutableArray<string> columns) =>
         columns.Any(name => _draft.Schema.Table(table)?.Find(name) is { } column && _draft.Fills.ContainsKey((table, column.Number)));
+
+    private bool RewritesColumns(TableChange change, Func<string, bool> avoidsRewrite)
+    {
+        var (before, after) = (change.Before!, change.After);
+        if (ReferenceEquals(before, after) || !after.Placement.IsByCluster) return IsFilled(after);
+        var drops = after.Life.Former.Any(former => former.Value is null && !before.Life.Former.Contains(former));
+        if (!drops && !IsFilled(after)) return false;
+        var areConstant = _draft.Fills.All(fill => fill.Key.Table != after.Name || fill.Value is ColumnFill.Computed { IsConstant: true });
+        return !areConstant || before.Life.Began == 0 || !avoidsRewrite(before.Name);
+    }
 
     private bool IsFilled(TableDeclaration table) => _draft.Fills.Keys.Any(fill => fill.Table == table.Name);
 }

@@ -8,7 +8,8 @@ namespace Harper.Core.Sql.Postgres;
 internal abstract record ColumnFill
 {
     /// <param name="Value">Reads the row as it was before the statement.</param>
-    public sealed record Computed(PgTerm Value) : ColumnFill;
+    /// <param name="IsConstant">It is the default of a new column, and the same for every row.</param>
+    public sealed record Computed(PgTerm Value, bool IsConstant = false) : ColumnFill;
 
     /// <summary>The first values of a sequence that is as new as the column.</summary>
     public sealed record Counted(string Sequence) : ColumnFill;

@@ -44,7 +44,7 @@ internal static class TableOptions
         if (!table.ForeignKeys.IsEmpty) throw Refused("a foreign key in", table.Name);
         if (table.Columns.Any(column => column.MayDraw))
             throw Refused("a serial or an identity in", table.Name);
-        if (table.Indexes.Any(index => index.IsUnique && index.Role != IndexRole.PrimaryKey)) throw Refused("UNIQUE in", table.Name);
+        if (table.Indexes.Any(index => index.Role is not (IndexRole.Plain or IndexRole.PrimaryKey))) throw Refused("UNIQUE in", table.Name);
         if (table is { PrimaryKey: not null, Key: TableDeclaration.HiddenKey })
             throw Refused("a primary key of several columns, or of this type, in", table.Name);
 

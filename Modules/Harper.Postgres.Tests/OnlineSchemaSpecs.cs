@@ -1,0 +1,135 @@
+using Harper.Actors.Databases;
+using Harper.Core.Identity;
+using Harper.Core.Schema;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Postgres.PgProbe;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>Schema changes of tables that are too large to be indexed or rewritten within a commit, on three nodes.</summary>
+public sealed class OnlineSchemaSpecs(Voters voters) : IClassFixture<Voters>
+{
+    [Fact]
+    public async Task A_concurrent_unique_index_should_not_wait_for_a_writer_and_should_refuse_its_duplicate()
+    {
+        using var probe = await FilledAsync("account", 10_500);
+        using var writer = await LogInAsync(voters.Nodes[1].Address);
+        Assert.Equal("error 23505; ready I", await probe.AskAsync("CREATE UNIQUE INDEX CONCURRENTLY by_n ON account ((n % 10499))"));
+        await SucceedAsync(writer, "BEGIN; INSERT INTO account VALUES (0, 10500)");
+        await SucceedAsync(probe, "CREATE UNIQUE INDEX CONCURRENTLY by_n ON account (n)");
+        Assert.Equal("t|t", await probe.RowsAsync("SELECT indisunique, indisvalid FROM pg_index WHERE indexrelid = 'by_n'::regclass"));
+        Assert.Equal("error 23505; ready I", await writer.AskAsync("COMMIT"));
+
+        await SucceedAsync(probe, "BEGIN; CREATE UNIQUE INDEX ON account (note); COMMIT");
+        Assert.Empty(Definition(voters.Nodes[0], "account").Builds);
+        Assert.Equal("error 23505; ready I", await writer.AskAsync("INSERT INTO account VALUES (0, 0, 'note 10500')"));
+        await AssertEverywhereAsync("account", "SELECT id FROM account WHERE n IN (1, 10500) ORDER BY n", "1; 10500");
+    }
+
+    [Fact]
+    public async Task A_running_build_should_be_shown_and_should_not_serve_queries()
+    {
+        var node = voters.Nodes[0];
+        using var probe = await LogInAsync(node.Address);
+        await SucceedAsync(probe, "CREATE TABLE visit (id int PRIMARY KEY, n int) WITH (consistency = 'eventual')");
+        await SucceedAsync(probe, "INSERT INTO visit SELECT i, i FROM generate_series(1, 10500) i");
+        using var watcher = await LogInAsync(node.Address);
+        using SemaphoreSlim held = new(0), freed = new(0);
+        var database = node.Databases.Find(DatabaseName.Data)!;
+        database.SchemaChanged += Hold;
+        var creation = probe.AskAsync("CREATE INDEX by_visit ON visit (n)");
+        Assert.True(await held.WaitAsync(Wait.Deadline, TestContext.Current.CancellationToken));
+
+        var described = await node.CallAsync(new { operation = "describe_table", table = "visit" });
+        var progress = await watcher.RowsAsync("SELECT index_relid::regclass, tuples_done, tuples_total FROM pg_stat_progress_create_index");
+        var found = await watcher.RowsAsync("SELECT id FROM visit WHERE n = 77");
+        freed.Release();
+        Assert.Equal("""[{"index":"n","records_done":0,"records_total":10500}]""", described.GetProperty("index_builds").GetRawText());
+        Assert.Equal(("by_visit|0|10500", "77"), (progress, found));
+        Assert.Equal("CREATE INDEX; ready I", await creation);
+        Assert.True(Definition(node, "visit").Find("n")!.Indexed);
+
+        void Hold(IDatabaseHandle _)
+        {
+            if (Definition(node, "visit").Builds.IsEmpty) return;
+            database.SchemaChanged -= Hold;
+            held.Release();
+            freed.Wait(Wait.Deadline);
+        }
+    }
+
+    [Fact]
+    public async Task Validating_a_constraint_should_not_wait_for_a_writer()
+    {
+        using var probe = await FilledAsync("part", 10);
+        using var writer = await LogInAsync(voters.Nodes[1].Address);
+        await SucceedAsync(probe, "ALTER TABLE part ADD CONSTRAINT low CHECK (n < 10) NOT VALID, ADD CONSTRAINT up FOREIGN KEY (n) REFERENCES part NOT VALID");
+        await SucceedAsync(writer, "BEGIN; DELETE FROM part WHERE id = 10");
+        Assert.Equal("error 23514; ready I", await probe.AskAsync("ALTER TABLE part VALIDATE CONSTRAINT low"));
+        await SucceedAsync(probe, "BEGIN; ALTER TABLE part VALIDATE CONSTRAINT up");
+        await SucceedAsync(writer, "COMMIT");
+        await SucceedAsync(probe, "ALTER TABLE part VALIDATE CONSTRAINT low; COMMIT");
+        Assert.Equal("t; t", await probe.RowsAsync("SELECT convalidated FROM pg_constraint WHERE conname IN ('low', 'up')"));
+    }
+
+    [Fact]
+    public async Task Adding_and_dropping_columns_should_keep_the_stored_rows()
+    {
+        using var probe = await FilledAsync("sale", 1100);
+        var stored = Definition(voters.Nodes[0], "sale").Id;
+        Assert.Equal("error 23514; ready I", await probe.AskAsync("ALTER TABLE sale ADD bad int DEFAULT 1 CHECK (bad > 1)"));
+        Assert.Equal("error 23505; ready I", await probe.AskAsync("ALTER TABLE sale ADD bad int DEFAULT 1 UNIQUE"));
+        Assert.Equal("error 23502; ready I", await probe.AskAsync("ALTER TABLE sale ADD bad int NOT NULL DEFAULT nullif(1, 1)"));
+        await SucceedAsync(probe, """
+            BEGIN; ALTER TABLE sale ADD gift boolean NOT NULL DEFAULT false, ADD tax int DEFAULT 3 + 4, DROP note;
+            ALTER TABLE sale ALTER tax DROP DEFAULT; CREATE INDEX ON sale (tax);
+            UPDATE sale SET tax = tax + 1 WHERE id = 1; UPDATE sale SET tax = NULL WHERE id = 2; UPDATE sale SET n = 0 WHERE id = 3;
+            DELETE FROM sale WHERE id = 5; INSERT INTO sale (id) VALUES (0); COMMIT
+            """);
+        await SucceedAsync(probe, "ALTER TABLE sale RENAME tax TO vat");
+        await voters.Nodes[0].CallAsync(new { operation = "insert", table = "sale", records = new[] { new { id = 5 } } });
+        Assert.Equal(stored, Definition(voters.Nodes[0], "sale").Id);
+        var found = await voters.Nodes[0].CallAsync(new { operation = "search_by_id", table = "sale", ids = (int[])[4], get_attributes = (string[])["*"] });
+        Assert.Equal("""[{"id":4,"n":4,"gift":false,"vat":7}]""", found.GetRawText());
+        await AssertRowsAsync();
+
+        await SucceedAsync(probe, "ALTER TABLE sale ADD note uuid DEFAULT gen_random_uuid()");
+        await SucceedAsync(probe, "ALTER TABLE sale ADD chance float8 DEFAULT random()");
+        Assert.Equal("1101|1101", await probe.RowsAsync("SELECT count(DISTINCT note), count(DISTINCT chance) FROM sale"));
+        await SucceedAsync(probe, "ALTER TABLE sale DROP note, DROP chance");
+        await AssertRowsAsync();
+
+        async Task AssertRowsAsync()
+        {
+            await AssertEverywhereAsync(
+                "sale", "SELECT * FROM sale WHERE id < 6 ORDER BY id", "0|null|f|null; 1|1|f|8; 2|2|f|null; 3|0|f|7; 4|4|f|7; 5|null|f|null");
+            await AssertEverywhereAsync("sale", "SELECT (SELECT count(*) FROM sale WHERE vat = 7), sum(vat) FROM sale WHERE NOT gift", "1097|7687");
+        }
+    }
+
+    private static TableDefinition Definition(LocalNode node, string table) =>
+        node.Databases.Find(DatabaseName.Data)!.Engine.Catalog.Find(new TableName(table))!;
+
+    private static async Task SucceedAsync(PgProbe probe, string sql) =>
+        Assert.False((await probe.AskAsync(sql)).Contains("error", StringComparison.Ordinal), $"{sql}: {probe.Complaint}");
+
+    private async Task<PgProbe> FilledAsync(string table, int rows)
+    {
+        var probe = await LogInAsync(voters.Nodes[0].Address);
+        await SucceedAsync(probe, $"CREATE TABLE {table} (id int PRIMARY KEY, n int, note text)");
+        await SucceedAsync(probe, $"INSERT INTO {table} SELECT i, i, 'note ' || i FROM generate_series(1, {rows}) i");
+        return probe;
+    }
+
+    private async Task AssertEverywhereAsync(string table, string sql, string rows)
+    {
+        var declared = Definition(voters.Nodes[0], table).Declaration!.ToText();
+        foreach (var node in voters.Nodes)
+        {
+            await Wait.UntilAsync(() => Definition(node, table) is { Builds: [] } own && own.Declaration!.ToText() == declared, "the indexes are built");
+            using var probe = await LogInAsync(node.Address);
+            Assert.Equal(rows, await probe.RowsAsync(sql));
+        }
+    }
+}
