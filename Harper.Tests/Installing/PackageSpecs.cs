@@ -87,14 +87,21 @@ public sealed partial class PackageSpecs(Packages packages) : IClassFixture<Pack
     public Task The_first_page_of_the_manual_should_be_a_true_transcript() =>
         FollowFirstPageAsync(packages.Folder.Below("first"), packages.Folder.Below("tools"), Path.Combine(Repository.Root, "Harper.Host", "Demo"));
 
-    /// <summary>A reader waits where the script tries again, until a command prints the lines of the page.</summary>
+    [Fact]
+    public Task The_example_of_the_readme_should_read_on_one_node_what_it_wrote_on_another() =>
+        FollowAsync("README.md", leastSteps: 6, packages.Folder.Below("readme"), $"PATH='{packages.Folder.Below("tools")}':$PATH");
+
     /// <param name="program">The folder with the command.</param>
-    internal static async Task FollowFirstPageAsync(string folder, string program, string dataSet)
+    internal static Task FollowFirstPageAsync(string folder, string program, string dataSet) =>
+        FollowAsync("docs/start/getting-started.md", leastSteps: 9, folder, $"ln -s '{dataSet}' Demo; PATH='{program}':$PATH");
+
+    /// <summary>A reader waits where the script tries again, until a command prints the lines of the page.</summary>
+    private static async Task FollowAsync(string path, int leastSteps, string folder, string preparation)
     {
-        var page = Loopback.Renumbered(File.ReadAllText(Path.Combine(Repository.Root, "docs", "start", "getting-started.md")));
+        var page = Loopback.Renumbered(File.ReadAllText(Path.Combine(Repository.Root, path)));
         var steps = Step().Matches(page);
-        Assert.True(steps.Count > 8);
-        await Shell.RunAsync(folder, $"ln -s '{dataSet}' Demo; PATH='{program}':$PATH\n" + """
+        Assert.True(steps.Count >= leastSteps);
+        await Shell.RunAsync(folder, preparation + "\n" + """
             HOME=$PWD
             trap 'for node in ~/hdb*; do harper stop --ROOTPATH $node || true; done; kill $(jobs -p) 2>/dev/null || true; wait' EXIT
             touch background
