@@ -41,6 +41,9 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
         var required = run.Locks;
         var wanted = required.Held.SelectMany(one => one.Locks).ToList();
         ReleaseUnwanted(wanted);
+
+        // A run that has failed on another constraint did not get as far as these values.
+        if (run.Arbiters is not []) await WaitForAsync(run, [.. run.Arbiters.Except(wanted)]).ConfigureAwait(false);
         var wait = required.Held.Count <= MaxSteps ? LockWait.Refuse : LockWait.Wait;
         var outcome = await TakeAsync(required.Database, wanted, wait, mayUseCredit: true).ConfigureAwait(false);
         if (outcome == LockOutcome.Busy) await TakeOneByOneAsync(run).ConfigureAwait(false);
@@ -48,13 +51,7 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
         run.RefuseConcurrentUpdates(required.Held);
 
         var conflicts = NotAwaited(required.Conflicts);
-        if (await AreFreeAsync(run, conflicts).ConfigureAwait(false)) return;
-        await CatchUpAsync(run).ConfigureAwait(false);
-        var depth = locks.Depth;
-        await locks.TakeAsync(required.Database, conflicts, cancellation).ConfigureAwait(false);
-        locks.ReleaseTo(depth);
-        _awaited.UnionWith(conflicts);
-        Validate(run);
+        if (!await AreFreeAsync(run, conflicts).ConfigureAwait(false)) await WaitForAsync(run, conflicts).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -82,9 +79,24 @@ internal sealed class PgWriteLocks(PgLocks locks, CancellationToken cancellation
         return true;
     }
 
+    /// <summary>Waits until locks are free, and does not keep them.</summary>
+    private async Task WaitForAsync(WriteDependencies run, List<WantedLock> wanted)
+    {
+        if (wanted.TrueForAll(one => _awaited.Contains(one) || locks.Has(one))) return;
+        await CatchUpAsync(run).ConfigureAwait(false);
+        var depth = locks.Depth;
+        await locks.TakeAsync(run.Locks.Database, wanted, cancellation).ConfigureAwait(false);
+        locks.ReleaseTo(depth);
+        _awaited.UnionWith(wanted);
+        Validate(run);
+    }
+
     private async Task TakeOneByOneAsync(WriteDependencies run)
     {
         await CatchUpAsync(run).ConfigureAwait(false);
+
+        // As in PostgreSQL, an upsert holds nothing of its row while it waits to learn whether it inserts.
+        foreach (var arbiter in run.Arbiters) await WaitForAsync(run, [arbiter]).ConfigureAwait(false);
         foreach (var required in run.Locks.Held)
         {
             if (required.Purpose != LockPurpose.Action) run.RefuseConcurrentUpdates([required]);

@@ -36,6 +36,9 @@ internal sealed class WriteDependencies : IDisposable
 
     public RequiredLocks Locks { get; }
 
+    /// <summary>The unique values in which ON CONFLICT has found no row. Their writers decide whether the statement inserts.</summary>
+    public List<WantedLock> Arbiters { get; } = [];
+
     /// <summary>The rows as the statement's queries read them.</summary>
     public SessionRows Snapshot { get; }
 
@@ -49,6 +52,12 @@ internal sealed class WriteDependencies : IDisposable
 
     /// <summary>Whether an error depends on other rows, so that it counts only after their writers have been waited for.</summary>
     public static bool IsConflict(OperationError error) => error.Sql is { State: Breaches.NotUnique or Breaches.NoReference or "40001" };
+
+    public void AddArbiter(TableDefinition table, UniqueKey key, ReadOnlyMemory<byte>[] values)
+    {
+        Arbiters.Add(WantedLock.OfValue(Locks.Database, table.Name, key.Index.Name, key.Lookup.IdentityOf(values).Span));
+        Locks.Lookups.Add((table, rows => rows.Find(table, key.Lookup, values).Select(row => row.Key)));
+    }
 
     /// <summary>Whether the run could have another outcome now.</summary>
     public bool IsOutdated(CancellationToken cancellation)

@@ -20,6 +20,7 @@ internal sealed class PgConstraints
     private readonly PgContext _context;
     private readonly List<RowChange> _changes = [];
     private readonly SessionRows? _snapshot;
+    private readonly WriteDependencies? _dependencies;
 
     /// <param name="sequences">Null: no default is computed.</param>
     /// <param name="dependencies">Collects what the checks depend on, if the caller takes locks.</param>
@@ -27,6 +28,7 @@ internal sealed class PgConstraints
         PgParts parts, DatabaseName database, PgContext context, SequenceCalls? sequences = null, WriteDependencies? dependencies = null)
     {
         _context = context;
+        _dependencies = dependencies;
         var data = dependencies?.Latest ?? ((SqlHost)context.Host).Session;
         Rows = new SessionRows(database, context, data, sequences, parts.Sql.Operations.MaxTransactionRecords);
         _snapshot = dependencies?.Latest is null ? null : dependencies.Snapshot;
@@ -56,8 +58,7 @@ internal sealed class PgConstraints
             if (!key.IsOfRows) free.Add((key, values));
         }
 
-        // These come first, so that the statement holds nothing else of the row while it waits to learn whether it inserts.
-        foreach (var (key, values) in free) Judge.LockValue(table, key, values);
+        foreach (var (key, values) in free) _dependencies?.AddArbiter(table, key, values);
         return null;
     }
 
