@@ -53,6 +53,7 @@ internal sealed class GroupSealing
         group.SealReceipts();
         group.SealConflicts();
         group.SealQuarantine();
+        if (group.State.Blobs.Any) RaiseFormat(group, MetaKeys.BlobFileFormat);
         if (group.HasMessages) RaiseFormat(group, MetaKeys.MessageFormat);
         if (group.State.Format >= MetaKeys.MessageFormat) group.Properties.Seal();
         foreach (var table in group.ChangedTables) WriteTable(group.Batch, table);

@@ -50,6 +50,15 @@ public sealed class BlobContentSpecs : IDisposable
     }
 
     [Fact]
+    public void A_database_with_content_should_have_a_format_that_earlier_releases_refuse()
+    {
+        _database.Engine.Commit([Piece("2a", 0, "abc", isLast: true), Row(500, "k", "2a")], _database.Now);
+        var format = new ByteBuilder(16);
+        Assert.True(_database.Store.TryGet(Family.Meta, [(byte)MetaKind.Format], format));
+        Assert.Equal(MetaKeys.BlobFileFormat, format.Written[0]);
+    }
+
+    [Fact]
     public void Content_that_only_the_log_keeps_should_count_in_its_size()
     {
         CommitRequest Content(char letter) => Piece($"{letter}", 0, new string(letter, 10_000), isLast: true);

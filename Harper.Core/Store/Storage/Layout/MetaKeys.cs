@@ -92,8 +92,11 @@ internal static class MetaKeys
     /// </summary>
     public const byte OnlineFormat = 11;
 
+    /// <summary>The format of a database whose blobs may be in RocksDB's blob files. The repair of earlier versions would lose those files.</summary>
+    public const byte BlobFileFormat = 12;
+
     /// <summary>The highest format that this version opens.</summary>
-    public const byte LatestFormat = OnlineFormat;
+    public const byte LatestFormat = BlobFileFormat;
 
     public static void Write(ByteBuilder to, MetaKind kind, int first = 0, int second = 0)
     {
