@@ -22,7 +22,8 @@ public sealed class UserChanges : IDisposable
     internal void RequireNoPeople(string role)
     {
         if (IsHeldByPeople(role))
-            throw new OperationError(409, $"Cannot drop role {role} as people have it: use set_person_role, or change authentication.signUp.role");
+            throw new OperationError(
+                409, $"Cannot drop role {role} as people have it or get it at sign-up: use set_person_role, or change authentication.signUp.role");
     }
 
     public async Task<OperationAnswer> RunAsync(Func<Task<OperationAnswer>> change, CancellationToken cancellation)

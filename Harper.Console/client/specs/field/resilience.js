@@ -129,6 +129,8 @@ export function specifyResilience() {
     assert.equal(await inPage(async ({ device }) => {
       const [{ id, changes }] = await device.refused();
       const { byteLength } = await changes[0].value.file.arrayBuffer();
+      const mistake = await device.discard(id).catch(error => error.message);
+      if (mistake !== 'Pass an array, as in discard([id])') throw new Error(`A lone id gave: ${mistake}`);
       await device.discard([id]);
       return byteLength;
     }), mostBodyBytes * 0.8);

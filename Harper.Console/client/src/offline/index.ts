@@ -118,6 +118,7 @@ export class OpenDevice implements Device<any> {
   }
 
   async correct(id: number, changes: readonly QueuedChange[]): Promise<void> {
+    requireArray(changes, 'correct(id, [change])');
     const drafts = draftsOf(changes, this.#queue);
     this.#checkTables(drafts);
     await this.#inOrder(async () => {
@@ -126,7 +127,8 @@ export class OpenDevice implements Device<any> {
     });
   }
 
-  resend(ids?: readonly number[]): Promise<void> {
+  async resend(ids?: readonly number[]): Promise<void> {
+    requireArray(ids ?? [], 'resend([id])');
     return this.#inOrder(async () => {
       const chosen = (await this.#refused.list()).filter(({ id, error }) => ids?.includes(id) ?? !error.mayHaveWritten);
       const writes = chosen.map(({ id, changes }) => ({ id, drafts: draftsOf(changes, this.#queue) }));
@@ -134,7 +136,8 @@ export class OpenDevice implements Device<any> {
     });
   }
 
-  discard(ids: readonly number[]): Promise<void> {
+  async discard(ids: readonly number[]): Promise<void> {
+    requireArray(ids, 'discard([id])');
     return this.#inOrder(() => this.#refused.discard(ids));
   }
 
@@ -468,3 +471,7 @@ export class OpenDevice implements Device<any> {
 
 /** The write of a table reaches the device one microtask after its call, and must not be overtaken by a later call. */
 const earlierWrites = (): Promise<void> => Promise.resolve();
+
+function requireArray(value: unknown, usage: string): void {
+  if (!Array.isArray(value)) throw new HarperError(400, `Pass an array, as in ${usage}`);
+}

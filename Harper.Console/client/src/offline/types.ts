@@ -61,7 +61,10 @@ export interface Device<Tables extends Record<keyof Tables, TableType>> {
   refused(): Promise<RefusedWrite[]>;
   /** Replaces the changes of a refused write, which stays in the list. Fails with 404 if it is not there, and with 400 if a value does not fit. */
   correct(id: number, changes: readonly QueuedChange[]): Promise<void>;
-  /** Moves refused writes to the end of the queue, in their original order. By default all but those with `error.mayHaveWritten`. */
+  /**
+   * Moves refused writes to the end of the queue, in their original order. By default all but those with `error.mayHaveWritten`.
+   * An unknown id is skipped, because another tab may have resent or discarded that write.
+   */
   resend(ids?: readonly number[]): Promise<void>;
   discard(ids: readonly number[]): Promise<void>;
   /** Resolves when no write is waiting. */
