@@ -49,6 +49,7 @@ public sealed class FileShapeSpecs(CommandNode fixture) : IClassFixture<CommandN
 
     [Theory]
     [InlineData("Land,2019,2020\nChad,5,6\n")]
+    [InlineData("Land,2019,2020,2021\nChad,5,1950,6\n")]
     [InlineData("Region,2024-01-01,2024-01-02\nNorth,5,6\n")]
     [InlineData("Name,Town\nAnn,Ulm\n")]
     [InlineData("who,town\nAnn,Ulm\n")]
@@ -65,6 +66,8 @@ public sealed class FileShapeSpecs(CommandNode fixture) : IClassFixture<CommandN
     [Theory]
     [InlineData("Ann,Ulm\nBob,Bonn\n", 1, "column_1", "'Ann' 'Bob'")]
     [InlineData("1,2,3\n4,5,6\n", 1, "column_1", "1 4")]
+    [InlineData("Land,2020\nChad,5\nMali,1950\nPeru,7\n", 3, "COUNT(*)", "4")]
+    [InlineData("{'id':'de','type':'FeatureCollection','features':[{'id':1},{'id':2}]}", 1, "id", "1 2")]
     [InlineData("size,10\nsmall,3\n", 2, "`10`", "3")]
     [InlineData("id,n\n'1,500,107',1\n'2,500,108',2\n", 2, "id", "1500107 2500108")]
     [InlineData("id;n\n1.500.107;1\n2.500.108;2\n", 2, "id", "1500107 2500108")]

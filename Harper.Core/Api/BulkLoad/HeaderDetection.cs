@@ -24,9 +24,12 @@ internal static class HeaderDetection
         var columns = first.Select((cell, at) => new Column(at, cell, [.. rows.Skip(1).Select(row => row.Cells.ElementAtOrDefault(at)?.Trim() ?? "")]))
             .ToList();
         var (names, values) = (columns.Count(column => column.IsName), columns.FindAll(column => column.IsValue));
+        var years = columns.Count(column => column.IsYear);
+
+        // Beside a column that is named by a year, other years are names too, whatever the amounts below them.
+        if (columns.Exists(column => column.IsYearLabel)) values.RemoveAll(column => column.IsYear);
         if (values.Count == 0)
         {
-            var years = columns.Count(column => column.IsYearLabel);
             var isHeader = names > 0 || years > 1 || Array.Exists(first, cell => CsvColumns.AreAlike(cell, key) || IsUsualName(cell));
             return !isHeader && (years == 1 || columns.TrueForAll(column => column.HasCaseOfOthers)) ? FirstRow.Ambiguous : FirstRow.Header;
         }
@@ -68,7 +71,10 @@ internal static class HeaderDetection
 
         public CellKind Kind { get; } = KindOf(First);
 
-        public bool IsYearLabel => IsYear(First) && !Array.Exists(Below, IsYear);
+        public bool IsYear => LooksLikeYear(First);
+
+        /// <summary>Some amounts look like years by chance, so the majority decides.</summary>
+        public bool IsYearLabel => IsYear && Below.Count(LooksLikeYear) * 2 <= Below.Count(cell => KindOf(cell) != CellKind.Missing);
 
         public bool IsName => Kind != CellKind.Missing && _usual != CellKind.Missing && Kind != _usual;
 
@@ -76,7 +82,7 @@ internal static class HeaderDetection
 
         public bool HasCaseOfOthers => Kind == CellKind.Missing || Array.Exists(Below, cell => cell.Length > 0 && CaseOf(cell) == CaseOf(First));
 
-        private static bool IsYear(string cell) => int.TryParse(cell, CultureInfo.InvariantCulture, out var year) && year is >= 1800 and <= 2100;
+        private static bool LooksLikeYear(string cell) => int.TryParse(cell, CultureInfo.InvariantCulture, out var year) && year is >= 1800 and <= 2100;
 
         private static (bool, bool) CaseOf(string cell) => (char.IsUpper(cell[0]), cell.Any(char.IsLower));
     }

@@ -57,8 +57,9 @@ internal sealed class JsonLayoutSearch(JsonCursor cursor, TableDefinition table)
         // A table that was just made for the inner records has their names, so such a name alone proves nothing.
         var (hasKey, isAttribute) = (_names.Contains(table.PrimaryKey), table.Find(outer) is not null);
         if (isAttribute && !first.TryGetProperty(outer, out _)) return false;
+        if (_names.Exists(name => CsvColumns.AreAlike(name, "id"))) return false;
         if (_isFeatureCollection) return true;
-        if (_names.Exists(name => CsvColumns.AreAlike(name, "id")) || (hasKey && !first.TryGetProperty(table.PrimaryKey, out _))) return false;
+        if (hasKey && !first.TryGetProperty(table.PrimaryKey, out _)) return false;
         return ListNames.Contains(outer) || _names.TrueForAll(name => name == outer || IsMetadata(name));
     }
 
