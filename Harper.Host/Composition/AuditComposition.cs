@@ -12,6 +12,9 @@ internal static class AuditComposition
     {
         if (!config.Get<bool>(ConfigCatalogue.AuditEvents)) return AuditLog.Off;
         var log = loggers.CreateLogger("Audit");
-        return new AuditLog(line => log.Log(LogLevel.Information, LogSeverity.Notify, line, null, static (text, _) => text), TimeProvider.System);
+        return new AuditLog(line => log.Log(LogLevel.Information, LogSeverity.Notify, line, null, static (text, _) => text), TimeProvider.System)
+        {
+            IsSecret = Security.Authentication.IsToken,
+        };
     }
 }

@@ -58,6 +58,16 @@ public sealed class AuditSpecs(Kennel kennel) : IClassFixture<Kennel>
     }
 
     [Fact]
+    public async Task A_key_that_is_sent_as_the_user_name_should_not_be_logged()
+    {
+        var secret = new string('7', 64);
+        await _node.RunAsync(new { operation = "login", username = $"hk_billing_{secret}", password = Secret });
+        await _node.RunAsync(new { operation = "login", username = "trudy", password = Secret });
+        await AssertLinesAsync("trudy", "trudy http login denied");
+        await AssertLinesAsync(secret);
+    }
+
+    [Fact]
     public void A_flood_of_failed_logins_should_be_counted_and_hide_no_change()
     {
         List<string> lines = [];

@@ -20,6 +20,9 @@ internal sealed class AuditLog(Action<string>? write, TimeProvider time)
     private long _minuteBegan = time.GetTimestamp();
     private long _logins, _skipped;
 
+    /// <summary>Whether a user name is really a token or a key, which must not be logged.</summary>
+    public Func<string, bool> IsSecret { get; init; } = static _ => false;
+
     /// <param name="code">The HTTP status or SQLSTATE of a failure. Its message may quote values, and is not logged.</param>
     public void Write(AuditEvent audited, AuditOutcome outcome, string? code = null)
     {
@@ -67,7 +70,7 @@ internal sealed class AuditLog(Action<string>? write, TimeProvider time)
             if (!AuditedOperations.IsLogin(operation))
                 Write(new AuditEvent(user, source, operation, AuditedOperations.TargetOf(fields)), OutcomeOf(status), code);
             else if (status == 401)
-                WriteFailedLogin(fields.Text("username"), source);
+                WriteFailedLogin(fields.Text("username") is { } name && !IsSecret(name) ? name : null, source);
         }
     }
 
