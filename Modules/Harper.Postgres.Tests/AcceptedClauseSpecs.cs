@@ -54,6 +54,7 @@ public sealed class AcceptedClauseSpecs(Kennel kennel) : IClassFixture<Kennel>
 
     [Theory]
     [InlineData("SET harper.consistency = eventual", "0A000", "ALTER DATABASE")]
+    [InlineData("SET statement_timeout = '1e20'", "22023", "outside the valid range")]
     [InlineData("SET DateStyle = German", "0A000", "DateStyle")]
     [InlineData("SET client_min_messages = loud", "22023", "client_min_messages")]
     [InlineData("CREATE TABLE t (id int PRIMARY KEY WITH (consistency = eventual))", "22023", "consistency")]
@@ -79,6 +80,7 @@ public sealed class AcceptedClauseSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("COMMIT", "no transaction")]
     [InlineData("SET client_min_messages = error; COMMIT", null)]
     [InlineData("CHECKPOINT", null)]
+    [InlineData("CREATE TABLE counted (id bigint GENERATED ALWAYS AS IDENTITY (AS bigint START 5))", null)]
     public async Task An_ignored_clause_should_give_a_warning(string sql, string? words)
     {
         using var probe = await RunAsync(sql);

@@ -176,7 +176,7 @@ internal sealed record PgSettings(string User, string Database)
             : throw PgError.BadArgument($"invalid value for parameter \"{name}\": \"{SqlText.Short(value)}\"");
 
     private static long Milliseconds(string value) =>
-        decimal.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var count) ? (long)Math.Round(count)
+        decimal.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var count) ? long.CreateSaturating(Math.Round(count))
             : (long)(PgInterval.Parse(value).Length / 1000);
 
     private static OperationError Unknown(string name) => PgError.NotServed($"the parameter \"{SqlText.Short(name)}\"", "SHOW ALL lists those that are");

@@ -23,7 +23,10 @@ internal sealed class SequenceEdits(SchemaDraft draft)
         if (!CanCount(column.Type)) throw PgError.BadArgument("identity column type must be smallint, integer, or bigint");
         var name = draft.Beside(table, options.Name?[^1].Value
             ?? ObjectNames.Chosen(draft.Short(table), [column.Name], "seq", taken => draft.KindOf(draft.Beside(table, taken)) is not null));
-        Create(name, options with { Type = PgColumnTypes.TypeOf(column.Type, draft.Database), Owner = null });
+        var type = PgColumnTypes.TypeOf(column.Type, draft.Database);
+        if (options.Type is { } given && given.Oid != type.Oid)
+            throw PgError.Syntax("conflicting or redundant options: an identity has the type of its column, so leave out AS");
+        Create(name, options with { Type = type, Owner = null });
         draft.Put(draft.Schema.Sequence(name)! with { Owner = new(table, column.Name) });
         return name;
     }

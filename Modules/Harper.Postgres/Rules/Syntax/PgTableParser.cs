@@ -219,8 +219,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
     {
         var isAlways = tokens.Before("as", IsAlways());
         var options = tokens.Expect("identity").Take("(") ? tokens.Before(")", _sequences.Options()) : new PgSequenceOptions();
-        return options.Type is null ? new PgIdentity(isAlways, options)
-            : throw PgError.Syntax("conflicting or redundant options: an identity has the type of its column, so leave out AS");
+        return new PgIdentity(isAlways, options);
     }
 
     private AddConstraint TableConstraint()
