@@ -108,6 +108,21 @@ public sealed class OnlineSchemaSpecs(Voters voters) : IClassFixture<Voters>
         }
     }
 
+    [Theory]
+    [InlineData("stock", "REPEATABLE READ", "SELECT tax FROM stock WHERE id = 1")]
+    [InlineData("store", "SERIALIZABLE", "SELECT count(*) FROM store WHERE tax = 7")]
+    public async Task A_snapshot_from_before_a_column_should_not_read_null_for_its_default(string table, string level, string query)
+    {
+        using var probe = await FilledAsync(table, 1100);
+        using var reader = await LogInAsync(voters.Nodes[0].Address);
+        await SucceedAsync(reader, $"BEGIN ISOLATION LEVEL {level}; SELECT n FROM {table} WHERE id = 1");
+        await SucceedAsync(probe, $"ALTER TABLE {table} ADD tax int NOT NULL DEFAULT 7");
+        Assert.EndsWith("error 40001; ready E", await reader.AskAsync(query), StringComparison.Ordinal);
+
+        await SucceedAsync(reader, $"ROLLBACK; BEGIN ISOLATION LEVEL {level}");
+        Assert.Equal("7700", await reader.RowsAsync($"SELECT sum(tax) FROM {table}"));
+    }
+
     private static TableDefinition Definition(LocalNode node, string table) =>
         node.Databases.Find(DatabaseName.Data)!.Engine.Catalog.Find(new TableName(table))!;
 

@@ -95,7 +95,8 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
 
     public void Dispose() => snapshot.Dispose();
 
-    /// <summary>Further attributes do no harm, since the rows of the moment lack them.</summary>
+    /// <summary>The snapshot reads null for a later column, which is wrong only if that column has given existing rows a default.</summary>
     private static bool IsStillAs(TableDefinition now, TableDefinition then) =>
-        now.Id == then.Id && then.Attributes.All(attribute => now.Find(attribute.Name)?.Id == attribute.Id);
+        now.Id == then.Id && then.Attributes.All(attribute => now.Find(attribute.Name)?.Id == attribute.Id)
+        && now.Declaration?.Columns.Any(column => column.MissingValue is not null && then.Find(column.Name) is null) != true;
 }
