@@ -111,7 +111,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
 
     private void RefuseOtherSteps()
     {
-        tokens.Refuse("disable trigger", "constraints always hold, so defer them or order the rows");
+        tokens.Refuse("disable trigger", "to turn foreign keys off, run SET session_replication_role = replica as a super_user");
         tokens.Refuse("enable row level security", "give the role a rule by row");
         tokens.Refuse("force row level security", "give the role a rule by row");
         if (tokens.IsAny("enable", "disable", "attach", "detach", "inherit", "no", "of", "not", "set"))
