@@ -49,7 +49,7 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
                 throw new CommandFailure($"nothing was loaded, because of {Refusals(found)}");
             if (options.GetValueOrDefault("action")?.ToString() == "update" && found.Member("table_exists").ValueKind != JsonValueKind.True)
                 throw new CommandFailure($"there is no table {into} to update, or the user may not write all its attributes");
-            await PrepareAsync(into, found, cancellation).ConfigureAwait(false);
+            await PrepareAsync(into, found, options.ContainsKey("header"), cancellation).ConfigureAwait(false);
             if (IsDry) return 0;
             (call["operation"], call["generate_keys"]) = ("import_upload", found.Member("generate_keys"));
             return Conclude(into, found, await LoadAsync(call, cancellation).ConfigureAwait(false), hasAction: options.ContainsKey("action"));
@@ -119,16 +119,26 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
         return JsonSerializer.SerializeToElement(new { column = name, type, example = example.Length > MaxExample ? example[..MaxExample] + "..." : example });
     }
 
-    private async Task PrepareAsync(TableChoice into, JsonElement found, CancellationToken cancellation)
+    private async Task PrepareAsync(TableChoice into, JsonElement found, bool hasHeaderOption, CancellationToken cancellation)
     {
         if (found.Member("table_exists").ValueKind == JsonValueKind.True) return;
         var key = found.Member("primary_key").Text();
+        var notes = found.Member("notes").Texts();
+        var headerLine = hasHeaderOption ? 0 : Count(found, "header_line");
+
+        // No heuristic can tell every record of strings from a header.
+        if (headerLine > 0 && !notes.Any(note => note.Contains("'header': false", StringComparison.Ordinal)))
+            Say($"Line {headerLine} was read as the header: say --header false if it is a record.");
         if (!IsDry)
         {
             JsonElement? attributes = !IsUntyped && found.TryGetProperty("attributes", out var declared) ? declared : null;
             var create = new { operation = "create_table", database = into.Database, table = into.Table, primary_key = key, attributes, dynamic = true };
             await node.RunAsync(create, cancellation).ConfigureAwait(false);
             _made = into;
+            if (headerLine > 0 || notes.Any(ImportAdvice.NamesOption))
+            {
+                foreach (var line in ImportAdvice.ForNewTable(into)) Say(line);
+            }
         }
         var generated = found.Member("generate_keys").ValueKind == JsonValueKind.True ? ", whose values are generated" : "";
         Say($"{(IsDry ? "Would make" : "Made")} table {into} with the key {Terminal.Printable(key)}{generated}.");
@@ -157,6 +167,8 @@ internal sealed partial class FileImport(NodeClient node, TextWriter output, Pro
         if (Json) Say(Terminal.Json(new { database = into.Database, table = into.Table, file = found, result }), always: true);
         foreach (var note in result.Member("notes").Texts().Except(found.Member("notes").Texts()))
             Say("note: " + Terminal.Printable(ImportAdvice.WithFlags(note)));
+        var existed = found.Member("table_exists").ValueKind == JsonValueKind.True;
+        if (existed && Count(result, "loaded") > 0 && found.Member("notes").Texts().Any(ImportAdvice.NamesOption)) Say(ImportAdvice.ForExistingTable(into));
         Say($"Loaded {Terminal.Counted(Count(result, "loaded"), "record")} into {into}.");
         if (Count(result, "refused") > 0) Say($"Left out {Terminal.Printable(ImportAdvice.WithFlags(Refusals(result)))}.");
         if (Count(result, "skipped") is not (> 0 and var skipped)) return 0;

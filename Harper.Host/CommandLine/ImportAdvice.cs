@@ -22,6 +22,19 @@ internal static partial class ImportAdvice
         };
     });
 
+    public static bool NamesOption(string note) => WithFlags(note) != note;
+
+    /// <summary>The first import decided the table's key and types, so deleting its records would not be enough.</summary>
+    public static string[] ForNewTable(TableChoice table) =>
+    [
+        "To import again with other options, first drop the new table: "
+            + Terminal.Printable($"harper drop_table database={ForShell(table.Database)} table={ForShell(table.Table)}"),
+        "  Use the same --target, if any. In a cluster add replicated=true, unless another node already had a table of that name.",
+    ];
+
+    public static string ForExistingTable(TableChoice table) =>
+        $"To import again with other options, first delete the records that this import added to {table}: those whose keys change would stay as duplicates.";
+
     private static string Json(string text) => $"\"{JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
 
     private static string ForShell(string text) => text.All(sign => char.IsAsciiLetterOrDigit(sign) || sign is '_' or '.' or ',' or '-')

@@ -65,6 +65,13 @@ public sealed class FileShapeSpecs(CommandNode fixture) : IClassFixture<CommandN
 
     [Theory]
     [InlineData("Ann,Ulm\nBob,Bonn\n", 1, "column_1", "'Ann' 'Bob'")]
+    [InlineData("Ann,Oslo\nBob,Rome\nCy,Paris\n", 2, "column_1", "'Ann' 'Bob' 'Cy'")]
+    [InlineData("Ann,1990,2001\nBob,850,900\nCy,700,300\n", 2, "column_2", "1990 850 700")]
+    [InlineData("id,n\n'1,500,107',a\n", 1, "id", "1500107")]
+    [InlineData("id,n\n'1,500,107',a\n'12',b\n'1,500',c\n", 3, "id", "12 1500 1500107")]
+    [InlineData("id,n\n'1,500',c\n'1,500,107',a\n", 2, "id", "1500 1500107")]
+    [InlineData("id;n\n1.500;c\n1.500.107;a\n", 2, "id", "1500 1500107")]
+    [InlineData("{'id':9,'data':[{'id':1},{'id':2}]}", 1, "id", "1 2")]
     [InlineData("1,2,3\n4,5,6\n", 1, "column_1", "1 4")]
     [InlineData("Land,2020\nChad,5\nMali,1950\nPeru,7\n", 3, "COUNT(*)", "4")]
     [InlineData("{'id':'de','type':'FeatureCollection','features':[{'id':1},{'id':2}]}", 1, "id", "1 2")]
@@ -81,11 +88,68 @@ public sealed class FileShapeSpecs(CommandNode fixture) : IClassFixture<CommandN
     {
         var said = await ImportAsync(text);
         Assert.Contains($"Loaded {loaded} record", said, StringComparison.Ordinal);
-        var advised = Regex.Matches(said, @"say (--[a-z-]+)(?: (?!if )(?:'([^']*)'|(\S+)))?")
-            .SelectMany(match => match.Groups.Values.Skip(1).Where(group => group.Success).Select(group => group.Value));
-        await ImportAsync(text, 0, [.. advised]);
+        await DropAsAdvisedAsync(said);
+        var notes = said.Split('\n').Where(line => line.StartsWith("note:", StringComparison.Ordinal));
+        await ImportAgainAsync(text, 0, [.. notes.SelectMany(AdvisedFlags)]);
         Assert.Equal(values, await ValuesAsync(columns));
     }
+
+    [Fact]
+    public async Task A_new_table_should_name_the_line_that_became_its_header()
+    {
+        const string text = "apple,red fruit\nBanana,Yellow\nCherry,Dark red\n";
+        var said = await ImportAsync(text);
+        await DropAsAdvisedAsync(said);
+        Assert.DoesNotContain("--header", await ImportAgainAsync(text, 0, AdvisedFlags(said)), StringComparison.Ordinal);
+        Assert.Equal("'Banana' 'Cherry' 'apple'", await ValuesAsync("column_1"));
+    }
+
+    [Fact]
+    public async Task The_advice_for_an_existing_table_should_keep_its_earlier_records()
+    {
+        const string text = "{'id':9,'data':[{'id':2},{'id':3}]}";
+        await ImportAsync("id\n1\n");
+        var said = await ImportAgainAsync(text, 0);
+        Assert.DoesNotContain("drop", said, StringComparison.Ordinal);
+        Assert.Contains("first delete the records that this import added", said, StringComparison.Ordinal);
+        var load = new { operation = "csv_file_load", table = _table, action = "upsert", file_path = fixture.Folder.Below(_table) };
+        Assert.Contains("first delete the records", await new NodeAt(new Uri(fixture.Target).Host).JobAsync(load), StringComparison.Ordinal);
+
+        await fixture.SelectAsync($"DELETE FROM {_table} WHERE id = 9");
+        await ImportAgainAsync(text, 0, AdvisedFlags(said));
+        Assert.Equal("1 2 3", await ValuesAsync("id"));
+    }
+
+    [Theory]
+    [InlineData("id,n\n'1,500,107','2,000,000'\n", "1500107 2000000")]
+    [InlineData("id,n\n1.500.107,1\n", "1500107 1")]
+    [InlineData("id,n\n'1,500,107',1\n12,2\n'1,500',3\n", "12 2 1500 3 1500107 1")]
+    [InlineData("id,n\n5,1\n12345678901234567890,2\n", "5 1 12345678901234567890 2", "BigInt")]
+    public async Task Numbers_that_may_be_codes_should_be_read_by_the_types_of_the_table(string text, string values, string keyType = "Long")
+    {
+        await ImportAsync(text, 0, "--types", $"id={keyType},n=Long");
+        Assert.DoesNotContain("widens", await ImportAgainAsync(text, 0, "--action=upsert"), StringComparison.Ordinal);
+        Assert.Equal(values, await ValuesAsync("id, n"));
+    }
+
+    [Theory]
+    [InlineData("id,n\n007,2\n", "7")]
+    [InlineData("id,n\n'1,500',2\n", "1500", "--decimal=.")]
+    [InlineData("'id','n'\n'1,500,107',2\n", "1500107")]
+    public async Task A_string_key_that_would_duplicate_a_numeric_key_should_be_refused(string text, string key, params string[] flags)
+    {
+        await ImportAsync($"id,n\n{key},1\n");
+        var said = await ImportAgainAsync(text, 1, "--action=upsert");
+        Assert.Equal($"{key} 1", await ValuesAsync("id, n"));
+        await ImportAgainAsync(text, 0, ["--action=upsert", .. AdvisedFlags(said), .. flags]);
+        Assert.Equal($"{key} 2", await ValuesAsync("id, n"));
+    }
+
+    [Theory]
+    [InlineData("id,n\n'1,500,107',a\n12,b\n'1,500',c\n", "say --decimal . if it is a number")]
+    [InlineData("id,n\n'1,500,107',a\n'2,5',b\n", "No decimal mark fits all values")]
+    public async Task A_decimal_mark_that_does_not_fit_should_not_be_advised(string text, string advice) =>
+        Assert.Contains(advice, await ImportAsync(text, 0, "--decimal", ","), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("{'data':[{'id':1}]}", "--json-path=rows", "where the file has no list")]
@@ -105,9 +169,26 @@ public sealed class FileShapeSpecs(CommandNode fixture) : IClassFixture<CommandN
         Assert.Equal("1200", await ValuesAsync("COUNT(*)"));
     }
 
-    private async Task<string> ImportAsync(string text, int exitCode = 0, params string[] flags)
+    private static string[] AdvisedFlags(string said) =>
+    [
+        .. Regex.Matches(said, @"say (--[a-z-]+)(?: (?!if )(?:'([^']*)'|(\S+)))?")
+            .SelectMany(match => match.Groups.Values.Skip(1).Where(group => group.Success).Select(group => group.Value)),
+    ];
+
+    private async Task DropAsAdvisedAsync(string said)
+    {
+        var words = Assert.Single(Regex.Matches(said, "first drop the new table: harper (.+)")).Groups[1].Value.Trim().Split(' ');
+        await fixture.Node.DoAsync(JsonSerializer.Serialize(new OperationArguments(words[0], words[1..], () => Stream.Null).Body));
+    }
+
+    private Task<string> ImportAsync(string text, int exitCode = 0, params string[] flags)
     {
         _table = $"shape{Interlocked.Increment(ref _tables)}";
+        return ImportAgainAsync(text, exitCode, flags);
+    }
+
+    private async Task<string> ImportAgainAsync(string text, int exitCode, params string[] flags)
+    {
         var path = fixture.Write(_table, text.Replace('\'', '"'));
         var parsed = ImportCommand.Create().Parse([path, .. flags]);
         Assert.Empty(parsed.Errors);

@@ -12,7 +12,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
     private readonly Dictionary<NumberMarks, CellTally> _marks = [];
     private CellTally _numbers, _flags, _containers, _broken, _texts, _missing, _nulls, _spaced, _colliding, _amounts, _changed, _namedNulls;
     private readonly HashSet<(bool HasPoints, DateOrder Order)> _dates = [];
-    private bool _groupsByPoint, _groupsByComma, _hasOtherThanDates;
+    private bool _groupsByPoint, _groupsByComma, _hasOtherThanDates, _hasOtherThanIntegers;
 
     public CsvColumn Column { get; } = column;
 
@@ -22,7 +22,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
     /// <summary>
     /// Whether all values are numbers, however they are written. Groups such as 1.234.567 alone do not prove it, since they may be addresses.
     /// </summary>
-    public bool IsNumeric => Values == _numbers.Count && _numbers.Count > CountOf(NumberMarks.Groups);
+    public bool IsNumeric => Values == _numbers.Count && (_numbers.Count > CountOf(NumberMarks.Groups) || GroupsAreNumbers);
 
     public bool HasPoints => CountOf(NumberMarks.Point) > 0;
 
@@ -37,9 +37,14 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
     /// <summary>Whether a cell has a word such as <c>n/a</c>, which is a text unless its column shows that a value is missing.</summary>
     public bool HasMissing { get; private set; }
 
-    /// <summary>Every value is like 1,500,107. Four groups with points are taken for an IP address.</summary>
-    private bool HasOnlyGroups =>
-        Values > 0 && Values == CountOf(NumberMarks.Groups) && _groupsByComma != _groupsByPoint && _numbers.Cell.AsSpan().Count('.') != 3;
+    /// <summary>Some values are like 1,500,107. Four groups with points are taken for an IP address.</summary>
+    private bool HasGroups => _groupsByComma != _groupsByPoint && _marks[NumberMarks.Groups].Cell.AsSpan().Count('.') != 3;
+
+    private bool HasOnlyGroups => HasGroups && Values == CountOf(NumberMarks.Groups);
+
+    /// <summary>An earlier file gave the column a numeric type, so 1,500,107 is not a code.</summary>
+    private bool GroupsAreNumbers => HasGroups && Values == _numbers.Count
+        && Column is { Type: null, Unchecked: UncheckedType.Int or UncheckedType.Long or UncheckedType.Float or UncheckedType.BigInt };
 
     private long Values => _numbers.Count + _flags.Count + _containers.Count + _broken.Count + _texts.Count;
 
@@ -70,6 +75,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
             _hasOtherThanDates |= !SpelledDate.IsDate(cell) && !CellCoercion.IsNull(cell) && !string.IsNullOrWhiteSpace(cell);
         }
         if (Column.Type is not (null or "Any") && !TypedValue.IsNumber(Column.Type)) return;
+        if (Column.Unchecked == UncheckedType.BigInt) _hasOtherThanIntegers |= !CellCoercion.IsJsonNumber(cell) || cell.AsSpan().ContainsAny(".eE");
         var marks = char.IsLetter(cell[0]) ? NumberMarks.None : CellCoercion.MarksOf(cell, isDeclared: Column.Type is not (null or "Any"));
         if (marks == NumberMarks.None) AddOther(cell, row);
         else AddNumber(cell, marks, row);
@@ -90,7 +96,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
         };
         if (options.Decimal is { } told) return rules with { HasDecimalCommas = told == ',', HasThousands = true };
         // If commas separate the columns, a comma within quotes may also separate the parts of a list, unless the column is known to hold numbers.
-        var isDeclared = TypedValue.IsNumber(Column.Type);
+        var isDeclared = TypedValue.IsNumber(Column.Type) || GroupsAreNumbers;
         var (points, commas) = (HasPoints || (isDeclared && _groupsByComma), HasCommas || (isDeclared && _groupsByPoint));
         if (points && commas) return rules;
         if (points) return rules with { HasThousands = true };
@@ -113,6 +119,9 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
             UncheckedType.String => asTexts,
             UncheckedType.Date => _hasOtherThanDates ? asTexts : rules with { Type = "Date", IsTold = true },
             UncheckedType.Boolean => SheetTexts == 0 && _flags.Count == Values ? rules with { Kind = ColumnKind.Boolean } : asTexts,
+
+            // Integers beyond 2^53 were counted as strings.
+            UncheckedType.BigInt when SheetTexts == 0 && _texts.Count > 0 && !_hasOtherThanIntegers => rules with { Type = "BigInt", IsTold = true },
             _ when SheetTexts > 0 || _numbers.Count < Values => asTexts,
 
             // Among the table's numbers, a word such as n/a is a missing one even if the file has no number.
@@ -177,7 +186,7 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
         if (IsNumeric && Column.Type is null or "Any" && Unclear(rules) is { Count: > 0 } unclear)
         {
             var what = rules.Kind == ColumnKind.String ? "All values" : unclear.Counted("value");
-            yield return $"{what} of column '{name}' stayed text, the first in line {unclear.Line}: {CellCoercion.Unclear(unclear.Cell)}";
+            yield return $"{what} of column '{name}' stayed text, the first in line {unclear.Line}: {DecimalAdvice(unclear.Cell)}";
         }
         else if (rules.Kind == ColumnKind.String && HasOnlyGroups)
         {
@@ -197,6 +206,18 @@ internal sealed class ColumnEvidence(CsvColumn column, LoadOptions options)
             yield return $"Column '{name}' was loaded as text, because it has {misfits.Counted("value")} among its {type}s that cannot be one, {misfits.First}."
                 + " 'types' chooses another type, and 'nulls' names words that mean null";
         }
+    }
+
+    /// <summary>Advises only a decimal mark with which every value of the column is a number.</summary>
+    private string DecimalAdvice(string cell)
+    {
+        var fitsPoint = Unclear(new CellRules { HasThousands = true }).Count == 0;
+        var fitsComma = Unclear(new CellRules { HasThousands = true, HasDecimalCommas = true }).Count == 0;
+        if (fitsPoint && fitsComma) return CellCoercion.Unclear(cell);
+        if (!fitsPoint && !fitsComma) return $"'{cell}'. No decimal mark fits all values: if they are numbers, write them in one format";
+        var (point, comma) = SpelledNumber.Both(cell);
+        var (number, mark) = fitsPoint ? (point, '.') : (comma, ',');
+        return $"'{cell}' may be the number {number} or a text: say 'decimal': '{mark}' if it is a number";
     }
 
     private bool IsOnlyMissing(CellRules rules) => Values == 0 && rules is { Kind: ColumnKind.Any, Type: null or "Any", QuotedIsText: false };

@@ -1,5 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using System.Globalization;
+using Harper.Core.Operations;
 
 namespace Harper.Core.BulkLoad;
 
@@ -13,7 +15,7 @@ public sealed class CsvSurvey
     private readonly CsvLayout _layout;
     private readonly LoadOptions _options;
     private readonly ColumnEvidence[] _evidence;
-    private bool _hasBareText, _hasBare;
+    private bool _hasBareText, _hasBare, _hasFormattedKeys;
     private long _short;
     private int _firstShort;
     private CsvRow _last;
@@ -33,6 +35,8 @@ public sealed class CsvSurvey
         if (_last.Cells is not null) Weigh(_last);
         if (row.Cells.Length < _evidence.Length && _short++ == 0) _firstShort = row.Line;
         if (row.Quoted is { } quoted && !_hasBareText) LookAtQuotes(row.Cells, quoted);
+        if (!_hasFormattedKeys && _first.KeyIndex is >= 0 and var key && key < row.Cells.Length)
+            _hasFormattedKeys = StoredKeys.NumbersOf(row.Cells[key]).Any();
         _last = row;
     }
 
@@ -56,6 +60,7 @@ public sealed class CsvSurvey
             if (column.AsInTable(spelled, textNulls) is { } known) return known;
             return showsTypes ? spelled : column.Typed(spelled, textNulls, again.Where(row => Counts(row, i)).Select(row => (row.Cells[i], row)));
         })];
+        if (_hasFormattedKeys) RefuseDuplicateKeys(rules[_first.KeyIndex], again);
         var notes = ImmutableArray.CreateBuilder<string>();
         for (var i = 0; i < _evidence.Length; i++) notes.AddRange(_evidence[i].Notes(rules[i]));
         if (_layout.WithQuotes && !_hasBare && _options.QuotedIsText is null && rules.Any(rule => rule.Kind is ColumnKind.Float or ColumnKind.Boolean))
@@ -78,6 +83,23 @@ public sealed class CsvSurvey
                 || rules.Where((rule, i) => rule.Type != _first.Rules[i].Type).Any()
                 || rules.Any(rule => rule.HasDecimalCommas || rule.DoubtsPoints || rule.Dates != DateOrder.Unknown),
         };
+    }
+
+    /// <summary>Only the caller knows whether the file's 007 is the table's 7. A guess would either duplicate that record or overwrite it.</summary>
+    private void RefuseDuplicateKeys(CellRules rules, IEnumerable<CsvRow> rows)
+    {
+        var (key, areStrings) = (_first.KeyIndex, rules.Kind == ColumnKind.String);
+        if (!areStrings && !rules.QuotedIsText) return;
+        var strings = rows.Where(row => key < row.Cells.Length && (areStrings || row.Quoted?[key] == true)).Select(row => (row.Cells[key], row));
+        if (rules.StoredKeys?.FindDuplicate(strings) is not var (cell, line, number)) return;
+
+        var asNumbers = TypeOption(double.IsInteger(number) ? "Long" : "Float");
+        var asStrings = rules.QuotedIsText && !rules.IsOfSheet ? "'quotes': 'text'" : TypeOption("String");
+        throw OperationError.Bad($"Nothing was loaded, because the key '{CsvBatches.Short(cell)}' in line {line} would be stored as a string "
+            + $"beside the table's numeric key {number.ToString(CultureInfo.InvariantCulture)}: say {asNumbers} if they are the same record. "
+            + $"With {asStrings} the keys are loaded as strings, which match no numeric key");
+
+        string TypeOption(string type) => $"'types': {{\"{_evidence[key].Column.Name}\": \"{type}\"}}";
     }
 
     private void Weigh(in CsvRow row)

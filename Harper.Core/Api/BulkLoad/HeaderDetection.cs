@@ -24,14 +24,14 @@ internal static class HeaderDetection
         var columns = first.Select((cell, at) => new Column(at, cell, [.. rows.Skip(1).Select(row => row.Cells.ElementAtOrDefault(at)?.Trim() ?? "")]))
             .ToList();
         var (names, values) = (columns.Count(column => column.IsName), columns.FindAll(column => column.IsValue));
-        var years = columns.Count(column => column.IsYear);
+        var years = columns.FindAll(column => column.IsYear).ConvertAll(column => int.Parse(column.First, CultureInfo.InvariantCulture));
 
         // Beside a column that is named by a year, other years are names too, whatever the amounts below them.
         if (columns.Exists(column => column.IsYearLabel)) values.RemoveAll(column => column.IsYear);
         if (values.Count == 0)
         {
-            var isHeader = names > 0 || years > 1 || Array.Exists(first, cell => CsvColumns.AreAlike(cell, key) || IsUsualName(cell));
-            return !isHeader && (years == 1 || columns.TrueForAll(column => column.HasCaseOfOthers)) ? FirstRow.Ambiguous : FirstRow.Header;
+            var isHeader = names > 0 || IsSeries(years) || Array.Exists(first, cell => CsvColumns.AreAlike(cell, key) || IsUsualName(cell));
+            return !isHeader && (years.Count > 0 || columns.TrueForAll(column => column.HasCaseOfOthers)) ? FirstRow.Ambiguous : FirstRow.Header;
         }
 
         if (names > 0) return names > values.Count ? FirstRow.Header : FirstRow.Ambiguous;
@@ -41,6 +41,13 @@ internal static class HeaderDetection
     }
 
     private static bool IsUsualName(string cell) => UsualNames.Contains(cell, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Years that label columns are consecutive, or at least three at equal intervals. Others may be amounts.</summary>
+    private static bool IsSeries(List<int> years)
+    {
+        var steps = years.Zip(years.Skip(1), (year, next) => next - year).Distinct().ToList();
+        return steps is [1 or -1] || (steps is [not 0] && years.Count > 2);
+    }
 
     /// <summary>A pivot table names adjacent columns by numbers: in their order, or by codes behind a column of row names.</summary>
     private static bool MayBeLabels(List<Column> values)

@@ -11,6 +11,9 @@ public sealed class LoadAccount(long loaded = 0, long skipped = 0, long refused 
     /// <summary>The most lines that are listed. Further ones are only counted.</summary>
     public const int MaxNamed = 100;
 
+    /// <summary>Other options may give the records other keys, so a second load need not replace those of the first.</summary>
+    private const string ReloadAdvice = "To load the file again with other options, first delete the records that this load added";
+
     private const int MaxNotes = 100, MaxNotesInMessage = 3, MaxProblem = 500;
 
     private readonly List<RefusedLine> _refused = [];
@@ -67,6 +70,7 @@ public sealed class LoadAccount(long loaded = 0, long skipped = 0, long refused 
         var text = $"successfully loaded {Count(Loaded)} of {Count(Total)} records";
         if (Refused > 0) text += $". {Lines(Refused)} left out: {Named(3)}";
         foreach (var note in _notes.Take(MaxNotesInMessage)) text += ". " + note;
+        if (Loaded > 0 && _notes.Exists(note => note.Contains(" say ", StringComparison.Ordinal))) text += ". " + ReloadAdvice;
         return _notes.Count > MaxNotesInMessage ? $"{text}. {_notes.Count - MaxNotesInMessage} more notes are in the job's result" : text;
     }
 

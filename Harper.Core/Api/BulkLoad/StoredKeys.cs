@@ -29,6 +29,40 @@ internal sealed class StoredKeys(Func<IReadView> open, TableDefinition table)
         return isText == view.TryRead(table, KeyCodec.FromNumber(double.Parse(number, CultureInfo.InvariantCulture)), out _) ? null : isText;
     }
 
+    /// <summary>The numbers that a key such as 007 or 1,500 may stand for. A plain whole number has none, since <see cref="IsText"/> decides it.</summary>
+    public static IEnumerable<double> NumbersOf(string cell)
+    {
+        if (cell.Length == 0 || char.IsLetter(cell[0]) || CellCoercion.IsUsualNumber(cell)) yield break;
+        var (point, comma) = SpelledNumber.Both(cell);
+        foreach (var spelling in (string[])[cell, point, comma])
+        {
+            if (double.TryParse(spelling, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && Math.Abs(number) <= CellCoercion.MaxExact)
+                yield return number;
+        }
+    }
+
+    /// <summary>The first of the string keys that the table has only as a number, so that loading it would duplicate a record.</summary>
+    public (string Cell, int Line, double Number)? FindDuplicate(IEnumerable<(string Cell, CsvRow Row)> keys)
+    {
+        if (table.KeyType is not (null or "Any")) return null;
+        using var view = open();
+        using (var first = view.Scan(table))
+        {
+            if (!first.MoveNext() || first.Current.Key.Span[0] >= TableState.FirstOfText) return null;
+        }
+
+        foreach (var (cell, row) in keys)
+        {
+            foreach (var number in NumbersOf(cell))
+            {
+                if (view.TryRead(table, KeyCodec.FromNumber(number), out _) && !view.TryRead(table, KeyCodec.FromText(cell), out _))
+                    return (cell, row.Line, number);
+            }
+        }
+
+        return null;
+    }
+
     private (bool HasNumbers, bool HasTexts) FindForms()
     {
         if (table.KeyType is not (null or "Any")) return default;
