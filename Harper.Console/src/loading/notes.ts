@@ -32,6 +32,7 @@ const below = (field: string) => `under ${field} in “How the file is read”`;
 const advices: [advice: RegExp, words: string][] = [
   [/say (which|the order) with 'dates': 'dmy' or 'mdy'/g, `choose ${below('Dates')}`],
   [/say which with 'decimal': '\.' or ','/g, `choose ${below('Decimals')}`],
+  [/say 'decimal': '([.,])'/g, `choose '$1' ${below('Decimals')}`],
   [/say which with 'separator'/g, `choose ${below('Separator')}`],
   [/say 'encoding': '([\w-]+)'/g, `enter $1 ${below('Encoding')}`],
   [/([Ss]ay) with 'encoding'/g, `$1 ${below('Encoding')}`],

@@ -19,10 +19,17 @@ export function matches(where: object, record: Known, facts: Facts): Truth {
     const type = typeAt(facts, stepsOf(path, facts));
     const comparisons: [string, any][] = test?.constructor === Object && Object.keys(test).length > 0 ? Object.entries(test) : [['eq', test]];
     return allOf(comparisons.map(([word, sought]) => {
+      if (type === 'Unknown' && !word.startsWith('matches') && needsCast(values, sought)) return undefined;
       if (word === 'in') return anyOf(sought.map((one: unknown) => holds(values, 'eq', one, type)));
       return word.startsWith('matches') ? hasWords(values, word, String(sought)) : holds(values, word, sought, type);
     }));
   }));
+}
+
+/** Without the schema, which nodes before 0.4.0 do not send, the device cannot tell whether `'5'` equals `5`. */
+function needsCast(values: unknown[], sought: unknown): boolean {
+  const types = new Set([...values, sought].flat().map(value => typeof value));
+  return types.has('string') && (types.has('number') || types.has('bigint') || types.has('boolean'));
 }
 
 /** The attributes on which a condition depends. */
