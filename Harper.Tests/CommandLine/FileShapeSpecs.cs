@@ -95,6 +95,14 @@ public sealed class FileShapeSpecs(CommandNode fixture) : IClassFixture<CommandN
     }
 
     [Fact]
+    public async Task An_object_with_the_key_of_an_existing_table_should_stay_one_record()
+    {
+        await ImportAsync("sku,price\nZ,1\n");
+        await ImportAgainAsync("{'sku':'A','rows':[{'sku':'B','parts':2}]}", 0);
+        Assert.Equal("'A' 'Z'", await ValuesAsync("sku"));
+    }
+
+    [Fact]
     public async Task A_new_table_should_name_the_line_that_became_its_header()
     {
         const string text = "apple,red fruit\nBanana,Yellow\nCherry,Dark red\n";

@@ -59,9 +59,12 @@ internal sealed class JsonLayoutSearch(JsonCursor cursor, TableDefinition table)
         if (isAttribute && !first.TryGetProperty(outer, out _)) return false;
         if (_names.Exists(name => CsvColumns.AreAlike(name, "id"))) return false;
         if (_isFeatureCollection) return true;
-        if (hasKey && !first.TryGetProperty(table.PrimaryKey, out _)) return false;
+        if (hasKey && !IsRecordOfTable(first)) return false;
         return ListNames.Contains(outer) || _names.TrueForAll(name => name == outer || IsMetadata(name));
     }
+
+    private bool IsRecordOfTable(JsonElement record) =>
+        record.TryGetProperty(table.PrimaryKey, out _) && record.EnumerateObject().All(member => table.Find(member.Name) is not null);
 
     private string? NoteOnSingleRecord()
     {
