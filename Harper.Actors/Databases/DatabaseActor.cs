@@ -63,7 +63,8 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         Receive<CommitResult>(_ => { });
         Receive<Freed>(freed =>
         {
-            if (freed.Failure is { } why && _state == "open") _log.Warning("Database [{0}] could not free the files of dropped tables or deleted rows: {1}", _name, why);
+            if (freed.Failure is { } why && _state == "open")
+                _log.Warning("Database [{0}] could not free the files of dropped tables or deleted rows: {1}", _name, why);
         });
     }
 

@@ -9,7 +9,7 @@ internal static class OpenFiles
     /// <summary>Open files of a node without user databases: libraries, listeners and logs.</summary>
     private const int OfNode = 200;
 
-    /// <summary>Open files of a database: a log, a manifest, a lock and some table files. A large database opens more, up to storage.rocks.maxOpenFiles.</summary>
+    /// <summary>Open files of a database: a log, a manifest, a lock and some table files. A large one opens up to storage.rocks.maxOpenFiles.</summary>
     private const int OfDatabase = 16;
 
     /// <summary>A warning if the limit is too low; null if it is high enough or unknown.</summary>

@@ -398,12 +398,14 @@ public static class ConfigCatalogue
         .. NotYet(Whole, "http.requestQueueLimit=20000"), .. NotYet(Text, "http.corsAccessControlAllowHeaders"),
         .. NotYet(Anything, "replication.logging", "http.logging", "logging.external", "serialization.bigInt", "storage.blobPaths", "storage.audit.path"),
         .. WithoutEffect(
-            Flag, "replication.copyTablesToCatchUp", "operationsApi.foreground", "logging.console", "logging.colors", "storage.noReadAhead", "storage.prefetchWrites",
+            Flag, "replication.copyTablesToCatchUp", "operationsApi.foreground", "logging.console", "logging.colors",
+            "storage.noReadAhead", "storage.prefetchWrites",
             "storage.overlappingSync", "storage.randomAccessFields", "storage.compactOnStart", "storage.compactOnStartKeepBackup", "ignoreScripts"),
         .. WithoutEffect(Whole, "replication.blobConcurrency=5", "operationsApi.processes"), .. WithoutEffect(Duration, "storage.maxTransactionQueueTime=45s"),
         .. WithoutEffect(
             Anything, "operationsApi.sysInfo", "http.sessionAffinity", "http.threadRange", "http.maxParamLength", "storage.caching", "storage.compression", "storage.maxTransactionOpenTime",
-            "storage.maxFreeSpaceToLoad", "storage.maxFreeSpaceToRetain", "storage.pageSize", "storage.reclamation", "storage.debugLongTransactions", "storage.blobCleanupSpeed",
+            "storage.maxFreeSpaceToLoad", "storage.maxFreeSpaceToRetain", "storage.pageSize", "storage.reclamation",
+            "storage.debugLongTransactions", "storage.blobCleanupSpeed",
             "applications", "license",
             "replication.receiveQueueHighWaterMark", "replication.receiveEventHighWaterMark", "replication.receiveYieldInterval", "replication.copyCheckpointRecords", "replication.copyCheckpointMaxIntervalMs",
             "replication.copyCursorFlushBytes", "replication.copyCursorFlushIntervalMs", "replication.subscriptionResolveTimeout", "replication.pauseStallTimeout", "replication.blobGapReconnectMs",
