@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.Architecture;
 
 /// <summary>The top-level folders of the core and of the actors are layers (ARCHITECTURE.md). Namespaces do not show them, so the compiler is asked.</summary>
+[Slow]
 public sealed class LayerSpecs
 {
     [Theory]

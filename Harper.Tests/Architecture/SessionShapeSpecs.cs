@@ -10,6 +10,7 @@ using Xunit;
 namespace Harper.Tests.Architecture;
 
 /// <summary>The rules of docs/internals/sessions.md: who may write a session's state, and where a dialect may be named.</summary>
+[Slow]
 public sealed partial class SessionShapeSpecs
 {
     private const BindingFlags Declared =

@@ -10,6 +10,7 @@ using Xunit;
 namespace Harper.Tests.Certificates;
 
 /// <summary>Certificates that the operator brings: R-CFG-25 to 28, 30, 31, R-CRT-02, 03, R-VER-03, 14, R-SEC-01, 02, 05, 07, 08, 13, 14.</summary>
+[Slow]
 public sealed class ProvidedCertificateSpecs : IAsyncDisposable
 {
     private static readonly TestAuthority Authority = new("Private Authority");

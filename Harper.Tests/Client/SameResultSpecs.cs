@@ -2,12 +2,14 @@ using System.Linq.Expressions;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Harper.Client;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Client;
 
 /// <summary>Where SQL and C# differ, a query has the result of C#: its value, its exception, and its calls of the program's code.</summary>
 [Collection(nameof(ClientNode))]
+[Slow]
 public sealed class SameResultSpecs(ClientNode node) : IAsyncLifetime
 {
     private static readonly DateTime Noon = new(2024, 5, 1, 12, 0, 0, DateTimeKind.Utc);

@@ -1,4 +1,5 @@
 using Harper.Client;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Client;
@@ -8,6 +9,7 @@ namespace Harper.Tests.Client;
 /// emoji before the wide A. <see cref="Releases.Client.ClientLineSpecs"/> has a program with a culture.
 /// </summary>
 [Collection(nameof(ClientNode))]
+[Slow]
 public sealed class TextOrderSpecs(ClientNode node)
 {
     private static readonly string[] Names = ["Rex", "Zed", "abby", "Örjan", "\uFF21", "\U0001F415"];

@@ -11,6 +11,7 @@ using Xunit;
 namespace Harper.Tests.Cluster;
 
 /// <summary>Proves R-P2P-16 and invariant 6: who does not read stops the one who sends, and costs it a bounded amount of memory.</summary>
+[Slow]
 public sealed class BackpressureSpecs : IAsyncDisposable
 {
     private readonly InMemoryTransport _network = new();

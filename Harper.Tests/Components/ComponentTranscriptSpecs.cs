@@ -1,9 +1,11 @@
 using System.Text.Json.Nodes;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Components;
 
 /// <summary>Proves R-CMP-01 by what the original 4.7.29 answered. Our answers may hold more than its.</summary>
+[Slow]
 public sealed class ComponentTranscriptSpecs(OneNode fixture) : IClassFixture<OneNode>
 {
     /// <summary>Where this node differs on purpose, with the status that it gives.</summary>

@@ -5,6 +5,7 @@ using Xunit;
 namespace Harper.Tests.Components;
 
 /// <summary>Adds, changes and removes each directive of a schema file on a table that already holds records.</summary>
+[Slow]
 public sealed class RedeployedSchemaSpecs(OneNode fixture) : IClassFixture<OneNode>
 {
     private const string Key = "id: ID @primaryKey", Agreed = "@table(consistency: 'cluster') @export", Ordinary = "@table @export";

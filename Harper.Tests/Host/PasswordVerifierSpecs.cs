@@ -6,6 +6,7 @@ using Xunit;
 namespace Harper.Tests.Host;
 
 /// <summary>R-OPS-12, R-USR-06: for how long a verified password is remembered.</summary>
+[Slow]
 public sealed class PasswordVerifierSpecs
 {
     private const string Password = "Abc1234!";

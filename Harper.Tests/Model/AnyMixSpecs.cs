@@ -12,6 +12,7 @@ namespace Harper.Tests.Model;
 
 /// <summary>Histories with whatever features their seeds choose, with tiny thresholds and slow actors (docs/internals/model.md).</summary>
 [Collection(typeof(Alone))]
+[Slow]
 public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearcher>
 {
     private const int MostStories = 20, MostHistoriesOfThreshold = 100, SeedsOfRound = 4000;

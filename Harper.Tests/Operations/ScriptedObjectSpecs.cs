@@ -12,6 +12,7 @@ using Xunit;
 namespace Harper.Tests.Operations;
 
 /// <summary>Loads and exports with a server of S3 that is silent, refuses or checks what it gets (R-BLK-04, R-BLK-08).</summary>
+[Slow]
 public sealed class ScriptedObjectSpecs : IDisposable
 {
     private const string Search = """ "search_operation":{"operation":"search_by_value","table":"t","attribute":"id","value":"*","get_attributes":["*"]}""";

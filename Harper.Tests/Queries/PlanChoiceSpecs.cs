@@ -13,6 +13,7 @@ using Xunit;
 namespace Harper.Tests.Queries;
 
 /// <summary>Proves that every plan which the planner weighs gives the answer of the rules, whichever is cheapest for other data.</summary>
+[Slow]
 public sealed class PlanChoiceSpecs : IDisposable
 {
     private const int Rows = 120;

@@ -9,6 +9,7 @@ namespace Harper.Tests.Rest;
 
 /// <summary>What a client may ask of an answer beside its content: the total count, compression and HTTP/2.</summary>
 [Collection(nameof(Kennel))]
+[Slow]
 public sealed class AnswerDeliverySpecs(Kennel kennel)
 {
     private const string Everything = """{"operation":"search_by_value","table":"Plan","attribute":"id","value":"*"}""";

@@ -12,6 +12,7 @@ namespace Harper.Tests.Routing;
 /// A cluster goes over to this build node by node. In the long run it begins as processes of each release, built from this repository's history. The usual
 /// run builds none: it begins with nodes of this build that do not route, and so proves only that a table becomes routed under load.
 /// </summary>
+[Slow]
 public sealed class RollingUpgradeSpecs : IAsyncDisposable
 {
     private const string NotRouting = "this build without routing";

@@ -12,6 +12,7 @@ namespace Harper.Tests.Routing;
 /// <summary>Generated joins and sub-selects give the same rows in the same order, whatever part of them the holders take.</summary>
 [Collection(typeof(Alone))]
 [Sampled]
+[Slow]
 public sealed class RoutedJoinSpecs : IDisposable
 {
     private const int Records = 12, RoundsOfMove = 9;

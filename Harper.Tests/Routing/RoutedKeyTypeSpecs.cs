@@ -1,11 +1,13 @@
 using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Routing;
 
 /// <summary>A number and its text lie on different nodes, so a routed table seeks the text only if it may have one.</summary>
+[Slow]
 public sealed class RoutedKeyTypeSpecs
 {
     private static readonly TableName Dog = new("dog");

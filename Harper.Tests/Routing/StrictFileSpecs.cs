@@ -11,6 +11,7 @@ using Xunit;
 namespace Harper.Tests.Routing;
 
 /// <summary>The files of a whole node outside, which logs all that it can, beside one node inside.</summary>
+[Slow]
 public sealed class StrictFileSpecs(StrictFileSpecs.Pair pair) : IClassFixture<StrictFileSpecs.Pair>
 {
     private static readonly object Strict = new { strict = true, shard = 1 };

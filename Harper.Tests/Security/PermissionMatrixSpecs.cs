@@ -13,6 +13,7 @@ namespace Harper.Tests.Security;
 /// Proves R-USR-03, R-USR-04, R-INS-05, R-OPS-11 and invariant 9 for every operation of the catalogue, every kind of role and every way in: what nobody wrote down
 /// as allowed is denied. An operation that is new is a super_user's, or a spec here fails until it is written down who else may call it.
 /// </summary>
+[Slow]
 public sealed class PermissionMatrixSpecs : IAsyncLifetime
 {
     /// <summary>A call of each operation that roles may allow, on <c>dev.dog</c>.</summary>

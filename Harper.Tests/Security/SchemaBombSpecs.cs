@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using Harper.Host.Schema;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Security;
 
 /// <summary>Schema files that are made to break their reader: each ends as a problem that names the place, soon, and costs no more than a few times its size.</summary>
+[Slow]
 public sealed class SchemaBombSpecs
 {
     private const int Depth = 100_000;

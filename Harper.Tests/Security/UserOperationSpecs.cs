@@ -5,6 +5,7 @@ using Xunit;
 namespace Harper.Tests.Security;
 
 /// <summary>Proves R-USR-01, 02, 05, 06, 07, 09 and R-OPS-05, 12 over a real node: users, roles, tokens, sessions and acting for others, as clients see them.</summary>
+[Slow]
 public sealed class UserOperationSpecs : IAsyncLifetime
 {
     private const string Bob = "\"username\":\"bob\",\"password\":\"pw\"";

@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.Sql;
 
 /// <summary>Proves that no index, join method or shortage of memory changes an answer, and that every statement stays within its bounds.</summary>
+[Slow]
 public sealed class SqlPlanSpecs
 {
     private sealed record Row(int? Id, int? X, int? Y)

@@ -14,6 +14,7 @@ using static Harper.Tests.Support.Records;
 namespace Harper.Tests.Storage;
 
 /// <summary>What a table costs in steps and bytes once it is large, or many of its rows were deleted.</summary>
+[Slow]
 public sealed class AgedTableSpecs : IDisposable
 {
     private const int Jobs = 6000;

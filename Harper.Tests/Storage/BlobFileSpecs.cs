@@ -10,6 +10,7 @@ using Xunit;
 namespace Harper.Tests.Storage;
 
 /// <summary>The contents of uploaded files lie in blob files, which compactions leave alone.</summary>
+[Slow]
 public sealed class BlobFileSpecs : IDisposable
 {
     private const int Pieces = 40, PieceBytes = 256 << 10;

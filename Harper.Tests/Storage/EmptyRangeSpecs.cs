@@ -8,6 +8,7 @@ using Xunit;
 namespace Harper.Tests.Storage;
 
 /// <summary>Cursors jump over ranges of deleted keys, and still return exactly the live keys of their snapshot.</summary>
+[Slow]
 public sealed class EmptyRangeSpecs : IDisposable
 {
     private const int Keys = 3000;

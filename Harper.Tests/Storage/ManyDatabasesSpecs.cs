@@ -7,6 +7,7 @@ using static Harper.Tests.Support.Records;
 namespace Harper.Tests.Storage;
 
 /// <summary>Many databases share the memory for writes: what a busy one writes must not be cut into tiny files because others hold a little.</summary>
+[Slow]
 public sealed class ManyDatabasesSpecs : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -12,6 +12,7 @@ using Xunit;
 namespace Harper.Tests.Transport;
 
 /// <summary>The sockets over Kestrel and TCP, and what only a network shows: addresses, other servers, other clients. Proves R-IP-04.</summary>
+[Slow]
 public class WebSocketTransportSpecs : PeerTransportSpecBase
 {
     private readonly WebSocketTransport _transport = new();

@@ -7,6 +7,7 @@ using Xunit;
 namespace Harper.Tests.V5;
 
 /// <summary>Proves rule 26 on a whole node: records that differ on an original raise an alarm, which ends when they are written anew.</summary>
+[Slow]
 public sealed class V5ComparisonSpecs : ClusterSpecBase
 {
     private const string V5 = "127.0.0.5", Here = "127.0.0.9";

@@ -12,6 +12,7 @@ namespace Harper.Tests.V5;
 /// A node of ours takes changes of a scripted v5 node in shapes that nobody could list, over links that are cut at any moment: every row ends equal, nothing is set aside, nothing is copied after the first time
 /// (rules 13, 14, 24). <c>./test.sh --long</c> makes it a million.
 /// </summary>
+[Slow]
 public sealed class V5SoakSpecs : IAsyncDisposable
 {
     private const string V5 = "127.0.87.5", Ours = "127.0.87.9";

@@ -13,6 +13,7 @@ using Xunit;
 namespace Harper.Tests.Writing;
 
 /// <summary>A record can be written back also at a node that does not hold its values.</summary>
+[Slow]
 public sealed class SpreadWriteBackSpecs : ClusterSpecBase
 {
     [Theory]

@@ -7,6 +7,7 @@ using static Harper.Tests.Buckets.TestBucket;
 namespace Harper.Tests.Buckets;
 
 /// <summary>What the large services do otherwise than a plain server of S3.</summary>
+[Slow]
 public sealed class ObjectServiceSpecs : BucketNodes
 {
     [Fact]

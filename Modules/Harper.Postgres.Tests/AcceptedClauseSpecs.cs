@@ -7,6 +7,7 @@ using static Harper.Tests.Postgres.PgProbe;
 namespace Harper.Tests.Postgres;
 
 /// <summary>Whatever the port accepts is obeyed, announced as ignored, or listed in the reference as having no effect.</summary>
+[Slow]
 public sealed class AcceptedClauseSpecs(Kennel kennel) : IClassFixture<Kennel>
 {
     private readonly LocalNode _node = kennel.Node;

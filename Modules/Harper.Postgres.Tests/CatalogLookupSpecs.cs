@@ -1,11 +1,13 @@
 using Harper.Actors.Operations;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Sql.Postgres;
+using Harper.Tests.Support;
 using Xunit;
 
 namespace Harper.Tests.Postgres;
 
 /// <summary>A catalog query about one table builds only that table's rows, and returns what a scan of the whole catalog would.</summary>
+[Slow]
 public sealed class CatalogLookupSpecs(Kennel kennel) : IClassFixture<Kennel>
 {
     private static readonly string[] Lookups =

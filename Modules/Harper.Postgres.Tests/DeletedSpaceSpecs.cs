@@ -5,6 +5,7 @@ using static Harper.Tests.Postgres.ConstraintSpecs;
 
 namespace Harper.Tests.Postgres;
 
+[Slow]
 public sealed class DeletedSpaceSpecs
 {
     [Fact]

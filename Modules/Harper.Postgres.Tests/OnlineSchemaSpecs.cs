@@ -8,6 +8,7 @@ using static Harper.Tests.Postgres.PgProbe;
 namespace Harper.Tests.Postgres;
 
 /// <summary>Schema changes of tables that are too large to be indexed or rewritten within a commit, on three nodes.</summary>
+[Slow]
 public sealed class OnlineSchemaSpecs(Voters voters) : IClassFixture<Voters>
 {
     [Fact]

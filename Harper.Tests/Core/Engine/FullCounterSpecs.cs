@@ -9,6 +9,7 @@ using static Harper.Tests.Support.Records;
 namespace Harper.Tests.Core.Engine;
 
 /// <summary>Proves rule 4 for a counter that has added up early: a late change gives the record that it gives in time.</summary>
+[Slow]
 public sealed class FullCounterSpecs
 {
     private const int Additions = Counter.MaxAdds + 60;

@@ -12,6 +12,7 @@ using static Harper.Tests.Support.TestDatabase;
 namespace Harper.Tests.Core.Engine;
 
 /// <summary>Indexes that are backfilled in slices. The rows are long, so that a few hundred of them take many slices.</summary>
+[Slow]
 public sealed class IndexBuildSpecs : IDisposable
 {
     private const int Rows = 300;

@@ -4,6 +4,7 @@ using Xunit;
 namespace Harper.Tests.Core.Replication;
 
 /// <summary>Proves rules 48 to 51 on the real engine and sessions: after any history each edge has exactly its rows. What fails is a seed.</summary>
+[Slow]
 public sealed class EdgeModelSpecs
 {
     /// <summary>A lagging hub sends a row that was given away (65, 251) or copies with an old vector (83, 153). A delete leaves patches (235).</summary>

@@ -4,6 +4,7 @@ using Xunit;
 namespace Harper.Tests.Core.Replication;
 
 /// <summary>Proves rules 12 and 18 with many nodes, on the real plan, engine and sessions.</summary>
+[Slow]
 public sealed class LargeClusterSpecs
 {
     [Fact]

@@ -8,6 +8,7 @@ namespace Harper.Tests.Core.Replication;
 /// rows (R-P2P-04, R-SYN-03, 04, 09, 12, 13). What fails is a seed.
 /// </summary>
 [Sampled]
+[Slow]
 public sealed class ReplicationModelSpecs
 {
     [Fact]

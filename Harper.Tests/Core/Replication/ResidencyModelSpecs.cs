@@ -5,6 +5,7 @@ namespace Harper.Tests.Core.Replication;
 
 /// <summary>Proves rules 29 to 31 on the real engine, sessions and keepers: after any history, every record is whole on exactly its holders. What fails is a seed.</summary>
 [Sampled]
+[Slow]
 public sealed class ResidencyModelSpecs
 {
     [Fact]

@@ -5,6 +5,7 @@ namespace Harper.Tests.Core.Replication;
 
 /// <summary>Rule 54: changes of schema among the faults of the simulation.</summary>
 [Sampled]
+[Slow]
 public sealed class SchemaModelSpecs
 {
     [Theory]
