@@ -3,6 +3,7 @@ using System.Collections.Frozen;
 using Harper.Actors.Databases;
 using Harper.Core.Identity;
 using Harper.Core.Rest;
+using Harper.Core.Schema;
 
 namespace Harper.Actors.Resources;
 
@@ -21,7 +22,6 @@ public sealed class ResourceDirectory : IDisposable
     {
         _databases = databases;
         databases.Changed += OnChanged;
-        foreach (var database in databases.All) database.SchemaChanged += OnSchemaChanged;
     }
 
     /// <summary>All current resources, by path.</summary>
@@ -34,9 +34,9 @@ public sealed class ResourceDirectory : IDisposable
     {
         get
         {
-            if (_paths is { } known) return known;
-            // The lock lets a schema change during the build clear the result after it is stored, not before.
-            lock (_lock) return _paths ??= Build();
+            if (_paths is { IsCurrent: true } known) return known;
+            // The lock lets a new database during the build clear the result after it is stored, not before.
+            lock (_lock) return _paths = _paths is { IsCurrent: true } built ? built : Build();
         }
     }
 
@@ -72,37 +72,29 @@ public sealed class ResourceDirectory : IDisposable
         return known.Closed.Count > 0 && known.Closed.Contains(rest.ToString().Split('/', 2)[0]) ? null : known.Root;
     }
 
-    public void Dispose()
-    {
-        _databases.Changed -= OnChanged;
-        foreach (var database in _databases.All) database.SchemaChanged -= OnSchemaChanged;
-    }
-
-    private void Forget()
-    {
-        lock (_lock) _paths = null;
-    }
+    public void Dispose() => _databases.Changed -= OnChanged;
 
     private Paths Build()
     {
+        var catalogs = _databases.All.Select(database => (database, database.Engine.Catalog)).ToArray();
         var byPath = new Dictionary<string, IResource>(StringComparer.Ordinal);
         foreach (var database in _databases.All.Where(database => !database.Name.IsSystem).OrderBy(database => database.Name.Value, StringComparer.Ordinal))
             foreach (var table in database.Engine.Catalog.Tables.Values.Where(table => table.Exported).OrderBy(table => table.Name.Value, StringComparer.Ordinal))
                 byPath.TryAdd(table.ExportPath ?? table.Name.Value, new TableResource(database.Name, table));
         foreach (var (path, resource) in _added) byPath[path] = resource;
-        return new Paths(byPath) { Closed = byPath.GetValueOrDefault("") is TableResource ? [.. Borders.Outsiders.StrictPaths(_databases)] : [] };
+        return new Paths(byPath, catalogs) { Closed = byPath.GetValueOrDefault("") is TableResource ? [.. Borders.Outsiders.StrictPaths(_databases)] : [] };
     }
 
     private void OnChanged(DatabaseName name, IDatabaseHandle? database)
     {
-        if (database is not null) database.SchemaChanged += OnSchemaChanged;
-        Forget();
+        lock (_lock) _paths = null;
     }
 
-    private void OnSchemaChanged(IDatabaseHandle database) => Forget();
-
-    private sealed class Paths(Dictionary<string, IResource> byPath)
+    private sealed class Paths(Dictionary<string, IResource> byPath, (IDatabaseHandle Database, DatabaseCatalog Catalog)[] catalogs)
     {
+        /// <summary>DDL can be acknowledged before its database raises the event of a schema change, so that event would invalidate too late.</summary>
+        public bool IsCurrent => Array.TrueForAll(catalogs, static source => ReferenceEquals(source.Catalog, source.Database.Engine.Catalog));
+
         public FrozenDictionary<string, IResource> ByPath { get; } = byPath.ToFrozenDictionary(StringComparer.Ordinal);
 
         public (PathPattern Pattern, IResource Resource)[] Patterns { get; } =
