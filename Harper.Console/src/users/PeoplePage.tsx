@@ -12,8 +12,8 @@ import { Pager, pageSize, Table } from '../parts/Table';
 import { usePeopleCounts } from './people';
 import type { Role } from './RoleFields';
 
-interface Person { name: string; created: number; contested: boolean; role: string | null }
-interface Shared { roles: Role[]; onChange(): void }
+interface Person { name: string; created: number; contested: boolean; role?: string }
+interface Shared { roles: Role[]; signUpRole?: string | null; onChange(): void }
 
 export function PeoplePage() {
   const [search, setSearch] = useState('');
@@ -28,15 +28,16 @@ export function PeoplePage() {
       )}
       <Card title={total ? plural(total, 'person', 'people') : 'Accounts'} about="Email addresses are not verified"
         actions={<SearchBox label="Name starts with" value={search} onInput={setSearch} />}>
-        <PeopleTable key={prefix} prefix={prefix} roles={roles.data ?? []} onChange={counts.refresh} />
+        <PeopleTable key={prefix} prefix={prefix} roles={roles.data ?? []} signUpRole={counts.data?.default_role} onChange={counts.refresh} />
       </Card>
     </Page>
   );
 }
 
-function PeopleTable({ prefix, roles, onChange }: Shared & { prefix: string }) {
+function PeopleTable({ prefix, roles, signUpRole, onChange }: Shared & { prefix: string }) {
   // The last name of each page before this one.
   const [cursors, setCursors] = useState<string[]>([]);
+  const nameOf = (role?: string | null): string => roles.find(({ id }) => id === role)?.role ?? role ?? '–';
   const people = useLive<Person[]>({ operation: 'list_people', prefix, after: cursors.at(-1), limit: pageSize + 1 });
   const rows = people.data?.slice(0, pageSize) ?? [];
   const first = cursors.length * pageSize;
@@ -47,16 +48,16 @@ function PeopleTable({ prefix, roles, onChange }: Shared & { prefix: string }) {
     <Answer of={people}>{({ length }) => <>
       <Table label="People" stacks rows={rows} keyOf={person => person.name} empty={empty} columns={[
         { title: 'Name', cell: ({ name, contested }) => <><strong>{name}</strong> {contested && <Badge tone="warning">contested</Badge>}</> },
-        { title: 'Role', kind: 'prose', cell: ({ role }) => roles.find(({ id }) => id === role)?.role ?? role ?? '–' },
+        { title: 'Role', kind: 'prose', cell: person => nameOf(person.role ?? signUpRole) },
         { title: 'Signed up', kind: 'number', cell: ({ created }) => moment(created) },
-        { title: 'Actions', kind: 'buttons', cell: person => <Actions person={person} roles={roles} onChange={refresh} /> },
+        { title: 'Actions', kind: 'buttons', cell: person => <Actions person={person} roles={roles} signUpRole={signUpRole} onChange={refresh} /> },
       ]} />
       {(first > 0 || length > pageSize) && <Pager first={first} shown={rows.length} hasMore={length > pageSize} onMove={move} />}
     </>}</Answer>
   );
 }
 
-function Actions({ person, roles, onChange }: Shared & { person: Person }) {
+function Actions({ person, roles, signUpRole, onChange }: Shared & { person: Person }) {
   const { name } = person;
   const access = useAccess();
   const offered = roles.filter(({ permission }) => !permission.super_user && !permission.cluster_user && permission.structure_user !== true);
@@ -69,7 +70,7 @@ function Actions({ person, roles, onChange }: Shared & { person: Person }) {
             <select name="role" required>
               <option value="">Choose one</option>
               {offered.map(({ id, role }) => (
-                <option key={id} value={id} ref={option => { if (option) option.defaultSelected = id === person.role; }}>{role}</option>
+                <option key={id} value={id} ref={option => { if (option) option.defaultSelected = id === (person.role ?? signUpRole); }}>{role}</option>
               ))}
             </select>
           </Field>

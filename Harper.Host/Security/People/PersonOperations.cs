@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Harper.Actors.Operations;
 using Harper.Actors.Users;
 using Harper.Core.Operations;
@@ -29,10 +30,17 @@ internal sealed class PersonOperations(PersonAccounts accounts, PersonRoles role
         if (prefix.Length > PersonName.MaxEmailBytes) check.Problem("'prefix' is longer than any name");
         check.Throw();
         var after = call.Fields.Text("after") is { } name ? PersonName.Require(name) : null;
-        var people = accounts.List(after, PersonName.PrefixOf(prefix)).Take(limit)
-            .Select(person => new { name = person.Id, created = person.Created, contested = accounts.IsContested(person), role = roles.Of(person.Id) })
-            .ToList();
+        var people = accounts.List(after, PersonName.PrefixOf(prefix)).Take(limit).Select(Describe).ToList();
         return new OperationAnswer(200, json => JsonSerializer.Serialize(json, people));
+    }
+
+    /// <summary>The sign-up role is left out, so that the answer stays that of 0.3.0 until a role is assigned.</summary>
+    private JsonObject Describe(Person person)
+    {
+        var described = new JsonObject { ["name"] = person.Id, ["created"] = person.Created, ["contested"] = accounts.IsContested(person) };
+        var role = roles.Of(person.Id);
+        if (role != roles.Default) described["role"] = role;
+        return described;
     }
 
     private OperationAnswer Count(CancellationToken cancellation)

@@ -58,7 +58,7 @@ internal static class NodePages
           + key
           replicated boolean false: on this node alone
           > {"name": "billing"}
-        list_people: Lists the people who have signed up, with their roles.
+        list_people: Lists the people who have signed up, with their role if it is not the sign-up role.
           prefix text only names that start with this
           after text the last name of the page before
           limit number without it, 1000
