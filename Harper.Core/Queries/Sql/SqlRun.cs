@@ -21,6 +21,9 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
 
     public SqlText Text => text;
 
+    /// <summary>Null in the dialect of the operations API, whose functions need no session.</summary>
+    public ISqlSession? Session { get; set; }
+
     /// <summary>Null: nobody asks what the steps have done.</summary>
     public Running.StepNotes? Notes { get; init; }
 

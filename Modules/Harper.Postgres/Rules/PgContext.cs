@@ -4,7 +4,7 @@ namespace Harper.Core.Sql.Postgres;
 
 /// <summary>What the meaning of one statement depends on besides its text.</summary>
 /// <param name="began">When its transaction began.</param>
-internal sealed class PgContext(ISqlHost host, PgSettings settings, DateTimeOffset began)
+internal sealed class PgContext(ISqlHost host, PgSettings settings, DateTimeOffset began) : ISqlSession
 {
     public ISqlHost Host => host;
 
@@ -41,6 +41,8 @@ internal sealed class PgContext(ISqlHost host, PgSettings settings, DateTimeOffs
 
     /// <summary>The sessions and locks of the cluster. A statement fetches them once, so that its joins agree.</summary>
     public Task<ClusterActivity> Activity => field ??= Sessions?.ReadAsync() ?? throw PgError.NotServed("reading sessions in this place");
+
+    public static PgContext Of(SqlRun run) => (PgContext)run.Session!;
 
     /// <inheritdoc cref="PgCatalog.Listing"/>
     public PgContext Listing(CatalogOwner[] owners)

@@ -8,10 +8,6 @@ namespace Harper.Core.Sql.Cells;
 /// <summary>Turns a checked expression into a formula over cells. Each part that has no such form keeps its general formula.</summary>
 internal readonly struct CellFormulas(Formulas formulas)
 {
-    /// <summary>The names of LIKE, NOT LIKE, ILIKE and SUBSTRING in the dialect of PostgreSQL, where a backslash escapes.</summary>
-    public const string CasedLike = "(~~ text text bool)", CasedUnlike = "(!~~ text text bool)", CaselessLike = "(~~* text text bool)",
-        TypedSubstring = "(substring text int4 int4 text)";
-
     /// <summary>The general formula of an aggregate takes a slot, so it must not be made twice.</summary>
     public CellFormula Of(Expression whole, Formula general) => whole is Field field ? new CellFormula.Slot(field.Slot)
         : (whole.Parts().All(part => IsPlain(part) && !Formulas.IsVolatile(part)) ? Unboxed(whole) : null) ?? Boxing(whole, general);
@@ -55,7 +51,8 @@ internal readonly struct CellFormulas(Formulas formulas)
         (_, [var left, var right]) when call.Function is { OfNumbers: { } compute, TakesNull: false } =>
             new CellFormula.Checked(compute, Of(left), Of(right), OfBoxes(call)),
         (_, [Field field]) when call.Function?.Accepts is { } accepted => accepted.Of(field.Slot, Boxing(call, formulas.Of(call))),
-        ("SUBSTRING" or "SUBSTR" or TypedSubstring, [Field text, var from, var length]) => TextPart(call, text, CountOf(from) - 1, CountOf(length)),
+        (_, [Field text, var from, var length]) when call is { Name: "SUBSTRING" or "SUBSTR" } or { Intrinsic: Intrinsic.Substring } =>
+            TextPart(call, text, CountOf(from) - 1, CountOf(length)),
         ("LEFT", [Field text, var length]) => TextPart(call, text, 0, CountOf(length)),
         ("AND" or "OR", var parts) => new CellCondition.Junction(Array.ConvertAll(parts, Of), decisive: call.Name == "OR"),
         ("NOT", [var inner]) => new CellCondition.Not(Of(inner)),
@@ -64,19 +61,28 @@ internal readonly struct CellFormulas(Formulas formulas)
             new CellCondition.Junction([Comparison(">=", Of(field), Operand(low, field)), Comparison("<=", Of(field), Operand(high, field))], decisive: false),
         ("IS", [var inner, Literal { Value: null }]) => new CellCondition.IsNull(Of(inner)),
         ("IN", [var sought, _, ..]) when call.Arguments.Skip(1).All(Formulas.IsConstant) => Among(sought, call.Arguments[1..]),
-        ("LIKE" or CasedLike or CaselessLike, [Field field, Literal { Value: string text }])
-            when (call.Name == "LIKE" || !text.Contains('\\')) && PlainPattern.Of(text, heedsCase: call.Name == CasedLike) is { } pattern =>
-            new CellCondition.Like(Of(field), pattern, Boxing(call, formulas.Of(call))),
-        (CasedLike, [Call { Name: "UPPER" or "LOWER", Arguments: [Field field] } cased, Literal { Value: string text }])
-            when !text.Contains('\\') && PlainPattern.OfOneCase(text, isUpper: cased.Name == "UPPER") is { } pattern =>
-            new CellCondition.Like(Of(field), pattern, Boxing(call, formulas.Of(call))),
-        (CasedUnlike, [Field field, Literal { Value: string text }]) when !text.Contains('\\') && PlainPattern.Of(text, heedsCase: true) is { } pattern =>
-            new CellCondition.Not(new CellCondition.Like(Of(field), pattern, new CellCondition.Not(Boxing(call, formulas.Of(call))))),
+        (_, [var text, Literal { Value: string pattern }]) when call.Name == "LIKE" || (call.IsTypedLike && !pattern.Contains('\\')) =>
+            Like(call, text, pattern),
         ("CASE" or "IF" or "IIF", var parts) => new CellFormula.Choice(Array.ConvertAll(parts, Of)),
         ("COALESCE" or "IFNULL", var parts) => new CellFormula.FirstKnown(Array.ConvertAll(parts, Of)),
         ("+" or "-" or "*" or "/" or "%", [var left, var right]) => new CellFormula.Arithmetic(call.Name[0], Of(left), Of(right), OfBoxes(call)),
         _ => null,
     };
+
+    private CellFormula? Like(Call call, Expression text, string written)
+    {
+        var (column, pattern) = text switch
+        {
+            Field field => (field, PlainPattern.Of(written, heedsCase: call.Intrinsic is Intrinsic.Like or Intrinsic.NotLike)),
+            Call { Name: "UPPER" or "LOWER", Arguments: [Field field] } cased when call.Intrinsic == Intrinsic.Like =>
+                (field, PlainPattern.OfOneCase(written, isUpper: cased.Name == "UPPER")),
+            _ => default,
+        };
+        if (pattern is null) return null;
+        var general = Boxing(call, formulas.Of(call));
+        if (call.Intrinsic != Intrinsic.NotLike) return new CellCondition.Like(Of(column), pattern, general);
+        return new CellCondition.Not(new CellCondition.Like(Of(column), pattern, new CellCondition.Not(general)));
+    }
 
     private static int? CountOf(Expression value) =>
         value is Literal { Value: double count and >= 1 and <= 1000 } && double.IsInteger(count) ? (int)count : null;

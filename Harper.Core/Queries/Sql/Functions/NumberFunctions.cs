@@ -18,7 +18,8 @@ internal static class NumberFunctions
         new("ABS", 1, 1, (values, _) => Multiply(values[0], Number(values[0]) < 0 ? -1d : 1d)),
         new("ROUND", 1, 2, (values, _) => Round(values[0], values is [_, var digits] ? digits : 0d)),
         new("RANDOM", 0, 1, (values, run) =>
-            values is [var below] ? Of(Math.Floor(run.Host.NextRandom() * (Number(below) ?? double.NaN))) : run.Host.NextRandom()) { IsVolatile = true },
+            values is [var below] ? Of(Math.Floor(run.Host.NextRandom() * (Number(below) ?? double.NaN))) : run.Host.NextRandom())
+        { Volatility = Volatility.Volatile },
         ToWhole("CEIL CEILING", Math.Ceiling), ToWhole("FLOOR", Math.Floor), OfOne("SQRT", Math.Sqrt), OfOne("EXP", Math.Exp), OfOne("LN LOG", Math.Log), OfOne("LOG10", Math.Log10),
     ];
 

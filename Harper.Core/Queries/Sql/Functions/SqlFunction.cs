@@ -9,8 +9,9 @@ internal sealed record SqlFunction(string Names, int Least, int Most, Func<objec
     public const int Many = 1000;
 
     private static readonly Dictionary<string, SqlFunction> ByName =
-        ((SqlFunction[])[.. Operators.All, .. NumberFunctions.All, .. TextFunctions.All, .. DateFunctions.All, .. GeoFunctions.All,
-            .. CalendarFunctions.All, .. CommonFunctions.All, .. VectorFunctions.All, .. DecimalFunctions.All, .. KindFunctions.All, .. WordFunctions.All])
+        ((SqlFunction[])[.. Operators.All, .. NumberFunctions.All, .. TextFunctions.All, .. DateFunctions.All, .. Local(GeoFunctions.All),
+            .. CalendarFunctions.All, .. CommonFunctions.All, .. VectorFunctions.All, .. DecimalFunctions.All, .. KindFunctions.All,
+            .. Local(WordFunctions.All)])
         .SelectMany(function => function.Names.Split(' ').Select(name => KeyValuePair.Create(name, function))).ToDictionary(StringComparer.Ordinal);
 
     /// <summary>The same for two numbers, without boxes. NaN: only <see cref="Apply"/> can tell.</summary>
@@ -19,8 +20,20 @@ internal sealed record SqlFunction(string Names, int Least, int Most, Func<objec
     /// <summary>No value makes it fail. The planner knows that of the functions of the engine by their names.</summary>
     public bool NeverFails { get; init; }
 
-    /// <summary>Each call may give another result or have a side effect, so it is never folded, cached or moved.</summary>
-    public bool IsVolatile { get; init; }
+    public Volatility Volatility { get; init; }
+
+    public bool IsVolatile => Volatility == Volatility.Volatile;
+
+    /// <summary>Null in the dialect of the operations API, whose functions take values of any type.</summary>
+    public FunctionSignature? Signature { get; private init; }
+
+    /// <summary>Equal for equal functions. It is the name of each call of a typed function.</summary>
+    public string Id => Names;
+
+    public Intrinsic Intrinsic { get; init; }
+
+    /// <summary>It needs something that only the node of the statement has, so it is never pushed down to replicas.</summary>
+    public bool IsLocal { get; init; }
 
     /// <summary>Lets a condition on one column be tested in blocks; null: only <see cref="Apply"/> can tell.</summary>
     public Cells.AcceptedValues? Accepts { get; init; }
@@ -29,5 +42,10 @@ internal sealed record SqlFunction(string Names, int Least, int Most, Func<objec
 
     public static string ArityOf(int least, int most) => least != most ? $"{least} to {most} arguments" : least == 1 ? "1 argument" : $"{least} arguments";
 
+    public static SqlFunction Of(FunctionSignature signature, Func<object?[], SqlRun, object?> apply, bool takesNull = false) =>
+        new(signature.ToString(), signature.Arguments.Length, signature.Arguments.Length, apply, takesNull) { Signature = signature };
+
     public static SqlFunction? Find(string name) => ByName.GetValueOrDefault(name);
+
+    private static IEnumerable<SqlFunction> Local(IEnumerable<SqlFunction> functions) => functions.Select(one => one with { IsLocal = true });
 }

@@ -27,8 +27,7 @@ internal static class Forms
     {
         if (type is not { HasEqualityKey: true }) return value;
         if (value is Literal constant) return constant with { Value = type.EqualityKey(constant.Value) };
-        var key = new SqlFunction($"(key {type.Name})", 1, 1, (values, _) => type.EqualityKey(values[0])) { NeverFails = true };
-        return new Call(value.At, key.Names, [value]) { Function = key };
+        return new Call(value.At, type.KeyFunction.Id, [value]) { Function = type.KeyFunction, SqlType = type };
     }
 
     /// <summary>What rows are ordered, grouped and told apart by.</summary>

@@ -1,5 +1,4 @@
 using System.Numerics;
-using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
@@ -40,8 +39,7 @@ internal static class Alternatives
     public static bool GiveTheSame(Expression one, Expression other) => one.IsSameAs(other) && !JoinConditions.IsVolatile(one);
 
     private static bool IsPlainLike(Call call) => call is { Name: "LIKE", Arguments: [_, Literal] }
-        || (call.Name is CellFormulas.CasedLike or CellFormulas.CasedUnlike or CellFormulas.CaselessLike
-            && call.Arguments is [_, Literal { Value: string pattern }] && !pattern.EndsWith('\\'));
+        || (call.IsTypedLike && call.Arguments is [_, Literal { Value: string pattern }] && !pattern.EndsWith('\\'));
 
     private static bool IsNumber(Expression value) =>
         value is Literal { Value: double } or Call { Name: "*" or "/" } || Kinds.DeclaredTypes.IsNumber(value.Declared);

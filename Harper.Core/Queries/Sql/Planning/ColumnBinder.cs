@@ -127,7 +127,7 @@ internal sealed class ColumnBinder
             _ => expression,
         };
         _clause = outer;
-        return bound;
+        return bound is Field { SqlType: null } && expression.SqlType is { } type ? bound with { SqlType = type } : bound;
     }
 
     /// <summary>Refuses a text where a condition belongs. It would hold for every record, as in <c>status = 'old' OR 'new'</c>.</summary>

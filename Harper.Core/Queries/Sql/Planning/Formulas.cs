@@ -34,14 +34,23 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     /// <summary>Whether there is such an operator or function.</summary>
     public static bool Knows(Call call) =>
         call.IsComparison || call.Name is "AND" or "OR" or "CASE" or "IF" or "IIF" or TimeSpellings.Apart || Aggregates.Has(call.Name)
-        || (call.Function ?? SqlFunction.Find(call.Name)) is not null;
+        || call.Definition is not null;
 
     public static bool IsVolatile(Expression expression) => expression switch
     {
         Call { Detail: SubSelect subquery } => subquery is { IsVolatile: true, IsForEachRow: true },
-        Call call => (call.Function ?? SqlFunction.Find(call.Name)) is { IsVolatile: true },
+        Call call => call.Definition is { IsVolatile: true },
         _ => false,
     };
+
+    /// <summary>The greatest volatility of any part of a typed expression. A subquery reads tables, so it is at least stable.</summary>
+    public static Volatility VolatilityOf(Expression expression) => expression.Parts().Max(part => part switch
+    {
+        _ when IsVolatile(part) => Volatility.Volatile,
+        Call { Detail: SubQuery or SubSelect } => Volatility.Stable,
+        Call { Definition: { } function } => function.Volatility,
+        _ => Volatility.Immutable,
+    });
 
     /// <summary>Whether a value follows from one row and the outer values alone, and is the same each time that it is computed.</summary>
     public static bool IsOfOneRow(Expression value) =>
@@ -191,7 +200,7 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
 
     private Formula Function(Call call, Formula[] arguments)
     {
-        var function = call.Function ?? SqlFunction.Find(call.Name) ?? throw run.Text.Invalid(call.At, $"{call.Name} takes 1 argument");
+        var function = call.Definition ?? throw run.Text.Invalid(call.At, $"{call.Name} takes 1 argument");
         if (arguments.Length < function.Least || arguments.Length > function.Most) throw run.Text.Invalid(call.At, $"{call.Name} takes {function.Arity}");
         if (function.IsVolatile)
         {

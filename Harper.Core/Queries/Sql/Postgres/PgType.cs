@@ -1,4 +1,7 @@
+using System.Security.Cryptography;
+using System.Text;
 using Harper.Core.Schema;
+using Harper.Core.Sql.Functions;
 
 namespace Harper.Core.Sql.Postgres;
 
@@ -33,6 +36,8 @@ internal enum PgForm : byte
 /// <summary>A type of PostgreSQL.</summary>
 internal sealed class PgType
 {
+    public const string KeyFunctionName = "key";
+
     private static readonly Dictionary<string, PgType> ByName = [];
     private static readonly Dictionary<long, PgType> ByOid = [];
 
@@ -80,6 +85,19 @@ internal sealed class PgType
     public int Oid { get; }
 
     public string Name { get; }
+
+    /// <summary>Names the type in the id of a function. All row types have one name, so theirs includes a hash of the fields.</summary>
+    public string Id => field ??= Element is { Fields.Length: > 0 } row ? "_" + row.Id : Fields.Length == 0 ? Name : Name + HashOfFields();
+
+    /// <summary>False for enums and row types, whose instances are made on demand.</summary>
+    public bool IsBuiltIn => Find(Oid) == this;
+
+    /// <summary>Its text depends on the session or the catalog.</summary>
+    public bool HasStableText => Form is PgForm.Time or PgForm.Interval or PgForm.Record || IsOid || Element is { HasStableText: true };
+
+    /// <summary><see cref="EqualityKey"/> as a function.</summary>
+    public SqlFunction KeyFunction =>
+        field ??= SqlFunction.Of(new(KeyFunctionName, [this], this), (values, _) => EqualityKey(values[0])) with { NeverFails = true };
 
     public short Length { get; }
 
@@ -160,6 +178,13 @@ internal sealed class PgType
     }
 
     private static PgType Listed(PgType type) => ByOid[type.Oid] = ByName[type.Name] = ByName[type._title] = type;
+
+    private string HashOfFields()
+    {
+        Nesting.StatementState.CheckStack();
+        var shape = string.Join('\0', Fields.Select(one => $"{one.Name}\0{one.Type.Id}"));
+        return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(shape)), 0, 16);
+    }
 
     private PgType WithArray(int oid)
     {

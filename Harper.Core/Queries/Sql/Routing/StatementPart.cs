@@ -130,7 +130,7 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
     /// <summary>Sub-selects, chance and shapes need what only the asker has.</summary>
     private bool Travels(Expression expression) => DepthOf(expression) <= MostDepth && expression.Parts().All(part => part switch
     {
-        Call { Detail: null, Arguments: [Field, Literal { Value: string pattern }] } like when IsTypedLike(like.Name) =>
+        Call { Detail: null, Arguments: [Field, Literal { Value: string pattern }] } like when like.IsTypedLike =>
             !pattern.Contains('\\') && PlainPattern.Of(pattern, heedsCase: true) is not null,
         Call call when IsGuard(call) => true,
         Call call => call is { Detail: null, Function: null } && !Formulas.IsVolatile(call) && !call.Name.StartsWith("GEO", StringComparison.Ordinal)
@@ -145,7 +145,7 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
 
     /// <summary>The type of a CAST is a list, so a day such as <c>DATE '2020-01-05'</c> has one.</summary>
     private static bool IsOnlyForBlocks(Expression part) =>
-        part is Literal { Value: object?[] } || (part is Call call && (IsGuard(call) || IsTypedLike(call.Name) || KindFunctions.Has(call.Name)));
+        part is Literal { Value: object?[] } || (part is Call call && (IsGuard(call) || call.IsTypedLike || KindFunctions.Has(call.Name)));
 
     /// <summary>The condition by which PostgreSQL's port makes sure that a value fits its column.</summary>
     private static bool IsGuard(Expression part) => part is Call { Function.Accepts: not null, Detail: null, Arguments: [Field] };
@@ -159,7 +159,13 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
         },
     };
 
-    private static bool IsTypedLike(string name) => name is CellFormulas.CasedLike or CellFormulas.CasedUnlike or CellFormulas.CaselessLike;
+    private static Intrinsic? LikeOf(string id) => id switch
+    {
+        "(~~ text text bool)" => Intrinsic.Like,
+        "(!~~ text text bool)" => Intrinsic.NotLike,
+        "(~~* text text bool)" => Intrinsic.ILike,
+        _ => null,
+    };
 
     /// <summary>A call knows only the depth with which it was written, and binding may have added to that.</summary>
     private static int DepthOf(Expression bound) => 1 + (bound is Call { Arguments: [_, ..] arguments } ? arguments.Max(DepthOf) : 0);
@@ -239,7 +245,7 @@ internal sealed record StatementPart((string Name, int Slot)[] Fields, Expressio
                 return new Field(0, 0, Slot(from.Number()), from.Text(), from.Text() is { Length: > 0 } type ? type : null) { Time = (TimeKind)from.Byte() };
             case OfCall:
                 var call = new Call(0, from.Text(), ReadAll(ref from, depth + 1));
-                return IsTypedLike(call.Name) ? call with { Function = OnlyPlain } : call;
+                return LikeOf(call.Name) is { } like ? call with { Function = OnlyPlain with { Intrinsic = like } } : call;
             case OfGuard: return Guard(new((PlainKinds)from.Byte()), Read(ref from, depth + 1) as Field ?? throw Malformed());
             default: throw Malformed();
         }

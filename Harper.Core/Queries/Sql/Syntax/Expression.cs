@@ -16,6 +16,9 @@ internal abstract record Expression(int At)
     /// <summary>The type that a schema declares for a bound value; null: none.</summary>
     public FieldType? Declared { get; init; }
 
+    /// <summary>The type that PostgreSQL's dialect has inferred. Null in the other dialect, and in what the planner adds.</summary>
+    public Postgres.PgType? SqlType { get; init; }
+
     /// <summary>This expression and all within it.</summary>
     public IEnumerable<Expression> Parts()
     {
@@ -70,8 +73,16 @@ internal sealed record Call(int At, string Name, Expression[] Arguments, bool Di
     /// <summary>What a call has besides its arguments: a sub-select, a window or an order.</summary>
     public object? Detail { get; init; }
 
-    /// <summary>The function of a typed statement, which no other node knows; null: the name tells which.</summary>
+    /// <summary>The function of a typed statement; null: the name tells which.</summary>
     public Functions.SqlFunction? Function { get; init; }
+
+    /// <summary>The entry of the function catalog. Null for an aggregate, a subquery, and syntax such as AND or CASE.</summary>
+    public Functions.SqlFunction? Definition => Function ?? Functions.SqlFunction.Find(Name);
+
+    public Functions.Intrinsic Intrinsic => Function?.Intrinsic ?? Functions.Intrinsic.None;
+
+    /// <summary>LIKE, NOT LIKE or ILIKE of PostgreSQL's dialect.</summary>
+    public bool IsTypedLike => Intrinsic is Functions.Intrinsic.Like or Functions.Intrinsic.NotLike or Functions.Intrinsic.ILike;
 
     /// <summary>The first argument is compared with each of the others.</summary>
     public bool IsComparison => Name is "=" or "<>" or "<" or "<=" or ">" or ">=" or "BETWEEN" or "IN";

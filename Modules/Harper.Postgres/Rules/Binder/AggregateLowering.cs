@@ -66,8 +66,7 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
         ("sum" or "avg", [{ Offered.Category: 'X' } blank]) => Aggregate([_statement.Convert(blank, Float8)]),
         ("count", [var value]) => Count(value),
         ("min" or "max", [{ Type.Category: 'D' or 'N' } value]) when StoredTerms.InOrder(value) is { } stored =>
-            _statement.Map($"read {PgColumnTypes.ModifierOf(value.Origin!.Value.Column.Attribute.Column)}",
-                Engine(call.Name.ToUpperInvariant(), value.Type, stored), value.Type, value.Origin.Value.Column.Read),
+            _statement.Read(value.Origin!.Value.Column, Engine(call.Name.ToUpperInvariant(), value.Type, stored)),
         ("min" or "max", [{ Type.Category: not ('B' or 'U') } value]) =>
             Engine(call.Name.ToUpperInvariant(), value.Type.Category == 'S' && value.Type != Bpchar ? Text : value.Type, Comparisons.Ordered(value)),
         ("bool_and" or "every" or "bool_or", [{ Type.Category: 'B' } value]) => Engine(call.Name == "bool_or" ? "MAX" : "MIN", Bool, value),
@@ -82,10 +81,10 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
             "GROUP_CONCAT", Bytea, value,
             Typed.Of(_at, _statement.Constant(_statement.Convert(separator, Bytea, CastPlace.Explicit), "a separator") ?? "", Bytea)),
         ("array_agg", [var value]) => Collected(value, value.Type.Array, items => items),
-        ("json_agg" or "jsonb_agg", [var value]) => AsJson(value, items =>
-            $"[{string.Join(value.Type.Category is 'P' or 'A' ? ", \n " : ", ", items.Select(item => PgJson.Of(item, value.Type, _statement.Context)))}]"),
+        ("json_agg" or "jsonb_agg", [var value]) => AsJson(value, (items, context) =>
+            $"[{string.Join(value.Type.Category is 'P' or 'A' ? ", \n " : ", ", items.Select(item => PgJson.Of(item, value.Type, context)))}]"),
         ("json_object_agg" or "jsonb_object_agg", [_, _]) =>
-            AsJson(Apply("json_build_object", values), items => $"{{ {string.Join(", ", items.Select(item => ((string)item!)[1..^1]))} }}"),
+            AsJson(Apply("json_build_object", values), (items, _) => $"{{ {string.Join(", ", items.Select(item => ((string)item!)[1..^1]))} }}"),
         _ => null,
     };
 
@@ -97,9 +96,11 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
 
     private Typed Wide(Typed value) => value.Type == Float4 ? _statement.Convert(value, Float8) : value;
 
-    private Typed Collected(Typed value, PgType type, Func<object?[], object?> end) =>
+    private Typed Collected(Typed value, PgType type, Func<object?[], object?> end) => Collected(value, type, (items, _) => end(items));
+
+    private Typed Collected(Typed value, PgType type, Func<object?[], PgContext, object?> end) =>
         _statement.Map(call.Name, Engine("ARRAY", Record, value), type,
-            items => items is object?[] { Length: > 0 } all ? end(Distinct(all, value.Type)) : null);
+            (items, context) => items is object?[] { Length: > 0 } all ? end(Distinct(all, value.Type), context) : null);
 
     private object?[] Distinct(object?[] items, PgType type) =>
         call.IsDistinct && type.HasEqualityKey ? [.. items.DistinctBy(type.EqualityKey, SqlOrder.Equality)] : items;
@@ -107,7 +108,7 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
     private object? Bits(object?[] items) => items.OfType<object>().Select(PgValue.Long).ToList() is [_, ..] numbers
         ? PgValue.Whole(numbers.Aggregate((all, one) => call.Name switch { "bit_and" => all & one, "bit_or" => all | one, _ => all ^ one }), Int8) : null;
 
-    private Typed AsJson(Typed value, Func<object?[], object?> end) =>
+    private Typed AsJson(Typed value, Func<object?[], PgContext, object?> end) =>
         _statement.Convert(Collected(value, PgType.Json, end), call.Name[4] == 'b' ? Jsonb : PgType.Json, CastPlace.Explicit);
 
     /// <summary>The engine's sum passes over what is no number, and is 0 without values. The greatest value shows both.</summary>

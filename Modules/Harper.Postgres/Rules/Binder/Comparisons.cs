@@ -20,7 +20,7 @@ internal sealed class Comparisons(PgScope scope)
 
     /// <summary>What the engine sorts in place of a value.</summary>
     public Typed SortKey(Typed value) =>
-        value.Type == PgType.Jsonb ? _statement.Map("sorted", value, PgType.Record, text => PgJson.SortKey((string)text)) : Ordered(value);
+        value.Type == PgType.Jsonb ? _statement.Builtin(value.At, PgFunctionCatalog.JsonbSortKey, PgType.Record, [value]) : Ordered(value);
 
     public Typed Compare(int at, string sign, Typed left, Typed right)
     {

@@ -33,21 +33,21 @@ internal sealed class LooseValues(PgLowering statement)
 
     private static bool IsText(Typed value) => value.Offered == PgType.Text && value is { Parameter: 0, Value: not Literal };
 
-    private static object Whole(double number) => double.IsInteger(number) ? PgValue.Whole((Int128)number, PgType.Int4)
+    public static object Whole(double number) => double.IsInteger(number) ? PgValue.Whole((Int128)number, PgType.Int4)
         : throw PgError.Of("22000", $"{PgValue.Text(number)} stands where a whole number is needed: round it");
 
     private Typed As(Typed value, PgType type) => type == value.Offered ? value : type.Form switch
     {
-        PgForm.Whole => statement.Map("whole", value, type, number => Whole(PgValue.Float(number))),
-        PgForm.Time => statement.Map("time", value, type, text => Time(PgValue.Text(text), type)),
+        PgForm.Whole => statement.Builtin(value.At, PgFunctionCatalog.LooseInteger, type, [value]),
+        PgForm.Time => statement.Builtin(value.At, PgFunctionCatalog.LooseTime, type, [value]),
         _ => statement.Convert(value, type, CastPlace.Explicit),
     };
 
     /// <summary>An import keeps an empty cell among texts as the empty text.</summary>
-    private object? Time(string text, PgType type) => text switch
+    public static object? Time(string text, PgType type, PgContext context) => text switch
     {
         "" => null,
-        [_, _, _, _, '-', _, _, '-', _, _, ..] when type != PgType.Date || text.Length == DayLength => PgText.Parse(text, type, statement.Context),
+        [_, _, _, _, '-', _, _, '-', _, _, ..] when type != PgType.Date || text.Length == DayLength => PgText.Parse(text, type, context),
         _ => throw PgError.Of("22007", $"the text \"{SqlText.Short(text)}\" is no {type} such as 2024-01-31: cast it to the type that you mean"),
     };
 }

@@ -17,8 +17,6 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 {
     private const int MaxDepth = 200, MaxParts = 1_000_000;
 
-    private readonly Dictionary<PgType, string> _rowTypes = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<string, int> _rowShapes = [];
     private int _depth, _parts, _names;
     private BoundConstants? _constants;
 
@@ -83,7 +81,7 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
             lowering.Naming = new SchemaNaming(lowering, readsStored: relations.Exists(one => one.Relation is PgTable));
         return lowering;
 
-        SqlRun NewRun(StepNotes? notes) => new(context.Host, new SqlText(statement.Text), 0) { IsTyped = true, Notes = notes };
+        SqlRun NewRun(StepNotes? notes) => new(context.Host, new SqlText(statement.Text), 0) { IsTyped = true, Session = context, Notes = notes };
     }
 
     public Lowered Query(PgQuery query) => new QueryLowering(new PgScope(this)).Lower(query);
@@ -178,7 +176,7 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         }
 
         if (PgCasts.PlaceOf(value.Offered, to) > place) return null;
-        return PgCasts.Conversion(value.Type, to, context) is { } convert ? Map("cast", value, to, convert) : new Typed(value.Value, to);
+        return PgCasts.IsBinaryCoercible(value.Type, to, context.Zone) ? new Typed(value.Value, to) : Builtin(value.At, PgFunctionCatalog.Cast, to, [value]);
     }
 
     public static PgType CommonType(IEnumerable<Typed> values, string clause) => PgCasts.Common(values.Select(value => value.Offered))
@@ -206,23 +204,39 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         if (ReadsLooseValues) arguments = new LooseValues(this).For(name, arguments);
         if (name == "set_config" && !OnlySets) throw PgError.NotServed("set_config within a query", "give it a SELECT of its own", at);
         var choice = Choose(at, name, arguments);
-        var function = new SqlFunction(name, 0, SqlFunction.Many, (given, its) => choice.Apply(given, context, its), choice.Function.TakesNull)
-        { OfNumbers = choice.Function.OfNumbers, NeverFails = choice.Function.NeverFails, IsVolatile = choice.Function.IsVolatile };
-        var result = Call(at, function, choice.Result, [.. arguments.Zip(choice.Types, (argument, type) => Convert(argument, type))]);
+        var function = PgFunctionCatalog.Find(new(name, choice.Types, choice.Result), choice)!;
+        var result = Call(at, function, [.. arguments.Zip(choice.Types, (argument, type) => Convert(argument, type))]);
         return choice.Function.Native is { } native && result.Value is Call call
             ? result with { Value = call with { Name = native, Function = null } } : result;
     }
 
+    /// <summary>Calls one of the functions that <see cref="PgFunctionCatalog"/> names.</summary>
+    public Typed Builtin(int at, string name, PgType result, Typed[] arguments, string modifier = "") =>
+        Call(at, PgFunctionCatalog.Find(new(name, Array.ConvertAll(arguments, one => one.Type), result, modifier))!, arguments);
+
+    /// <summary>The value of a column, from its stored value.</summary>
+    public Typed Read(PgColumn column, Typed stored) => Call(stored.At, PgFunctionCatalog.ReaderOf(column), [stored]);
+
+    /// <summary>A strict function that is not in the catalog, and so is not pushed down.</summary>
     public Typed Map(string name, Typed value, PgType result, Func<object, object?> map) =>
-        Call(value.At, new SqlFunction(name, 1, 1, (given, _) => map(given[0]!)), result, [value]);
+        Local(value.At, name, result, [value], Volatility.Immutable, takesNull: false, (given, _) => map(given[0]!));
+
+    public Typed Map(string name, Typed value, PgType result, Func<object, PgContext, object?> map) =>
+        Local(value.At, name, result, [value], Volatility.Stable, takesNull: false, (given, its) => map(given[0]!, PgContext.Of(its)));
 
     /// <summary>A function that also gets nulls.</summary>
     public Typed Compute(int at, string name, PgType result, Func<object?[], object?> compute, params Typed[] arguments) =>
-        Call(at, new SqlFunction(name, 0, int.MaxValue, (given, _) => compute(given), TakesNull: true), result, arguments);
+        Local(at, name, result, arguments, Volatility.Immutable, takesNull: true, (given, _) => compute(given));
+
+    public Typed Compute(int at, string name, PgType result, Func<object?[], PgContext, object?> compute, params Typed[] arguments) =>
+        Local(at, name, result, arguments, Volatility.Stable, takesNull: true, (given, its) => compute(given, PgContext.Of(its)));
 
     /// <summary>A strict function that is <see cref="SqlFunction.IsVolatile"/>.</summary>
     public Typed Volatile(int at, string name, PgType result, Func<object?[], object?> compute, params Typed[] arguments) =>
-        Call(at, new SqlFunction(name, 0, int.MaxValue, (given, _) => compute(given)) { IsVolatile = true }, result, arguments);
+        Local(at, name, result, arguments, Volatility.Volatile, takesNull: false, (given, _) => compute(given));
+
+    public Typed Volatile(int at, string name, PgType result, Func<object?[], PgContext, object?> compute, params Typed[] arguments) =>
+        Local(at, name, result, arguments, Volatility.Volatile, takesNull: false, (given, its) => compute(given, PgContext.Of(its)));
 
     public Typed List(int at, PgType type, params Typed[] items) => Array.TrueForAll(items, item => item.Value is Literal)
         ? Typed.Of(at, Array.ConvertAll(items, item => ((Literal)item.Value).Value), type) : Typed.Native(at, "[]", type, items);
@@ -233,26 +247,23 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
             .All(item => item.Value is PgTerm.Function { Name: "set_config" } call
                 && (select.Items.Count == 1 || Array.TrueForAll(call.Arguments, argument => argument is PgTerm.Constant or PgTerm.Parameter)));
 
-    private Typed Call(int at, SqlFunction function, PgType result, Typed[] arguments)
+    private Typed Local(
+        int at, string name, PgType result, Typed[] arguments, Volatility volatility, bool takesNull, Func<object?[], SqlRun, object?> apply)
     {
+        var signature = new FunctionSignature(name, Array.ConvertAll(arguments, one => one.Type), result);
+        return Call(at, SqlFunction.Of(signature, apply, takesNull) with { Volatility = volatility, IsLocal = true }, arguments);
+    }
+
+    private Typed Call(int at, SqlFunction function, Typed[] arguments)
+    {
+        run.Session ??= context;
+        var result = function.Signature!.Result;
         if (function.IsVolatile) VolatileCalls++;
         else if (Array.TrueForAll(arguments, argument => argument.Value is Literal) && Folded(function, arguments) is [var known])
             return Typed.Of(at, known, result);
 
-        // The engine takes calls of one name for the same function.
-        var name = $"({function.Names} {string.Join(' ', arguments.Select(argument => NameOf(argument.Type)))} {result.Name})";
-        return new Typed(new Call(at, name, Array.ConvertAll(arguments, argument => argument.Value)) { Function = function }, result);
-    }
-
-    /// <summary>All types of rows have one name, but a function may show their fields. So each list of fields gets a number.</summary>
-    private string NameOf(PgType type)
-    {
-        if ((type.Element ?? type) is not { Form: PgForm.Record } row) return type.Name;
-        if (_rowTypes.TryGetValue(type, out var known)) return known;
-        StatementState.CheckStack();
-        var shape = string.Join('\0', row.Fields.Select(field => $"{field.Name}\0{NameOf(field.Type)}"));
-        _rowShapes.TryAdd(shape, _rowShapes.Count);
-        return _rowTypes[type] = $"{type.Name}{_rowShapes[shape]}";
+        var call = new Call(at, function.Id, Array.ConvertAll(arguments, argument => argument.Value)) { Function = function, SqlType = result };
+        return new Typed(call, result);
     }
 
     /// <summary>Empty: it fails, which counts only if a row needs the value.</summary>

@@ -56,7 +56,7 @@ internal sealed class StoredTerms(PgLowering statement)
 
     /// <summary>A padded text is stored as the text that it becomes. A real is not stored as the double that it becomes.</summary>
     private bool IsHeldAlike(PgType own, PgType common) => own == common || (own == PgType.Bpchar && common == PgType.Text)
-        || (own.Form == PgForm.Time && PgCasts.Conversion(own, common, statement.Context) is null);
+        || (own.Form == PgForm.Time && PgCasts.IsBinaryCoercible(own, common, statement.Context.Zone));
 
     /// <param name="IsCanonical">False for a Decimal: an earlier version takes it for a String, and may have written "10" in place of "10.00".</param>
     private sealed record Stored(Typed Bare, PgColumn Column, ColumnType Type, bool IsCanonical);

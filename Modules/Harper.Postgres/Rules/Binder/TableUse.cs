@@ -46,7 +46,7 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
     {
         var stored = new Typed(new Column(at, [Alias], name), column.Type);
         var isBare = column.IsDirect && (column.Guard is null || statement.Guards.Covers(Alias));
-        return (isBare ? stored : statement.Map("read", stored, column.Type, column.Read)) with { Origin = (table, column) };
+        return (isBare ? stored : statement.Read(column, stored)) with { Origin = (table, column) };
     }
 
     /// <summary>Notes the checks that the SELECT which reads this source must add.</summary>

@@ -1,5 +1,4 @@
 using Harper.Core.Operations;
-using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Syntax;
 using static Harper.Core.Sql.Postgres.Typed;
@@ -83,7 +82,7 @@ internal sealed class TermLowering(PgScope scope)
             return _statement.List(cast.At, cast.Type, Array.ConvertAll(list.Sides, item => Cast(cast with { Value = item, Type = element })));
         var value = _statement.Convert(scope.Lower(cast.Value), cast.Type == PgType.Unknown ? PgType.Text : cast.Type, CastPlace.Explicit);
         return cast.Sizes is [] ? value
-            : _statement.Map($"size {string.Join(' ', cast.Sizes)}", value, cast.Type, PgCasts.Sizing(cast.Type, cast.Sizes, CastPlace.Explicit));
+            : _statement.Builtin(value.At, PgFunctionCatalog.Size, cast.Type, [value], string.Join(' ', cast.Sizes));
     }
 
     private Typed SubSelect(PgTerm.Nested nested)
@@ -148,9 +147,7 @@ internal sealed class TermLowering(PgScope scope)
                 return NullIf(at, value, other);
             case ("greatest" or "least", [_, ..]):
                 var alike = _statement.Alike(arguments, name.ToUpperInvariant());
-                Func<object?, object?, object?> choose = name == "least" ? Operators.Less : Operators.Greater;
-                return _statement.Compute(at, name, Comparisons.Ordered(alike[0]).Type, values =>
-                    values.OfType<object>().DefaultIfEmpty().Aggregate(choose), alike);
+                return _statement.Builtin(at, name, Comparisons.Ordered(alike[0]).Type, alike);
             case ("current_timestamp" or "localtimestamp" or "localtime", [{ Value: Literal { Value: double digits } }]):
                 return Cast(new PgTerm.Cast(at, call with { Arguments = [] }, PgLowering.Choose(at, name, []).Result, (int)digits));
             case ("pg_sleep", [var seconds]):

@@ -6,6 +6,9 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>An expression of the engine, with the type that it has in PostgreSQL.</summary>
 internal sealed record Typed(Expression Value, PgType Type)
 {
+    /// <summary>An expression keeps its first type when a cast needs no conversion, since copying a subquery would run it twice.</summary>
+    public Expression Value { get; init; } = Value.SqlType is null || (Value is Literal && Value.SqlType != Type) ? Value with { SqlType = Type } : Value;
+
     public int At => Value.At;
 
     /// <summary>The number of the parameter that it is; 0: it is none.</summary>
@@ -25,11 +28,11 @@ internal sealed record Typed(Expression Value, PgType Type)
 
     public bool IsVolatile => Value.Parts().Any(Formulas.IsVolatile);
 
-    public static Typed Of(int at, object? value, PgType type) => new(new Literal(at, value), type);
+    public static Typed Of(int at, object? value, PgType type) => new(new Literal(at, value) { SqlType = type }, type);
 
     /// <summary>A call that means the same in the engine as in PostgreSQL.</summary>
     public static Typed Native(int at, string name, PgType type, params IEnumerable<Typed> arguments) =>
-        new(new Call(at, name, [.. arguments.Select(argument => argument.Value)]), type);
+        new(new Call(at, name, [.. arguments.Select(argument => argument.Value)]) { SqlType = type }, type);
 
     public static Typed Test(int at, string name, params IEnumerable<Typed> arguments) => Native(at, name, PgType.Bool, arguments);
 

@@ -1,4 +1,5 @@
 using Harper.Core.Permissions;
+using Harper.Core.Sql.Functions;
 using static Harper.Core.Sql.Postgres.PgFunction;
 
 namespace Harper.Core.Sql.Postgres;
@@ -6,7 +7,9 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>The functions that tell of the session and of the catalog.</summary>
 internal static class PgCatalogFunctions
 {
-    public static IEnumerable<PgFunction> All => [.. OfSession, .. OfObjects, .. OfDefinitions, .. Privileges("text"), .. Privileges("oid")];
+    public static IEnumerable<PgFunction> All =>
+        from function in (PgFunction[])[.. OfSession, .. OfObjects, .. OfDefinitions, .. Privileges("text"), .. Privileges("oid")]
+        select function with { Volatility = function.Volatility ?? Volatility.Stable, IsLocal = true };
 
     private static IEnumerable<PgFunction> OfSession =>
     [
@@ -17,7 +20,7 @@ internal static class PgCatalogFunctions
         Strict("current_schemas", "bool > _name", a =>
             a[0] is true ? a.Context.Catalog.NamesOfPath.Prepend(PgCatalog.Own).Distinct() : a.Context.Catalog.NamesOfPath),
         Strict("current_setting", "text bool? > text", a => a[1] is true ? a.Context.Settings.Find(a.Text(0)) : a.Context.Settings[a.Text(0)]),
-        Lax("set_config", "text text bool > text", a => a.Context.Set!(a.Text(0), a[1] as string, a[2] is true)) with { IsVolatile = true },
+        Lax("set_config", "text text bool > text", a => a.Context.Set!(a.Text(0), a[1] as string, a[2] is true)) with { Volatility = Volatility.Volatile },
         Strict("pg_backend_pid", "> int4", a => a.Context.Settings.ProcessId),
         Strict("pg_is_in_recovery pg_is_wal_replay_paused", "> bool", _ => false),
         Strict("pg_my_temp_schema", "> oid", _ => 0),

@@ -115,7 +115,10 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
         _ => (Type == PgType.Text || Values is not null) && HasOnly(Sorts.Text, further),
     };
 
-    public object Read(object stored) => Values is { } declared ? declared.Read(stored) ?? throw Misfit(stored) : (Type.Form, stored) switch
+    public object Read(object stored) => (Values is { } declared ? declared.Read(stored) : ReadUndeclared(stored, Type)) ?? throw Misfit(stored);
+
+    /// <summary>For an attribute without a column type. Returns null if the stored value is not of the type.</summary>
+    public static object? ReadUndeclared(object stored, PgType type) => (type.Form, stored) switch
     {
         (PgForm.Text, _) => PgValue.Text(stored),
         (PgForm.Json, _) => PgJson.Normal(PgJson.Parse(Encoding.UTF8.GetString(SqlCodec.ToJson(stored).Span))),
@@ -127,7 +130,7 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
         (PgForm.Float, double or BigInteger) => PgValue.Float(stored),
         (PgForm.Truth, bool) or (PgForm.Whole, BigInteger) or (PgForm.Time, SqlDate or double) => stored,
         (PgForm.Time, string) when DateFunctions.AsTime(stored) is double time => time,
-        _ => throw Misfit(stored),
+        _ => null,
     };
 
     public object? Stored(object? value, PgType type, PgContext context) => value is null ? null : type.Form switch
@@ -160,7 +163,10 @@ internal sealed class PgColumn(AttributeDefinition attribute, bool isComputed, F
         _ => now,
     };
 
-    public OperationError Misfit(object stored) => PgValue.Misfit(stored, $"of type {Type}, as the column \"{Name}\" is");
+    public OperationError Misfit(object stored) => Misfit(stored, Type, Name);
+
+    public static OperationError Misfit(object stored, PgType type, string column) =>
+        PgValue.Misfit(stored, $"of type {type}, as the column \"{column}\" is");
 
     private bool HasOnly(Sorts sorts, Sorts further) => ((Sorts | further) & ~sorts) == 0;
 }

@@ -41,7 +41,7 @@ internal sealed class SequenceFunctions(PgScope scope)
         if (wanted is null || arguments.Contains(null)) throw PgLowering.Undefined(call.At, call.Name, Array.ConvertAll(given, value => value.Type));
 
         return _statement.Volatile(
-            call.At, call.Name, PgType.Int8, values => PgValue.Whole(Run(call.Name, values), PgType.Int8), [.. arguments.OfType<Typed>()]);
+            call.At, call.Name, PgType.Int8, (values, context) => PgValue.Whole(Run(call.Name, values, context), PgType.Int8), [.. arguments.OfType<Typed>()]);
     }
 
     private static PgTerm WithoutCast(PgTerm name) => name is PgTerm.Cast { Value: PgTerm.Constant { Value: string } text } ? text : name;
@@ -49,9 +49,9 @@ internal sealed class SequenceFunctions(PgScope scope)
     private Typed Named(Typed sequence) => sequence.Type == PgType.Unknown || sequence.Type.Category == 'S' ? sequence
         : _statement.Convert(_statement.Convert(sequence, PgType.Regclass, CastPlace.Explicit), PgType.Text, CastPlace.Explicit);
 
-    private long Run(string function, object?[] values)
+    private static long Run(string function, object?[] values, PgContext context)
     {
-        var (catalog, calls) = (_statement.Context.Catalog, _statement.Context.Sequences ?? throw PgError.NotServed($"{function} in this place"));
+        var (catalog, calls) = (context.Catalog, context.Sequences ?? throw PgError.NotServed($"{function} in this place"));
         if (values is not [string name, ..]) return calls.Current(catalog, null);
         var path = Array.ConvertAll(PgNames.Split(name, '.'), part => new PgName(part));
         return function switch

@@ -21,8 +21,13 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
 
     public bool TakesNull { get; init; }
 
-    /// <summary>It gives another value each time.</summary>
-    public bool IsVolatile { get; init; }
+    /// <summary>By default a call is immutable, unless its types make it stable: see <see cref="VolatilityFor"/>.</summary>
+    public Volatility? Volatility { get; init; }
+
+    /// <inheritdoc cref="SqlFunction.IsLocal"/>
+    public bool IsLocal { get; init; }
+
+    public Intrinsic Intrinsic { get; init; }
 
     /// <summary>It gives a list, each item of which is a row.</summary>
     public bool GivesRows { get; init; }
@@ -59,6 +64,15 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
         var call = new Signature(name, given[0], given.Length == 2 ? given[1] : null);
         if (!Chosen.TryGetValue(call, out var choice) && (choice = Sought(name, given)) is not null && Chosen.Count < MostChosen) Chosen[call] = choice;
         return choice;
+    }
+
+    /// <summary>A timestamptz is interpreted in the session's time zone, and an argument of any type may be printed.</summary>
+    public Volatility VolatilityFor(FunctionSignature call)
+    {
+        if (Volatility is { } declared) return declared;
+        var isPolymorphic = Array.Exists(Parameters, name => name.TrimEnd('?') is "any" or "..." or "T" or "_T");
+        var isStable = call.Types.Any(type => type == PgType.Timestamptz || (isPolymorphic && type.HasStableText));
+        return isStable ? Functions.Volatility.Stable : Functions.Volatility.Immutable;
     }
 
     private static PgChoice? Sought(string name, PgType[] given)
@@ -103,11 +117,11 @@ internal sealed record PgFunction(string Names, string[] Parameters, string Resu
 /// <summary>A function with the types that it takes and gives in one call.</summary>
 internal sealed record PgChoice(PgFunction Function, PgType[] Types, PgType Result, int Cost)
 {
-    public object? Apply(object?[] values, PgContext context, SqlRun run)
+    public object? Apply(object?[] values, SqlRun run)
     {
         try
         {
-            var result = Function.Apply(new PgArguments(values, Types, context, run));
+            var result = Function.Apply(new PgArguments(values, Types, PgContext.Of(run), run));
             return Function.GivesRows && result is not null ? Listed(result, Result, run) : Held(result, Result, run);
         }
         catch (OverflowException)

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Harper.Core.Sql.Functions;
 using static Harper.Core.Sql.Postgres.PgFunction;
 
 namespace Harper.Core.Sql.Postgres;
@@ -15,7 +16,7 @@ internal static class PgNumberFunctions
         Strict("^ power pow", "float8 float8 > float8", a => Power(a.Float(0), a.Float(1))),
         Strict("atan2", "float8 float8 > float8", a => Math.Atan2(a.Float(0), a.Float(1))),
         Strict("pi", "> float8", _ => Math.PI),
-        Strict("random", "> float8", a => a.Run.Host.NextRandom()) with { IsVolatile = true },
+        Strict("random", "> float8", a => a.Run.Host.NextRandom()) with { Volatility = Volatility.Volatile },
         Strict("width_bucket", "float8 float8 float8 int4 > int4", a => a.Whole(3) <= 0 || a.Float(1) == a.Float(2)
             ? throw PgError.Of("2201G", "width_bucket needs two different bounds and a count above zero")
             : (long)Math.Clamp(Math.Floor(a.Whole(3) * (a.Float(0) - a.Float(1)) / (a.Float(2) - a.Float(1))) + 1, 0, a.Whole(3) + 1)),

@@ -14,8 +14,9 @@ internal static partial class PgPatterns
 
     public static IEnumerable<PgFunction> All =>
     [
-        .. Test("~~", a => a.Run.Compiled("like" + a.Text(2, "\\"), a.Text(1), Like).IsMatch(a.Text(0))),
-        .. Test("~~*", a => a.Run.Compiled("like" + a.Text(2, "\\"), a.Text(1).ToLowerInvariant(), Like).IsMatch(a.Text(0).ToLowerInvariant())),
+        .. Test("~~", a => a.Run.Compiled("like" + a.Text(2, "\\"), a.Text(1), Like).IsMatch(a.Text(0)), Intrinsic.Like, Intrinsic.NotLike),
+        .. Test("~~*", a => a.Run.Compiled("like" + a.Text(2, "\\"), a.Text(1).ToLowerInvariant(), Like).IsMatch(a.Text(0).ToLowerInvariant()),
+            Intrinsic.ILike),
         .. Test("~", a => Of(a, "").IsMatch(a.Text(0))),
         .. Test("~*", a => Of(a, "i").IsMatch(a.Text(0))),
         .. Test("similar", a =>
@@ -29,8 +30,11 @@ internal static partial class PgPatterns
         Rows("regexp_split_to_table", "text text text? > text", Split),
     ];
 
-    private static IEnumerable<PgFunction> Test(string sign, Func<PgArguments, bool> holds) =>
-        [Strict(sign, "text text text? > bool", a => SqlValue.Of(holds(a))), Strict("!" + sign, "text text text? > bool", a => SqlValue.Of(!holds(a)))];
+    private static IEnumerable<PgFunction> Test(string sign, Func<PgArguments, bool> holds, Intrinsic plain = default, Intrinsic negated = default) =>
+    [
+        Strict(sign, "text text text? > bool", a => SqlValue.Of(holds(a))) with { Intrinsic = plain },
+        Strict("!" + sign, "text text text? > bool", a => SqlValue.Of(!holds(a))) with { Intrinsic = negated },
+    ];
 
     private static Regex Of(PgArguments a, string flags) => flags.AsSpan().ContainsAnyExcept('g', 'i')
         ? throw PgError.NotServed($"the flag {SqlText.Short(flags)} of a regular expression")

@@ -29,7 +29,7 @@ internal static partial class PgTextFunctions
         Total("ltrim", "text text? > text", a => Trimmed(a, start: true, end: false)),
         Total("rtrim", "text text? > text", a => Trimmed(a, start: false, end: true)),
         Strict("substring substr", "text int4 int4? > text", a => a.Whole(2) < 0 ? throw PgError.Of("22011", "negative substring length not allowed")
-            : Part(a.Text(0), a.Whole(1) - 1, a.Whole(1) - 1 + a.Whole(2, uint.MaxValue))),
+            : Part(a.Text(0), a.Whole(1) - 1, a.Whole(1) - 1 + a.Whole(2, uint.MaxValue))) with { Intrinsic = Intrinsic.Substring },
         Strict("left", "text int4 > text", a => Part(a.Text(0), 0, a.Whole(1) + (a.Whole(1) < 0 ? Length(a.Text(0)) : 0))),
         Strict("right", "text int4 > text", a => Part(a.Text(0), (a.Whole(1) < 0 ? 0 : Length(a.Text(0))) - a.Whole(1), int.MaxValue)),
         Total("strpos position", "text text > int4", a => TextFunctions.IndexOf(a.Text(0), a.Text(1)) is >= 0 and var at ? Length(a.Text(0)[..at]) + 1 : 0),
@@ -52,7 +52,7 @@ internal static partial class PgTextFunctions
         Lax("quote_nullable", "any > text", a => a[0] is null ? "NULL" : AsLiteral(Cast(a, 0))),
         Strict("quote_literal", "any > text", a => AsLiteral(Cast(a, 0))),
         Strict("parse_ident", "text > _text", a => PgNames.Split(a.Text(0), '.')),
-        Strict("gen_random_uuid uuid_generate_v4", "> uuid", a => a.Run.Host.Node.NewId().ToString()) with { IsVolatile = true },
+        Strict("gen_random_uuid uuid_generate_v4", "> uuid", a => a.Run.Host.Node.NewId().ToString()) with { Volatility = Volatility.Volatile },
     ];
 
     /// <summary>The code points from one place up to another, counted from 0.</summary>

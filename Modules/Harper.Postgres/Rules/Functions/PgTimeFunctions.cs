@@ -1,5 +1,6 @@
 using System.Globalization;
 using Harper.Core.Operations;
+using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Syntax;
 using static Harper.Core.Sql.Postgres.PgFunction;
 using static Harper.Core.Sql.Postgres.PgTime;
@@ -14,10 +15,10 @@ internal static class PgTimeFunctions
     [
         .. OfStamps("timestamp"), .. OfStamps("timestamptz"), .. ((string[])["timestamp", "timestamptz", "date", "time", "interval"]).SelectMany(Parts),
         Strict("now current_timestamp transaction_timestamp", "> timestamptz", a => a.Context.Now),
-        Strict("statement_timestamp", "> timestamptz", a => Of(a.Run.Host.Now.UtcDateTime)),
-        Strict("localtimestamp", "> timestamp", a => a.Context.Zone.ToLocal(a.Context.Now)),
-        Strict("localtime", "> time", a => OnClock(a.Context.Zone.ToLocal(a.Context.Now))),
-        Strict("current_date", "> date", a => Today(a)),
+        Strict("statement_timestamp", "> timestamptz", a => Of(a.Run.Host.Now.UtcDateTime)) with { IsLocal = true },
+        Strict("localtimestamp", "> timestamp", a => a.Context.Zone.ToLocal(a.Context.Now)) with { Volatility = Volatility.Stable },
+        Strict("localtime", "> time", a => OnClock(a.Context.Zone.ToLocal(a.Context.Now))) with { Volatility = Volatility.Stable },
+        Strict("current_date", "> date", a => Today(a)) with { Volatility = Volatility.Stable },
         .. Both("+", "date", "int4", "date", (a, day, count) => checked(a.Time(day) + (a.Whole(count) * Day))),
         .. Both("+", "date", "interval", "timestamp", (a, day, span) => Shifted(a.Time(day), a.Span(span), PgZone.Utc)),
         .. Both("+", "date", "time", "timestamp", (a, day, clock) => a.Time(day) + a.Time(clock)),
@@ -31,8 +32,8 @@ internal static class PgTimeFunctions
         Strict("+", "interval interval > interval", a => a.Span(0).Plus(a.Span(1))),
         Strict("-", "interval interval? > interval", a => a.Count == 1 ? a.Span(0).Negated() : a.Span(0).Plus(a.Span(1).Negated())),
         Strict("/", "interval float8 > interval", a => a.Float(1) == 0 ? throw PgError.DivisionByZero() : a.Span(0).Scaled(part => part / a.Float(1))),
-        Strict("timezone", "text timestamptz > timestamp", a => ZoneOf(a, 0).ToLocal(a.Time(1))),
-        Strict("timezone", "text timestamp > timestamptz", a => ZoneOf(a, 0).ToMoment(a.Time(1))),
+        Strict("timezone", "text timestamptz > timestamp", a => ZoneOf(a, 0).ToLocal(a.Time(1))) with { Volatility = Volatility.Immutable },
+        Strict("timezone", "text timestamp > timestamptz", a => ZoneOf(a, 0).ToMoment(a.Time(1))) with { Volatility = Volatility.Immutable },
         Strict("date_trunc", "text timestamptz text > timestamptz", a => Truncated(a.Text(0), a.Time(1), ZoneOf(a, 2))),
         Strict("date_trunc", "text interval > interval", a => Truncated(a.Text(0), a.Span(1))),
         Strict("to_timestamp", "float8 > timestamptz", a => checked(((long)a.Float(0) * Second) + (long)Math.Round(a.Float(0) % 1 * Second))),
@@ -50,7 +51,8 @@ internal static class PgTimeFunctions
         .. Both("+", type, "interval", type, (a, time, span) => Shifted(a.Time(time), a.Span(span), a.Zone(time))),
         Strict("-", $"{type} interval > {type}", a => Shifted(a.Time(0), a.Span(1).Negated(), a.Zone(0))),
         Strict("-", $"{type} {type} > interval", a => PgInterval.Between(a.Time(0), a.Time(1))),
-        Strict("age", $"{type} {type}? > interval", a => a.Count == 1 ? Age(Today(a), a.Local(0)) : Age(a.Local(0), a.Local(1))),
+        Strict("age", $"{type} {type}? > interval", a => a.Count == 1 ? Age(Today(a), a.Local(0)) : Age(a.Local(0), a.Local(1))) with
+        { Volatility = Volatility.Stable },
         Strict("date_trunc", $"text {type} > {type}", a => Truncated(a.Text(0), a.Time(1), a.Zone(1))),
         Strict("date_bin", $"interval {type} {type} > {type}", a => a.Span(0) is { Months: 0 } stride && stride.Length > 0
             ? a.Time(2) + Floor(a.Time(1) - a.Time(2), checked((long)stride.Length)) : throw PgError.NotServed("date_bin by months, or by no length")),

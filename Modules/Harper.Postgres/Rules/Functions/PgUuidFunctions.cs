@@ -1,3 +1,4 @@
+using Harper.Core.Sql.Functions;
 using static Harper.Core.Sql.Postgres.PgFunction;
 
 namespace Harper.Core.Sql.Postgres;
@@ -7,8 +8,8 @@ internal static class PgUuidFunctions
 {
     public static IEnumerable<PgFunction> All =>
     [
-        Strict("uuidv4", "> uuid", a => a.Run.Host.Node.NewId().ToString()) with { IsVolatile = true },
-        Strict("uuidv7", "interval? > uuid", Version7) with { IsVolatile = true },
+        Strict("uuidv4", "> uuid", a => a.Run.Host.Node.NewId().ToString()) with { Volatility = Volatility.Volatile },
+        Strict("uuidv7", "interval? > uuid", Version7) with { Volatility = Volatility.Volatile },
     ];
 
     /// <summary>RFC 9562: 48 bits of milliseconds, the version, 12 bits of the fraction, then the variant and random bits.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using Harper.Core.Schema;
+using Harper.Core.Sql.Functions;
 using Harper.Core.Sql.Syntax;
 using static Harper.Core.Sql.Postgres.PgType;
 
@@ -54,31 +55,43 @@ internal static class PgCasts
         return common == Unknown ? Text : common;
     }
 
+    /// <summary>Whether a cast leaves every value as it is. In UTC that also holds for a cast to timestamptz.</summary>
+    public static bool IsBinaryCoercible(PgType from, PgType to, PgZone zone) =>
+        (to == Timestamptz && (from == Date || from == Timestamp) && zone == PgZone.Utc) || Conversion(from, to) is null;
+
+    public static Volatility VolatilityOf(PgType from, PgType to)
+    {
+        if (from.Element is { } one && to.Element is { } other) return VolatilityOf(one, other);
+        var usesText = from.Category == 'S' || to.Category == 'S';
+        var isStable = usesText ? from.HasStableText || to.HasStableText : from == Timestamptz || to == Timestamptz;
+        return isStable ? Volatility.Stable : Volatility.Immutable;
+    }
+
     /// <summary>Null: the engine holds the values of both types alike, so indexes still serve.</summary>
-    public static Func<object, object?>? Conversion(PgType from, PgType to, PgContext context) => (from.Form, to.Form) switch
+    public static Func<object, PgContext, object?>? Conversion(PgType from, PgType to) => (from.Form, to.Form) switch
     {
         _ when from == to => null,
-        (PgForm.Text, PgForm.Text) when from == Bpchar && to != Letter => value => PgValue.Text(value).TrimEnd(' '),
-        (PgForm.Ranked, PgForm.Text) when from == Inet => value => InetText.Parse(PgValue.Text(value))!.WithPrefix,
+        (PgForm.Text, PgForm.Text) when from == Bpchar && to != Letter => (value, _) => PgValue.Text(value).TrimEnd(' '),
+        (PgForm.Ranked, PgForm.Text) when from == Inet => (value, _) => InetText.Parse(PgValue.Text(value))!.WithPrefix,
         (PgForm.Text or PgForm.Uuid or PgForm.Json, PgForm.Text) when to != Letter => null,
-        (PgForm.Truth, PgForm.Text) => value => value is true ? "true" : "false",
-        (PgForm.List, PgForm.List) => Conversion(from.Element!, to.Element!, context) is not { } each ? null
-            : value => System.Array.ConvertAll((object?[])value, item => item is null ? null : each(item)),
-        (PgForm.Whole, PgForm.Whole) => from.IsInteger && to.Length > from.Length ? null : value => PgValue.Whole(PgValue.Long(value), to),
-        (PgForm.Whole or PgForm.Float, PgForm.Float) => to == Float8 && from != Int8 ? null : value => PgValue.Narrowed(PgValue.Float(value), to),
-        (PgForm.Whole, PgForm.Numeric) => value => PgNumeric.Of(PgValue.Long(value)),
-        (PgForm.Whole, PgForm.Truth) => value => PgValue.Long(value) != 0,
-        (PgForm.Truth, PgForm.Whole) => value => value is true ? 1d : 0d,
-        (PgForm.Float, PgForm.Whole) => value => PgValue.Whole((Int128)Math.Round(PgValue.Float(value)), to),
-        (PgForm.Float, PgForm.Numeric) => value =>
+        (PgForm.Truth, PgForm.Text) => (value, _) => value is true ? "true" : "false",
+        (PgForm.List, PgForm.List) => Conversion(from.Element!, to.Element!) is not { } each ? null
+            : (value, context) => System.Array.ConvertAll((object?[])value, item => item is null ? null : each(item, context)),
+        (PgForm.Whole, PgForm.Whole) => from.IsInteger && to.Length > from.Length ? null : (value, _) => PgValue.Whole(PgValue.Long(value), to),
+        (PgForm.Whole or PgForm.Float, PgForm.Float) => to == Float8 && from != Int8 ? null : (value, _) => PgValue.Narrowed(PgValue.Float(value), to),
+        (PgForm.Whole, PgForm.Numeric) => (value, _) => PgNumeric.Of(PgValue.Long(value)),
+        (PgForm.Whole, PgForm.Truth) => (value, _) => PgValue.Long(value) != 0,
+        (PgForm.Truth, PgForm.Whole) => (value, _) => value is true ? 1d : 0d,
+        (PgForm.Float, PgForm.Whole) => (value, _) => PgValue.Whole((Int128)Math.Round(PgValue.Float(value)), to),
+        (PgForm.Float, PgForm.Numeric) => (value, _) =>
             PgNumeric.Parse(PgValue.Float(value).ToString(from == Float4 ? "E5" : "E14", CultureInfo.InvariantCulture)).Trimmed(),
-        (PgForm.Numeric, PgForm.Whole) => value => PgValue.Whole(Int128.CreateSaturating(((PgNumeric)value).Rounded(0).Digits), to),
-        (PgForm.Time, PgForm.Time) when RankOf(from) < RankOf(to) && (to == Timestamp || context.Zone == PgZone.Utc) => null,
-        (PgForm.Time, PgForm.Time) => value => PgTime.EndlessText(value) is not null ? to == PgType.Time ? null : value
+        (PgForm.Numeric, PgForm.Whole) => (value, _) => PgValue.Whole(Int128.CreateSaturating(((PgNumeric)value).Rounded(0).Digits), to),
+        (PgForm.Time, PgForm.Time) when RankOf(from) < RankOf(to) && to == Timestamp => null,
+        (PgForm.Time, PgForm.Time) => (value, context) => PgTime.EndlessText(value) is not null ? to == PgType.Time ? null : value
             : OfLocal(from == Timestamptz ? context.Zone.ToLocal(PgTime.Of(value)) : PgTime.Of(value), to, context.Zone),
-        (PgForm.Interval, PgForm.Time) => value => OfLocal(((PgInterval)value).Micros, to, context.Zone),
-        (PgForm.Json, _) when to.Category is 'N' or 'B' => value => OfJson((string)value, to, context),
-        _ => value => PgText.Parse(PgText.Of(value, from, context), to, context),
+        (PgForm.Interval, PgForm.Time) => (value, context) => OfLocal(((PgInterval)value).Micros, to, context.Zone),
+        (PgForm.Json, _) when to.Category is 'N' or 'B' => (value, context) => OfJson((string)value, to, context),
+        _ => (value, context) => PgText.Parse(PgText.Of(value, from, context), to, context),
     };
 
     /// <summary>Rounds a value to the sizes that follow the name of its type. A text that is too long is cut by a cast, and refused by a column.</summary>
@@ -113,7 +126,7 @@ internal static class PgCasts
     private static object? OfJson(string text, PgType to, PgContext context) => text[0] switch
     {
         't' or 'f' when to == Bool => text[0] == 't',
-        '-' or (>= '0' and <= '9') when to != Bool && PgNumeric.Parse(text) is var number => Conversion(Numeric, to, context)?.Invoke(number) ?? number,
+        '-' or (>= '0' and <= '9') when to != Bool && PgNumeric.Parse(text) is var number => Conversion(Numeric, to)?.Invoke(number, context) ?? number,
         _ => throw PgError.BadArgument($"cannot cast jsonb {SqlText.Short(text)} to type {to}"),
     };
 }
