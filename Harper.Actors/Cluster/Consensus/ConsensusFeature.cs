@@ -57,6 +57,8 @@ internal sealed class ConsensusFeature : IConsensus
 
     public bool IsCutOff => _started?.IsCutOff() == true;
 
+    public bool IsLeaderDistant => _started?.IsLeaderDistant() == true;
+
     public IEnumerable<NodeName> OlderVoters =>
         _started is { Keeper.IsVoter: true } started ? started.OtherVoters().Where(name => _isOlder.GetValueOrDefault(name, true)) : [];
 
@@ -214,6 +216,11 @@ internal sealed class ConsensusFeature : IConsensus
         [MethodImpl(MethodImplOptions.NoInlining)]
         public bool IsCutOff() =>
             Keeper is { IsVoter: true, Raft.Log.Voters: var voters } ? 2 * voters.Count(Keeper.IsReachable) <= voters.Length : !Keeper.HasLeader;
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        public bool IsLeaderDistant() => Keeper.Raft?.LeaderName is { } leader
+            ? leader != Keeper.Self && Keeper.Fellows.LinkTo(leader).IsDistant
+            : Keeper.Fellows.HasDistantLink;
 
         [MethodImpl(MethodImplOptions.NoInlining)]
         public bool IsSeated() => Keeper.Raft?.Log.Seat.Weight == LogWeight.Firm;

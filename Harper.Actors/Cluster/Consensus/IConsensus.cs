@@ -28,6 +28,9 @@ internal interface IConsensus
     /// <summary>This node reaches no majority of the voters, and no hub that has a leader.</summary>
     bool IsCutOff { get; }
 
+    /// <summary>Whether a request to the leader leaves the local network.</summary>
+    bool IsLeaderDistant { get; }
+
     /// <summary>The voters of a version that cannot ask through a hub, and those whose version is not known yet.</summary>
     IEnumerable<NodeName> OlderVoters { get; }
 
@@ -78,6 +81,13 @@ internal interface ILeadership
     /// </summary>
     /// <exception cref="NotLeadingException">The lead was lost.</exception>
     Task ConfirmAsync();
+
+    /// <summary>Returns when all entries that were committed before the call are applied here. A leader lease saves the round trip.</summary>
+    /// <exception cref="NotLeadingException">The lead was lost.</exception>
+    Task ConfirmReadAsync() => ConfirmAsync();
+
+    /// <summary>Whether a commit has to wait for a follower outside the local network.</summary>
+    bool IsQuorumDistant => false;
 
     /// <summary>Gives up the lead if there are other voters, because this node cannot do the work of a leader now. It may be elected again.</summary>
     void Resign();

@@ -62,7 +62,14 @@ public abstract record CommitRequest
     /// <summary>Judges writes to agreed tables at the leader, and writes nothing. The answer is <see cref="CommitResult.Drafted"/>.</summary>
     /// <param name="Basis">The last change that was decided. The draft is refused unless the database is exactly there.</param>
     /// <param name="Time">The time of the cluster, which stands in for this node's.</param>
-    internal sealed record Draft(ImmutableArray<Local> Requests, Stamp Basis, double Time) : CommitRequest;
+    internal sealed record Draft(ImmutableArray<Local> Requests, Stamp Basis, double Time) : CommitRequest
+    {
+        /// <summary>The transactions up to the basis that the database may not have yet, because they are still being committed.</summary>
+        public ImmutableArray<Transaction> InFlight { get; init; } = [];
+
+        /// <summary>The version before the first of <see cref="InFlight"/>.</summary>
+        public double InFlightAfter { get; init; }
+    }
 
     /// <summary>A transaction that arrived in a peer's stream.</summary>
     /// <param name="Previous">Version of the origin's transaction before this one, as its log states it; null from originals. A gap against

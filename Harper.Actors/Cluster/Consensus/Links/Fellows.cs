@@ -72,6 +72,8 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
         }
     }
 
+    public bool HasDistantLink => _members.Any(member => member.Value.Link.IsDistant);
+
     private IEnumerable<NodeName> Names => Capable.Select(peer => peer.Peer);
 
     private IEnumerable<PeerPlan> Capable => Neighbours.Where(peer => parts.CanVote(peer.Peer) != false);

@@ -14,14 +14,18 @@ internal sealed class VoterLink(Func<Task<IPeerSocket>> dial, Func<VoterLine, Ta
     private static readonly TimeSpan DialPause = TimeSpan.FromMilliseconds(250), LongestSilence = TimeSpan.FromSeconds(4);
 
     private readonly Lock _lock = new();
+    private readonly double[] _greetingMs = new double[5];
     private volatile VoterLine? _line;
     private volatile string _failure = "it has not been dialled yet";
     private Task _dialling = Task.CompletedTask;
-    private long _dialledAt;
+    private long _dialledAt, _greetings;
     private bool _closed;
 
     /// <summary>Why calls fail at once; null: they are sent.</summary>
     public string? Trouble => _line is not { } line ? _failure : line.End ?? (line.Silence is null ? null : "it is silent");
+
+    /// <summary>Whether all recent greetings were slow, so that saving a round trip is worth more CPU time.</summary>
+    public bool IsDistant { get; private set; }
 
     public Task<Unpacker> CallAsync(VoterCall call, int bytes, Func<Packer, Packer> write, TimeSpan patience, CancellationToken cancellation)
     {
@@ -38,7 +42,10 @@ internal sealed class VoterLink(Func<Task<IPeerSocket>> dial, Func<VoterLine, Ta
             // A dial that is under way may have greeted before this call, so its word does not count.
             if (Trouble is not null) await MendAsync(now: true).WaitAsync(patience).ConfigureAwait(false);
             if (_line is not { End: null, Silence: null } line) return Trouble ?? _failure;
+            var began = Stopwatch.GetTimestamp();
             await greet(line).ConfigureAwait(false);
+            _greetingMs[_greetings++ % _greetingMs.Length] = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
+            IsDistant = _greetingMs.Min() > QuickMajority.NearMs;
             return null;
         }
         catch (Exception failure) when (failure is VoterLinkException or TimeoutException or InvalidDataException)

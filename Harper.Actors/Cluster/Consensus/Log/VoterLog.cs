@@ -180,6 +180,15 @@ internal sealed class VoterLog
         }
     }
 
+    /// <summary>Commits the entry of an earlier <see cref="Learn"/>, if it has reached the disk since.</summary>
+    public void CommitLearnt()
+    {
+        lock (_lock)
+        {
+            if (IsHere(_told)) Commit(_told.Index);
+        }
+    }
+
     /// <summary>Lets committed entries gather for a moment, unless a request of this node has lately waited for one or begins to.</summary>
     public Task RestAsync()
     {

@@ -19,7 +19,9 @@ internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, C
 
     public long EarlierTerm => earlierTerm;
 
-    public ShortRounds Short => LazyInitializer.EnsureInitialized(ref field, () => new(group, term, lost));
+    public ShortRounds Short { get; } = new(group, term, lost);
+
+    public bool IsQuorumDistant => Short.IsQuorumDistant;
 
     public CancellationToken Lost => lost;
 
@@ -79,6 +81,14 @@ internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, C
     public void Resign()
     {
         if (!lost.IsCancellationRequested && group.Log.Voters.Length > 1) group.Resign();
+    }
+
+    public async Task ConfirmReadAsync()
+    {
+        // A follower may already show an entry that is committed here, but not applied yet.
+        var applied = group.Machines.WaitAsync(group.Log.Committed, lost);
+        await applied.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!Short.HasLease()) await ConfirmAsync().ConfigureAwait(false);
     }
 
     public async Task ConfirmAsync()

@@ -22,6 +22,7 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     private static readonly ImmutableArray<Voter> Nobody = [new(new NodeName("nobody"), Guid.Empty)];
 
     private readonly NodeName _self;
+    private readonly long _startedAt = Environment.TickCount64;
     private readonly Func<NodeName, VoterLink> _linkTo;
     private readonly SemaphoreSlim _voting = new(1), _changing = new(1);
     private readonly Lock _lock = new();
@@ -152,6 +153,8 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     {
         var sender = from.Id();
         if (from.Id() != Log.Life || from.Id() != Log.Group.Id) throw new VoterLinkException($"{_self} has another log than the one that was asked for");
+        if (call is VoterCall.PreVote or VoterCall.Vote && Environment.TickCount64 - _startedAt < Election.LowerValue)
+            throw new VoterLinkException($"{_self} has just started, and a leader may still rely on its lease");
         var term = from.Long();
         await (call switch
         {
@@ -222,9 +225,10 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
             RaftVoter.IdOf(leader), term, new LogEntryProducer<LogEntry>(entries), before, beforeTerm, committed, 0, CancellationToken.None)
             .ConfigureAwait(false);
         await HeardAsync(peer, term, result.Term).ConfigureAwait(false);
+        Log.CommitLearnt();
         // The leader would go back by one entry a round to find where two logs part.
         var parts = result.Value.Result == HeartbeatResult.Rejected && result.Value.LastIndex >= before;
-        to.Long(result.Term).Byte((byte)result.Value.Result).Long(parts ? Log.Committed : result.Value.LastIndex);
+        to.Long(result.Term).Byte((byte)result.Value.Result).Long(parts ? Log.Committed : result.Value.LastIndex).Int(LeaderLease.DurationMs);
     }
 
     private async Task InstallAsync(NodeName peer, Guid leader, long term, Unpacker from, Packer to)

@@ -15,9 +15,13 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
     /// <summary>An election waits for every voter, so a silent one must be given up before the election times out.</summary>
     private static readonly TimeSpan VotePatience = TimeSpan.FromSeconds(1.2), AppendPatience = TimeSpan.FromSeconds(3);
 
-    private readonly Lock _lock = new();
+    private readonly Lock _lock = new(), _streaming = new();
     private IRaftClusterMember.ReplicationState _state;
     private volatile FollowerProgress _progress = FollowerProgress.Unknown;
+    private volatile LeaderLease _promise = LeaderLease.None;
+
+    /// <summary>The latest message of <see cref="StreamAsync"/>.</summary>
+    private (long Term, long Index, Task<bool>? Stored) _streamed;
 
     event Action<ClusterMemberStatusChangedEventArgs> IClusterMember.MemberStatusChanged
     {
@@ -28,6 +32,11 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
     public Voter Voter => voter;
 
     public FollowerProgress Progress => _progress;
+
+    public LeaderLease Promise => _promise;
+
+    /// <inheritdoc cref="VoterLink.IsDistant"/>
+    public bool IsDistant => link().IsDistant;
 
     public ClusterMemberId Id { get; } = IdOf(voter.Life);
 
@@ -77,13 +86,18 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
             while (count < left.Count && (count == 0 || bytes + left[count].Bytes.Length < MessageBytes)) bytes += left[count++].Bytes.Length + 16;
             var part = left[..count];
             var began = Stopwatch.GetTimestamp();
+            var sentAt = LeaderLease.Now;
             var answer = await CallAsync(
                 VoterCall.Append, bytes,
                 to => to.Long(term).Long(prevLogIndex).Long(prevLogTerm).Long(commitIndex).List(part, (each, entry) => entry.Write(each)),
                 token).ConfigureAwait(false);
             var (theirs, result, last) = (answer.Long(), (HeartbeatResult)answer.Byte(), answer.Long());
             if (theirs <= term && result is HeartbeatResult.Replicated or HeartbeatResult.ReplicatedWithLeaderTerm)
+            {
+                _promise = new LeaderLease(term, sentAt.Plus(answer.IsAtEnd ? LeaderLease.OfEarlierReleaseMs : answer.Int()));
                 lock (_lock) _progress = _progress.After(term, prevLogIndex + count, Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+            }
+
             if (result == HeartbeatResult.Rejected && last < prevLogIndex) group.Hurry();
             if (result == HeartbeatResult.Rejected || count == left.Count) return new() { Term = theirs, Value = new() { Result = result, LastIndex = last } };
             (left, prevLogIndex, prevLogTerm) = (left[count..], prevLogIndex + count, part[^1].Term);
@@ -91,12 +105,27 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
     }
 
     /// <summary>Sends what the voter lacks up to an entry, beside the rounds of the library. Returns whether its disk has that entry now.</summary>
-    public async Task<bool> StoreAsync(long term, long index)
+    public Task<bool> StoreAsync(long term, long index) => StoreAsync(term, index, sent: 0, ShortRoundBytes);
+
+    /// <summary>The same, but it follows the entries that are still on their way instead of repeating them.</summary>
+    public Task<bool> StreamAsync(long term, long index)
+    {
+        lock (_streaming)
+        {
+            var sent = _streamed.Term == term && _streamed.Stored is { IsCompleted: false } ? _streamed.Index : 0;
+            if (sent < index) _streamed = (term, index, StoreAsync(term, index, sent, MessageBytes / 2));
+            return _streamed.Stored!;
+        }
+    }
+
+    private async Task<bool> StoreAsync(long term, long index, long sent, int mostBytes)
     {
         var known = _progress;
-        if (known.Term != term || group.Log.OfTerm(term, known.Stored, index) is not { } entries) return false;
-        if (entries.Sum(static entry => (long)entry.Bytes.Length) > ShortRoundBytes) return false;
-        Task sending = AppendEntriesAsync<LogEntry, LogEntry[]>(term, entries, known.Stored, term, group.Log.Committed, CancellationToken.None);
+        if (known.Term != term || index - known.Stored > QuickMajority.MostEntries) return false;
+        var after = Math.Max(known.Stored, sent);
+        if (group.Log.OfTerm(term, after, index) is not { } entries) return false;
+        if (entries.Sum(static entry => (long)entry.Bytes.Length) > mostBytes) return false;
+        Task sending = AppendEntriesAsync<LogEntry, LogEntry[]>(term, entries, after, term, group.Log.Committed, CancellationToken.None);
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return _progress is var now && now.Term == term && now.Stored >= index;
     }

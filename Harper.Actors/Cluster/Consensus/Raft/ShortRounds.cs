@@ -19,11 +19,32 @@ internal sealed class ShortRounds(RaftGroup group, long term, CancellationToken 
     /// <summary>For so long after a request of another node, all voters get each entry at once, because that node waits for it.</summary>
     private const int AskedMs = 200;
 
+    private const int RenewalPauseMs = 150;
+
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(2 * QuickMajority.NearMs);
 
     private volatile Followers? _followers;
-    private long _askedUntil, _followedAt;
+    private long _askedUntil, _followedAt, _renewedAt;
     private int _isFollowed;
+
+    /// <inheritdoc cref="ILeadership.IsQuorumDistant"/>
+    public bool IsQuorumDistant => Settled() is { } followers && 2 * followers.Count(static voter => voter.IsDistant) > followers.Length;
+
+    /// <summary>Whether no other leader can have been elected by now. It renews a lease that is about to end.</summary>
+    public bool HasLease()
+    {
+        if (Settled() is not { } followers || group.Log.Term != term || lost.IsCancellationRequested) return false;
+        if (followers is []) return true;
+        var now = LeaderLease.Now;
+        if (LeaderLease.IsHeld(followers, term, now.Plus(LeaderLease.RenewalMs))) return true;
+        if (now.MonotonicMs - Volatile.Read(ref _renewedAt) > RenewalPauseMs)
+        {
+            Volatile.Write(ref _renewedAt, now.MonotonicMs);
+            foreach (var voter in followers) _ = voter.StoreAsync(term, voter.Progress.Stored);
+        }
+
+        return LeaderLease.IsHeld(followers, term, now);
+    }
 
     public void OnAskedByOther() => Volatile.Write(ref _askedUntil, Environment.TickCount64 + AskedMs);
 
@@ -32,7 +53,7 @@ internal sealed class ShortRounds(RaftGroup group, long term, CancellationToken 
     {
         if (entry.Bytes.Length > MostBytes || Environment.TickCount64 < Volatile.Read(ref _askedUntil) || Choose(index) is not { } chosen)
         {
-            group.Hurry();
+            Stream(entry, index);
             return;
         }
 
@@ -86,19 +107,54 @@ internal sealed class ShortRounds(RaftGroup group, long term, CancellationToken 
         if (!lost.IsCancellationRequested) group.Hurry();
     }
 
-    /// <summary>Null: the library must ask all. So it does while the voters change, since it alone counts the majority then.</summary>
-    private RaftVoter[]? Choose(long index)
+    /// <summary>Sends an entry to all followers at once. The library would first finish its running round.</summary>
+    private void Stream(LogEntry entry, long index)
     {
-        var voters = group.Log.SettledVoters;
-        if (_followers is not { } known || known.Of != voters)
+        if (Settled() is not [_, ..] followers)
         {
-            known = new Followers(voters, [.. group.Members.Where(member => member.IsRemote && voters.Contains(member.Voter))]);
-            if (known.All.Length != voters.Length - 1 || !voters.Any(voter => voter.Life == group.Log.Life)) return null;
-            _followers = known;
+            group.Hurry();
+            return;
         }
 
-        var places = QuickMajority.Choose(Array.ConvertAll(known.All, static voter => voter.Progress), term, index);
-        return places is null ? null : Array.ConvertAll(places, place => known.All[place]);
+        var needed = (followers.Length + 1) / 2;
+        var spare = followers.Length - needed;
+        foreach (var voter in followers) _ = CountAsync(voter.StreamAsync(term, index));
+
+        async Task CountAsync(Task<bool> stored)
+        {
+            if (!await stored.ConfigureAwait(false))
+            {
+                if (Interlocked.Decrement(ref spare) == -1) group.Hurry();
+                return;
+            }
+
+            if (Interlocked.Decrement(ref needed) != 0) return;
+            await entry.Written.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (entry.Written.IsCompletedSuccessfully) group.Log.Learn(index, term);
+        }
+    }
+
+    /// <summary>Null: too few followers are near and up to date.</summary>
+    private RaftVoter[]? Choose(long index)
+    {
+        if (Settled() is not { } followers) return null;
+        var places = QuickMajority.Choose(Array.ConvertAll(followers, static voter => voter.Progress), term, index);
+        return places is null ? null : Array.ConvertAll(places, place => followers[place]);
+    }
+
+    /// <summary>The followers. Null while the voters change, since only the library counts the majority then.</summary>
+    private RaftVoter[]? Settled()
+    {
+        var voters = group.Log.SettledVoters;
+        return _followers is { } known && known.Of == voters ? known.All : FollowersAmong(voters);
+    }
+
+    private RaftVoter[]? FollowersAmong(ImmutableArray<Voter> voters)
+    {
+        RaftVoter[] all = [.. group.Members.Where(member => member.IsRemote && voters.Contains(member.Voter))];
+        if (all.Length != voters.Length - 1 || !voters.Any(voter => voter.Life == group.Log.Life)) return null;
+        _followers = new Followers(voters, all);
+        return all;
     }
 
     private sealed record Followers(ImmutableArray<Voter> Of, RaftVoter[] All);

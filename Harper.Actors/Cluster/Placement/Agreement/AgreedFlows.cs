@@ -50,6 +50,10 @@ internal static class AgreedFlows
         && Allows(proposal, link.SessionReceives, link.SessionSends)
         && (database is null || proposal is not { Tables.IsEmpty: true, Purpose: ProposalPurpose.Judge } || Filled(database).All(link.SessionReceives.Allows));
 
+    /// <summary>Whether a hub may forward this node's reads and lock requests for a database.</summary>
+    public static bool MayForwardReads(MembershipView view, IDatabaseDirectory databases, DatabaseName database, NodeName hub) =>
+        HubsFor(view, databases.Find(database), Proposal.WithoutWrites(database, ProposalPurpose.Judge, []))(hub);
+
     /// <summary>A filtered agreed table that only some hubs send. The others raise the vector without its rows, so that proves nothing. Null: none.</summary>
     public static TableDefinition? SentUnevenly(MembershipSnapshot known, IDatabaseHandle database)
     {

@@ -27,6 +27,8 @@ internal sealed class AttachedProposals(MembershipView view, IDatabaseDirectory 
             throw OperationError.Bad($"{Exclusions.WordsOf(TableFeature.OneWayWrite, self.Value, asker.Value)}. {LeaderRequests.OpenDirections}");
         if (proposal.Request.Locks?.Claimed.Any(wanted => !MayLock(known, known.Plan.Find(asker)!, wanted)) == true)
             throw OperationError.Bad($"Nothing was locked, because {asker} may not write that table. {LeaderRequests.OpenDirections}");
+        if (proposal.Request.Locks?.Draw is { } draw && !(link.SessionReceives.Allows(draw.Table) && link.SessionReceives.Allows(HiddenTables.Sequences)))
+            throw OperationError.Bad($"Nothing was written, because {asker} may not write that table. {LeaderRequests.OpenDirections}");
         if (proposal.IsDrop && !proposal.Ending(database?.Engine.Catalog).All(table => link.Receives.Allows(table.Name)))
             throw OperationError.Bad($"Nothing was dropped, because {asker} may not write all records that would end: send the drop to a voter");
 

@@ -28,6 +28,9 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
     private Decision? _last;
     private (DatabaseCatalog? In, ImmutableArray<TableDrop> Of, ImmutableArray<TableDrop> Drops) _due;
     private long _waitingBytes;
+
+    /// <summary>The database whose writer was last given all waiting decisions. Null if one of them did not fit it.</summary>
+    private IDatabaseHandle? _fed;
     private volatile Task _applying = Task.CompletedTask;
 
     public DatabaseName Name => name;
@@ -52,6 +55,19 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
             if (decision.Basis != (_last?.Last ?? default)) return;
             Note(decision);
             Add(decision);
+        }
+    }
+
+    /// <summary>Null unless the last decision is of this group, and the database has it or can get it from the waiting ones.</summary>
+    public ReadIndex? ReadIndexIn(Guid group)
+    {
+        if (databases.Find(name) is not { Engine.Positions.IsFirstCopyRunning: false } database) return null;
+        lock (_gate)
+        {
+            if (_last is null || !Guid.TryParseExact(_last.Group, "N", out var own) || own != group) return null;
+            var version = database.VersionOf(_last.Last.Origin);
+            var needed = _waiting.TryPeek(out var first) && database == _fed && database.RefusesWrites is null ? first.Previous : _last.Last.Version;
+            return version >= needed && version <= _last.Last.Version ? new ReadIndex(_last.Last, LatestDrops) : null;
         }
     }
 
@@ -141,6 +157,7 @@ internal sealed class DecidedChanges(DatabaseName name, IDatabaseDirectory datab
                 through = decision.Last.Version;
             }
 
+            _fed = through == _last?.Last.Version ? database : null;
             return true;
         }
     }

@@ -1,3 +1,4 @@
+using Harper.Actors.Consensus;
 using Harper.Actors.Databases;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
@@ -13,10 +14,13 @@ namespace Harper.Actors.Agreement;
 /// The <see cref="SequenceReserve"/>s of one database while this node leads. Draws and all that sets a counter reach the rounds in turns here, so a
 /// reserve ends at the stored counter. Any thread may use it.
 /// </summary>
-internal sealed class LeaderSequences(DatabaseName database, IDatabaseDirectory databases, LeaderLocks locks, Rounds rounds)
+internal sealed class LeaderSequences(ILeadership lead, DatabaseName database, IDatabaseDirectory databases, LeaderLocks locks, Rounds rounds)
 {
     private readonly SemaphoreSlim _turn = new(1);
     private readonly Dictionary<string, SequenceReserve> _reserves = [];
+
+    /// <summary>The background draws whose values are not part of their reserves yet.</summary>
+    private readonly Dictionary<string, (Task<Verdict> Drawing, int Count)> _refills = [];
 
     /// <summary>That of the latest round here, which names no later decision than an asker needs.</summary>
     private Stamp _last;
@@ -35,17 +39,22 @@ internal sealed class LeaderSequences(DatabaseName database, IDatabaseDirectory 
     public async Task<Verdict> DrawAsync(SequenceDeclaration sequence, int count, CancellationToken cancellation)
     {
         Task<Verdict> drawing;
+        await lead.ConfirmReadAsync().ConfigureAwait(false);
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
             // Whatever fails from here on leaves a gap.
             _reserves.Remove(sequence.Id, out var reserve);
+            if (reserve is not null && _refills.TryGetValue(sequence.Id, out var refill)
+                && (refill.Drawing.IsCompleted || reserve.Left < count || reserve.Sequence != sequence))
+                reserve = await RefilledAsync(reserve).ConfigureAwait(false);
             if (reserve is not null && reserve.Sequence != sequence) await GiveBackAsync(reserve, cancellation).ConfigureAwait(false);
             if (reserve?.Sequence != sequence || (reserve is { Left: 0, IsBusy: true } && !MayReserve(sequence)))
                 reserve = SequenceReserve.None(sequence, NowMs);
             if (reserve is { Left: > 0 } or { IsBusy: true }) return await GiveAsync(reserve, count, cancellation).ConfigureAwait(false);
             _reserves[sequence.Id] = reserve.Passed(NowMs);
             drawing = StoreAsync(SequenceCounter.Drawing(sequence, count), cancellation);
+            StartRefill(_reserves[sequence.Id]);
         }
         finally
         {
@@ -78,7 +87,7 @@ internal sealed class LeaderSequences(DatabaseName database, IDatabaseDirectory 
     /// <summary>Makes the counters of resting sequences exact, so that a later stop of this node leaves no gap.</summary>
     public async Task TendAsync()
     {
-        if (!await _turn.WaitAsync(0).ConfigureAwait(false)) return;
+        if (lead.IsQuorumDistant || !await _turn.WaitAsync(0).ConfigureAwait(false)) return;
         await GiveBackAsync(static reserve => reserve.HasRested(NowMs), default).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _turn.Release();
     }
@@ -88,7 +97,7 @@ internal sealed class LeaderSequences(DatabaseName database, IDatabaseDirectory 
 
     private async Task<Verdict> GiveAsync(SequenceReserve reserve, int count, CancellationToken cancellation)
     {
-        for (var isConfirmed = locks.IsConfirmed(database); reserve.Left < count || !isConfirmed; isConfirmed = true)
+        while (reserve.Left < count)
         {
             var drawn = Math.Max(0, count + reserve.Ahead(count) - reserve.Left);
             var verdict = await StoreAsync(SequenceCounter.Drawing(reserve.Sequence, drawn), cancellation).ConfigureAwait(false);
@@ -97,7 +106,29 @@ internal sealed class LeaderSequences(DatabaseName database, IDatabaseDirectory 
         }
 
         _reserves[reserve.Sequence.Id] = reserve.Without(count, NowMs);
+        StartRefill(_reserves[reserve.Sequence.Id]);
         return new Verdict(_last, new CommitResult.Written(_last, [true], []) { Drawn = reserve.Given });
+    }
+
+    private void StartRefill(SequenceReserve reserve)
+    {
+        var sequence = reserve.Sequence;
+        if (!lead.IsQuorumDistant || _refills.ContainsKey(sequence.Id) || !MayReserve(sequence)) return;
+        using var view = reserve.Given.IsGiven ? null : databases.Find(database)?.OpenView();
+        var count = reserve.Refill(view is null ? reserve.Given : SequenceCounter.In(view, sequence));
+        if (count > 0) _refills[sequence.Id] = (StoreAsync(SequenceCounter.Drawing(sequence, count), default), count);
+    }
+
+    /// <summary>Waits for the background draw of a reserve, if it has one. A draw that has failed leaves at most a gap.</summary>
+    private async ValueTask<SequenceReserve> RefilledAsync(SequenceReserve reserve)
+    {
+        if (!_refills.Remove(reserve.Sequence.Id, out var refill)) return reserve;
+        await ((Task)refill.Drawing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!refill.Drawing.IsCompletedSuccessfully) return reserve;
+        var verdict = await refill.Drawing.ConfigureAwait(false);
+        if (verdict.Result is not CommitResult.Written { Drawn: { } stored }) return reserve;
+        _last = verdict.Last;
+        return reserve.Filled(stored, refill.Count);
     }
 
     private async Task<Verdict> DecideInTurnAsync(Proposal proposal, CancellationToken cancellation)
@@ -116,11 +147,14 @@ internal sealed class LeaderSequences(DatabaseName database, IDatabaseDirectory 
 
     private async Task GiveBackAsync(Func<SequenceReserve, bool> isMeant, CancellationToken cancellation)
     {
+        List<Task> storing = [];
         foreach (var reserve in _reserves.Values.Where(isMeant).ToList())
         {
             _reserves.Remove(reserve.Sequence.Id);
-            await GiveBackAsync(reserve, cancellation).ConfigureAwait(false);
+            storing.Add(GiveBackAsync(await RefilledAsync(reserve).ConfigureAwait(false), cancellation));
         }
+
+        await Task.WhenAll(storing).ConfigureAwait(false);
     }
 
     private Task GiveBackAsync(SequenceReserve reserve, CancellationToken cancellation) =>
@@ -129,6 +163,6 @@ internal sealed class LeaderSequences(DatabaseName database, IDatabaseDirectory 
     private Task<Verdict> StoreAsync(LocalWrite write, CancellationToken cancellation)
     {
         var request = new CommitRequest.Local([write], null) { Bytes = write.Key.Length + write.Value.Values.Length };
-        return locks.ConfirmAsync(database, () => rounds.DecideAsync(new Proposal(database, [(write.Table, [])], request), cancellation));
+        return rounds.DecideAsync(new Proposal(database, [(write.Table, [])], request), cancellation);
     }
 }

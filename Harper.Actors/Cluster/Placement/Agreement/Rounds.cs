@@ -13,7 +13,8 @@ namespace Harper.Actors.Agreement;
 
 /// <summary>
 /// Decides the writes to the agreed tables of one database while this node leads. All that wait are judged together and become one entry of the log. One round
-/// runs at a time, against a database that has all earlier ones. A write that finds none running runs its own, and the actor of the database the rest.
+/// runs at a time, on top of all earlier ones. A write that finds none running runs its own, and the actor of the database the rest.
+/// With a distant quorum, a round leaves its entry to the <see cref="EntryPipeline"/> instead of waiting for the commit.
 /// </summary>
 internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, ClusterTime time, AgreementParts parts)
 {
@@ -26,6 +27,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
 
     private readonly Lock _gate = new();
     private readonly LinkedList<Waiting> _waiting = [];
+    private readonly EntryPipeline _pipeline = new();
     private readonly string _group = lead.Group.ToString("N");
 
     /// <summary>The tables of which this node has made sure that it has all records.</summary>
@@ -94,12 +96,13 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         List<Waiting>? round = null;
         try
         {
-            var database = await ReadyDatabaseAsync().ConfigureAwait(false);
+            var database = await _pipeline.WaitForRoomAsync().ConfigureAwait(false) ?? await ReadyDatabaseAsync().ConfigureAwait(false);
             if (await database.EndTablesAsync(decided.DueIn(database.Engine.Catalog)).ConfigureAwait(false) is { } refusal)
                 throw Resign(lead, parts, $"cannot drop a table: {refusal}");
             var now = await time.NowAsync().ConfigureAwait(false);
             (round, Count) = (Take(), Count + 1);
-            await (round is [{ IsDrop: true } drop] ? DropAsync(database, drop, now) : DecideAsync(database, round, now)).ConfigureAwait(false);
+            if (!_pipeline.IsEmpty && !MayOverlap(round)) await RetryAfterDrainAsync(round).ConfigureAwait(false);
+            else await (round is [{ IsDrop: true } drop] ? DropAsync(database, drop, now) : DecideAsync(database, round, now)).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -108,6 +111,14 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         }
 
         lock (_gate) return _isRunning = _waiting.Count > 0;
+    }
+
+    private bool MayOverlap(List<Waiting> round) => lead.IsQuorumDistant && round.TrueForAll(waiting => _pipeline.Admits(waiting.Proposal));
+
+    private ValueTask RetryAfterDrainAsync(List<Waiting> round)
+    {
+        PutBack(round, from: 0);
+        return _pipeline.DrainAsync();
     }
 
     private async Task DropAsync(IDatabaseHandle database, Waiting drop, double now)
@@ -146,16 +157,24 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
 
     private async Task DecideAsync(IDatabaseHandle database, List<Waiting> round, double now)
     {
-        var basis = decided.Last!.Last;
-        if (!LeavesSomeAfterRepeats(round, basis)) return;
-        await RefusePartialTablesAsync(database, round, basis).ConfigureAwait(false);
+        var committed = decided.Last!.Last;
+        if (!LeavesSomeAfterRepeats(round, committed)) return;
+        await RefusePartialTablesAsync(database, round, committed).ConfigureAwait(false);
+        var basis = _pipeline.Last ?? committed;
+        var overlaps = !_pipeline.IsEmpty || MayOverlap(round);
         var draft = new CommitRequest.Draft([.. round.Select(waiting => waiting.Request)], basis, Math.Max(now, basis.Version))
         {
             Bytes = round.Sum(waiting => waiting.Request.Bytes),
         };
         var result = round.TrueForAll(waiting => waiting.Request.Writes.IsEmpty)
             ? new CommitResult.Drafted([.. round.Select(_ => new CommitResult.Written(default, [], []))], [], 0)
-            : await database.CommitAsync(draft).ConfigureAwait(false);
+            : await database.CommitAsync(_pipeline.Precede(draft)).ConfigureAwait(false);
+        if (result is CommitResult.Rejected && !_pipeline.IsEmpty)
+        {
+            await RetryAfterDrainAsync(round).ConfigureAwait(false);
+            return;
+        }
+
         if (result is CommitResult.Rejected { Reason: CommitRejection.TooLarge } large)
             throw new OperationError(round.Count == 1 ? 413 : 503, large.Message).Unwritten();
 
@@ -173,29 +192,46 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         var last = drafted.Transactions.IsEmpty ? basis : drafted.Transactions[^1].Stamp;
         var decision = new Decision(decided.Name, basis, last, _group, drafted.Since) { Names = NamesOf(round, drafted, last) };
         if (decision.Names.Any(named => named.Name.IsInDoubt)) decision = decision with { Time = (long)now };
+        var hasEntry = !drafted.Transactions.IsEmpty || !decision.Names.IsEmpty;
+        if (hasEntry) decision = decision.With(drafted.Transactions);
+        var answering = AnswerAsync(round, drafted, last, hasEntry ? AppendAsync(decision) : ConfirmAsync(last));
+        if (overlaps) _pipeline.Add(database, decision, drafted.Transactions, answering);
+        else await answering.ConfigureAwait(false);
+    }
+
+    /// <returns>False if the commit has failed.</returns>
+    private async Task<bool> AnswerAsync(List<Waiting> round, CommitResult.Drafted drafted, Stamp last, Task committing)
+    {
         try
         {
-            if (drafted.Transactions.IsEmpty && decision.Names.IsEmpty) await ConfirmAsync(last).ConfigureAwait(false);
-            else await AppendAsync(decision.With(drafted.Transactions)).ConfigureAwait(false);
+            await committing.ConfigureAwait(false);
         }
-        catch (UndecidedException)
+        catch (Exception failure)
         {
-            // A request that has no change in the entry can be judged again by the next leader.
             for (var i = 0; i < round.Count; i++)
-                if (drafted.Results[i] is not CommitResult.Written { Stamp.Version: > 0 }) round[i].TrySetException(new NotLeadingException());
-            throw;
+            {
+                // A request that has no change in the entry can be judged again by the next leader.
+                var mayRetry = failure is UndecidedException && drafted.Results[i] is not CommitResult.Written { Stamp.Version: > 0 };
+                round[i].TrySetException(mayRetry ? new NotLeadingException() : failure);
+            }
+
+            return false;
         }
 
         // An appended entry counts whatever has come after it, and the next leader would carry out its writes a second time.
         for (var i = 0; i < round.Count; i++)
             round[i].TrySetResult(round[i].Request.Writes.IsEmpty ? Verdict.Current(last, decided.LatestDrops) : new Verdict(last, drafted.Results[i]));
+        return true;
     }
 
     private async Task ConfirmAsync(Stamp last)
     {
-        await lead.ConfirmAsync().ConfigureAwait(false);
-        if (decided.Last?.Last != last) throw new NotLeadingException();
+        // An answer that has seen uncommitted entries must wait for them.
+        await (IsDecided(last) && lead.IsQuorumDistant ? lead.ConfirmReadAsync() : lead.ConfirmAsync()).ConfigureAwait(false);
+        if (!IsDecided(last) || !IsLeading) throw new NotLeadingException();
     }
+
+    private bool IsDecided(Stamp stamp) => decided.Last?.Last is { } last && last.Origin == stamp.Origin && last.Version >= stamp.Version;
 
     /// <summary>Answers the named writes that were decided before. The second of two attempts waits for the next round.</summary>
     private bool LeavesSomeAfterRepeats(List<Waiting> round, Stamp basis)
@@ -286,7 +322,7 @@ internal sealed partial class Rounds(ILeadership lead, DecidedChanges decided, C
         await lead.AppendAsync(AgreedTopic.Tables, decision.Bytes).ConfigureAwait(false);
 
         // After a change of the lead, decisions of the next leader may have been applied along with this one.
-        if (decided.Last?.Last != decision.Last && IsLeading) throw new UndecidedException("another decision came in between");
+        if (!IsDecided(decision.Last) && IsLeading) throw new UndecidedException("another decision came in between");
     }
 
     private List<Waiting> Take()

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Harper.Actors.Cluster;
 using Harper.Actors.Consensus;
@@ -54,11 +55,16 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
 
     public async Task<ReadOnlyMemory<byte>> AnswerAsync(ILeadership lead, NodeName asker, ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
+        if (LockCall.Read(request.Span) is { } call) return (await LockAsync(lead, call, cancellation).ConfigureAwait(false)).Write();
         var proposal = Proposal.Read(request.Span, _shapes);
         if (proposal.Purpose == ProposalPurpose.ListDrops) return Verdict.Current(default, Find(proposal.Database)?.Drops ?? []).Write();
-        var answering = proposal.Request.Locks is { HasWrites: false } asked ? LockAsync(lead, proposal, asked, cancellation)
-            : JudgeAsync(lead, proposal, cancellation);
-        return (await answering.ConfigureAwait(false)).Write();
+        if (proposal is not { Purpose: ProposalPurpose.Judge, Tables.IsEmpty: true, Request.Locks: null })
+            return (await JudgeAsync(lead, proposal, cancellation).ConfigureAwait(false)).Write();
+
+        // A nearby quorum is cheap to ask, and then the read does not depend on clocks.
+        if (!lead.IsQuorumDistant) await lead.ConfirmAsync().ConfigureAwait(false);
+        var index = await ReadIndexAsync(lead, proposal.Database, cancellation).ConfigureAwait(false);
+        return Verdict.Current(index.Last, index.Drops).Write();
     }
 
     public Task TendAsync(ILeadership lead)
@@ -68,18 +74,48 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     }
 
     /// <summary>The grant names the last decision, so that its holder reads what the one before has written.</summary>
-    private async Task<Verdict> LockAsync(ILeadership lead, Proposal proposal, LockRequest request, CancellationToken cancellation)
+    private async ValueTask<LockGrant> LockAsync(ILeadership lead, LockCall call, CancellationToken cancellation)
     {
+        var (database, request) = call;
         var locks = LocksOf(lead);
         if (request is { Step: LockStep.Read, Wanted.IsEmpty: false } && !locks.AreFree(request.Wanted)) throw LockRefusal.Busy.ToError();
         var granted = request.Step == LockStep.Read ? null : await locks.AskAsync(request).ConfigureAwait(false);
-        if (request.Step is LockStep.Keep or LockStep.Reclaim) return new Verdict(default, granted!);
-        if (request.WantsCounters && _sequences.GetOrCreateValue(lead).GetValueOrDefault(proposal.Database) is { } sequences)
+        if (request.Step is LockStep.Keep or LockStep.Reclaim) return granted!;
+        if (request.WantsCounters && _sequences.GetOrCreateValue(lead).GetValueOrDefault(database) is { } sequences)
             await sequences.GiveBackAsync(cancellation).ConfigureAwait(false);
-        var current = locks.IsConfirmed(proposal.Database) && Find(proposal.Database) is var decided
-            ? Verdict.Current(decided?.Last?.Last ?? default, decided?.LatestDrops ?? [])
-            : await locks.ConfirmAsync(proposal.Database, () => JudgeAsync(lead, proposal, cancellation)).ConfigureAwait(false);
-        return granted is null ? current : new Verdict(current.Last, granted);
+        if (request is { Step: LockStep.Take, Draw: { } draw })
+        {
+            var values = await DrawAsync(lead, database, draw, cancellation).ConfigureAwait(false);
+            var keys = draw.KeyLocks(database, values);
+            granted = granted! with { Values = values, HasKeyLocks = !keys.IsEmpty && locks.TryAdd(request, keys) };
+        }
+
+        var index = await ReadIndexAsync(lead, database, cancellation).ConfigureAwait(false);
+        return granted is null ? new LockGrant(index) : granted with { Index = index };
+    }
+
+    private async ValueTask<ReadIndex> ReadIndexAsync(ILeadership lead, DatabaseName database, CancellationToken cancellation)
+    {
+        await lead.ConfirmReadAsync().ConfigureAwait(false);
+        if (Find(database) is not { Last: not null } decided) return ReadIndex.None;
+        if (decided.ReadIndexIn(lead.Group) is { } index) return index;
+
+        // The database was dropped or restored, or is behind. A round finds out what the members have.
+        var verdict = await JudgeAsync(lead, Proposal.WithoutWrites(database, ProposalPurpose.Judge, []), cancellation).ConfigureAwait(false);
+        return new ReadIndex(verdict.Last, verdict.Drops);
+    }
+
+    /// <summary>Returns no values if the session has to draw them with a request of its own.</summary>
+    private async ValueTask<ImmutableArray<long>> DrawAsync(ILeadership lead, DatabaseName name, SequenceDraw draw, CancellationToken cancellation)
+    {
+        // The session has not caught up yet, so the latest declaration counts, and not the one that it knows.
+        var index = await ReadIndexAsync(lead, name, cancellation).ConfigureAwait(false);
+        if (parts.Databases.Find(name) is not { } database) return [];
+        if (!await database.WaitForVersionAsync(index.Last, SchemaDeadline, cancellation).ConfigureAwait(false)) return [];
+        if (database.Engine.Catalog.Schema.Sequence(draw.Name) is not { Cache: 1 } sequence || sequence.Id != draw.Id) return [];
+        var verdict = await SequencesOf(lead, name).DrawAsync(sequence, draw.Count, cancellation).ConfigureAwait(false);
+        if (verdict.Result is not CommitResult.Written { Drawn: { } before }) return [];
+        return [.. before.Following(sequence).Take(draw.Count).Select(step => step.Last)];
     }
 
     private async Task<Verdict> JudgeAsync(ILeadership lead, Proposal proposal, CancellationToken cancellation)
@@ -103,8 +139,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
                 : Rounds.Resign(lead, parts, $"does not know {lack}: declare the table alike on every node");
         }
 
-        var rounds = _rounds.GetOrCreateValue(lead)
-            .GetOrAdd(proposal.Database, static (name, with) => with.Machine.RoundsOf(name, with.Lead), (Machine: this, Lead: lead));
+        var rounds = RoundsOf(lead, proposal.Database);
         if (proposal.Request is { Writes.IsEmpty: true, Locks: not { HasWrites: true } })
             return await rounds.DecideAsync(proposal, cancellation).ConfigureAwait(false);
 
@@ -115,16 +150,15 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
             return earlier;
         }
 
-        var deciding = LeaderSequences.Concerns(proposal) ? CountAsync(lead, proposal, rounds, cancellation)
+        var deciding = LeaderSequences.Concerns(proposal) ? CountAsync(lead, proposal, cancellation)
             : LocksOf(lead).DecideAsync(proposal, admitted => rounds.DecideAsync(admitted, cancellation));
         return await deciding.ConfigureAwait(false);
     }
 
     /// <summary>Decides what may move or end the counter of a sequence.</summary>
-    private Task<Verdict> CountAsync(ILeadership lead, Proposal proposal, Rounds rounds, CancellationToken cancellation)
+    private Task<Verdict> CountAsync(ILeadership lead, Proposal proposal, CancellationToken cancellation)
     {
-        var (locks, name) = (LocksOf(lead), proposal.Database);
-        var sequences = _sequences.GetOrCreateValue(lead).GetOrAdd(name, _ => new LeaderSequences(name, parts.Databases, locks, rounds));
+        var sequences = SequencesOf(lead, proposal.Database);
         return LeaderSequences.DrawnBy(proposal) is var (sequence, count) ? sequences.DrawAsync(sequence, count, cancellation)
             : sequences.DecideAsync(proposal, cancellation);
     }
@@ -178,7 +212,18 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     private LeaderLocks LocksOf(ILeadership lead) =>
         _locks.GetOrAdd(lead, static (lead, others) => new LeaderLocks(lead, mayHaveHolders: lead.EarlierTerm > 0 && others.All.Count > 0), parts.Others);
 
-    private Rounds RoundsOf(DatabaseName database, ILeadership lead) => new(lead, Of(database), _time, parts);
+    private Rounds RoundsOf(ILeadership lead, DatabaseName database)
+    {
+        var all = _rounds.GetOrCreateValue(lead);
+        return all.GetValueOrDefault(database) ?? all.GetOrAdd(database, new Rounds(lead, Of(database), _time, parts));
+    }
+
+    private LeaderSequences SequencesOf(ILeadership lead, DatabaseName database)
+    {
+        var all = _sequences.GetOrCreateValue(lead);
+        return all.GetValueOrDefault(database)
+            ?? all.GetOrAdd(database, new LeaderSequences(lead, database, parts.Databases, LocksOf(lead), RoundsOf(lead, database)));
+    }
 
     private DecidedChanges Of(DatabaseName database) => _decided.GetOrAdd(database, static (name, machine) => machine.Make(name), this);
 

@@ -39,12 +39,14 @@ internal sealed class DraftResolution
     public static CommitResult Resolve(CommitGroup group, CommitRequest.Draft draft)
     {
         var positions = group.Positions;
-        if (positions.Through.GetValueOrDefault(draft.Basis.Origin) != draft.Basis.Version || positions.IsFirstCopyRunning)
+        var through = positions.Through.GetValueOrDefault(draft.Basis.Origin);
+        if (!InFlightChanges.Continue(draft, through) || positions.IsFirstCopyRunning)
             return new CommitResult.Rejected(CommitRejection.Gap, "its database is not where the last decision left it");
         var (savepoint, now) = (group.Save(), group.Now);
         (group.Now, group.Constraints) = (draft.Time, null);
         try
         {
+            InFlightChanges.Apply(group, draft, through);
             return new DraftResolution(group, draft.Basis).Judge(draft.Requests);
         }
         finally

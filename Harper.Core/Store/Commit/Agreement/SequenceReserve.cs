@@ -47,6 +47,15 @@ internal sealed record SequenceReserve(SequenceDeclaration Sequence, SequenceCou
         return !IsBusy || !Given.IsGiven || count > MostAhead || room < 4 * MostAhead ? 0 : Streak;
     }
 
+    /// <summary>How many values to draw in the background, so that no client waits for a distant quorum. 0 if enough are left.</summary>
+    /// <param name="counter">About where the sequence stands.</param>
+    public int Refill(SequenceCounter counter)
+    {
+        var room = ((Int128)(Sequence.Increment > 0 ? Sequence.Most : Sequence.Least) - counter.Last) / Sequence.Increment;
+        var wanted = Math.Max(Streak, FewestAhead);
+        return Left > wanted / 2 || room < 4 * MostAhead ? 0 : wanted;
+    }
+
     /// <summary>After a round has drawn so many values. The earlier ones become a gap if anything else has moved the counter.</summary>
     /// <param name="stored">The counter as it stood before them.</param>
     public SequenceReserve Filled(SequenceCounter stored, int drawn) =>

@@ -101,7 +101,7 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
         if (_holder.CountOfTransaction > PgLimits.Locks) throw PgError.Of("54000", $"a transaction locks at most {PgLimits.Locks} rows with SKIP LOCKED");
         var request = new LockRequest(LockStep.Take) { Wanted = wanted, Wait = LockWait.Skip, Groups = (size, most) };
         var grant = await AskAsync(database, request, cancellation).ConfigureAwait(false);
-        return IsGranted(grant) ? grant!.Value.Groups : [];
+        return IsGranted(grant) ? grant!.Groups : [];
     }
 
     public async Task<bool> CallAsync(AdvisoryFunction function, long[] numbers, CancellationToken cancellation)
@@ -127,7 +127,7 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
 
     private async Task CatchUpAsync(DatabaseName database, LockRequest question, CancellationToken cancellation)
     {
-        Verdict answer;
+        LockGrant answer;
         try
         {
             answer = await _cluster.AskAsync(database, question, cancellation).ConfigureAwait(false);
@@ -138,7 +138,7 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
             answer = await _cluster.AskAsync(database, question, cancellation).ConfigureAwait(false);
         }
 
-        await _cluster.AwaitDecisionsAsync(database, answer, cancellation).ConfigureAwait(false);
+        await _cluster.AwaitDecisionsAsync(database, answer.Index, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>The same for a statement that must also work while this node is cut off.</summary>

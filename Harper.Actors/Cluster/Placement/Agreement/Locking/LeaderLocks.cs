@@ -1,9 +1,7 @@
-using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Harper.Actors.Consensus;
 using Harper.Core.Agreement;
 using Harper.Core.Commit;
-using Harper.Core.Identity;
-using Harper.Core.Records;
 
 namespace Harper.Actors.Agreement;
 
@@ -20,16 +18,12 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     /// <summary>The waiters of a long queue ask less often. They only do so to renew their leases, since a grant is sent at once.</summary>
     private const int PollMsPerWaiter = 20, LongestPollMs = 2000;
 
-    /// <summary>A third of the shortest election timeout. For so long after a majority has confirmed a lead, no other can have begun.</summary>
-    private const int ConfirmedMs = 500;
-
     /// <summary>How long a write of another road than SQL waits. Its node gives the leader twice as long to answer.</summary>
     private const int WritePatienceMs = 4000;
 
     private readonly Lock _gate = new();
     private readonly LockSessions _sessions = new(lead.Term, lead.EarlierTerm, mayHaveHolders ? NowMs + ReclaimMs : 0);
     private readonly LinkedList<Admitted> _admitted = [];
-    private readonly ConcurrentDictionary<DatabaseName, long> _confirmedUntil = new();
     private long _sweptAt = NowMs;
 
     public int Waiters
@@ -41,18 +35,6 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     }
 
     private static long NowMs => Environment.TickCount64;
-
-    /// <summary>Whether the last decision here is surely the last of the cluster.</summary>
-    public bool IsConfirmed(DatabaseName database) => NowMs < _confirmedUntil.GetValueOrDefault(database) && !lead.Lost.IsCancellationRequested;
-
-    /// <param name="read">Has a majority confirm the lead.</param>
-    public async Task<Verdict> ConfirmAsync(DatabaseName database, Func<Task<Verdict>> read)
-    {
-        var until = NowMs + ConfirmedMs;
-        var verdict = await read().ConfigureAwait(false);
-        _confirmedUntil[database] = until;
-        return verdict;
-    }
 
     public List<LockStatus> List()
     {
@@ -76,11 +58,7 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     }
 
     /// <summary>Answers a request without writes, once the writes are decided that had passed the granted locks before.</summary>
-    /// <returns>
-    /// This term as its version. It has one write, which is done unless the session has credit, and then for each group of a request that skips whether that
-    /// was taken.
-    /// </returns>
-    public async Task<CommitResult.Written> AskAsync(LockRequest request)
+    public async Task<LockGrant> AskAsync(LockRequest request)
     {
         var (refusal, session, served) = Ask(request, mayWait: true);
         if (served is not null)
@@ -99,7 +77,13 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
         }
 
         await Task.WhenAll(earlier).ConfigureAwait(false);
-        return new CommitResult.Written(new Stamp(lead.Term, default), [!hasCredit, .. session.TakenGroups], []);
+        return new LockGrant(ReadIndex.None) { IsServed = true, Term = lead.Term, HasCredit = hasCredit, Groups = session.TakenGroups };
+    }
+
+    /// <inheritdoc cref="LockSessions.TryAdd"/>
+    public bool TryAdd(LockRequest granted, ImmutableArray<WantedLock> batch)
+    {
+        lock (_gate) return !_admitted.Any(writes => batch.Any(writes.Excludes)) && _sessions.TryAdd(granted, batch, NowMs);
     }
 
     /// <summary>A new leader cannot tell until the sessions have reclaimed their locks.</summary>

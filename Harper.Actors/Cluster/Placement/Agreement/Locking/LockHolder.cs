@@ -1,15 +1,9 @@
 using System.Collections.Immutable;
 using Harper.Core.Agreement;
-using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Operations;
 
 namespace Harper.Actors.Agreement;
-
-/// <summary>The leader's answer to a request for locks.</summary>
-/// <param name="IsServed">False: the leader is of a version that knows no locks.</param>
-/// <param name="Groups">For a request that skips: which of its groups were taken.</param>
-internal readonly record struct LockGrant(bool IsServed, ImmutableArray<bool> Groups);
 
 /// <summary>
 /// The locks that one session of SQL holds in the cluster (ADR 36). It renews them, and claims them from a new leader. The session calls it from one thread
@@ -41,6 +35,9 @@ internal sealed class LockHolder(ClusterLocks cluster)
     private DatabaseName _database;
     private long _number, _term, _heardAt, _releases, _toldReleases;
     private bool _isRenewing, _wantsCredit;
+
+    /// <summary>Is cancelled to abandon the renewal in flight, which then counts as a lost message.</summary>
+    private volatile TaskCompletionSource<LockGrant>? _overtaken;
 
     /// <summary>The database in which the session has <see cref="LockKind.Credit"/>; null: none.</summary>
     private DatabaseName? _credit;
@@ -84,17 +81,18 @@ internal sealed class LockHolder(ClusterLocks cluster)
     /// <summary>Waits for locks as the request says, and then for all that was decided in a database before they were granted.</summary>
     public async Task<LockGrant> TakeAsync(DatabaseName database, LockRequest request, CancellationToken cancellation)
     {
-        if (request.Step == LockStep.TakeForSession && TryTakeAgain(request.Wanted[0])) return new LockGrant(IsServed: true, []);
-        Verdict answer;
+        if (request.Step == LockStep.TakeForSession && TryTakeAgain(request.Wanted[0])) return new LockGrant(ReadIndex.None) { IsServed = true };
+        LockGrant answer;
         long number;
-        await _asking.WaitAsync(cancellation).ConfigureAwait(false);
+        await TakeTurnAsync(cancellation).ConfigureAwait(false);
         try
         {
             RefuseLost();
             _database = database;
             answer = await AskAsync(request with { WantsCredit = _wantsCredit }, cancellation).ConfigureAwait(false);
             number = _number;
-            if (GrantOf(answer) is { IsServed: true } grant) Add(request, grant);
+            if (answer.IsServed) Add(request, answer);
+            if (answer.HasKeyLocks) Add(new LockRequest(LockStep.Take) { Wanted = request.Draw!.KeyLocks(database, answer.Values) }, answer);
         }
         catch
         {
@@ -108,13 +106,13 @@ internal sealed class LockHolder(ClusterLocks cluster)
             StartRenewing();
         }
 
-        await cluster.AwaitDecisionsAsync(database, answer, cancellation).ConfigureAwait(false);
+        await cluster.AwaitDecisionsAsync(database, answer.Index, cancellation).ConfigureAwait(false);
         lock (_gate)
         {
-            if (answer.Result is CommitResult.Written { Done: [false, ..] } && _number == number) _credit = database;
+            if (answer.HasCredit && _number == number) _credit = database;
         }
 
-        return GrantOf(answer);
+        return answer;
     }
 
     /// <summary>Takes the locks of a writer on its tables without a question. False: the leader must be asked for them.</summary>
@@ -137,7 +135,7 @@ internal sealed class LockHolder(ClusterLocks cluster)
     /// <param name="asked">Its step is <see cref="LockStep.Write"/> or <see cref="LockStep.Commit"/>.</param>
     public async Task<T> WriteAsync<T>(LockRequest asked, Func<LockRequest, Task<T>> write)
     {
-        await _asking.WaitAsync().ConfigureAwait(false);
+        await TakeTurnAsync(default).ConfigureAwait(false);
         try
         {
             RefuseLost();
@@ -212,8 +210,13 @@ internal sealed class LockHolder(ClusterLocks cluster)
         if (OwesRelease) await RenewAsync().WaitAsync(ReleasePatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private static LockGrant GrantOf(Verdict answer) =>
-        answer.Result is CommitResult.Written { Done: [_, .. var groups] } ? new LockGrant(IsServed: true, groups) : new LockGrant(IsServed: false, []);
+    /// <summary>A request renews the locks too, so it need not wait for the answer to a renewal.</summary>
+    private Task TakeTurnAsync(CancellationToken cancellation)
+    {
+        var turn = _asking.WaitAsync(cancellation);
+        if (!turn.IsCompleted) _overtaken?.TrySetCanceled(CancellationToken.None);
+        return turn;
+    }
 
     /// <summary>The renewal may have learnt of a loss while a request waited for its turn. That request would then name no locks, and pass.</summary>
     private void RefuseLost()
@@ -292,7 +295,7 @@ internal sealed class LockHolder(ClusterLocks cluster)
         }
     }
 
-    private async Task<Verdict> AskAsync(LockRequest asked, CancellationToken cancellation)
+    private async Task<LockGrant> AskAsync(LockRequest asked, CancellationToken cancellation)
     {
         var (releases, request, repeats) = (Volatile.Read(ref _releases), Next(asked), 0);
         while (true)
@@ -300,12 +303,19 @@ internal sealed class LockHolder(ClusterLocks cluster)
             var sentAt = NowMs;
             try
             {
-                var answer = await cluster.AskAsync(_database, request, cancellation).ConfigureAwait(false);
-                if (request.HoldsAny && !GrantOf(answer).IsServed) throw LockRefusal.Lost.ToError();
+                var asking = cluster.AskAsync(_database, request, cancellation);
+                if (asked.Step == LockStep.Keep && request.HoldsAny && cluster.IsLeaderDistant)
+                {
+                    _overtaken = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                    asking = await Task.WhenAny(asking, _overtaken.Task).ConfigureAwait(false);
+                }
+
+                var answer = await asking.ConfigureAwait(false);
+                if (request.HoldsAny && !answer.IsServed) throw LockRefusal.Lost.ToError();
 
                 // After its lease the leader before may have given the locks to others.
                 if (asked.Step == LockStep.Reclaim && NowMs - _heardAt > LockSessions.LeaseMs) throw LockRefusal.Lost.ToError();
-                (_term, _heardAt, _toldReleases) = ((long)((CommitResult.Written)answer.Result).Stamp.Version, sentAt, releases);
+                (_term, _heardAt, _toldReleases) = (answer.Term, sentAt, releases);
                 lock (_gate) _untold = 0;
                 return answer;
             }
@@ -331,7 +341,7 @@ internal sealed class LockHolder(ClusterLocks cluster)
         }
     }
 
-    private Task<Verdict> ReclaimAsync(CancellationToken cancellation) => AskAsync(new LockRequest(LockStep.Reclaim), cancellation);
+    private Task<LockGrant> ReclaimAsync(CancellationToken cancellation) => AskAsync(new LockRequest(LockStep.Reclaim), cancellation);
 
     private void StartRenewing()
     {

@@ -42,7 +42,7 @@ internal enum LockWait : byte
 /// </summary>
 internal sealed record LockRequest(LockStep Step)
 {
-    private const byte CreditFlag = 1, CountersFlag = 2, OptimisticFlag = 4, UncheckedFlag = 8;
+    private const byte CreditFlag = 1, CountersFlag = 2, OptimisticFlag = 4, UncheckedFlag = 8, DrawFlag = 16;
 
     public Guid Session { get; init; }
 
@@ -79,6 +79,9 @@ internal sealed record LockRequest(LockStep Step)
     /// <summary>The tables written under <c>session_replication_role = replica</c>, whose foreign keys the leader must not check.</summary>
     public ImmutableArray<string> UncheckedTables { get; init; } = [];
 
+    /// <summary>For <see cref="LockStep.Take"/>: values to draw once the locks are granted. An older leader ignores it.</summary>
+    public SequenceDraw? Draw { get; init; }
+
     public bool HoldsAny => Depth > 0 || !OfSession.IsEmpty;
 
     public bool HasWrites => Step is LockStep.Write or LockStep.Commit;
@@ -94,10 +97,11 @@ internal sealed record LockRequest(LockStep Step)
         to.Number(Batches.Length);
         foreach (var batch in Batches) Write(to, batch);
         var flags = (WantsCredit ? CreditFlag : 0) | (WantsCounters ? CountersFlag : 0) | (IsOptimistic ? OptimisticFlag : 0)
-            | (UncheckedTables.IsEmpty ? 0 : UncheckedFlag);
+            | (UncheckedTables.IsEmpty ? 0 : UncheckedFlag) | (Draw is null ? 0 : DrawFlag);
         if (flags != 0) to.Byte((byte)flags);
         if (!UncheckedTables.IsEmpty) to.Number(UncheckedTables.Length);
         foreach (var table in UncheckedTables) to.Text(table);
+        Draw?.WriteTo(to);
     }
 
     public static LockRequest Read(ref ByteParser parser)
@@ -125,6 +129,7 @@ internal sealed record LockRequest(LockStep Step)
             WantsCounters = (flags & CountersFlag) != 0,
             IsOptimistic = (flags & OptimisticFlag) != 0,
             UncheckedTables = tables,
+            Draw = (flags & DrawFlag) == 0 ? null : SequenceDraw.Read(ref parser),
         };
     }
 

@@ -86,6 +86,15 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
         return true;
     }
 
+    /// <summary>Adds a batch to a request that was just granted, if all of its locks are free.</summary>
+    public bool TryAdd(LockRequest granted, ImmutableArray<WantedLock> batch, long nowMs)
+    {
+        if (nowMs < opensAtMs || !_sessions.TryGetValue(granted.Session, out var session)) return false;
+        if (session.Number != granted.Number || Queues.Count + batch.Length > MostLocks || !Admits(session, batch)) return false;
+        Grant(session, [batch]);
+        return true;
+    }
+
     /// <summary>Whether writes may go on that need these locks. They hold none: who is granted one later waits for their decision.</summary>
     /// <param name="session">Null: their caller holds no locks.</param>
     public bool Admits(LockOwner? session, IEnumerable<WantedLock> needed) => Queues.Count == 0 || needed.All(wanted => Queues.IsFree(session, wanted));

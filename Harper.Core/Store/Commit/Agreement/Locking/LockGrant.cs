@@ -1,0 +1,61 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using Harper.Core.Commit;
+using Harper.Core.Records;
+
+namespace Harper.Core.Agreement;
+
+/// <summary>What a node must have applied before a read is linearizable.</summary>
+internal readonly record struct ReadIndex(Stamp Last, ImmutableArray<TableDrop> Drops)
+{
+    public static readonly ReadIndex None = new(default, []);
+}
+
+/// <summary>The leader's answer to a <see cref="LockCall"/>.</summary>
+/// <remarks>It has the bytes of a <see cref="Verdict"/>, because the hubs of every release decode and forward those.</remarks>
+internal sealed record LockGrant(ReadIndex Index)
+{
+    private const string KeysLocked = "locked";
+
+    /// <summary>False for a plain read, and from a leader whose release knows no locks.</summary>
+    public bool IsServed { get; init; }
+
+    public long Term { get; init; }
+
+    /// <inheritdoc cref="LockKind.Credit"/>
+    public bool HasCredit { get; init; }
+
+    /// <summary>For a request that skips: which of its groups were taken.</summary>
+    public ImmutableArray<bool> Groups { get; init; } = [];
+
+    /// <summary>The values of the request's <see cref="SequenceDraw"/>. Empty if the leader has not drawn any.</summary>
+    public ImmutableArray<long> Values { get; init; } = [];
+
+    /// <summary>The rows that have these values as their keys were locked too, as one more batch.</summary>
+    public bool HasKeyLocks { get; init; }
+
+    public ReadOnlyMemory<byte> Write()
+    {
+        if (!IsServed) return Verdict.Current(Index.Last, Index.Drops).Write();
+        var texts = ImmutableArray.CreateRange(Values, static value => value.ToString(CultureInfo.InvariantCulture));
+        if (HasKeyLocks) texts = texts.Add(KeysLocked);
+        return new Verdict(Index.Last, new CommitResult.Written(new Stamp(Term, default), [!HasCredit, .. Groups], texts)).Write();
+    }
+
+    public static LockGrant Read(ReadOnlySpan<byte> bytes)
+    {
+        var verdict = Verdict.Read(bytes);
+        var index = new ReadIndex(verdict.Last, verdict.Drops);
+        if (verdict.Result is not CommitResult.Written { Done: [var lacksCredit, .. var groups] } fields) return new LockGrant(index);
+        var numbers = fields.NewAttributes.Remove(KeysLocked);
+        return new LockGrant(index)
+        {
+            IsServed = true,
+            Term = (long)fields.Stamp.Version,
+            HasCredit = !lacksCredit,
+            Groups = groups,
+            Values = ImmutableArray.CreateRange(numbers, static text => long.Parse(text, CultureInfo.InvariantCulture)),
+            HasKeyLocks = numbers.Length < fields.NewAttributes.Length,
+        };
+    }
+}
