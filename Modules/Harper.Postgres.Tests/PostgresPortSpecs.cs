@@ -569,7 +569,7 @@ public sealed class PostgresPortSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("SELECT to_tsvector(name) FROM dog", "to_tsvector")]
     [InlineData("SELECT '::1'::cidr", "cidr")]
     [InlineData("SELECT 'NaN'::float8", "NaN")]
-    [InlineData("SELECT substring('ab' FROM 'a|ab')", "longer choice")]
+    [InlineData("SELECT regexp_match('ab', '(a*){1,1}?(.*)')", "greediness")]
     [InlineData("UPDATE dog SET id = id + 100", "primary key")]
     [InlineData("SET standard_conforming_strings = off", "standard_conforming_strings")]
     [InlineData("SELECT to_char(5, 'RN')", "RN")]

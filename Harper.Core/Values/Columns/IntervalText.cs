@@ -19,7 +19,7 @@ internal readonly partial record struct IntervalText(int Months, int Days, long 
         if (Iso().Match(text) is not { Success: true, Groups: var parts }) return null;
         var (months, days) = ((12 * Count("y")) + Count("m"), (7 * Count("w")) + Count("d"));
         var micros = Math.Round((Count("h") * Hour) + (Count("n") * Minute) + (Count("s") * Second));
-        return Math.Abs(months) <= int.MaxValue && Math.Abs(days) <= int.MaxValue && Math.Abs(micros) <= long.MaxValue
+        return months is >= int.MinValue and <= int.MaxValue && days is >= int.MinValue and <= int.MaxValue && Math.Abs(micros) <= long.MaxValue
             ? new IntervalText((int)months, (int)days, (long)micros) : null;
 
         decimal Count(string unit) => parts[unit].Success ? decimal.Parse(parts[unit].ValueSpan, CultureInfo.InvariantCulture) : 0;

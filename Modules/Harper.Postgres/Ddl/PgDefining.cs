@@ -63,6 +63,8 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             edit(draft);
             if (_statement is Drop { IsForced: true }) await session.Control.TerminateAllAsync(database.Name.Value).ConfigureAwait(false);
             var rows = new RowConsequences(draft, _transaction.Pending, table => AvoidsRewrite(database, table));
+            if (rows.AddsCollatedExpression && !session.Parts.Data.AllKnowOnlineSchemas)
+                throw PgError.NotServed("a stored expression with a collation while a member may run a release before 0.4.0", "upgrade and connect all nodes");
             if (rows.Names.Any()) _transaction.Pending.AdmitDefinition(database.Name);
             if (await LockAsync(database.Name, rows, cancellation).ConfigureAwait(false)) continue;
             if (rows.Names.Any()) await new PgRewrite(session, _statement, draft, cancellation).ApplyAsync(rows).ConfigureAwait(false);

@@ -157,7 +157,7 @@ internal sealed record PgSettings(string User, string Database)
         return this with
         {
             Changed = Changed.SetItem(name, value),
-            Zone = name == "TimeZone" ? PgZone.OfSetting(value, this) : Zone,
+            Zone = name == "TimeZone" ? PgZone.Of(value, this, isSetting: true) : Zone,
             Path = name == "search_path" ? PgNames.Split(value, ',') : Path,
         };
     }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Postgres;
@@ -12,6 +13,8 @@ internal static class SettingValues
     {
         "datestyle" => DateStyle(value, current[name]),
         "client_min_messages" => MessageLevel(value),
+        "timezone" when double.TryParse(value, CultureInfo.InvariantCulture, out var hours) && Math.Abs(hours) < 16 =>
+            PgZone.NameOf(new PgInterval(0, 0, (long)(hours * 3600) * TimeUnits.Second)),
         "harper.read" => value.ToLowerInvariant(),
         "harper.consistency" or "harper.residency" when value is not "" =>
             throw PgError.NotServed($"SET {name}", "use ALTER DATABASE SET, or CREATE TABLE WITH"),

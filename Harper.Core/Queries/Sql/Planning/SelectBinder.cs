@@ -145,6 +145,7 @@ internal sealed class SelectBinder
         if (keys.Exists(value.IsSameAs)) return;
         foreach (var argument in value is Call call && !Aggregates.Is(call) ? call.Arguments : [])
         {
+            if (value is Call { Detail: SubSelect } && _select.GroupInputs.Exists(input => _binder.Bind(input).IsSameAs(argument))) continue;
             CheckGrouped(argument, keys);
             // COALESCE never gives what follows a constant.
             if (value is Call { Name: "COALESCE" } && Formulas.IsConstant(argument) && new Formulas(_run).Of(argument)([]) is not null) break;

@@ -14,12 +14,13 @@ internal sealed partial class IntervalParser(string text)
 
     private static readonly string[] DateUnits = ["year", "month", "day"], ClockUnits = ["hour", "minute", "second"];
 
+    private readonly HashSet<string> _units = [];
     private PgInterval _sum = new(0, 0, 0);
 
     public PgInterval Parse()
     {
         if (text.Length > MaxLength) throw Invalid();
-        var input = text.Trim().TrimStart('@').ToLowerInvariant();
+        var input = text.Replace('@', ' ').Trim().ToLowerInvariant();
         try
         {
             if (input is ['p', _, ..])
@@ -32,7 +33,7 @@ internal sealed partial class IntervalParser(string text)
             {
                 AddFields(input);
             }
-            return _sum;
+            return _sum.Micros != long.MinValue ? _sum : throw PgError.NotServed("an interval of -2^63 microseconds");
         }
         catch (OverflowException)
         {
@@ -41,6 +42,13 @@ internal sealed partial class IntervalParser(string text)
     }
 
     private static decimal Quantity(string digits) => decimal.Parse(digits, NumberStyles.Float, CultureInfo.InvariantCulture);
+
+    /// <summary>PostgreSQL reads the numbers of ISO 8601 with double precision.</summary>
+    private static decimal IsoQuantity(string digits)
+    {
+        var number = double.Parse(digits, CultureInfo.InvariantCulture);
+        return checked((long)number) + (decimal)(number % 1);
+    }
 
     private static string[] Captures(Match match, string group) => [.. match.Groups[group].Captures.Select(capture => capture.Value)];
 
@@ -57,13 +65,22 @@ internal sealed partial class IntervalParser(string text)
             if (parts["clock"].Success)
             {
                 AddClock(parts["clock"].Value, sign);
+                Claim([.. ClockUnits, "millisecond", "microsecond"]);
                 hasClock = true;
                 continue;
             }
             var unit = parts["unit"].Success ? parts["unit"].Value : ImpliedUnit(fields.ElementAtOrDefault(index + 1), hasClock);
-            Add(sign * Quantity(parts["count"].Value), unit);
+            var count = Quantity(parts["count"].Value);
+            Claim(UnitOf(unit) == "second" && count % 1 != 0 ? ["second", "millisecond", "microsecond"] : [UnitOf(unit)]);
+            Add(sign * count, unit);
         }
         if (rest == "ago") _sum = _sum.Negated();
+    }
+
+    /// <summary>Each unit may be given once.</summary>
+    private void Claim(string[] units)
+    {
+        if (!Array.TrueForAll(units, _units.Add)) throw Invalid();
     }
 
     /// <summary>A bare number counts days before hours, and seconds at the end.</summary>
@@ -91,7 +108,7 @@ internal sealed partial class IntervalParser(string text)
         if (!match.Success) throw Invalid();
         var units = match.Groups["unit"].Success ? Captures(match, "unit") : isDate ? DateUnits : ClockUnits;
         foreach (var (count, unit) in Captures(match, "count").Zip(units))
-            Add(Quantity(count), isDate && unit == "m" ? "month" : unit);
+            Add(IsoQuantity(count), isDate && unit == "m" ? "month" : unit);
     }
 
     /// <summary>A fraction of a year is rounded to months. That of a shorter unit carries over into days and microseconds.</summary>

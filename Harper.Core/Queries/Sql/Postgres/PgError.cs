@@ -70,7 +70,7 @@ internal static class PgError
 
     public static void RefuseEndless(string text)
     {
-        if (text.Length < 12 && text.Trim().TrimStart('+', '-').ToLowerInvariant() is "nan" or "inf" or "infinity") throw Endless();
+        if (text.AsSpan().Trim().Length < 12 && text.Trim().TrimStart('+', '-').ToLowerInvariant() is "nan" or "inf" or "infinity") throw Endless();
     }
 
     public static OperationError Endless() => PgError.NotServed("NaN or Infinity", "use NULL");

@@ -25,6 +25,9 @@ internal sealed record SelectStatement(List<SelectItem> Items, List<TableSource>
     /// <summary>In a typed statement, the types of the first expressions of <see cref="GroupBy"/>.</summary>
     public Postgres.PgType?[] GroupTypes { get; init; } = [];
 
+    /// <summary>The stored columns from which grouped columns are computed. A subquery takes these as its arguments, from any row of the group.</summary>
+    public List<Expression> GroupInputs { get; init; } = [];
+
     public Expression? Having { get; init; }
 
     public List<(string Name, Window Window)> Windows { get; init; } = [];

@@ -39,7 +39,15 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     internal bool HasGenerated => Columns.Any(column => column.Generated is not null);
 
     /// <summary>Release 0.3.0 would misread the declaration.</summary>
-    internal bool HasOnlineChanges => HasMissingValues || Indexes.Any(index => !index.IsValid);
+    internal bool HasOnlineChanges => HasMissingValues || HasCollatedExpressions || Indexes.Any(index => !index.IsValid);
+
+    /// <summary>The expressions of its checks, indexes and generated columns.</summary>
+    internal IEnumerable<DeclaredExpression> Expressions => Indexes.SelectMany(index => index.Parts.Select(part => part.Expression).Append(index.Where))
+        .Concat(Checks.Select(check => check.Condition)).Concat(Columns.Select(column => column.Generated)).OfType<DeclaredExpression>();
+
+    /// <summary>Releases before 0.4.0 ignore collations, so they could compute other index entries and generated values.</summary>
+    internal bool HasCollatedExpressions => Expressions.Any(expression => expression.Columns.Any(name => Find(name)?.Collation is not null)
+        || expression.Text.Contains(DeclaredExpression.CollationSchema, StringComparison.Ordinal));
 
     internal bool HasMissingValues => Columns.Any(column => column.MissingValue is not null);
 

@@ -3,7 +3,14 @@ using System.Collections.Immutable;
 namespace Harper.Core.Schema;
 
 /// <summary>An expression in PostgreSQL's dialect, with the columns that it reads.</summary>
-internal sealed record DeclaredExpression(string Text, ImmutableArray<string> Columns);
+internal sealed record DeclaredExpression(string Text, ImmutableArray<string> Columns)
+{
+    /// <summary>
+    /// Qualifies the collations in a stored expression. Release 0.3.0 ignored COLLATE, and an expression that it stored must keep its meaning, because index
+    /// entries were computed from it.
+    /// </summary>
+    internal const string CollationSchema = "pg_collations";
+}
 
 internal enum IdentityKind : byte { None, ByDefault, Always }
 
@@ -42,6 +49,9 @@ internal sealed record ColumnDeclaration(string Name, ColumnType Type)
     public string? Sequence { get; init; }
 
     public IdentityKind Identity { get; init; }
+
+    /// <summary>Null: the default collation.</summary>
+    public string? Collation { get; init; }
 
     /// <summary>What GENERATED ALWAYS AS … STORED computes.</summary>
     public DeclaredExpression? Generated { get; init; }

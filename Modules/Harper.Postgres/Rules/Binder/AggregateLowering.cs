@@ -58,7 +58,8 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
         var order = name is not ("ARRAY" or "GROUP_CONCAT") ? [] : _order.Count == 0 && call.IsDistinct ? [new(values[0].Value, new Direction(false, true))]
             : _order;
         var clauses = order.Count == 0 && _filter is null && _over is null ? null : new CallClauses(order, IsWithinGroup: false, _filter, _over);
-        return new Typed(new Call(_at, name, [.. values.Select(value => _statement.Again(value).Value)], call.IsDistinct) { Detail = clauses }, type);
+        return new Typed(new Call(_at, name, [.. values.Select(value => _statement.Again(value).Value)], call.IsDistinct) { Detail = clauses }, type)
+            .CollatedAs(values);
     }
 
     private Typed? Aggregate(Typed[] values) => (call.Name, values) switch
@@ -100,7 +101,7 @@ internal sealed class AggregateLowering(PgScope scope, PgTerm.Function call)
 
     private Typed Collected(Typed value, PgType type, Func<object?[], PgContext, object?> end) =>
         _statement.Map(call.Name, Engine("ARRAY", Record, value), type,
-            (items, context) => items is object?[] { Length: > 0 } all ? end(Distinct(all, value.Type), context) : null);
+            (items, context) => items is object?[] { Length: > 0 } all ? end(Distinct(all, value.Type), context) : null).CollatedAs(value);
 
     private object?[] Distinct(object?[] items, PgType type) =>
         call.IsDistinct && type.HasEqualityKey ? [.. items.DistinctBy(type.EqualityKey, SqlOrder.Equality)] : items;

@@ -101,6 +101,7 @@ internal sealed class Comparisons(PgScope scope)
         var (queries, values) = (new QueryLowering(scope), (value.Fields ?? [value]).ToArray());
         if (!Has(sign) || (sign != "=" && values.Length > 1)) throw PgError.NotServed($"this {sign} with the rows of a SELECT", at: at);
         var rows = queries.Lower(query);
+        if (value.Fields is not null && rows.Columns is [{ Type.Form: PgForm.Record }]) throw PgError.NotServed("this comparison of rows", at: at);
         if (rows.Columns.Count != values.Length) throw PgError.Syntax($"subquery has too {(rows.Columns.Count > values.Length ? "many" : "few")} columns", at);
         rows = queries.Changed(rows, (column, place) =>
         {
@@ -115,7 +116,7 @@ internal sealed class Comparisons(PgScope scope)
     {
         if (list.Type == PgType.Unknown) list = _statement.Convert(list, PgCasts.Common([value.Type])!.Array);
         var element = list.Type.Element ?? throw PgError.Of("42809", "op ANY/ALL (array) requires array on right side", at);
-        if (list.Value is Literal { Value: object?[] { Length: > 0 } known } && Array.ConvertAll(known, item => Of(at, item, element)) is var items)
+        if (list.Value is Literal { Value: object?[] { Length: > 0 } known } && Array.ConvertAll(known, item => Of(at, item, element).CollatedAs(list)) is var items)
         {
             if (sign == "=") return In(at, value, items);
             if (!Has(sign)) return All(at, "OR", items.Select(item => _statement.Truth(_statement.Apply(at, sign, _statement.Again(value), item), "ANY")));

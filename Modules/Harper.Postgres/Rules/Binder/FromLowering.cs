@@ -58,12 +58,14 @@ internal sealed class FromLowering(PgScope outer)
         }
 
         var rows = new QueryLowering(scope).Lower(((PgFrom.Nested)join.Right).Query);
+        if (!isLateral) rows = DeferredColumns.Apply(rows, _statement);
         var source = Lowered.SourceOf(new Derived(rows.Query), alias);
-        if (!isLateral) return Paired(left, new Joined([source], PgNamespace.Of(join.Right, null, PgNamespace.ColumnsOf(rows.From(alias)))), join);
+        if (!isLateral) return Paired(left, new Joined([source], PgNamespace.Of(join.Right, null, rows.ColumnsAs(alias))), join);
         var row = Typed.Native(
             join.At, "[]", PgType.RecordOf([.. rows.Columns.Select(column => (column.Name, column.Type))]), rows.From(alias).Select(column => column.Value));
         var list = new SubQuery(new SelectStatement(Lowered.ItemsOf([row.Value]), [source], null), SubQueryKind.List).Of(join.At);
-        var fields = CalledRows.FieldsOf(row.From(alias, Lowered.NameOf(0), join.At));
+        var fields = CalledRows.FieldsOf(row.From(alias, Lowered.NameOf(0), join.At))
+            .Zip(rows.From(alias), (field, column) => field with { Value = field.Value.CollatedAs(column.Value) });
         var isOne = rows.Query.Limit == 1 || (rows.Query.GroupBy is [] && GuardLowering.IsGrouped(rows.Query));
         return Lateral(left, join, [list], PgNamespace.Of(join.Right, null, PgNamespace.ColumnsOf(fields)), alias, where, isOne);
     }
@@ -103,7 +105,7 @@ internal sealed class FromLowering(PgScope outer)
         var (catalog, alias) = (_statement.Context.Catalog, _statement.NewName());
         if (written.Path is [var name] && outer.Common.TryGetValue(name.Value, out var common))
         {
-            var names = PgNamespace.Of(written, name.Value, PgNamespace.ColumnsOf(common.Read().From(alias)));
+            var names = PgNamespace.Of(written, name.Value, common.Read().ColumnsAs(alias));
             return new Joined([new TableSource(written.At, DatabaseName.Data, new TableName(common.Name), alias)], names);
         }
 
@@ -119,7 +121,8 @@ internal sealed class FromLowering(PgScope outer)
         if (found is PgView or PgSequence)
         {
             var query = found is PgView view ? new ViewLowering(_statement, view.Home.Database, view.Declared).Lower() : RowOf((PgSequence)found, written.At);
-            var names = PgNamespace.Of(written, found.Name, PgNamespace.ColumnsOf(query.From(alias)), found.Schema);
+            query = DeferredColumns.Apply(query, _statement);
+            var names = PgNamespace.Of(written, found.Name, query.ColumnsAs(alias), found.Schema);
             return new Joined([Lowered.SourceOf(new Derived(query.Query), alias)], names);
         }
 

@@ -163,9 +163,11 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
     public Typed Convert(Typed value, PgType to, CastPlace place = CastPlace.Implicit) => TryConvert(value, to, place)
         ?? throw PgError.Of(place == CastPlace.Explicit ? "42846" : "42804", $"cannot cast type {value.Type} to {to}", value.At);
 
-    public Typed? TryConvert(Typed value, PgType to, CastPlace place = CastPlace.Implicit)
+    public Typed? TryConvert(Typed value, PgType to, CastPlace place = CastPlace.Implicit) =>
+        value.Type == to ? value : Converted(value, to, place)?.CollatedAs(value);
+
+    private Typed? Converted(Typed value, PgType to, CastPlace place)
     {
-        if (value.Type == to) return value;
         if (value.Type == PgType.Unknown)
         {
             if (IsDescribed && value.Parameter > 0 && types[value.Parameter - 1] == PgType.Unknown) types[value.Parameter - 1] = to;
@@ -203,6 +205,7 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
     {
         if (ReadsLooseValues) arguments = new LooseValues(this).For(name, arguments);
         if (name == "set_config" && !OnlySets) throw PgError.NotServed("set_config within a query", "give it a SELECT of its own", at);
+        name = Collation.VariantOf(name, arguments);
         var choice = Choose(at, name, arguments);
         var function = PgFunctionCatalog.Find(new(name, choice.Types, choice.Result), choice)!;
         var result = Call(at, function, [.. arguments.Zip(choice.Types, (argument, type) => Convert(argument, type))]);
@@ -239,7 +242,7 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         Local(at, name, result, arguments, Volatility.Volatile, takesNull: false, (given, its) => compute(given, PgContext.Of(its)));
 
     public Typed List(int at, PgType type, params Typed[] items) => Array.TrueForAll(items, item => item.Value is Literal)
-        ? Typed.Of(at, Array.ConvertAll(items, item => ((Literal)item.Value).Value), type) : Typed.Native(at, "[]", type, items);
+        ? Typed.Of(at, Array.ConvertAll(items, item => ((Literal)item.Value).Value), type).CollatedAs(items) : Typed.Native(at, "[]", type, items);
 
     private static bool SetsAlone(PgStatement statement) => statement is PgStatement.Read { Query: PgQuery.Select { Order: [] } select }
         && select.From is null or PgFrom.Table { Path: [.., { Value: SystemTables.Settings }] }
@@ -260,10 +263,10 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         var result = function.Signature!.Result;
         if (function.IsVolatile) VolatileCalls++;
         else if (Array.TrueForAll(arguments, argument => argument.Value is Literal) && Folded(function, arguments) is [var known])
-            return Typed.Of(at, known, result);
+            return Typed.Of(at, known, result).CollatedAs(arguments);
 
         var call = new Call(at, function.Id, Array.ConvertAll(arguments, argument => argument.Value)) { Function = function, SqlType = result };
-        return new Typed(call, result);
+        return new Typed(call, result).CollatedAs(arguments);
     }
 
     /// <summary>Empty: it fails, which counts only if a row needs the value.</summary>

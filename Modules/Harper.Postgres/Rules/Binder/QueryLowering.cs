@@ -41,6 +41,9 @@ internal sealed class QueryLowering(PgScope scope)
             var whole = new QueryLowering(common.MayRecur ? later : inner).Lower(common.Query, first => known = first);
             if (isRead && known!.Columns.Zip(whole.Columns).Any(pair => pair.First.Type != pair.Second.Type))
                 throw PgError.Mismatch($"recursive query \"{common.Name}\" has other types in its non-recursive term than overall", common.At);
+            if (common.Columns.Count > whole.Columns.Count)
+                throw PgError.Of("42P10", $"WITH query \"{common.Name}\" has fewer columns than the {common.Columns.Count} specified", common.At);
+            if (!isRead && !common.IsMaterialized) whole = DeferredColumns.Apply(whole, _statement);
             tables.Add(new CommonTable(common.At, name, [], whole.Query, MayRecur: isRead));
             (known, inner) = (whole, later);
 
@@ -112,9 +115,11 @@ internal sealed class QueryLowering(PgScope scope)
 
     private Lowered Values(PgScope inner, PgQuery.Values values)
     {
-        var rows = values.Rows.ConvertAll(row => row.ConvertAll(inner.In("VALUES").Lower));
-        var types = Enumerable.Range(0, WidthOf(values)).Select(place => PgLowering.CommonType(rows.Select(row => row[place]), "VALUES")).ToList();
-        return Listed(rows.ConvertAll(row => row.Zip(types, (value, type) => _statement.Convert(value, type)).ToList()));
+        var rows = values.Rows.ConvertAll(row => row.SelectMany(new TermLowering(inner.In("VALUES")).FieldsOf).ToList());
+        if (rows.Exists(row => row.Count != rows[0].Count)) throw PgError.Syntax("VALUES lists must all be the same length", values.At);
+        if (rows[0] is []) throw PgError.NotServed("VALUES without columns", at: values.At);
+        var types = Enumerable.Range(0, rows[0].Count).Select(place => PgLowering.CommonType(rows.Select(row => row[place]), "VALUES")).ToList();
+        return Collation.OfColumns(Listed(rows.ConvertAll(row => row.Zip(types, (value, type) => _statement.Convert(value, type)).ToList())), rows);
     }
 
     private Lowered Combined(PgQuery.Combined query, Action<Lowered>? onFirst)
@@ -128,8 +133,9 @@ internal sealed class QueryLowering(PgScope scope)
         var shape = first.Columns.Select((column, place) =>
             (column.Name, Type: PgLowering.CommonType(parts.Select(part => part.Columns[place].Value), word))).ToList();
         var alike = parts.Select(part => Changed(part, (value, place) => _statement.Convert(value, shape[place].Type)).Query);
-        return AllOf(
+        var combined = AllOf(
             new Compound([.. query.Parts.Zip(alike, (written, part) => new CompoundPart(written.Query.At, written.Operator, written.All, part))]), shape);
+        return Collation.OfColumns(combined, parts.ConvertAll(part => part.Columns.ConvertAll(column => column.Value)));
     }
 
     private long? Count(PgScope inner, PgTerm? term, string clause, string state) =>

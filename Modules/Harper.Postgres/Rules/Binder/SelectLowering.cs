@@ -26,6 +26,8 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
     {
         if (select.Groups.Count + select.Order.Count + (select.Distinct?.Count ?? 0) > MaxTerms)
             throw PgError.TooComplex($"it sorts and groups by over {MaxTerms} values");
+        if (select.Windows.Count > 1 && select.Windows.CountBy(window => window.Name).FirstOrDefault(name => name.Value > 1).Key is { } twice)
+            throw PgError.Of("42P20", $"window \"{twice}\" is already defined");
         var tables = new FromLowering(outer) { Whole = select.From, WholeWhere = select.Where };
         var (from, names) = tables.Lower(select.From, select.Where);
         var scope = outer.Inner(names) with { Windows = select.Windows, Expand = Expand };
@@ -41,9 +43,14 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
         var query = Lowered.Of(outputs, from, where).Query with
         {
             Having = having,
+            GroupInputs = [.. keys.Where(key => key.Origin is not null || key.IsDeferred).SelectMany(key => key.Value.Parts().OfType<Column>())],
             GroupTypes = [.. keys.Select(key => StoredTerms.BehindGroup(key).Any() ? null : key.Type)],
             GroupBy = [.. keys.Select(terms.Engine), .. keys.SelectMany(key => key.Dependents.Concat(StoredTerms.BehindGroup(key)))],
         };
+
+        // HAVING alone makes one group, whatever the rows are.
+        if (having is not null && keys is [] && order is [] && _lists is [] && IsFixed(having) && outputs.TrueForAll(output => IsFixed(output.Value.Value)))
+            query = query with { Where = new Literal(select.At, false) };
         query = outer.Statement.Guards.AddedTo(query, select);
 
         if (_lists.Count > 0)
@@ -63,6 +70,8 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
             order[place] = order[place] with { Value = StoredTerms.InOrder(order[place].Value) ?? order[place].Value };
         return new Lowered(query with { Distinct = select.Distinct is [], DistinctOn = on.ConvertAll(terms.Engine), OrderBy = terms.Engine(order) }, outputs);
     }
+
+    private static bool IsFixed(Expression value) => value.Parts().All(part => part is Literal or Call { IsComparison: true });
 
     private static IEnumerable<PgOutput> AllOf(PgTerm.Star star, PgScope scope) =>
         from column in star.Table is not [] ? scope.ColumnsOf(star.Table, star.At)

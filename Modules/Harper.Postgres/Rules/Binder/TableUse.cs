@@ -46,7 +46,8 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
     {
         var stored = new Typed(new Column(at, [Alias], name), column.Type);
         var isBare = column.IsDirect && (column.Guard is null || statement.Guards.Covers(Alias));
-        return (isBare ? stored : statement.Read(column, stored)) with { Origin = (table, column) };
+        var collation = Collation.Implicit(table.Definition.Declaration?.Find(column.Name)?.Collation);
+        return (isBare ? stored : statement.Read(column, stored)) with { Origin = (table, column), Collation = collation };
     }
 
     /// <summary>Notes the checks that the SELECT which reads this source must add.</summary>

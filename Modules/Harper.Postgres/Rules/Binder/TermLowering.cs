@@ -14,12 +14,14 @@ internal sealed class TermLowering(PgScope scope)
     public static (string Name, bool IsWeak) NameOf(PgTerm term) => term switch
     {
         PgTerm.Named named => (named.Path[^1].Value, false),
+        PgTerm.Star { Table: [.., var table] } => (table.Value, false),
+        PgTerm.Nested { Kind: SubQueryKind.Value, Query: PgQuery.Values } => ("column1", false),
         PgTerm.Member member => (member.Name.Value, false),
         PgTerm.Function call => (call.Name, false),
         PgTerm.Cast cast => NameOf(cast.Value) is (var name, false) ? (name, false) : (cast.Type.Name.TrimStart('_'), true),
         PgTerm.Operator { Sign: "case" } choice => NameOf(choice.Sides[^1]) is (var name, false) ? (name, false) : ("case", true),
         PgTerm.Operator { Sign: "array" or "row" } list => (list.Sign, false),
-        PgTerm.Operator { Sign: "[]" or "[:]" } item => NameOf(item.Sides[0]),
+        PgTerm.Operator { Sign: "[]" or "[:]" or "collate" } item => NameOf(item.Sides[0]),
         PgTerm.Nested { Kind: not SubQueryKind.Value } nested => (nested.Kind == SubQueryKind.List ? "array" : "exists", false),
         PgTerm.Nested { Query: PgQuery.Select { Items: [var item] } } => (item.Alias ?? NameOf(item.Value).Name, false),
         PgTerm.Nested { Query: PgQuery.Combined combined } nested => NameOf(nested with { Query = combined.Parts[0].Query }),
@@ -41,6 +43,8 @@ internal sealed class TermLowering(PgScope scope)
         PgTerm.Quantified quantified => new Comparisons(scope).Quantified(quantified),
         PgTerm.Operator { Sign: "and" or "or" or "not" } logic when logic.Sign.ToUpperInvariant() is var word =>
             Test(term.At, word, logic.Sides.Select(side => scope.Condition(side, word))),
+        PgTerm.Operator { Sign: "collate", Sides: [var value, PgTerm.Constant { Value: string name }] } => Collated(scope.Lower(value), name),
+        PgTerm.Operator { Sign: "[]" or "[:]" } subscript => Subscript(subscript),
         PgTerm.Operator { Sign: "row" } row => Operator(term.At, row.Sign, [.. row.Sides.SelectMany(FieldsOf)]),
         PgTerm.Operator applied => Operator(term.At, applied.Sign, Array.ConvertAll(applied.Sides, scope.Lower)),
         PgTerm.Function call when SequenceFunctions.Has(call.Name) => new SequenceFunctions(scope).Lower(call),
@@ -68,12 +72,26 @@ internal sealed class TermLowering(PgScope scope)
     }
 
     /// <summary>Within a row constructor, <c>t.*</c> is expanded as in a select list.</summary>
-    private IEnumerable<Typed> FieldsOf(PgTerm term) => term is PgTerm.Star { Table: [_, ..] }
+    public IEnumerable<Typed> FieldsOf(PgTerm term) => term is PgTerm.Star { Table: [_, ..] }
         ? SelectLowering.Outputs([new PgItem(term)], scope).Select(output => output.Value) : [scope.Lower(term)];
 
     private static Typed Row(int at, PgOutput[] fields) =>
         Native(at, "[]", PgType.RecordOf([.. fields.Select(field => (field.Name, field.Value.Type))]), fields.Select(field => field.Value)) with
         { Fields = [.. fields.Select(field => field.Value)] };
+
+    private static Typed Collated(Typed value, string collation)
+    {
+        Collation.Require(value.Type, value.At);
+        return value with { Collation = new Collation(collation, IsExplicit: true) };
+    }
+
+    private Typed Subscript(PgTerm.Operator subscript)
+    {
+        var sides = Array.ConvertAll(subscript.Sides, scope.Lower);
+        if (sides[0].Type != PgType.Jsonb && subscript.Sides[0] is PgTerm.Operator { Sign: "[]" or "[:]", IsParenthesized: false })
+            throw PgError.NotServed("an array of several dimensions", at: subscript.At);
+        return Operator(subscript.At, subscript.Sign, sides);
+    }
 
     private Typed Cast(PgTerm.Cast cast)
     {
@@ -94,6 +112,7 @@ internal sealed class TermLowering(PgScope scope)
         var type = nested.Kind == SubQueryKind.Exists ? PgType.Bool
             : columns is [var only] ? only.Type : throw PgError.Syntax("subquery must return only one column", nested.At);
         var result = new Typed(new SubQuery(query, nested.Kind).Of(nested.At), nested.Kind == SubQueryKind.List ? type.Array : type);
+        if (nested.Kind != SubQueryKind.Exists) result = result with { Collation = Collation.Implicit(columns[0].Value.Collation?.Name) };
         if (_statement.VolatileCalls > volatileCalls) _statement.VolatileSubqueries[nested] = (scope, result);
         return result;
     }
@@ -110,7 +129,8 @@ internal sealed class TermLowering(PgScope scope)
         "in" => new Comparisons(scope).In(at, sides[0], sides[1..]),
 
         // Only a pattern sees the blanks that pad a text.
-        ['~', ..] or ['!', '~', ..] when sides[0].Type == PgType.Bpchar => Operator(at, sign, [new Typed(sides[0].Value, PgType.Text), .. sides[1..]]),
+        ['~', ..] or ['!', '~', ..] when sides[0].Type == PgType.Bpchar =>
+            Operator(at, sign, [new Typed(sides[0].Value, PgType.Text).CollatedAs(sides[0]), .. sides[1..]]),
         "~~" => Like(at, sides),
         _ => Comparisons.Has(sign) ? new Comparisons(scope).Compare(at, sign, sides[0], sides[1]) : _statement.Apply(at, sign, sides),
     };
@@ -150,6 +170,8 @@ internal sealed class TermLowering(PgScope scope)
                 return _statement.Builtin(at, name, Comparisons.Ordered(alike[0]).Type, alike);
             case ("current_timestamp" or "localtimestamp" or "localtime", [{ Value: Literal { Value: double digits } }]):
                 return Cast(new PgTerm.Cast(at, call with { Arguments = [] }, PgLowering.Choose(at, name, []).Result, (int)digits));
+            case ("width_bucket", [var value, { Type.Category: 'X' } bounds]):
+                return _statement.Apply(at, name, value, _statement.Convert(bounds, PgCasts.Common([value.Type])!.Array));
             case ("pg_sleep", [var seconds]):
                 var pause = QueryParser.AllOf(at, MadeRows.Delayed(_statement.Convert(seconds, PgType.Float8).Value));
                 return new Typed(new SubQuery(pause, SubQueryKind.Value).Of(at), PgType.Void);

@@ -20,6 +20,12 @@ internal sealed record Typed(Expression Value, PgType Type)
     /// <summary>The columns that have one value for each of this key, where the engine cannot know that.</summary>
     public IEnumerable<Expression> Dependents { get; init; } = [];
 
+    /// <summary>Null: the default collation, or a type that has none.</summary>
+    public Collation? Collation { get; init; }
+
+    /// <summary>It is a column of a view or subquery that <see cref="DeferredColumns"/> has replaced with its expression.</summary>
+    public bool IsDeferred { get; init; }
+
     /// <summary>The values of a row that is written out, which are compared one by one.</summary>
     public Typed[]? Fields { get; init; }
 
@@ -31,22 +37,36 @@ internal sealed record Typed(Expression Value, PgType Type)
     public static Typed Of(int at, object? value, PgType type) => new(new Literal(at, value) { SqlType = type }, type);
 
     /// <summary>A call that means the same in the engine as in PostgreSQL.</summary>
-    public static Typed Native(int at, string name, PgType type, params IEnumerable<Typed> arguments) =>
-        new(new Call(at, name, [.. arguments.Select(argument => argument.Value)]) { SqlType = type }, type);
+    public static Typed Native(int at, string name, PgType type, params IEnumerable<Typed> arguments)
+    {
+        Typed[] inputs = [.. arguments];
+        return new Typed(new Call(at, name, Array.ConvertAll(inputs, input => input.Value)) { SqlType = type }, type).CollatedAs(inputs);
+    }
 
     public static Typed Test(int at, string name, params IEnumerable<Typed> arguments) => Native(at, name, PgType.Bool, arguments);
 
     /// <summary>What the engine compares to decide whether two values of the type are equal.</summary>
     public Typed EqualityKey() => Type.HasEqualityKey ? new(Kinds.Forms.EqualityKey(Value, Type), Type) : this;
 
+    /// <summary>A result takes its collation from its inputs.</summary>
+    public Typed CollatedAs(params ReadOnlySpan<Typed> inputs) =>
+        Collation.Of(inputs) is { } collation && Collation.AppliesTo(Type) ? this with { Collation = collation } : this;
+
     public Typed Not() => Test(At, "NOT", this);
 
     public Typed Is(bool? truth) => Test(At, "IS", this, Of(At, truth, PgType.Bool));
 
     /// <summary>The same value, where an outer SELECT reads it.</summary>
-    public Typed From(string alias, string name, int at) => new(new Column(at, [alias], name), Type == PgType.Unknown ? PgType.Text : Type) { Origin = Origin };
+    public Typed From(string alias, string name, int at) => new(new Column(at, [alias], name), Type == PgType.Unknown ? PgType.Text : Type)
+    {
+        Origin = Origin,
+        Collation = Collation.Implicit(Collation?.Name),
+    };
 
-    public Typed Field(int place) => Native(At, "->", Type.Fields[place].Type, this, Of(At, (double)place, PgType.Int4));
+    public Typed Field(int place) => Native(At, "->", Type.Fields[place].Type, this, Of(At, (double)place, PgType.Int4)) with
+    {
+        Collation = Fields?[place].Collation,
+    };
 
     public bool IsSameAs(Typed other) => AreSame(Value, other.Value);
 
@@ -68,6 +88,8 @@ internal sealed record PgOutput(string Name, Typed Value)
 /// <summary>A query of the engine. Its columns are named by their places, since PostgreSQL's names may repeat.</summary>
 internal sealed record Lowered(SelectStatement Query, List<PgOutput> Columns)
 {
+    public DeferredColumns? Deferred { get; init; }
+
     public static string NameOf(int place) => $"c{place}";
 
     public static Lowered Of(List<PgOutput> columns, List<TableSource> from, Expression? where = null)
@@ -88,6 +110,10 @@ internal sealed record Lowered(SelectStatement Query, List<PgOutput> Columns)
         items.Add(new SelectItem(value, NameOf(items.Count)));
         return items[^1].Name;
     }
+
+    /// <summary>The columns that the query brings into scope when it stands in FROM.</summary>
+    public IEnumerable<ScopeColumn> ColumnsAs(string alias) => PgNamespace.ColumnsOf(From(alias))
+        .Select((column, index) => Deferred is null ? column : column with { Use = at => Deferred.Use(column.Use(at), index, alias) });
 
     /// <summary>The columns, as a SELECT reads them that has this query in its FROM.</summary>
     public List<PgOutput> From(string alias) =>

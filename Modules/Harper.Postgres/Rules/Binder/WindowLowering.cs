@@ -17,6 +17,7 @@ internal sealed class WindowLowering(PgScope scope, int at)
         {
             if (start.Side > end.Side || start is { Side: 1, Distance: null } || end is { Side: -1, Distance: null })
                 throw Invalid("this frame ends before it begins");
+            if (unit == FrameUnit.Groups && order is []) throw Invalid("GROUPS mode requires an ORDER BY clause");
             if (unit == FrameUnit.Range && (start.Distance ?? end.Distance) is not null) order = order.ConvertAll(new LooseValues(_statement).AsTime);
             frame = new Frame(unit, Edge(start, unit, order), Edge(end, unit, order));
         }

@@ -90,11 +90,12 @@ internal sealed class WriteLowering
     {
         var (scope, columns) = (_scope.Inner(from.Names), Targets(assignments.ConvertAll(one => one.Column), 0));
         var where = condition is null ? null : scope.In("WHERE").Condition(condition, "WHERE").Value;
+        var sources = new AssignmentValues(scope.In("UPDATE"));
         var values = columns.Zip(assignments, (column, one) =>
             one.Value is PgTerm.Default ? DefaultOf(column, one.Value.At).Value
             : DeclarationOf(column) is { Generated: not null } or { Identity: IdentityKind.Always }
                 ? throw PgError.Of("428C9", $"column \"{column.Name}\" can only be updated to DEFAULT")
-            : Assigned(column, scope.In("UPDATE").Lower(one.Value)).Value).ToList();
+            : Assigned(column, sources.Lower(one.Value)).Value).ToList();
         var items = Lowered.ItemsOf([use.Stored(use.Used[0]), .. values, .. use.Used.Skip(1).Select(use.Stored)]);
         return new ChangePlan(new SelectStatement(items, from.Sources, _statement.Guards.OfRows(from.Sources, where)) { With = _with }, columns, use.Used[1..]);
     }
@@ -160,6 +161,8 @@ internal sealed class WriteLowering
         if (Table.Definition.Declaration is not { } declared) Arbiters = UniqueColumnsOf(conflict);
         else ArbiterIndexes = new ConflictTarget(declared, _scope.Inner(TargetNames(written)).In("index expressions")).Of(conflict);
         if (conflict.Assignments is []) return;
+        if ((written.Alias ?? Table.Name) == "excluded")
+            throw PgError.NotServed("ON CONFLICT DO UPDATE on a table named excluded", "give the table an alias", written.At);
         var use = new TableUse(Table, _statement);
         var excluded = Table.Columns.ConvertAll(column => new ScopeColumn(column.Name, at => Excluded.IndexOf(column) is >= 0 and var place
             ? use.Read(column, use.Other(place), at)

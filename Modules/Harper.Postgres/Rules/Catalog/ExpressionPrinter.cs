@@ -22,7 +22,8 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
 
     /// <summary>As it stands in CREATE INDEX.</summary>
     public string Part(IndexPart part) => part.Expression is null ? PgNames.Quoted(part.Column!)
-        : Typed(Print(StoredText.Parse(part.Expression.Text))) is var value && value.Binding == Binding.Call ? value.Text : $"({value.Text})";
+        : Typed(Print(StoredText.Parse(part.Expression.Text).WithoutCollation())) is var value && value.Binding == Binding.Call
+            ? value.Text : $"({value.Text})";
 
     public PgType TypeOf(IndexPart part) =>
         part.Expression is null ? table.Find(part.Column!)!.Type : Typed(Print(StoredText.Parse(part.Expression.Text))).Type;
@@ -59,6 +60,8 @@ internal sealed class ExpressionPrinter(PgTable table, PgContext context, bool i
         ("not same", _) => Comparison("IS DISTINCT FROM", sides),
         ("in" or "not in", [_, _]) => Comparison(sign == "in" ? "=" : "<>", sides),
         ("in" or "not in", [var value, .. var items]) => Quantified(value, sign == "in" ? "=" : "<>", isAll: sign != "in", ArrayOf(items, CommonOf(sides))),
+        ("collate", [var value, var name]) =>
+            new($"({Within(Typed(value), Binding.Cast)} COLLATE {PgNames.Quoted(name.Written!)})", Typed(value).Type),
         ("array", _) => ArrayOf(sides, CommonOf(sides)),
         ("row", _) => new($"ROW({Listed(sides.Select(Typed))})", PgType.Record),
         ("case", _) => Case(sides),

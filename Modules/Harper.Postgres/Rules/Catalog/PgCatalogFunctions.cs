@@ -57,6 +57,7 @@ internal static class PgCatalogFunctions
             a.List(0).OfType<string>().Select(option => option.Split('=', 2)).Select(pair => new object?[] { pair[0], pair.ElementAtOrDefault(1) })),
         Strict("pg_table_size pg_relation_size pg_total_relation_size", "regclass > int8", a => (RelationOf(a, 0) as PgTable)?.Bytes),
         Strict("pg_stat_get_numscans", "oid > int8", _ => null), // The scans of an index are not counted.
+        Strict("pg_relation_size", "regclass text > int8", _ => throw PgError.NotServed("the size of a fork", "leave out the second argument")),
         Strict("pg_database_size", "any > int8", a =>
             a.Context.Catalog.Tables.Where(table => Names(a, 0, table.Home.Database)).Sum(table => table.Bytes)),
         Strict("pg_size_pretty", "numeric > text", a => Pretty(a.Exact(0).ToDouble())),

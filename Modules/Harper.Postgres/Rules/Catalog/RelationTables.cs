@@ -39,7 +39,7 @@ internal static class RelationTables
                 PgColumnTypes.ModifierOf(column.Sized), IsByValue(column.Type), StorageOf(column.Type), column.IsRequired,
                 PgDefault.ExpressionOf(column.Declared) is not null,
                 column.Declared?.Identity switch { IdentityKind.Always => "a", IdentityKind.ByDefault => "d", _ => "" },
-                column.Declared?.Generated is null ? "" : "s", CollationOf(column.Type)))))
+                column.Declared?.Generated is null ? "" : "s", CollationOf(column.Type, column.Declared?.Collation)))))
         { Oid = 1249, NeedsSamples = true },
         new("pg_sequence", "*seqrelid *seqtypid *seqstart:int8 *seqincrement:int8 *seqmax:int8 *seqmin:int8 *seqcache:int8 *seqcycle:bool", all =>
             from one in all.Catalog.Relations.OfType<PgSequence>()

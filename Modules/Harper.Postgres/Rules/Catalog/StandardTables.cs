@@ -23,7 +23,7 @@ internal static class StandardTables
         new("columns", $"{Table} *column_name:name *ordinal_position:int4 *column_default:varchar *is_nullable:varchar *data_type:varchar "
             + "*character_maximum_length:int4 *character_octet_length:int4 *numeric_precision:int4 *numeric_precision_radix:int4 *numeric_scale:int4 "
             + "*datetime_precision:int4 interval_type:varchar interval_precision:int4? character_set_catalog:name character_set_schema:name "
-            + "character_set_name:name collation_catalog:name collation_schema:name collation_name:name domain_catalog:name domain_schema:name "
+            + "character_set_name:name *collation_catalog:name *collation_schema:name *collation_name:name domain_catalog:name domain_schema:name "
             + "domain_name:name *udt_catalog:name *udt_schema:name *udt_name:name *is_identity:varchar *identity_generation:varchar *identity_start:varchar "
             + "*identity_increment:varchar *identity_maximum:varchar *identity_minimum:varchar *identity_cycle:varchar *is_generated:varchar "
             + "*generation_expression:varchar *is_updatable:varchar",
@@ -99,13 +99,14 @@ internal static class StandardTables
     {
         var (type, identity) = (column.Type, column.Declared?.Identity ?? IdentityKind.None);
         var enumeration = (type.Element ?? type).Category == 'E' ? all.Catalog.EnumOf(type.Oid) : null;
+        object?[] collation = column.Declared?.Collation is { } name ? [all.Settings.Database, PgCatalog.Own, name] : [null, null, null];
         var isComputed = column.Declared?.Generated is not null;
         var expression = PgDefault.ExpressionOf(column.Declared) is { } text
             ? new ExpressionPrinter((PgTable)relation, all, isPretty: false).Print(text, type) : null;
         return
         [
             .. NameOf(all, relation), column.Name, number, isComputed ? null : expression, Word(!column.IsRequired),
-            type.Element is not null ? "ARRAY" : type.Category == 'E' ? "USER-DEFINED" : type.ToString(), .. SizesOf(column), all.Settings.Database,
+            type.Element is not null ? "ARRAY" : type.Category == 'E' ? "USER-DEFINED" : type.ToString(), .. SizesOf(column), .. collation, all.Settings.Database,
             enumeration is null ? PgCatalog.Own : all.Catalog.ListedName(enumeration.Schema),
             enumeration is null ? type.Name : (type.Element is null ? "" : "_") + enumeration.Name, Word(identity != IdentityKind.None),
             identity switch { IdentityKind.Always => "ALWAYS", IdentityKind.ByDefault => "BY DEFAULT", _ => null },

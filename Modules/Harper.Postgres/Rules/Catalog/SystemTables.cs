@@ -8,7 +8,6 @@ internal static class SystemTables
 {
     public const string Settings = "pg_settings";
 
-    private const int Collation = 100;
 
     public static IEnumerable<CatalogTable> All => [.. OfTypes, .. OfNode, .. Empty, .. OnlyDumped];
 
@@ -31,8 +30,11 @@ internal static class SystemTables
             + "proargmodes:_char proargnames:_text proargdefaults:text *prosrc:text proacl:_text",
             _ => PgProcedure.All.Select(known => Row(known.Oid, known.Name, known.Arguments.Split(',').Length, known.Result, known.Name)))
         { Oid = 1255 },
-        new("pg_collation", "*oid collname:name=default collnamespace:oid=11 collowner:oid=10 collprovider:char=d collisdeterministic:bool=t "
-            + "collencoding:int4=-1 collcollate:text collctype:text", _ => [[Collation]]),
+        new("pg_collation", "*oid *collname:name collnamespace:oid=11 collowner:oid=10 *collprovider:char collisdeterministic:bool=t "
+            + "collencoding:int4=-1 *collcollate:text *collctype:text", _ =>
+            from one in Collation.All
+            let locale = one.Name switch { Collation.Default => null, "POSIX" => "POSIX", _ => "C" }
+            select new object?[] { one.Oid, one.Name, locale is null ? "d" : "c", locale, locale }),
     ];
 
     private static CatalogTable[] OfNode =>
@@ -76,7 +78,8 @@ internal static class SystemTables
         new("pg_range", "rngtypid rngsubtype rngmultitypid rngcollation"),
         new("pg_replication_slots", "slot_name:name plugin:name slot_type:text datoid database:name temporary:bool active:bool active_pid:int4"),
         new("pg_statistic_ext", "oid stxrelid stxname:name stxnamespace stxowner stxstattarget:int4 stxkeys:int2vector stxkind:_char"),
-        new("pg_trigger", "oid tgrelid tgparentid tgname:name tgfoid tgtype:int2 tgenabled:char tgisinternal:bool tgconstrrelid tgconstraint"),
+        new("pg_trigger", "oid tgrelid tgparentid tgname:name tgfoid tgtype:int2 tgenabled:char tgisinternal:bool tgconstrrelid tgconstraint "
+            + "tgconstrindid tgdeferrable:bool tginitdeferred:bool tgnargs:int2 tgattr:int2vector tgqual:text tgoldtable:name tgnewtable:name"),
     ];
 
     /// <summary>These have only the columns that <c>pg_dump</c> asks for.</summary>
@@ -109,7 +112,8 @@ internal static class SystemTables
 
     public static string StorageOf(PgType type) => type.Length != -1 ? "p" : type == PgType.Numeric || type == PgType.Inet ? "m" : "x";
 
-    public static int CollationOf(PgType type) => (type.Element ?? type).Category == 'S' ? Collation : 0;
+    public static int CollationOf(PgType type, string? name = null) =>
+        (type.Element ?? type).Category == 'S' ? Array.Find(Collation.All, one => one.Name == (name ?? Collation.Default)).Oid : 0;
 
     private static object?[] RowOf(PgType type, string schema, string name) =>
     [

@@ -84,7 +84,7 @@ internal sealed class RowExpressions(ISqlHost host, PgSettings settings, DateTim
         {
             if (!read.Exists(one => one.Name == column.Name)) read.Add(ColumnOf(column.Name, column.Type));
             var slot = read.FindIndex(one => one.Name == column.Name);
-            return new Typed(new Field(at, 0, slot, column.Name, null), read[slot].Type);
+            return new Typed(new Field(at, 0, slot, column.Name, null), read[slot].Type) { Collation = Collation.Implicit(column.Collation) };
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Harper.Core.Schema;
 using Harper.Core.Sql.Syntax;
 
@@ -8,14 +7,14 @@ namespace Harper.Core.Sql.Postgres;
 /// Collects the constants of a stored expression whose values depend on the session or the clock, and writes them in a form
 /// that means the same everywhere. In Tokyo, <c>'2024-01-01'</c> becomes <c>'2024-01-01 00:00:00+09'</c>.
 /// </summary>
-internal sealed partial class BoundConstants(PgContext context)
+internal sealed class BoundConstants(PgContext context)
 {
     private readonly List<(int At, string Written, string Bound)> _constants = [];
 
     public void Add(int at, string written, object value, PgType type)
     {
         var element = type.Element ?? type;
-        if (element == PgType.Timestamptz || (element.Form == PgForm.Time && RelativeTime().IsMatch(written)))
+        if (element == PgType.Timestamptz || (element.Form == PgForm.Time && !PgTime.IsIso(written)))
             _constants.Add((at, written, PgText.Of(value, type, context)));
         else if (value is PgInterval span && IntervalStyles.DependsOnStyle(written))
             _constants.Add((at, written, new IntervalText(span.Months, span.Days, span.Micros).ToString()));
@@ -34,7 +33,4 @@ internal sealed partial class BoundConstants(PgContext context)
             where token.Value == constant.Written
             select (token.At, token.End, StoredText.Literal(constant.Bound)));
     }
-
-    [GeneratedRegex("now|today|tomorrow|yesterday", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex RelativeTime();
 }

@@ -27,6 +27,7 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
         if (draws && written.IsRequired == false)
             throw PgError.Syntax($"conflicting NULL/NOT NULL declarations for column \"{written.Name}\" of table \"{name}\"");
         var column = new ColumnDeclaration(written.Name, TableTerms.TypeOf(draft, written.Type)) { IsRequired = draws || written.IsRequired == true };
+        column = Collated(column, written.Collation, written.Type.At);
         column = Add(Terms.WithDefault(column, written.Default) with { Generated = written.Generated is { } source ? new(source.Text, []) : null });
         if (draws)
         {
@@ -76,7 +77,7 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
     public void Apply(SetType step)
     {
         var (before, stored) = (Column(step.Column), draft.Before.Table(name)!);
-        var column = before with { Type = TableTerms.TypeOf(draft, step.Type) };
+        var column = Collated(before with { Type = TableTerms.TypeOf(draft, step.Type) }, step.Collation, step.Type.At);
         var value = step.Using?.Term ?? new PgTerm.Named(step.Type.At, [new PgName(before.Name)]);
         if (stored.Find(before.Name)?.Type != before.Type) throw PgError.Of(PgError.NotServedState, $"cannot alter type of column \"{before.Name}\" twice");
         if (column.Identity != IdentityKind.None && !SequenceEdits.CanCount(column.Type))
@@ -88,7 +89,9 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
         if (ViewEdits.Readers(draft.Schema, name, before.Name).Any())
             throw PgError.Of(PgError.NotServedState, "cannot alter type of a column used by a view or rule");
         if (column.Identity != IdentityKind.None) _sequences.Change(column.Sequence!, new PgSequenceOptions { Type = Terms.TypeOf(column) });
-        if (!(column.Type.KeepsValuesOf(before.Type) && IsItself(value, column))) draft.Fills[(name, column.Number)] = new ColumnFill.Computed(value);
+        var changesExpressions = column.Collation != before.Collation && Table.Expressions.Any(expression => expression.Columns.Contains(column.Name));
+        if (changesExpressions || !(column.Type.KeepsValuesOf(before.Type) && IsItself(value, column)))
+            draft.Fills[(name, column.Number)] = new ColumnFill.Computed(value);
     }
 
     public void Apply(SetDefault step) => draft.Put(name, NoIdentity(step.Column) is { Generated: null } column ? Terms.WithDefault(column, step.Value)
@@ -161,6 +164,12 @@ internal sealed class ColumnEdits(SchemaDraft draft, string name)
             throw PgError.Mismatch($"default for column \"{after.Name}\" cannot be cast automatically to type {after.Type}");
         return before.Default is { } text && old != type && type.Category != 'S' && StoredText.Parse(text) is PgTerm.Constant { Value: string }
             ? $"{text}::{old}" : before.Default;
+    }
+
+    private ColumnDeclaration Collated(ColumnDeclaration column, string? collation, int at)
+    {
+        if (collation is not null) Collation.Require(Terms.TypeOf(column), at);
+        return column with { Collation = Collation.Implicit(collation)?.Name };
     }
 
     private bool IsFilled(string column) => draft.Fills.ContainsKey((name, Table.Find(column)!.Number));

@@ -121,6 +121,9 @@ internal sealed class ConstraintEdits(SchemaDraft draft, string name)
         if (index.Deferral != Deferral.NotDeferrable)
             throw PgError.Of("55000", $"cannot use a deferrable unique constraint for referenced table \"{parent.Name}\"");
         if (columns.Length != referenced.Length) throw PgError.Of("42830", "number of referencing and referenced columns for foreign key disagree");
+        var writesChild = key.OnUpdate > ReferentialAction.Restrict || key.OnDelete > ReferentialAction.Cascade;
+        if (writesChild && columns.Any(column => Table.Find(column)!.Generated is not null))
+            throw PgError.Syntax("invalid referential action for foreign key constraint containing generated column");
         return new ForeignKeyDeclaration(chosen, columns, parent.Name, referenced)
         {
             OnDelete = key.OnDelete,

@@ -51,6 +51,8 @@ internal sealed class RowConsequences
             .Concat(Changed.SelectMany(change => NamesOfIndexes(change.After).Except(NamesOfIndexes(change.Before))))
             .Distinct();
 
+    public bool AddsCollatedExpression => Changed.Exists(change => change.After.HasCollatedExpressions && change.Before?.HasCollatedExpressions != true);
+
     public bool AddsValidUniqueIndex => Changed.Exists(change => change.After.Indexes.Any(index =>
         index is { IsUnique: true, IsValid: true } && change.Before?.Indexes.Any(old => old.Name == index.Name) != true));
 

@@ -16,7 +16,7 @@ internal sealed class StoredText
 
     public IReadOnlyList<SqlToken> Tokens => _tokens;
 
-    public static PgTerm Parse(string expression) => new PgQueryParser(new PgTokens(expression)).Terms.Parse();
+    public static PgTerm Parse(string expression) => new PgQueryParser(new PgTokens(expression) { IsStored = true }).Terms.Parse();
 
     public static string Literal(string value) => $"'{value.Replace("'", "''", StringComparison.Ordinal)}'";
 
@@ -27,6 +27,12 @@ internal sealed class StoredText
         new PgQueryParser(tokens).Terms.Parse();
         return text.Replaced(tokens.Mentioned.Select(column => (column.At, text.EndOfPath(column.At), PgNames.Quoted(nameOf(column.Name)))));
     }
+
+    /// <inheritdoc cref="Schema.DeclaredExpression.CollationSchema"/>
+    public string WithQualifiedCollations() => Replaced(
+        from index in Enumerable.Range(1, Math.Max(0, _tokens.Count - 1))
+        where _tokens[index - 1].Is("collate") && IsName(_tokens[index])
+        select (_tokens[index - 1].End, _tokens[LastOfPath(index)].At, $" {Schema.DeclaredExpression.CollationSchema}."));
 
     public bool HasLiteral(string value) => _tokens.Exists(token => token.Kind == TokenKind.Text && token.Value == value);
 

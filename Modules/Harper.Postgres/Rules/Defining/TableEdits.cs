@@ -143,6 +143,7 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
             var column = _columns.Add(new ColumnDeclaration(source.Name, source.Type)
             {
                 IsRequired = source.IsRequired,
+                Collation = source.Collation,
                 Default = copiesDefault ? source.Default : null,
                 Sequence = copiesDefault ? source.Sequence : null,
                 Generated = like.Included.Contains("generated") ? source.Generated : null,

@@ -24,6 +24,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
 
     public static ColumnType TypeOf(SchemaDraft draft, PgTerm.Cast written)
     {
+        if (written.Type == PgType.Unknown) throw PgError.Of("42P16", "a column cannot have the pseudo-type unknown", written.At);
         var type = PgColumnTypes.Of(written, draft.Catalog);
         var isForeign = type.Family == TypeFamily.Enum
             && PgColumnTypes.Resolved(written.Type, draft.Catalog).Oid != PgColumnTypes.TypeOf(type, draft.Database).Oid;
@@ -53,7 +54,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         return column with
         {
             Default = isSpelledOut && converted.Value is Literal { Value: { } constant }
-                ? StoredText.Literal(PgText.Of(constant, type, _lowering.Context)) : draft.Pinned(constants.WrittenInto(value.Text, value.At)),
+                ? StoredText.Literal(PgText.Of(constant, type, _lowering.Context)) : Pinned(constants.WrittenInto(value.Text, value.At)),
         };
     }
 
@@ -140,6 +141,8 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         }
     }
 
+    private string Pinned(string expression) => new StoredText(draft.Pinned(expression)).WithQualifiedCollations();
+
     private string SequenceFor(ColumnDeclaration column, string text)
     {
         var name = draft.Require(PgKind.Sequence, PathOf(text));
@@ -153,7 +156,7 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
         RefuseUnstorable(expression, place);
         var constants = new BoundConstants(_lowering.Context);
         _lowering.Collecting(constants, () => check(Scope(read).In($"{place}s").Lower(expression.Term)));
-        var bound = draft.Pinned(constants.WrittenInto(expression.Text, expression.At));
+        var bound = Pinned(constants.WrittenInto(expression.Text, expression.At));
         var text = StoredText.WithColumns(bound, name => name.Among(table.Columns, column => column.Name) is [var only] ? only.Name
             : throw PgError.NotServed($"a whole row in a {place}"));
         return new DeclaredExpression(text, [.. read.Distinct()]);

@@ -20,6 +20,7 @@ internal sealed class ViewEdits(SchemaDraft draft)
             .. rows.Columns.Select((output, place) => new ColumnDeclaration(names.ElementAtOrDefault(place).Value ?? output.Name, TypeOf(output, place))
             {
                 Number = place + 1,
+                Collation = Collation.Implicit(output.Value.Collation?.Name)?.Name,
             }),
         ];
         return columns.CountBy(column => column.Name).FirstOrDefault(name => name.Value > 1).Key is { } twice
@@ -95,7 +96,13 @@ internal sealed class ViewEdits(SchemaDraft draft)
     public void FollowNewColumn(string relation, string column)
     {
         foreach (var view in Readers(draft.Schema, relation).Where(view => MayMeet(view, column)))
-            draft.Put(view with { Query = Respelled(view, relation, use => Narrowed(use, name => name)) });
+        {
+            var uses = UsesOf(view, relation);
+            if (uses.Exists(use => use.WholeRows.Count > 0))
+                throw PgError.NotServed(
+                    $"adding a column while view \"{view.Name}\" reads whole rows in this way", "drop the view, and create it again afterwards");
+            draft.Put(view with { Query = Respelled(view.Query, uses, use => Narrowed(use, name => name)) });
+        }
     }
 
     private static bool MayMeet(ViewDeclaration view, string column)

@@ -40,7 +40,7 @@ internal static class PgJsonFunctions
         Strict($"to_{type}", $"any > {type}", a => finish(Of(a[0], a.Types[0], a.Context))),
         Lax($"{type}_build_array", $"... > {type}", a => finish(ArrayOf(a.From(0).Select(place => Counted(a, place))))),
         Lax($"{type}_build_object", $"... > {type}", a => finish("{" + string.Join(", ", a.From(0).Chunk(2).Select(pair =>
-            pair is [var name, var value] && a.Shown(name) is { } key ? $"{Quoted(key)} : {Counted(a, value)}"
+            pair is [var name, var value] && KeyOf(a, name) is { } key ? $"{Quoted(key)} : {Counted(a, value)}"
                 : throw PgError.BadArgument("an object needs pairs of a name that is not null and a value"))) + "}")),
         Strict($"{type}_typeof", $"{type} > text", a =>
             a.Json(0).ValueKind is var kind && kind is JsonValueKind.True or JsonValueKind.False ? "boolean" : kind.ToString().ToLowerInvariant()),
@@ -55,6 +55,13 @@ internal static class PgJsonFunctions
 
     private static IEnumerable<PgFunction> Finding(string name, string ofText, string type, string by, Func<PgArguments, JsonElement?> find) =>
         [Strict(name, $"{type} {by} > {type}", a => find(a)?.GetRawText()), Strict(ofText, $"{type} {by} > text", a => TextOf(find(a)))];
+
+    private static string? KeyOf(PgArguments a, int place) => a.Types[place].Form switch
+    {
+        PgForm.List or PgForm.Record or PgForm.Json => throw PgError.BadArgument("key value must be scalar, not array, composite, or json"),
+        PgForm.Truth or PgForm.Time when a[place] is not null => Of(a[place], a.Types[place], a.Context).Trim('"'),
+        _ => a.Shown(place),
+    };
 
     private static string Counted(PgArguments a, int place)
     {

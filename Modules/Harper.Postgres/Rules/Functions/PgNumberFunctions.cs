@@ -23,7 +23,7 @@ internal static class PgNumberFunctions
         OfOne("sqrt |/", x => x < 0 ? throw PgError.Of("2201F", "cannot take square root of a negative number") : Math.Sqrt(x)),
         OfOne("ln", x => Math.Log(Positive(x))), OfOne("log log10", x => Math.Log10(Positive(x))), OfOne("exp", x => NoZero(Math.Exp(x))),
         OfOne("round", Math.Round), OfOne("trunc", Math.Truncate), OfOne("floor", Math.Floor), OfOne("ceil ceiling", Math.Ceiling),
-        OfOne("sign", x => Math.Sign(x)), OfOne("cbrt", Math.Cbrt), OfOne("degrees", x => x / (Math.PI / 180)), OfOne("radians", x => x * (Math.PI / 180)),
+        OfOne("sign", x => Math.Sign(x)), OfOne("cbrt ||/", Math.Cbrt), OfOne("degrees", x => x / (Math.PI / 180)), OfOne("radians", x => x * (Math.PI / 180)),
         OfOne("sin", Math.Sin), OfOne("cos", Math.Cos), OfOne("tan", Math.Tan), OfOne("asin", Math.Asin), OfOne("acos", Math.Acos), OfOne("atan", Math.Atan),
         OfOne("cot", x => 1 / Math.Tan(x)),
     ];

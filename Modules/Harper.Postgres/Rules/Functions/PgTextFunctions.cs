@@ -64,7 +64,7 @@ internal static partial class PgTextFunctions
 
     private static bool HasPairs(string text) => text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF');
 
-    private static int Length(string text) => HasPairs(text) ? text.EnumerateRunes().Count() : text.Length;
+    public static int Length(string text) => HasPairs(text) ? text.EnumerateRunes().Count() : text.Length;
 
     /// <summary>A function that means the same in both dialects.</summary>
     private static PgFunction Shared(string name, string signature) =>

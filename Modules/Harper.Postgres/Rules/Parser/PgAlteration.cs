@@ -13,6 +13,8 @@ internal abstract record PgAlteration
     {
         public bool IsSerial { get; init; }
 
+        public string? Collation { get; init; }
+
         /// <summary>Null: it says neither NULL nor NOT NULL.</summary>
         public bool? IsRequired { get; init; }
 
@@ -65,7 +67,10 @@ internal abstract record PgAlteration
 
     public sealed record DropColumn(PgName Column, bool Cascades) : PgAlteration;
 
-    public sealed record SetType(PgName Column, PgTerm.Cast Type, PgExpression? Using) : PgAlteration;
+    public sealed record SetType(PgName Column, PgTerm.Cast Type, PgExpression? Using) : PgAlteration
+    {
+        public string? Collation { get; init; }
+    }
 
     /// <param name="Value">Null: DROP DEFAULT.</param>
     public sealed record SetDefault(PgName Column, PgExpression? Value) : PgAlteration;

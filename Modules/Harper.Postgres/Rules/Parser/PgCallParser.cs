@@ -73,6 +73,7 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
     private PgTerm.Function Plain(int at, string name)
     {
         var (isDistinct, arguments) = (tokens.TakeAny("distinct", "all") == "distinct", tokens.Is(")") ? [] : tokens.List(terms.Parse));
+        if (name == "substring" && terms.After("similar") is { } pattern) arguments.AddRange(tokens.Before("escape", pattern), terms.Parse());
         if (name == "substring" && tokens.IsAny("from", "for"))
         {
             arguments.Add(terms.After("from") ?? new PgTerm.Constant(at, 1d, PgType.Int4));
@@ -80,6 +81,7 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
         }
 
         var (order, isWithin) = (tokens.Before(")", Order()), tokens.Take("within", "group", "("));
+        if (isWithin && order is not []) throw PgError.Syntax("cannot use multiple ORDER BY clauses with WITHIN GROUP", at);
         tokens.UsesSequences |= SequenceFunctions.Has(name);
         return new PgTerm.Function(at, name, [.. arguments])
         {

@@ -127,6 +127,9 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     {
         var value = tokens.Is("(") ? tokens.Expect("(").Before(")", tokens.Expression(queries.Terms.Parse)) : tokens.Expression(queries.Terms.Operand);
         _tables.Collation();
+
+        // Every collation has the same order, so a column with one is indexed as the plain column.
+        value = value with { Term = value.Term.WithoutCollation() };
         var operators = tokens.IsAtName && !tokens.Is("nulls") ? tokens.Path()[^1].Value : null;
         var isDescending = tokens.TakeAny("asc", "desc") == "desc";
         return new PgIndexPart(value, operators, isDescending, tokens.Take("nulls", "first") || (!tokens.Take("nulls", "last") && isDescending));
@@ -195,6 +198,8 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
         if (kind is PgKind.Table or PgKind.View or PgKind.Sequence or PgKind.Type && tokens.Take("set", "schema"))
             return new Alter(kind, name, [new PgAlteration.Rename(tokens.Name().Value, IsOfSchema: true)]) { IsConditional = isConditional };
         var steps = kind is PgKind.Table or PgKind.View or PgKind.Index ? tokens.List(_tables.Step) : [_tables.StepOfAny() ?? StepOf(kind)];
+        if (kind == PgKind.View && steps.Exists(step => step is PgAlteration.SetDefault))
+            throw PgError.NotServed("a default for a column of a view", "views are read-only");
         if (steps.Count > 1 && steps.Exists(step => step is PgAlteration.Rename or PgAlteration.RenameColumn or PgAlteration.RenameConstraint))
             throw PgError.Syntax("RENAME needs a statement of its own", tokens.At);
         return new Alter(kind, name, steps) { IsConditional = isConditional };
@@ -202,6 +207,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
 
     private PgAlteration StepOf(PgKind kind)
     {
+        if (kind == PgKind.Sequence && (tokens.Take("set", "logged") || tokens.Take("set", "unlogged"))) return new PgAlteration.Ignored();
         if (kind == PgKind.Sequence) return tokens.IsAtEnd ? throw tokens.Unexpected() : new PgAlteration.SetSequence(SequenceOptions());
         if (kind == PgKind.Database && tokens.TakeAny("set", "reset") is { } verb)
         {

@@ -40,10 +40,11 @@ internal sealed partial class PgLexer(string text)
             _ when _at == text.Length => (TokenKind.End, ""),
             ('\'', _) => (TokenKind.Text, Quoted(0, escapes: false)),
             ('e' or 'E', '\'') => (TokenKind.Text, Unescaped(Quoted(1, escapes: true), isCopy: false)),
-            ('b' or 'B' or 'x' or 'X' or 'n' or 'N', '\'') => throw PgError.NotServed($"a literal with {Peek()}", at: start),
+            ('n' or 'N', '\'') => (TokenKind.Word, NationalPrefix()),
+            ('b' or 'B' or 'x' or 'X', '\'') => throw PgError.NotServed($"a literal with {Peek()}", at: start),
             ('u' or 'U', '&') when Peek(2) is '\'' or '"' => throw PgError.NotServed("a literal with U&", at: start),
             ('"', _) => (TokenKind.QuotedName, Quoted(0, escapes: false)),
-            ('$', >= '0' and <= '9') => (TokenKind.Symbol, While(1, char.IsAsciiDigit)),
+            ('$', >= '0' and <= '9') => (TokenKind.Symbol, Parameter()),
             ('$', _) => (TokenKind.Text, InDollars()),
             (':', ':' or '=') => (TokenKind.Symbol, While(2, _ => false)),
             ('.', >= '0' and <= '9') => (TokenKind.Number, Number()),
@@ -106,6 +107,19 @@ internal sealed partial class PgLexer(string text)
         }
 
         throw PgError.Syntax($"unterminated quoted {(quote == '"' ? "identifier" : "string")}", start);
+    }
+
+    /// <summary><c>N'a'</c> means <c>bpchar 'a'</c>.</summary>
+    private string NationalPrefix()
+    {
+        _at++;
+        return "bpchar";
+    }
+
+    private string Parameter()
+    {
+        var parameter = While(1, char.IsAsciiDigit);
+        return IsOfWord(Peek()) ? throw PgError.Syntax("trailing junk after parameter", _at) : parameter;
     }
 
     private string InDollars()

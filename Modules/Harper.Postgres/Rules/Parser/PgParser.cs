@@ -100,12 +100,18 @@ internal sealed class PgParser(PgTokens tokens, string text)
 
     private Insert Insertion()
     {
-        var (table, columns) = (Target(), _queries.IsAtEnclosed() ? [] : tokens.Names());
+        var (table, columns) = (Target(), _queries.IsAtEnclosed() ? [] : InsertedColumns());
         var overriding = tokens.Take("overriding", "system", "value") ? Overriding.SystemValue
             : tokens.Take("overriding", "user", "value") ? Overriding.UserValue : Overriding.None;
         var rows = tokens.Take("default", "values") ? new PgQuery.Values(table.At, [[]]) : _queries.Parse();
         return new Insert(table, columns, rows, tokens.Take("on", "conflict") ? Conflict() : null) { Overriding = overriding };
     }
+
+    private List<PgName> InsertedColumns() => !tokens.Is("(") ? [] : tokens.Enclosed(() =>
+    {
+        var name = tokens.Mention(tokens.At, tokens.Name());
+        return tokens.IsAny("[", ".") ? throw PgError.NotServed("inserting into a subscript or a field", "insert the whole value", tokens.At) : name;
+    });
 
     private PgConflict Conflict()
     {
@@ -125,8 +131,11 @@ internal sealed class PgParser(PgTokens tokens, string text)
         if (tokens[1].Is("[")) throw PgError.NotServed("assigning to a subscript", "use jsonb_set", tokens.At);
         if (!tokens.Is("(")) return [(tokens.Before("=", tokens.Name()), _queries.Terms.Parse())];
         var names = tokens.Before("=", tokens.Names());
-        if (_queries.Terms.Parse() is not PgTerm.Operator { Sign: "row", Sides: var values })
-            throw PgError.NotServed("assigning several columns from a SELECT");
+        var source = _queries.Terms.Parse();
+        if (source is PgTerm.Nested { Kind: SubQueryKind.Value } row)
+            return names.Select((name, index) => (name, (PgTerm)new PgTerm.SubqueryColumn(row.At, row, index, names.Count)));
+        if (source is not PgTerm.Operator { Sign: "row", Sides: var values } || Array.Exists(values, value => value is PgTerm.Star))
+            throw PgError.NotServed("this source of a multiple-column assignment", "list the values, or use a subquery", source.At);
         return names.Count == values.Length ? names.Zip(values) : throw PgError.Syntax("number of columns does not match number of values", tokens.At);
     }
 

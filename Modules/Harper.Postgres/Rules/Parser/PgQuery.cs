@@ -41,6 +41,8 @@ internal sealed record PgCommon(int At, string Name, List<PgName> Columns, PgQue
 {
     /// <summary>The unqualified table names in the query that it does not define itself.</summary>
     public List<string> Reads { get; init; } = [];
+
+    public bool IsMaterialized { get; init; }
 }
 
 /// <summary>What stands in FROM.</summary>

@@ -56,13 +56,14 @@ internal sealed class PgQueryParser
         {
             var (at, name, columns) = (_tokens.At, _tokens.Name().Value, _tokens.Before("as", _tokens.Names()));
             _tokens.CommonNames.Add(name);
-            if (!_tokens.Take("materialized")) _tokens.Take("not", "materialized");
+            var isMaterialized = _tokens.Take("materialized");
+            if (!isMaterialized) _tokens.Take("not", "materialized");
             if (_tokens[1].Value is "insert" or "update" or "delete") throw PgError.NotServed("a write within WITH", at: at);
             var (tables, inner) = (_tokens.Tables.Count, _tokens.CommonNames.Count);
             var query = Enclosed();
             var reads = _tokens.Tables.Skip(tables).Where(path => path.Length == 1).Select(path => path[0].Value);
             var common = new PgCommon(at, name, columns, query, mayRecur) { Reads = [.. reads.Except(_tokens.CommonNames.Skip(inner))] };
-            return _tokens.IsAny("search", "cycle") ? throw PgError.NotServed("SEARCH or CYCLE", at: _tokens.At) : common;
+            return _tokens.IsAny("search", "cycle") ? throw PgError.NotServed("SEARCH or CYCLE", at: _tokens.At) : common with { IsMaterialized = isMaterialized };
         });
     }
 
@@ -110,7 +111,7 @@ internal sealed class PgQueryParser
         if (_tokens.Take("values")) return new PgQuery.Values(at, _tokens.List(() => _tokens.Enclosed(Terms.Parse)));
         if (_tokens.Take("table")) return PgQuery.Select.AllOf(Table());
         var distinct = _tokens.Expect("select").TakeAny("distinct", "all") != "distinct" ? null : _tokens.Take("on") ? _tokens.Enclosed(Terms.Parse) : [];
-        var items = _tokens.Is("from") || _tokens.IsAtEnd ? [] : Items();
+        var items = _tokens.IsAny("from", "where", "union", "intersect", "except", ")") || _tokens.IsAtEnd ? [] : Items();
         _tokens.Refuse("into", "use CREATE TABLE AS", "SELECT INTO");
         return new PgQuery.Select(at, items, _tokens.Take("from") ? From() : null, Terms.After("where"))
         {
@@ -147,6 +148,7 @@ internal sealed class PgQueryParser
     /// <summary>A table or a function.</summary>
     private PgFrom Named(int at)
     {
+        _tokens.Refuse("collation for");
         _tokens.Refuse("cast (", "write FROM (SELECT CAST(...)) t", "CAST in FROM");
         if (Terms.ReservedCall() is { } reserved) return Called(reserved);
         var table = Table();

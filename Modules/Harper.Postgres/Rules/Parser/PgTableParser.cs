@@ -67,6 +67,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
         var verb = tokens.TakeAny("add", "drop", "alter", "rename") ?? throw tokens.Unexpected();
         if (verb == "add" && IsAtConstraint) return TableConstraint();
         tokens.Take("column");
+        if (verb == "alter" && tokens.Current.Kind == TokenKind.Number) throw PgError.NotServed("altering a column of an index", at: tokens.At);
         return verb switch
         {
             "add" => tokens.Take("if", "not", "exists") ? Column() with { IsConditional = true } : Column(),
@@ -101,13 +102,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
     public string OptionValue() =>
         tokens.TakeAny("-", "+") + (tokens.Current.Kind is TokenKind.Symbol or TokenKind.End ? throw tokens.Unexpected() : tokens.Take().Value);
 
-    public bool Collation()
-    {
-        var at = tokens.At;
-        if (!tokens.Take("collate")) return false;
-        return tokens.Path()[^1].Value is "default" or "C" or "POSIX" or "ucs_basic" ? true
-            : throw PgError.NotServed("COLLATE", "texts are ordered by their code points", at);
-    }
+    public string? Collation() => tokens.Take("collate") ? Postgres.Collation.Checked(tokens.Path()[^1].Value, tokens[-1].At) : null;
 
     private void RefuseOtherSteps()
     {
@@ -125,8 +120,8 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
         if (tokens.Take("type") || tokens.Take("set", "data", "type"))
         {
             var type = Type();
-            Collation();
-            return new SetType(column, type, tokens.Take("using") ? tokens.Expression(terms.Parse) : null);
+            var collation = Collation();
+            return new SetType(column, type, tokens.Take("using") ? tokens.Expression(terms.Parse) : null) { Collation = collation };
         }
 
         if (tokens.Take("set", "default")) return new SetDefault(column, tokens.Expression(terms.Parse));
@@ -187,7 +182,7 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
 
     private AddColumn WithRule(AddColumn column, PgName own)
     {
-        if (Collation()) return column;
+        if (Collation() is { } collation) return column with { Collation = collation };
         var (at, name) = (tokens.At, tokens.Take("constraint") ? tokens.Name().Value : null);
         if (tokens.Is("not", "null") || tokens.Is("null"))
         {
@@ -196,7 +191,11 @@ internal sealed class PgTableParser(PgTokens tokens, PgTermParser terms)
         }
 
         if (tokens.Take("default"))
-            return column.Default is null ? column with { Default = tokens.Expression(terms.Operand) } : throw Twice("multiple default values specified");
+        {
+            if (column.Default is not null) throw Twice("multiple default values specified");
+            return column with { Default = tokens.Expression(terms.ColumnDefault) };
+        }
+
         if (tokens.Take("generated", "always", "as", "("))
         {
             var generated = tokens.Before(")", tokens.Expression(terms.Parse));

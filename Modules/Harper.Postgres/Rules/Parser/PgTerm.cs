@@ -5,6 +5,8 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>An expression as it was written.</summary>
 internal abstract record PgTerm(int At)
 {
+    public PgTerm WithoutCollation() => this is Operator { Sign: "collate" } collated ? collated.Sides[0].WithoutCollation() : this;
+
     public sealed record Constant(int At, object? Value, PgType Type) : PgTerm(At);
 
     public sealed record Parameter(int At, int Number) : PgTerm(At);
@@ -17,13 +19,20 @@ internal abstract record PgTerm(int At)
     public sealed record Default(int At) : PgTerm(At);
 
     /// <summary>An operator, or a form with keywords such as <c>case</c> and <c>in</c>.</summary>
-    public sealed record Operator(int At, string Sign, params PgTerm[] Sides) : PgTerm(At);
+    public sealed record Operator(int At, string Sign, params PgTerm[] Sides) : PgTerm(At)
+    {
+        /// <summary>Tells <c>(a[2:3])[1]</c> from <c>a[2:3][1]</c>, which has two dimensions.</summary>
+        public bool IsParenthesized { get; init; }
+    }
 
     public sealed record Cast(int At, PgTerm Value, PgType Type, params int[] Sizes) : PgTerm(At);
 
     public sealed record Member(int At, PgTerm Value, PgName Name) : PgTerm(At);
 
     public sealed record Nested(int At, PgQuery Query, SubQueryKind Kind) : PgTerm(At);
+
+    /// <summary>One of the values of <c>SET (a, b) = (SELECT ...)</c>.</summary>
+    public sealed record SubqueryColumn(int At, Nested Row, int Index, int Count) : PgTerm(At);
 
     /// <summary>A comparison with ANY or ALL of an array or a query.</summary>
     public sealed record Quantified(int At, PgTerm Value, string Sign, bool IsAll, PgTerm Among) : PgTerm(At);

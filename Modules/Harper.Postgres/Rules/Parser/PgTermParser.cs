@@ -8,7 +8,12 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
 {
     private enum Level { None, Or, And, Not, Is, Comparison, Pattern, Other, Sum, Product, Power, Zone, Sign }
 
-    public PgTerm Parse() => Above(Level.None);
+    private bool _endsAtCollate;
+
+    public PgTerm Parse() => Delimited(Level.None, endsAtCollate: false);
+
+    /// <summary>A COLLATE after the default of a column belongs to the column.</summary>
+    public PgTerm ColumnDefault() => Delimited(Level.Pattern, endsAtCollate: true);
 
     /// <summary>An expression without IN and its kin.</summary>
     public PgTerm Operand() => Above(Level.Pattern);
@@ -31,7 +36,17 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
     private static Constant Number(int at, string digits) => !long.TryParse(digits, out var whole) ? new(at, PgNumeric.Parse(digits), PgType.Numeric)
         : new(at, PgValue.Whole(whole, PgType.Int8), whole == (int)whole ? PgType.Int4 : PgType.Int8);
 
+    private static PgTerm Parenthesized(PgTerm term) => term is Operator { Sign: "[:]" } slice ? slice with { IsParenthesized = true } : term;
+
     private static PgTerm Negated(PgTerm test, bool isNegated) => isNegated ? new Operator(test.At, "not", test) : test;
+
+    private PgTerm Delimited(Level least, bool endsAtCollate)
+    {
+        (var outer, _endsAtCollate) = (_endsAtCollate, endsAtCollate);
+        var term = Above(least);
+        _endsAtCollate = outer;
+        return term;
+    }
 
     private PgTerm Above(Level least) => tokens.Nested(() =>
     {
@@ -46,11 +61,12 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
         "and" => Level.And,
         "is" or "isnull" or "notnull" => Level.Is,
         "=" or "<>" or "<" or "<=" or ">" or ">=" => Level.Comparison,
-        "between" or "in" or "like" or "ilike" or "similar" or "not" or "overlaps" => Level.Pattern,
+        "between" or "in" or "like" or "ilike" or "not" or "overlaps" => Level.Pattern,
+        "similar" when tokens.Is("similar", "to") => Level.Pattern,
         "+" or "-" => Level.Sum,
         "*" or "/" or "%" => Level.Product,
         "^" => Level.Power,
-        "collate" => Level.Zone,
+        "collate" when !_endsAtCollate => Level.Zone,
         "at" when tokens.Is("at", "time") => Level.Zone,
         "=>" or ":=" => throw PgError.NotServed("a named argument", at: tokens.At),
         var other => PgLexer.IsSign(other[0]) || tokens.Is("operator", "(") ? Level.Other : Level.None,
@@ -69,8 +85,9 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
             case Level.Pattern:
                 return Pattern(left, at, tokens.Take("not"));
             case Level.Zone when tokens.Take("collate"):
-                return tokens.Path()[^1].Value is "default" or "C" or "POSIX" or "ucs_basic" ? left
-                    : throw PgError.NotServed("COLLATE", "texts are ordered by their code points", at);
+                var path = tokens.Path();
+                if (tokens.IsStored && path[0].Value != Schema.DeclaredExpression.CollationSchema) return left;
+                return new Operator(at, "collate", left, new Constant(at, Collation.Checked(path[^1].Value, at), PgType.Text));
             case Level.Zone:
                 tokens.Expect("at", "time", "zone");
                 return new Function(at, "timezone", Above(level), left);
@@ -98,7 +115,12 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
 
     private PgTerm Pattern(PgTerm left, int at, bool isNegated)
     {
-        tokens.Refuse("overlaps");
+        if (!isNegated && tokens.Take("overlaps"))
+        {
+            return (left, Operand()) is (Operator { Sign: "row", Sides: [_, _] first }, Operator { Sign: "row", Sides: [_, _] second })
+                ? new Function(at, "overlaps", [.. first, .. second]) : throw PgError.Syntax("each side of OVERLAPS needs two values", at);
+        }
+
         if (tokens.Take("in"))
         {
             var items = Enclosed();
@@ -124,7 +146,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
         var at = tokens.At;
         if (tokens.Take("not")) return new Operator(at, "not", Above(Level.Not));
         if (tokens[1].Kind == TokenKind.Number && !tokens[2].Is("::") && tokens.Take("-")) return Number(at, "-" + tokens.Take().Value);
-        if (tokens.TakeAny("-", "+", "~", "@", "|/") is { } sign) return new Operator(at, sign, Above(sign is "-" or "+" ? Level.Sign : Level.Other));
+        if (tokens.TakeAny("-", "+", "~", "@", "|/", "||/") is { } sign) return new Operator(at, sign, Above(sign is "-" or "+" ? Level.Sign : Level.Other));
         for (var value = Primary(at); ;)
         {
             if (tokens.Take("::")) value = PgTypeParser.CastOf(value, tokens);
@@ -156,7 +178,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
             return new Parameter(at, number);
         }
 
-        if (tokens.Is("(")) return Enclosed() is var values && values is [var only] ? only : new Operator(at, "row", values);
+        if (tokens.Is("(")) return Enclosed() is var values && values is [var only] ? Parenthesized(only) : new Operator(at, "row", values);
         if (tokens.Take("row", "(")) return new Operator(at, "row", Until(")"));
         if (tokens.Take("array", "["))
             return tokens.Is("[") ? throw PgError.NotServed("an array of several dimensions") : new Operator(at, "array", Until("]"));
@@ -178,6 +200,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
     {
         if (ReservedCall() is { } call) return call;
         tokens.Refuse("variadic");
+        tokens.Refuse("collation for");
         var path = tokens.IsAtName ? tokens.Path() : throw tokens.Unexpected();
         if (tokens.Is("(")) return new PgCallParser(tokens, this).Parse(at, path);
         tokens.Mention(at, path[^1]);

@@ -44,6 +44,9 @@ internal sealed class PgTokens
     /// <summary>The statement calls <c>nextval</c> or another function of sequences.</summary>
     public bool UsesSequences { get; set; }
 
+    /// <summary>The text is an expression that a table stores.</summary>
+    public bool IsStored { get; init; }
+
     public bool IsAtName => Current.Kind == TokenKind.QuotedName || (Current.Kind == TokenKind.Word && !PgNames.Reserved.Contains(Current.Value));
 
     public bool IsAtEnd => Current.Kind == TokenKind.End || Is(";");

@@ -23,6 +23,6 @@ internal static class LimitPushdown
         return query with { From = [source with { Rows = new Derived(limited) }] };
     }
 
-    private static bool IsProjection(SelectStatement query) => query is { GroupBy: [], Having: null, Distinct: false, DistinctOn: [] }
+    public static bool IsProjection(SelectStatement query) => query is { GroupBy: [], Having: null, Distinct: false, DistinctOn: [] }
         && !query.Items.SelectMany(item => item.Value.Parts()).OfType<Call>().Any(call => Aggregates.Is(call) || call.Detail is CallClauses);
 }

@@ -72,7 +72,7 @@ internal static class PgColumnTypes
         if (catalog.FindEnum(Array.ConvertAll(path, name => new PgName(name, true))) is { } found) return type.Element is null ? found : found.Array;
         if (!NotServed.Contains(path[^1]) && catalog.Find(Array.ConvertAll(path, name => new PgName(name, true))) is PgTable or PgView)
             throw PgError.NotServed($"the row type of {path[^1]}", at: at);
-        throw NotServed.Contains(path[^1]) ? PgError.NotServed($"the type {path[^1]}", at: at)
+        throw NotServed.Contains(path[^1]) || path is [PgCatalog.Standard, _] ? PgError.NotServed($"the type {path[^1]}", at: at)
             : PgError.Of("42704", $"type \"{string.Join('.', path)}{(type.Element is null ? "" : "[]")}\" does not exist", at);
     }
 

@@ -49,7 +49,7 @@ internal static partial class PgTime
     public static long Floor(long micros, long unit) => micros - (((micros % unit) + unit) % unit);
 
     public static long DayOf(long year, long month, long day) =>
-        year > 9999 ? throw TooFar()
+        year is < 0 or > 9999 ? throw TooFar()
         : year >= 1 && month is >= 1 and <= 12 && day >= 1 && day <= DateTime.DaysInMonth((int)year, (int)month)
             ? Of(new DateTime((int)year, (int)month, (int)day))
         : throw PgError.Of("22008", $"date field value out of range: {year}-{month:00}-{day:00}");
@@ -95,42 +95,33 @@ internal static partial class PgTime
             "now" => (Floor(now, Day), now - Floor(now, Day), new PgZone(null, now - context.Now)),
             "epoch" when type != PgType.Time => (0, 0, PgZone.Utc),
             "allballs" when type == PgType.Time => (0, 0, PgZone.Utc),
-            _ => Spelled(type == PgType.Time ? text.Trim() : WithAbsoluteDay(text.Trim(), now), type, context),
+            _ => Spelled(text.Trim(), type, context),
         };
         return type == PgType.Date ? day : type == PgType.Time ? clock : type == PgType.Timestamp ? day + clock : zone.ToMoment(day + clock);
     }
 
-    /// <summary>Turns <c>today 10:30</c> into ISO 8601.</summary>
-    private static string WithAbsoluteDay(string text, long now)
-    {
-        if (RelativeDay().Match(text) is not { Success: true } word) return text;
-        var days = word.Value.ToLowerInvariant() switch { "tomorrow" => 1, "yesterday" => -1, _ => 0 };
-        return $"{Text(now + (days * Day), PgType.Date, PgZone.Utc)} {text.Remove(word.Index, word.Length)}".TrimEnd();
-    }
+    /// <summary>Such a text means the same on every day and under every DateStyle.</summary>
+    public static bool IsIso(string text) => Iso().IsMatch(text);
 
-    [GeneratedRegex(@"\b(?:today|tomorrow|yesterday)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex RelativeDay();
-
+    /// <summary>Drivers send ISO 8601, which takes one match.</summary>
     private static (long Day, long Clock, PgZone Zone) Spelled(string text, PgType type, PgContext context)
     {
         if (text.Length > 100 || Iso().Match(text) is not { Success: true, Groups: var parts } || !parts[type == PgType.Time ? "h" : "y"].Success)
-            throw text.Count(char.IsAsciiDigit) < 5 ? PgError.BadText(type, text)
-                : PgError.NotServed($"the time \"{SqlText.Short(text)}\"", "write it in ISO 8601");
+            return new DateTimeParser(text, type, context).Parse();
         return (
             parts["y"].Success ? DayOf((long)Number("y"), (long)Number("m"), (long)Number("d")) : 0,
             ClockOf((long)Number("h"), (long)Number("n"), Number("s")),
-            parts["o"].Success ? new PgZone(null, PgZone.OffsetOf(parts["o"].Value)) : parts["z"].Success ? PgZone.Of(parts["z"].Value, context.Settings)
-                : context.Zone);
+            parts["o"].Success ? new PgZone(null, PgZone.OffsetOf(parts["o"].Value)) : parts["z"].Success ? PgZone.Utc : context.Zone);
 
         double Number(string name) => parts[name].Success ? double.Parse(parts[name].ValueSpan, CultureInfo.InvariantCulture) : 0;
     }
 
     public static long Checked(long micros) => micros is >= Least and <= Most ? micros : throw TooFar();
 
-    private static OperationError TooFar() => PgError.NotServed("a time outside the years 1 to 9999");
+    public static OperationError TooFar() => PgError.NotServed("a time outside the years 1 to 9999");
 
     [GeneratedRegex(@"\A((?<y>[0-9]{4})([-/](?<m>[0-9]{1,2})[-/](?<d>[0-9]{1,2})|(?<m>[0-9]{2})(?<d>[0-9]{2})))?"
         + @"((\A|T|\s+)(?<h>[0-9]{1,2}):(?<n>[0-9]{1,2})(:(?<s>[0-9]{1,2}(\.[0-9]+)?))?)?"
-        + @"\s*((?<o>[-+][01]?[0-9]([0-5][0-9]|(:[0-5][0-9]){0,2}))|(?<z>[A-Za-z][-+\w/]*))?\z")]
+        + @"\s*((?<o>(\+|(?<=[:\s].*)-)(0?[0-9]|1[0-5])([0-5][0-9]|(:[0-5][0-9]){0,2}))|(?<z>Z))?\z")]
     private static partial Regex Iso();
 }

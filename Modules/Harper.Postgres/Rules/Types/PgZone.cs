@@ -21,10 +21,6 @@ internal sealed partial record PgZone(Func<long, long>? Rules, long Offset)
             : throw PgError.NotServed($"the time zone \"{SqlText.Short(name)}\"", "name one of the IANA database, such as Europe/Paris");
     }
 
-    public static PgZone OfSetting(string value, PgSettings settings) =>
-        double.TryParse(value, CultureInfo.InvariantCulture, out var hours) && Math.Abs(hours) < 16 ? new(null, (long)(hours * TimeUnits.Hour))
-            : Of(value, settings, true);
-
     /// <summary>The name of a zone that is so far east of Greenwich, such as <c>&lt;+05:30&gt;-05:30</c>.</summary>
     public static string NameOf(PgInterval east) => east is { Months: 0, Days: 0, Micros: > -16 * TimeUnits.Hour and < 16 * TimeUnits.Hour and var offset }
         ? $"<{PgTime.Offset(offset, hasMinutes: false)}>{(offset < 0 ? '+' : '-')}{PgTime.Offset(offset, hasMinutes: false)[1..]}"
@@ -52,14 +48,14 @@ internal sealed partial record PgZone(Func<long, long>? Rules, long Offset)
         "MDT" or "CST" => -6,
         "CDT" or "EST" => -5,
         "EDT" => -4,
-        "WET" => 0,
+        "WET" or "ZULU" or "UT" => 0,
         "CET" or "MET" or "BST" => 1,
         "CEST" or "EET" => 2,
         "JST" => 9,
         _ => null,
     };
 
-    [GeneratedRegex(@"\A(?i:UTC|GMT|<[-+0-9:]{1,9}>)?([-+][01]?[0-9](:[0-5][0-9])?)\z")]
+    [GeneratedRegex(@"\A(?i:UTC|GMT|<[-+0-9:]{1,9}>)?([-+][01]?[0-9](:[0-5][0-9]){0,2})\z")]
     private static partial Regex Posix();
 
     [GeneratedRegex(@"\A[-A-Za-z0-9]{1,20}(/[-+A-Za-z0-9_]{1,30}){0,2}\z")]

@@ -1,0 +1,116 @@
+using System.Text.RegularExpressions;
+using Harper.Core.Sql.Functions;
+using static Harper.Core.Sql.Postgres.PgFunction;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>The operators and functions of regular expressions. The string is their first argument, and the pattern their second.</summary>
+/// <param name="isAscii">These are the variants for the collation C.</param>
+internal sealed partial class PgRegexFunctions(bool isAscii)
+{
+    public static IEnumerable<PgFunction> All =>
+        [.. new PgRegexFunctions(isAscii: false).Functions, .. new PgRegexFunctions(isAscii: true).Functions.Select(AsciiFunctions.AsVariant)];
+
+    private IEnumerable<PgFunction> Functions =>
+    [
+        .. PgPatterns.Test("~", a => Compiled(a, "").IsMatch(a.Text(0))),
+        .. PgPatterns.Test("~*", a => Compiled(a, "i").IsMatch(a.Text(0))),
+        .. PgPatterns.Test("similar", a => Similar(a).IsMatch(a.Text(0))),
+        Strict("substring", "text text text > text", a => Similar(a).Substring(a.Text(0), a.Run)),
+        Strict("substring", "text text > text", a => Matches(a, "").Select(match => GroupsOf(match)[0]).FirstOrDefault()),
+        Strict("regexp_like", "text text text? > bool", a => Compiled(a, NotGlobal(a.Text(2))).IsMatch(a.Text(0))),
+        Strict("regexp_match", "text text text? > _text", a => Matches(a, NotGlobal(a.Text(2))).Select(GroupsOf).FirstOrDefault()),
+        Rows("regexp_matches", "text text text? > _text", a => FirstOrAll(a, a.Text(2)).Select(GroupsOf)),
+        Strict("regexp_replace", "text text text text? > text", a => TextFunctions.Join("", Replaced(a, FirstOrAll(a, a.Text(3))), a.Run)),
+        Strict("regexp_replace", "text text text int4 int4? text? > text", ReplacedFrom),
+        Strict("regexp_count", "text text int4? text? > int4", a => Matches(a, NotGlobal(a.Text(3)), Parameter(a, 2, "start", 1)).Count()),
+        Strict("regexp_substr", "text text int4? int4? text? int4? > text", a => Occurrence(a, flagsIndex: 4)?.Value),
+        Strict("regexp_instr", "text text int4? int4? int4? text? int4? > int4", a => Position(a)),
+        Strict("regexp_split_to_array", "text text text? > _text", Split),
+        Rows("regexp_split_to_table", "text text text? > text", Split),
+    ];
+
+    private static string NotGlobal(string flags) =>
+        flags.Contains('g', StringComparison.Ordinal) ? throw PgError.BadArgument("this function does not support the \"global\" option") : flags;
+
+    /// <summary>An optional argument that defaults to its minimum.</summary>
+    private static int Parameter(PgArguments a, int index, string name, int min, int max = int.MaxValue)
+    {
+        var value = a.Whole(index, min);
+        return value >= min && value <= max ? (int)value : throw PgError.BadArgument($"invalid value for parameter \"{name}\": {value}");
+    }
+
+    private static string?[] GroupsOf(Match match) =>
+        [.. match.Groups.Values.Skip(match.Groups.Count > 1 ? 1 : 0).Select(group => group.Success ? group.Value : null)];
+
+    private static IEnumerable<string> Replaced(PgArguments a, IEnumerable<Match> matches)
+    {
+        var (end, parts) = (0, Reference().Split(a.Text(2)));
+        foreach (var match in matches)
+        {
+            yield return a.Text(0)[end..match.Index];
+            foreach (var (place, part) in parts.Index())
+                yield return place % 2 == 0 || part == "\\" ? part : match.Groups[part == "&" ? 0 : part[0] - '0'].Value;
+            end = match.Index + match.Length;
+        }
+
+        yield return a.Text(0)[end..];
+    }
+
+    private PgRegex Compiled(PgArguments a, string flags) =>
+        a.Run.Compiled((isAscii ? "ascii regex " : "regex ") + flags, a.Text(1), (_, pattern) => RegexTranslator.Translate(pattern, flags, isAscii));
+
+    private SimilarPattern Similar(PgArguments a)
+    {
+        var escape = a.Text(2, "\\");
+        return a.Run.Compiled((isAscii ? "ascii similar " : "similar ") + escape, a.Text(1), (_, pattern) => new SimilarPattern(pattern, escape, isAscii));
+    }
+
+    /// <param name="start">Counts code points from 1.</param>
+    private IEnumerable<Match> Matches(PgArguments a, string flags, int start = 1)
+    {
+        var skipped = PgTextFunctions.Part(a.Text(0), 0, start - 1);
+        return PgTextFunctions.Length(skipped) < start - 1 ? [] : Compiled(a, flags).Matches(a.Text(0), skipped.Length, a.Run);
+    }
+
+    private IEnumerable<Match> FirstOrAll(PgArguments a, string flags) =>
+        Matches(a, flags).Take(flags.Contains('g', StringComparison.Ordinal) ? int.MaxValue : 1);
+
+    private string ReplacedFrom(PgArguments a)
+    {
+        var matches = Matches(a, a.Text(5), Parameter(a, 3, "start", 1));
+        var occurrence = a.Count > 4 ? Parameter(a, 4, "n", 0) : 1;
+        return TextFunctions.Join("", Replaced(a, occurrence == 0 ? matches : matches.Skip(occurrence - 1).Take(1)), a.Run);
+    }
+
+    private Group? Occurrence(PgArguments a, int flagsIndex)
+    {
+        var group = Parameter(a, flagsIndex + 1, "subexpr", 0);
+        var match = Matches(a, NotGlobal(a.Text(flagsIndex)), Parameter(a, 2, "start", 1)).ElementAtOrDefault(Parameter(a, 3, "n", 1) - 1);
+        if (match is { Groups.Count: 1 } && group == 1) return match;
+        return match?.Groups[group] is { Success: true } found ? found : null;
+    }
+
+    private int Position(PgArguments a)
+    {
+        var isEnd = Parameter(a, 4, "endoption", 0, 1) == 1;
+        if (Occurrence(a, flagsIndex: 5) is not { } found) return 0;
+        return PgTextFunctions.Length(a.Text(0)[..(found.Index + (isEnd ? found.Length : 0))]) + 1;
+    }
+
+    private IEnumerable<string> Split(PgArguments a)
+    {
+        var (text, end) = (a.Text(0), 0);
+        foreach (var match in Matches(a, NotGlobal(a.Text(2))))
+        {
+            if (match.Length == 0 && (match.Index == end || match.Index == text.Length)) continue;
+            yield return text[end..match.Index];
+            end = match.Index + match.Length;
+        }
+
+        yield return text[end..];
+    }
+
+    [GeneratedRegex(@"\\([1-9&\\])")]
+    private static partial Regex Reference();
+}
