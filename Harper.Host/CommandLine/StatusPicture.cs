@@ -68,10 +68,15 @@ internal sealed record StatusPicture(string Node, string Url, bool Enabled, IRea
     private static string VotersOf(JsonElement consensus)
     {
         var voters = consensus.GetProperty("voters").EnumerateArray()
-            .Select(voter => Text(voter, "name") + (voter.GetProperty("reachable").GetBoolean() ? "" : " (not reached)")).DefaultIfEmpty("none yet");
+            .Select(voter => Text(voter, "name") + (voter.GetProperty("reachable").GetBoolean() ? DistanceOf(voter) : " (not reached)"))
+            .DefaultIfEmpty("none yet");
         var lead = consensus.GetProperty("majority").GetBoolean() ? $"{Text(consensus, "leader")} leads" : "nothing is decided";
-        return $"Voters: {string.Join(", ", voters)}; {lead} in term {Text(consensus, "term")}";
+        var preferred = consensus.TryGetProperty("preferred_leaders", out var names) ? $"; preferred: {string.Join(", ", names.EnumerateArray())}" : "";
+        return $"Voters: {string.Join(", ", voters)}; {lead} in term {Text(consensus, "term")}{preferred}";
     }
+
+    private static string DistanceOf(JsonElement voter) =>
+        voter.TryGetProperty("leader_round_trip_ms", out var time) ? $" ({time} ms to the leader)" : "";
 
     /// <summary>Why there is no connection: the socket's last error, or else the reason that the peer's entry gives.</summary>
     private static string Reason(JsonElement peer, JsonElement socket)

@@ -110,6 +110,7 @@ internal sealed class OperationsComposition
             new JoinTokenOperations(node.Cluster.JoinTokens),
             node.Cluster.CreateVerification(databases),
             new ConflictOperations(databases, data, new ConflictLists(databases, node.Cluster.View, node.Cluster.Others), node.Running.Services.Clock),
+            new LeaderOperations(node.Cluster.Consensus),
             new ConsensusOperations(node.Cluster.Consensus, agreement.Positions),
             node.Monitoring.CreateOperations(settings, node.Cluster.Forwarding, loggers),
             new BackupOperations(databases, node.Running.Jobs, node.Running.Services.Clock, self, config.Storage.BackupPath),

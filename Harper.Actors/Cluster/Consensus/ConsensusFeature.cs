@@ -65,6 +65,9 @@ internal sealed class ConsensusFeature : IConsensus
     /// <summary>What this node tells each peer that it replicates with, which may be cut off again before the voters have greeted it.</summary>
     public IEnumerable<string> Traits => _started?.IsSeated() == true ? [WireCapabilities.Seated] : [];
 
+    /// <summary>Null until the consensus is in use.</summary>
+    public LeaderPlacement? Placement => _started?.Keeper.Placement;
+
     private Started Running => _started ?? Begin();
 
     public void Register(AgreedTopic topic, Func<IAgreedMachine> machine, RelayGuard? guard = null) => (_machines[topic], _guards[topic]) = (machine, guard);
@@ -97,12 +100,13 @@ internal sealed class ConsensusFeature : IConsensus
     /// <summary>Why the voters would lose their majority if this node stopped now; null: they would not, or have none anyway.</summary>
     public string? WhyNeeded() => _started?.WhyNeeded();
 
-    /// <summary>Called before the node stops. A leader lets running requests end and resigns, if the others can elect one without it.</summary>
+    /// <summary>Called before the node stops. A leader transfers its role or else resigns, if the others can elect one without it.</summary>
     public async Task HandOverLeadAsync(CancellationToken cancellation)
     {
         if (_started?.Keeper.Raft is not { } raft || WhyNeeded() is not null) return;
         raft.StandBack();
         if (raft.Lead is not { } lead) return;
+        if (await _started.Keeper.Placement.TryLeaveAsync(raft, lead, "this node is shutting down").ConfigureAwait(false)) return;
         await lead.DrainAsync(cancellation).ConfigureAwait(false);
         lead.Resign();
     }

@@ -73,10 +73,18 @@ internal static class ConsensusReport
             json.WriteStartObject();
             json.WriteString("name", name.Value);
             json.WriteBoolean("reachable", isReachable);
+            if (isReachable && RoundTripMs(keeper, name, leader) is { } time) json.WriteNumber("leader_round_trip_ms", Math.Round(time, 1));
             json.WriteEndObject();
         }
 
         json.WriteEndArray();
+        if (keeper.Placement.Preference.Current.Nodes is { IsEmpty: false } preferred)
+        {
+            json.WriteStartArray("preferred_leaders");
+            foreach (var name in preferred) json.WriteStringValue(name.Value);
+            json.WriteEndArray();
+        }
+
         if (!Decides(keeper)) json.WriteString("problem", Problem(keeper));
         json.WriteEndObject();
     }
@@ -88,6 +96,15 @@ internal static class ConsensusReport
         reading.Add(MetricCatalogue.ConsensusLeader, raft.LeaderName == keeper.Self ? 1 : 0);
         reading.Add(MetricCatalogue.ConsensusTerm, raft.Log.Term);
         foreach (var voter in raft.Log.Voters) reading.Add(MetricCatalogue.ConsensusVoter, keeper.IsReachable(voter) ? 1 : 0, voter.Name.Value);
+    }
+
+    /// <summary>As the voter has measured it.</summary>
+    private static double? RoundTripMs(SeatKeeper keeper, NodeName voter, NodeName? leader)
+    {
+        var times = voter == keeper.Self
+            ? keeper.Fellows.RoundTripsMs
+            : keeper.Fellows.All.FirstOrDefault(peer => peer.Name == voter)?.Says?.Candidacy?.RoundTripsMs;
+        return leader is { } name && times?.GetValueOrDefault(name) is > 0 and var time ? time : null;
     }
 
     private static bool Decides(SeatKeeper keeper) => keeper.Fault is null && keeper.HasLeader;

@@ -67,6 +67,17 @@ internal interface ILeadership
     /// <summary>Cancelled when this node has noticed that it leads no more.</summary>
     CancellationToken Lost { get; }
 
+    /// <summary>Cancelled with <see cref="Lost"/>, or earlier when a transfer begins. Requests that only wait should then go to the next leader.</summary>
+    CancellationToken Closing => Lost;
+
+    /// <summary>Null unless the previous leader has transferred the leadership to this node.</summary>
+    Handover? Handover => null;
+
+    /// <summary>Counts a client's request, so that the leader can follow the workload.</summary>
+    void NoteWork(NodeName sender)
+    {
+    }
+
     /// <summary>
     /// Puts an entry into the log, in the order of the calls, and completes with its index when it is committed and applied here. Entries that wait share a
     /// round and a sync. If one fails, so do all later ones of this leadership: the log never has an entry without those before it.
@@ -113,6 +124,16 @@ internal interface IAgreedMachine
 
     /// <summary>Called about once a second at the leader, beside all other calls, for work that no request asks for.</summary>
     Task TendAsync(ILeadership lead) => Task.CompletedTask;
+
+    /// <summary>Called at the successor before a transfer. Completes when this node could answer requests without delay.</summary>
+    Task PrepareToLeadAsync(CancellationToken cancellation) => Task.CompletedTask;
+
+    /// <summary>Encodes what exists only in the leader's memory, after the last request of a term. False if that state is absent or incomplete.</summary>
+    bool TryExport(ILeadership lead, out ReadOnlyMemory<byte> state)
+    {
+        state = default;
+        return false;
+    }
 }
 
 /// <param name="Index">Rises with every entry, not by one, and also from a group to the one that an operator founds in its place.</param>

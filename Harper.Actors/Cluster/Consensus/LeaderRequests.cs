@@ -74,6 +74,12 @@ internal sealed class LeaderRequests(SeatKeeper keeper, IReadOnlyDictionary<Agre
             return;
         }
 
+        if (LeaderPlacement.Handles(call))
+        {
+            await keeper.Placement.AnswerAsync(raft!, peer, call, from).ConfigureAwait(false);
+            return;
+        }
+
         if (call is not (VoterCall.Ask or VoterCall.Relay)) throw new VoterLinkException($"{keeper.Self} does not know call {(byte)call}");
         if (raft is not null && from.Id() != raft.Log.Group.Id) throw new VoterLinkException($"{keeper.Self} belongs to another group");
         if ((keeper.Fault ?? (raft is null ? null : keeper.Delay)) is { } reason) throw new VoterLinkException($"at {keeper.Self}, {reason}");

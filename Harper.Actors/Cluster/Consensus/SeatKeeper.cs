@@ -36,6 +36,7 @@ internal sealed class SeatKeeper
     public SeatKeeper(ConsensusParts parts, Action wake, Action<OwnedSocket> opened)
     {
         (_parts, _wake, Changes) = (parts, wake, new VoterChanges(parts));
+        Placement = new LeaderPlacement(this, parts);
         Fellows = new Fellows(parts, () => Own, name => _seat?.Log.Voters.Any(voter => voter.Name == name) == true, OnHeard)
         {
             Opened = opened,
@@ -46,6 +47,8 @@ internal sealed class SeatKeeper
     public Fellows Fellows { get; }
 
     public VoterChanges Changes { get; }
+
+    public LeaderPlacement Placement { get; }
 
     public NodeName Self => _parts.Self;
 
@@ -122,7 +125,7 @@ internal sealed class SeatKeeper
         {
             // The flag is read on both sides of the seat, so that a change of seats is never taken for a node without one.
             var (unsettled, seat) = (_unsettled, _seat?.Log.Seat);
-            return new Standing(Fellows.Members, _wants, unsettled || _unsettled, seat) { Reach = Reach };
+            return new Standing(Fellows.Members, _wants, unsettled || _unsettled, seat) { Reach = Reach, Candidacy = Placement.Own };
         }
     }
 
@@ -280,6 +283,7 @@ internal sealed class SeatKeeper
         _seat = _parts.View.Settings.IsLeaf ? null : await OpenSeat.OpenAsync(_parts, Fellows.LinkTo, anew).ConfigureAwait(false);
         if (_seat is not null) Volatile.Write(ref _ledAt, Stopwatch.GetTimestamp());
         if (_seat is not null) ConsensusFolder.NoteGroup(_parts.Folder);
+        Placement.Preference.Forget();
         (_unsettled, _failure) = (false, null);
         _opened.TrySetResult();
     }
@@ -310,7 +314,9 @@ internal sealed class SeatKeeper
             _leader = leader;
         }
 
-        if (raft.Lead is not { } lead || _step is not GroupStep.Stay) return;
+        if (_step is not GroupStep.Stay) return;
+        Placement.Tend(raft);
+        if (raft.Lead is not { Closing.IsCancellationRequested: false } lead) return;
         if (_tending.IsCompleted) _tending = Task.WhenAll(raft.Machines.All.Select(machine => Task.Run(() => machine.TendAsync(lead))));
         if (!IsRemoved && await Changes.FollowMembersAsync(raft, lead, Own, Fellows.All).ConfigureAwait(false)) Volatile.Write(ref _foundedAt, 0);
     }

@@ -41,11 +41,14 @@ internal sealed record Standing(ImmutableArray<NodeName> Members, bool Wants, bo
     /// <summary>Null: the node is older. It passes no request on, and cannot do without a vote.</summary>
     public Reach? Reach { get; init; }
 
+    /// <summary>Null if the node's release has no leadership transfer.</summary>
+    public Candidacy? Candidacy { get; init; }
+
     public static Standing Read(Unpacker from) => new(
         from.Names(), from.Flag(), from.Flag(),
         from.Flag() ? new Seat(Group.Read(from), from.Id(), from.Id(), (LogWeight)from.Byte(), from.Long(), from.Long(), from.Long(), from.Long()) : null,
         from.Id())
-    { Reach = from.IsAtEnd ? null : Reach.Read(from) };
+    { Reach = from.IsAtEnd ? null : Reach.Read(from), Candidacy = from.IsAtEnd ? null : Candidacy.Read(from) };
 
     public Packer Write(Packer to)
     {
@@ -53,7 +56,8 @@ internal sealed record Standing(ImmutableArray<NodeName> Members, bool Wants, bo
         if (Seat is { } seat)
             seat.Group.Write(to).Id(seat.Life).Id(seat.Run).Byte((byte)seat.Weight).Long(seat.Began).Long(seat.Committed).Long(seat.LastTerm).Long(seat.Last);
         to.Id(SetBackRun);
-        return Reach?.Write(to) ?? to;
+        Reach?.Write(to);
+        return Candidacy?.Write(to) ?? to;
     }
 }
 

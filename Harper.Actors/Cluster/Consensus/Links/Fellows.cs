@@ -74,6 +74,10 @@ internal sealed class Fellows(ConsensusParts parts, Func<Standing> own, Func<Nod
 
     public bool HasDistantLink => _members.Any(member => member.Value.Link.IsDistant);
 
+    public ImmutableDictionary<NodeName, double> RoundTripsMs => _members
+        .Where(member => isVoter(member.Key) && member.Value.Link.Trouble is null)
+        .ToImmutableDictionary(member => member.Key, member => member.Value.Link.RoundTripMs);
+
     private IEnumerable<NodeName> Names => Capable.Select(peer => peer.Peer);
 
     private IEnumerable<PeerPlan> Capable => Neighbours.Where(peer => parts.CanVote(peer.Peer) != false);

@@ -12,6 +12,11 @@ internal enum VoterCall : byte
 
     /// <summary>A request of a node that does not vote, which the receiver passes on. Only for nodes whose greeting has a reach.</summary>
     Relay = 7,
+
+    /// <summary>An operator's request for a leadership transfer. This and the next two are only for voters whose greeting has a candidacy.</summary>
+    RequestTransfer = 8,
+    PrepareTransfer = 9,
+    Campaign = 10,
 }
 
 /// <summary>The first byte of an answer.</summary>

@@ -27,6 +27,9 @@ internal sealed class VoterLink(Func<Task<IPeerSocket>> dial, Func<VoterLine, Ta
     /// <summary>Whether all recent greetings were slow, so that saving a round trip is worth more CPU time.</summary>
     public bool IsDistant { get; private set; }
 
+    /// <summary>The fastest of the recent greetings. Zero before the first.</summary>
+    public double RoundTripMs => _greetingMs.Where(time => time > 0).DefaultIfEmpty().Min();
+
     public Task<Unpacker> CallAsync(VoterCall call, int bytes, Func<Packer, Packer> write, TimeSpan patience, CancellationToken cancellation)
     {
         if (_line is { End: null, Silence: null } line) return line.CallAsync(call, bytes, write, patience, cancellation);

@@ -38,6 +38,7 @@ internal sealed class LockMachine : IAgreedMachine
             lock (_lock) return new Packer().List(_table.All, WriteLock).Packed;
         }
 
+        lead.NoteWork(asker);
         var command = LockCommand.Read(new Unpacker(request));
         // Those who wait for a lock ask again and again, which must not fill the log.
         if (command.Verb == LockVerb.Acquire && Running(command.Name) is not null)

@@ -16,6 +16,8 @@ internal sealed class Machines(VoterLog log, IReadOnlyDictionary<AgreedTopic, IA
 
     public IEnumerable<IAgreedMachine> All => machines.Values;
 
+    public IEnumerable<AgreedTopic> Topics => machines.Keys;
+
     public IAgreedMachine this[AgreedTopic topic] =>
         machines.GetValueOrDefault(topic) ?? throw new InvalidDataException($"this version of Harper does not know entries of kind {(byte)topic}");
 

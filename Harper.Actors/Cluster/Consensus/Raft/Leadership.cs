@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using DotNext.Net.Cluster.Consensus.Raft;
+using Harper.Core.Identity;
 
 namespace Harper.Actors.Consensus;
 
@@ -10,6 +13,9 @@ internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, C
     /// <summary>The time of two elections.</summary>
     private const long SuccessorMs = 6000;
 
+    private readonly CancellationTokenSource _closing = CancellationTokenSource.CreateLinkedTokenSource(lost);
+    private readonly ConcurrentDictionary<NodeName, StrongBox<long>> _work = new();
+    private bool _isClosed;
     private int _requests;
     private long _closedUntil;
 
@@ -24,6 +30,24 @@ internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, C
     public bool IsQuorumDistant => Short.IsQuorumDistant;
 
     public CancellationToken Lost => lost;
+
+    public CancellationToken Closing => _closing.Token;
+
+    public Handover? Handover { get; init; }
+
+    public void NoteWork(NodeName sender) => Interlocked.Increment(ref _work.GetOrAdd(sender, static _ => new()).Value);
+
+    /// <summary>The requests since the last call.</summary>
+    public List<(NodeName Sender, long Requests)> TakeWork() =>
+        [.. _work.Select(sender => (sender.Key, Interlocked.Exchange(ref sender.Value.Value, 0)))];
+
+    /// <summary>Refuses requests for the rest of the term. False if the term is already ending.</summary>
+    public bool TryClose()
+    {
+        if (lost.IsCancellationRequested || Interlocked.Exchange(ref _isClosed, true)) return false;
+        _closing.Cancel();
+        return true;
+    }
 
     public Task<long> AppendAsync(AgreedTopic topic, ReadOnlyMemory<byte> entry) => AppendAsync((byte)topic, entry);
 
@@ -65,17 +89,24 @@ internal sealed class Leadership(RaftGroup group, long term, long earlierTerm, C
     public bool Enter()
     {
         Interlocked.Increment(ref _requests);
-        return Environment.TickCount64 >= Volatile.Read(ref _closedUntil);
+        return !Volatile.Read(ref _isClosed) && Environment.TickCount64 >= Volatile.Read(ref _closedUntil);
     }
 
     public void Exit() => Interlocked.Decrement(ref _requests);
 
     /// <summary>Lets running requests end and takes no new ones, so that none is left without a known outcome when the lead passes on.</summary>
-    public async Task DrainAsync(CancellationToken cancellation)
+    /// <returns>False if some are still running.</returns>
+    public async Task<bool> DrainAsync(CancellationToken cancellation)
     {
         var began = Environment.TickCount64;
         Interlocked.Exchange(ref _closedUntil, began + ClosedMs);
-        while (Volatile.Read(ref _requests) > 0 && Environment.TickCount64 - began < DrainMs) await Task.Delay(5, cancellation).ConfigureAwait(false);
+        while (Volatile.Read(ref _requests) > 0)
+        {
+            if (Environment.TickCount64 - began >= DrainMs) return false;
+            await Task.Delay(2, cancellation).ConfigureAwait(false);
+        }
+
+        return true;
     }
 
     public void Resign()

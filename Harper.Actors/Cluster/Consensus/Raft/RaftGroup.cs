@@ -4,6 +4,8 @@ using DotNext.IO.Log;
 using DotNext.Net.Cluster.Consensus.Raft;
 using Harper.Core.Consensus;
 using Harper.Core.Identity;
+using Timers = Harper.Actors.Consensus.LibraryTimers<Harper.Actors.Consensus.RaftVoter>;
+using Timestamp = DotNext.Diagnostics.Timestamp;
 
 namespace Harper.Actors.Consensus;
 
@@ -15,6 +17,8 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
 
     /// <summary>For so long after it has resigned, a voter lets the others stand first.</summary>
     private const long YieldsMs = 600_000;
+
+    private const int CampaignAttempts = 10, CampaignRetryMs = 50;
 
     private static readonly ElectionTimeout Election = new() { LowerValue = 1500, UpperValue = 3000 };
 
@@ -29,6 +33,7 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     private ImmutableArray<Voter> _known;
     private volatile Leadership? _lead;
     private volatile Heartbeat? _heartbeat;
+    private volatile Handover? _handover;
     private volatile Exception? _failure;
     private volatile bool _wasTakenOut;
     private long _standsBackUntil = -YieldsMs;
@@ -61,6 +66,10 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     /// </summary>
     public bool StandsBack => Environment.TickCount64 - Volatile.Read(ref _standsBackUntil) is var since
         && (since < 0 || (since < YieldsMs && _heartbeat is { } last && Stopwatch.GetElapsedTime(last.At).TotalMilliseconds < 2 * Election.UpperValue));
+
+    public bool IsStopping => Volatile.Read(ref _standsBackUntil) == long.MaxValue;
+
+    public bool HasResignedLately => Environment.TickCount64 - Volatile.Read(ref _standsBackUntil) < YieldsMs;
 
     private RaftLog Trail => (RaftLog)AuditTrail;
 
@@ -104,6 +113,39 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     {
         Volatile.Write(ref _standsBackUntil, Math.Max(_standsBackUntil, Environment.TickCount64 + (2 * Election.UpperValue)));
         _ = ResignAsync(CancellationToken.None).AsTask();
+    }
+
+    /// <summary>Returns when the term's leader lease can no longer be used.</summary>
+    public async Task StepDownAsync(Leadership lead)
+    {
+        if (!lead.Lost.IsCancellationRequested) await ResignAsync(CancellationToken.None).ConfigureAwait(false);
+        await Task.Delay(Election.UpperValue, lead.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!lead.Lost.IsCancellationRequested) throw new VoterLinkException("the leader could not step down");
+    }
+
+    /// <summary>Whether the leader of the term before has stepped down for this node.</summary>
+    public bool IsSuccessorIn(long term) => _handover?.Term + 1 == term;
+
+    /// <summary>Starts the election of the next term now.</summary>
+    public async Task CampaignAsync(Handover handover)
+    {
+        if (Log.Term != handover.Term || IsStopping) throw new VoterLinkException("it is shutting down, or another election has begun");
+        _handover = handover;
+        Volatile.Write(ref _standsBackUntil, -YieldsMs);
+
+        // A late heartbeat of the previous leader restarts the timer with its usual timeout.
+        for (var attempt = 0; attempt < CampaignAttempts && Log.Term == handover.Term; attempt++)
+        {
+            await ExpireElectionTimerAsync().ConfigureAwait(false);
+            await Task.Delay(CampaignRetryMs).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Holds a successor's election back until the election timeout has its usual value again.</summary>
+    public async Task WaitForTimerAsync(CancellationToken cancellation)
+    {
+        await _voting.WaitAsync(cancellation).ConfigureAwait(false);
+        _voting.Release();
     }
 
     /// <summary>Adds or removes one voter, if <paramref name="next"/> asks for that. Returns whether it did.</summary>
@@ -153,8 +195,6 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
     {
         var sender = from.Id();
         if (from.Id() != Log.Life || from.Id() != Log.Group.Id) throw new VoterLinkException($"{_self} has another log than the one that was asked for");
-        if (call is VoterCall.PreVote or VoterCall.Vote && Environment.TickCount64 - _startedAt < Election.LowerValue)
-            throw new VoterLinkException($"{_self} has just started, and a leader may still rely on its lease");
         var term = from.Long();
         await (call switch
         {
@@ -162,6 +202,23 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
             VoterCall.Snapshot => InstallAsync(peer, sender, term, from, to),
             _ => ElectAsync(call, sender, term, from, to),
         }).ConfigureAwait(false);
+    }
+
+    private async Task ExpireElectionTimerAsync()
+    {
+        await _voting.WaitAsync(LifecycleToken).ConfigureAwait(false);
+        var timeout = Timers.ElectionTimeoutMs(this);
+        try
+        {
+            if (!IsSuccessorIn(Log.Term + 1) || !await EnableStandbyModeAsync(LifecycleToken).ConfigureAwait(false)) return;
+            Volatile.Write(ref Timers.ElectionTimeoutMs(this), 1);
+            await RevertToNormalModeAsync(LifecycleToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            Volatile.Write(ref Timers.ElectionTimeoutMs(this), timeout);
+            _voting.Release();
+        }
     }
 
     private bool IsAmong(ImmutableArray<Voter> voters) => voters.Any(voter => voter.Life == Log.Life);
@@ -176,7 +233,7 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
                 // The term comes from the entry that began the lead: the log's own may already be that of the next leader.
                 var (lost, led) = (LeadershipToken, Trail.Led);
                 return _lead = lost.IsCancellationRequested || led is null || Machines.Applied < led.Index ? null
-                    : new Leadership(this, led.Term, led.EarlierTerm, lost);
+                    : new Leadership(this, led.Term, led.EarlierTerm, lost) { Handover = HandoverFor(led) };
             }
             catch (UnreachableException failure)
             {
@@ -186,9 +243,15 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
         }
     }
 
+    private Handover? HandoverFor(RaftLog.Beginning led) => _handover is { } handover && handover.Term + 1 == led.Term ? handover : null;
+
     private async Task ElectAsync(VoterCall call, Guid candidate, long term, Unpacker from, Packer to)
     {
         var (lastIndex, lastTerm) = (from.Long(), from.Long());
+        var isTransfer = !from.IsAtEnd && from.Flag() && term > Log.Term;
+        if (!isTransfer && Environment.TickCount64 - _startedAt < Election.LowerValue)
+            throw new VoterLinkException($"{_self} has just started, and a leader may still rely on its lease");
+
         // The library refuses a candidate that it does not know. A voter that has missed a change of the voters could then keep all from being elected.
         var id = (TryGetMember(RaftVoter.IdOf(candidate)) ?? Members.First()).Id;
         if (call == VoterCall.PreVote)
@@ -202,11 +265,13 @@ internal sealed class RaftGroup : RaftCluster<RaftVoter>
         try
         {
             Trail.Candidate = candidate;
+            if (isTransfer) Timestamp.VolatileWrite(ref Timers.LeaderHeardAt(this), new Timestamp(TimeSpan.FromTicks(1)));
             var vote = await VoteAsync(id, term, lastIndex, lastTerm, 0, CancellationToken.None).ConfigureAwait(false);
             to.Long(vote.Term).Flag(vote.Value);
         }
         finally
         {
+            if (isTransfer) Timestamp.Refresh(ref Timers.LeaderHeardAt(this));
             _voting.Release();
         }
     }

@@ -62,7 +62,9 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
     {
         // An election among other voters than those in the log would prove nothing.
         if (!group.KnowsItsVoters) throw new MemberUnavailableException(this);
-        if (!IsRemote) return new() { Term = term, Value = PreVoteResult.Accepted };
+        var isSuccessor = group.IsSuccessorIn(term + 1);
+        if (isSuccessor) await group.WaitForTimerAsync(token).ConfigureAwait(false);
+        if (!IsRemote || isSuccessor) return new() { Term = term, Value = PreVoteResult.Accepted };
         var answer = await CallAsync(VoterCall.PreVote, 0, to => to.Long(term).Long(lastLogIndex).Long(lastLogTerm), token).ConfigureAwait(false);
         return new() { Term = answer.Long(), Value = (PreVoteResult)answer.Byte() };
     }
@@ -70,7 +72,9 @@ internal sealed class RaftVoter(RaftGroup group, Voter voter, Func<VoterLink> li
     public async Task<Result<bool>> VoteAsync(long term, long lastLogIndex, long lastLogTerm, CancellationToken token)
     {
         if (!IsRemote) return new() { Term = term, Value = true };
-        var answer = await CallAsync(VoterCall.Vote, 0, to => to.Long(term).Long(lastLogIndex).Long(lastLogTerm), token).ConfigureAwait(false);
+        var isSuccessor = group.IsSuccessorIn(term);
+        var answer = await CallAsync(VoterCall.Vote, 0, to => to.Long(term).Long(lastLogIndex).Long(lastLogTerm).Flag(isSuccessor), token)
+            .ConfigureAwait(false);
         return new() { Term = answer.Long(), Value = answer.Flag() };
     }
 

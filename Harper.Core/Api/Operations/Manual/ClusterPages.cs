@@ -161,6 +161,12 @@ internal static class ClusterPages
           token! text from acquire_lock
           > {"name": "nightly", "token": "..."}
         list_locks: Lists the locks that are held.
+        transfer_leadership: Makes another voter the Raft leader. Open transactions keep their locks.
+          node! text the voter that is to lead
+          > {"node": "server-two"}
+        set_preferred_leaders: Names the voters that should lead. The first one that is available does.
+          nodes! list best first; with an empty list the leader follows the workload
+          > {"nodes": ["server-two", "server-three"]}
         reset_consensus: Founds the group of voters anew from this node, when a majority is lost for good.
           confirm! boolean must be true
           > {"confirm": true}

@@ -22,7 +22,7 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     private const int WritePatienceMs = 4000;
 
     private readonly Lock _gate = new();
-    private readonly LockSessions _sessions = new(lead.Term, lead.EarlierTerm, mayHaveHolders ? NowMs + ReclaimMs : 0);
+    private readonly LockSessions _sessions = Open(lead, mayHaveHolders);
     private readonly LinkedList<Admitted> _admitted = [];
     private long _sweptAt = NowMs;
 
@@ -39,6 +39,16 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
     public List<LockStatus> List()
     {
         lock (_gate) return lead.Lost.IsCancellationRequested ? [] : _sessions.List();
+    }
+
+    /// <inheritdoc cref="IAgreedMachine.TryExport"/>
+    public bool TryExport(out ReadOnlyMemory<byte> state)
+    {
+        lock (_gate)
+        {
+            state = _sessions.Export();
+            return NowMs >= _sessions.OpensAtMs && _admitted.Count == 0;
+        }
     }
 
     /// <inheritdoc cref="LockSessions.Hear"/>
@@ -113,6 +123,15 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
         while (NowMs < deadline);
 
         throw Rounds.Unwritten("a transaction of SQL has locked one of the records, or their table: try again when it has ended");
+    }
+
+    private static LockSessions Open(ILeadership lead, bool mayHaveHolders)
+    {
+        if (lead.Handover is not { } handover || !handover.States.TryGetValue(AgreedTopic.Tables, out var state))
+            return new LockSessions(lead.Term, lead.EarlierTerm, mayHaveHolders ? NowMs + ReclaimMs : 0);
+        var sessions = new LockSessions(lead.Term, lead.EarlierTerm, opensAtMs: 0);
+        sessions.Import(state.Span, NowMs);
+        return sessions;
     }
 
     private async Task<Verdict> DecideAdmittedAsync(Admitted writes, Func<Proposal, Task<Verdict>> decide)
@@ -212,8 +231,8 @@ internal sealed class LeaderLocks(ILeadership lead, bool mayHaveHolders)
 
     private async Task WaitAsync(Task served, long milliseconds)
     {
-        await served.WaitAsync(TimeSpan.FromMilliseconds(milliseconds), lead.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (lead.Lost.IsCancellationRequested) throw new NotLeadingException();
+        await served.WaitAsync(TimeSpan.FromMilliseconds(milliseconds), lead.Closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (lead.Closing.IsCancellationRequested) throw new NotLeadingException();
     }
 
     /// <summary>Writes that have passed the gate, and are not decided yet. What only locks need is made when one asks, under the gate.</summary>

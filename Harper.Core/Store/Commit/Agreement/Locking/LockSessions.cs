@@ -16,6 +16,9 @@ internal sealed class LockSession : LockOwner
 
     public bool HasReclaimed { get; set; }
 
+    /// <summary>Its latest request went to the previous leader, so a repeat of that request is not waiting in any queue here.</summary>
+    public bool WasTransferred { get; set; }
+
     /// <summary>It lasts until the session's next request. Null: it has none.</summary>
     public WantedLock? Credit { get; set; }
 
@@ -47,6 +50,13 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
 
     public List<LockStatus> List() => LockStatus.ListOf(_sessions, Queues);
 
+    public ReadOnlyMemory<byte> Export() => TransferredLocks.Write(_sessions);
+
+    public void Import(ReadOnlySpan<byte> exported, long nowMs)
+    {
+        foreach (var (id, session) in TransferredLocks.Read(exported, Queues, nowMs)) _sessions.Add(id, session);
+    }
+
     /// <summary>Does what a request asks, as far as it can be done now.</summary>
     /// <returns>Null: it is done. With <see cref="LockRefusal.Waiting"/> the session may stand in a queue.</returns>
     public LockRefusal? Ask(LockRequest request, long nowMs, out LockSession session)
@@ -58,8 +68,8 @@ internal sealed class LockSessions(long term, long earlierTerm, long opensAtMs)
             return request.Step == LockStep.Reclaim ? Reclaim(session, request, nowMs) : LockRefusal.NewLeader;
         var takes = request.Step is LockStep.Take or LockStep.TakeForSession && !request.Wanted.IsEmpty;
         if (takes && nowMs < opensAtMs) return LockRefusal.Waiting;
-        if (takes && request.Number == session.Number) return GoOnWaiting(session, request);
-        session.Number = request.Number;
+        if (takes && request.Number == session.Number && !session.WasTransferred) return GoOnWaiting(session, request);
+        (session.Number, session.WasTransferred) = (request.Number, false);
         if (session.Credit is not null && session.Batches.Count + request.Batches.Length == request.Depth) Grant(session, request.Batches);
 
         // A restarted statement replaces its locks. Those that it still needs must not pass to a waiter in between.
