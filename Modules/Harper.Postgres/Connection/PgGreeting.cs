@@ -73,6 +73,7 @@ internal sealed class PgGreeting(PgServer server, PgSocket socket, PgChannel cha
             ProcessId = process,
             FindZone = NamedZones.Find,
             UuidTime = UuidClock.Next,
+            RandomBytes = System.Security.Cryptography.RandomNumberGenerator.GetBytes,
             MayBeReplica = caller.SuperUser,
         };
         if (_parts.Limits.Statement > TimeSpan.Zero) settings = settings.With("statement_timeout", $"{(long)_parts.Limits.Statement.TotalMilliseconds}ms");

@@ -18,7 +18,12 @@ internal sealed class PgExpressionDialect : IExpressionDialect
 {
     public static readonly PgExpressionDialect Instance = new();
 
-    private static readonly PgSettings OfNode = new("harper", "") { FindZone = NamedZones.Find, UuidTime = UuidClock.Next };
+    private static readonly PgSettings OfNode = new("harper", "")
+    {
+        FindZone = NamedZones.Find,
+        UuidTime = UuidClock.Next,
+        RandomBytes = System.Security.Cryptography.RandomNumberGenerator.GetBytes,
+    };
 
     /// <summary>Computes in UTC, so that all nodes and sessions judge a row alike.</summary>
     public IExpressions Open(DatabaseName database, DatabaseSchema schema, double now) =>

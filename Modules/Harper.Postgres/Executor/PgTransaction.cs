@@ -83,6 +83,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         var isLevel = name.Equals(PgSettings.Isolation, StringComparison.OrdinalIgnoreCase);
         if (isLevel && HasQueried && !Settings[PgSettings.Isolation].Equals(value, StringComparison.OrdinalIgnoreCase))
             throw PgError.Of("25001", "SET TRANSACTION ISOLATION LEVEL must be called before any query");
+        if (name == "transaction_read_only" && value == "off" && Settings[name] == "on" && (HasQueried || _savepoints.Count > 0))
+            throw PgError.Of("25001", "transaction read-write mode must be set before any query or savepoint");
         Set(settings => settings.With(name, value ?? First.Find(name) ?? ""), isLocal || isLevel);
         return Settings[name];
     }

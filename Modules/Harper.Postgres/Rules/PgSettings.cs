@@ -34,7 +34,7 @@ internal sealed record PgSettings(string User, string Database)
         ["IntervalStyle"] = ("postgres", null),
         ["integer_datetimes"] = ("on", []),
         ["standard_conforming_strings"] = ("on", ["true"]),
-        ["bytea_output"] = ("hex", []),
+        ["bytea_output"] = ("hex", ["escape"]),
         ["extra_float_digits"] = ("1", ["2", "3"]),
         ["lc_collate"] = ("C", []),
         ["lc_ctype"] = ("C.UTF-8", []),
@@ -97,6 +97,9 @@ internal sealed record PgSettings(string User, string Database)
     /// <summary>The time for <c>uuidv7()</c> in 4,096ths of a millisecond since 1970. Each call returns a greater value.</summary>
     public Func<long> UuidTime { get; init; } = () => throw PgError.NotServed("uuidv7 in this place");
 
+    /// <summary>Returns so many cryptographically strong random bytes.</summary>
+    public Func<int, byte[]> RandomBytes { get; init; } = _ => throw PgError.NotServed("random bytes in this place");
+
     public PgZone Zone { get; private init; } = PgZone.Utc;
 
     /// <summary>The schemas in which a bare name is sought.</summary>
@@ -141,11 +144,13 @@ internal sealed record PgSettings(string User, string Database)
         if (known.Same is { } same)
         {
             var initial = name == "session_authorization" ? User : known.Value;
+            if (name == "role" && value == User) return this with { Changed = Changed.SetItem(name, value) };
             if (!same.Append(initial).Contains(value, StringComparer.OrdinalIgnoreCase))
                 throw PgError.NotServed($"{name} = {SqlText.Short(value)}", RemedyFor(name));
 
-            // The alternatives of these two are distinct values, which SHOW returns. Those of the others are only spellings.
-            return name is "extra_float_digits" or "synchronous_commit" ? this with { Changed = Changed.SetItem(name, value.ToLowerInvariant()) } : this;
+            // The alternatives of these are distinct values, which SHOW returns. Those of the others are only spellings.
+            return name is "extra_float_digits" or "synchronous_commit" or "bytea_output" or "role"
+                ? this with { Changed = Changed.SetItem(name, value.ToLowerInvariant()) } : this;
         }
 
         value = SettingValues.Validated(name, value, this);
@@ -183,5 +188,7 @@ internal sealed record PgSettings(string User, string Database)
 
     /// <summary>libpq takes the encoding from the terminal or the locale, so its user has never chosen one.</summary>
     private string RemedyFor(string name) =>
-        name == "client_encoding" ? "texts travel in UTF8, so set PGCLIENTENCODING=UTF8 and let the terminal use UTF-8" : $"it is always {this[name]}";
+        name == "client_encoding" ? "texts travel in UTF8, so set PGCLIENTENCODING=UTF8 and let the terminal use UTF-8"
+        : name == "role" ? "connect as that user"
+        : name == "bytea_output" ? "use hex or escape" : $"it is always {this[name]}";
 }

@@ -93,7 +93,7 @@ internal sealed class PgType
     public bool IsBuiltIn => Find(Oid) == this;
 
     /// <summary>Its text depends on the session or the catalog.</summary>
-    public bool HasStableText => Form is PgForm.Time or PgForm.Interval or PgForm.Record || IsOid || Element is { HasStableText: true };
+    public bool HasStableText => Form is PgForm.Time or PgForm.Bytes or PgForm.Interval or PgForm.Record || IsOid || Element is { HasStableText: true };
 
     /// <summary><see cref="EqualityKey"/> as a function.</summary>
     public SqlFunction KeyFunction =>

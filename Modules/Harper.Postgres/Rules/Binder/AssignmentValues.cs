@@ -10,9 +10,25 @@ internal sealed class AssignmentValues(PgScope scope)
     /// <summary>The values must come in the order in which they are written.</summary>
     public Typed Lower(PgTerm value)
     {
+        if (value is PgTerm.SubscriptAssignment assignment) return scope.Statement.Nested(() => Assigned(assignment));
         if (value is not PgTerm.SubqueryColumn column) return scope.Lower(value);
         if (column.Index == 0) _row = RowOf(column);
         return _row!.Field(column.Index);
+    }
+
+    private Typed Assigned(PgTerm.SubscriptAssignment assignment)
+    {
+        var (statement, container) = (scope.Statement, Lower(assignment.Container));
+        var subscripts = assignment.Subscripts.ConvertAll(scope.Lower);
+        if (container.Type != PgType.Jsonb)
+        {
+            if (container.Type.Element is null) throw PgError.Mismatch($"cannot subscript type {container.Type}", assignment.At);
+            if (subscripts.Count > 1) throw PgError.NotServed("an array of several dimensions", at: assignment.At);
+            subscripts[0] = statement.Convert(subscripts[0], PgType.Int4, CastPlace.Assignment);
+        }
+
+        var value = statement.Convert(scope.Lower(assignment.Value), container.Type.Element ?? PgType.Jsonb, CastPlace.Assignment);
+        return statement.Apply(assignment.At, SubscriptAssignments.Name, [container, value, .. subscripts]);
     }
 
     private Typed RowOf(PgTerm.SubqueryColumn first)

@@ -17,7 +17,9 @@ internal sealed class CalledRows
         foreach (var one in call is { Name: "unnest", Arguments: [_, _, ..] } ? call.Arguments.Select(list => call with { Arguments = [list] }) : [call])
         {
             Typed list;
-            if (PgFunction.Named(one.Name).Any(function => function.GivesRows) && Array.ConvertAll(one.Arguments, scope.Lower) is var arguments)
+            if (written.Definitions is not [])
+                list = JsonRecords.Lower(written, scope);
+            else if (PgFunction.Named(one.Name).Any(function => function.GivesRows) && Array.ConvertAll(one.Arguments, scope.Lower) is var arguments)
                 list = one.Name == "generate_series" ? Counted(one.At, arguments, statement, out _series) : statement.Apply(one.At, one.Name, arguments);
             else
                 list = scope.Lower(one) is var value ? Typed.Native(one.At, "[]", value.Type, value) : null!;
@@ -31,7 +33,7 @@ internal sealed class CalledRows
         (Names, _series) = (PgNamespace.Of(written, call.Name, PgNamespace.ColumnsOf(columns)), written.IsNumbered ? null : _series);
 
         // The name of a function with one column stands for that value, and not for a row.
-        if (Names is { Columns: [var only], Tables: [{ Name: { } whole }] } && only.Name != whole)
+        if (written.Definitions is [] && Names is { Columns: [var only], Tables: [{ Name: { } whole }] } && only.Name != whole)
             Names = Names with { Columns = [only, only with { Name = whole, IsHidden = true }] };
     }
 

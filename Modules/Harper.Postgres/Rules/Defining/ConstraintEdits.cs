@@ -85,7 +85,7 @@ internal sealed class ConstraintEdits(SchemaDraft draft, string name)
             Family = type.Family switch
             {
                 TypeFamily.SmallInt or TypeFamily.Integer => TypeFamily.BigInt,
-                TypeFamily.Varchar => TypeFamily.Text,
+                TypeFamily.Varchar or TypeFamily.Char => TypeFamily.Text,
                 var family => family,
             },
         };

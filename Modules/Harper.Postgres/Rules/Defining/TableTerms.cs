@@ -11,13 +11,14 @@ internal sealed class TableTerms(SchemaDraft draft, TableDeclaration table)
     [
         "now", "clock_timestamp", "statement_timestamp", "transaction_timestamp", "current_timestamp", "current_date", "current_time", "localtime",
         "localtimestamp", "random", "gen_random_uuid", "uuid_generate_v4", "uuidv4", "uuidv7", "nextval", "currval", "lastval", "setval", "age",
+        "gen_random_bytes", "uuid_generate_v1", "uuid_generate_v1mc",
     ];
 
     /// <summary>The leader computes stored expressions for every road, and has no session to ask.</summary>
     private static readonly string[] OfSession =
     [
         "user", "current_user", "session_user", "current_role", "current_setting", "set_config", "current_schema", "pg_backend_pid", "pg_sleep", "nextval",
-        "currval", "lastval", "setval",
+        "currval", "lastval", "setval", "txid_current",
     ];
 
     private readonly PgLowering _lowering = draft.Lowering;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Harper.Core.Sql.Syntax;
 using static Harper.Core.Sql.Postgres.PgFunction;
 
 namespace Harper.Core.Sql.Postgres;
@@ -8,13 +7,35 @@ namespace Harper.Core.Sql.Postgres;
 /// <summary>Times as the templates of <c>to_char</c> spell them.</summary>
 internal static partial class PgFormats
 {
+    private const int MaxTemplateLength = 10_000;
+
     public static IEnumerable<PgFunction> All =>
     [
         Strict("to_char", "timestamptz text > text", Written), Strict("to_char", "timestamp text > text", Written),
         Strict("to_char", "interval text > text", _ => throw PgError.NotServed("to_char of an interval or a time of day")),
-        Strict("to_date", "text text > date", a => PgTime.Floor(Read(a), TimeUnits.Day)),
-        Strict("to_timestamp", "text text > timestamptz", a => a.Context.Zone.ToMoment(Read(a))),
+        Strict("to_date", "text text > date", a => PgTime.Floor(new TimeTemplateParser(a.Text(0), a.Text(1)).Parse().Local, TimeUnits.Day)),
+        Strict("to_timestamp", "text text > timestamptz", a => Moment(a)),
     ];
+
+    public static List<TemplatePattern> PatternsOf(string template)
+    {
+        if (template.Length > MaxTemplateLength) throw PgError.Of("54000", $"a template has at most {MaxTemplateLength} characters");
+        if (template.Contains('\\', StringComparison.Ordinal)) throw PgError.NotServed("a backslash in a template");
+        var (patterns, end) = (new List<TemplatePattern>(), 0);
+        foreach (Match match in Field().Matches(template))
+        {
+            AddLiterals(template[end..match.Index], isQuoted: false);
+            var groups = match.Groups;
+            if (match.Value[0] == '"') AddLiterals(match.Value[1..^1], isQuoted: true);
+            else patterns.Add(new(groups[2].Value.ToUpperInvariant(), IsField: true, IsUnpadded: groups[1].Success, IsOrdinal: groups[3].Success));
+            end = match.Index + match.Length;
+        }
+
+        AddLiterals(template[end..], isQuoted: false);
+        return patterns;
+
+        void AddLiterals(string text, bool isQuoted) => patterns.AddRange(text.Select(letter => new TemplatePattern($"{letter}", IsQuoted: isQuoted)));
+    }
 
     private static string? Written(PgArguments a) => a.Text(1).Length == 0 ? null : Field().Replace(a.Text(1), match =>
     {
@@ -44,6 +65,9 @@ internal static partial class PgFormats
             "DAY" => Named("dddd", 9),
             "DY" => Named("ddd", 0),
             "AM" or "PM" => Named("tt", 0),
+            ['F', 'F', >= '1' and <= '6' and var digits] => Named("ffffff", 0)[..(digits - '0')],
+            "TZH" => PgTime.Offset(a.Local(0) - a.Time(0), hasMinutes: true)[..3],
+            "TZM" => PgTime.Offset(a.Local(0) - a.Time(0), hasMinutes: true)[4..6],
             "OF" => PgTime.Offset(a.Local(0) - a.Time(0), hasMinutes: false),
             _ => throw PgError.NotServed($"{match.Value} in to_char"),
         };
@@ -57,29 +81,14 @@ internal static partial class PgFormats
         }
     });
 
-    private static long Read(PgArguments a)
+    private static long Moment(PgArguments a)
     {
-        var format = Field().Replace(a.Text(1), match => match.Value.ToUpperInvariant() switch
-        {
-            ['"', ..] => match.Value,
-            "YYYY" => "yyyy",
-            "MM" => "MM",
-            "MON" => "MMM",
-            "MONTH" => "MMMM",
-            "DD" => "dd",
-            "HH24" => "HH",
-            "MI" => "mm",
-            "SS" => "ss",
-            _ => throw PgError.NotServed($"reading a time by {match.Value}"),
-        });
-        string[] formats = [format, format.Replace("dd", "d").Replace("MM", format.Contains("MMM") ? "MM" : "M").Replace("HH", "H")];
-        return format.Contains("yyyy")
-            && DateTime.TryParseExact(a.Text(0), formats, CultureInfo.InvariantCulture, DateTimeStyles.AllowWhiteSpaces, out var time)
-            ? PgTime.Of(time) : throw PgError.NotServed($"reading \"{SqlText.Short(a.Text(0))}\", which is not exactly as its template with a year says,");
+        var (local, offset) = new TimeTemplateParser(a.Text(0), a.Text(1)).Parse();
+        return (local - offset) ?? a.Context.Zone.ToMoment(local);
     }
 
     [GeneratedRegex(
-        @"""[^""\\]*""|(FM)?(Y,YYY|Y{1,4}|IDDD|IY{1,3}|I[WD]?|WW?|Q|MONTH|MON|M[MIS]|DAY|DY|D{1,3}|HH(?:24|12)?|S{4,5}|SS|US|[AP]\.?M|OF|TZ|TM|FX|FF\d|CC|J|RM"
+        @"""[^""\\]*""|(FM)?(Y,YYY|Y{1,4}|IDDD|IY{1,3}|I[WD]?|WW?|Q|MONTH|MON|M[MIS]|DAY|DY|D{1,3}|HH(?:24|12)?|S{4,5}|SS|US|[AP]\.?M|OF|TZ[HM]?|TM|FX|FF\d|CC|J|RM"
         + @"|A\.?D|B\.?C|\\)(TH(?!H))?", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Field();
 }

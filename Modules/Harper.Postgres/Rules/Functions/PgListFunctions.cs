@@ -24,13 +24,21 @@ internal static class PgListFunctions
         Strict("array_length", "_T int4 > int4", a => LengthOf(a)),
         Strict("array_lower", "_T int4 > int4", a => LengthOf(a) is null ? null : a.Types[0].First),
         Strict("array_upper", "_T int4 > int4", a => LengthOf(a) + a.Types[0].First - 1),
-        Lax("array_position", "_T T > int4", a =>
-            Array.FindIndex(a.List(0), item => IsSought(item, a)) is >= 0 and var at ? at + a.Types[0].First : null),
+        Lax("array_position", "_T T int4? > int4", a => a.Count == 3 && a[2] is null ? throw PgError.Of("22004", "initial position must not be null")
+            : Positions(a).Cast<int?>().FirstOrDefault(position => position >= a.Whole(2))),
+        Lax("array_positions", "_T T > _int4", a => a[0] is null ? null : Positions(a)),
+        Strict("array_ndims", "_T > int4", a => a.List(0) is [] ? null : 1),
+        Strict("array_dims", "_T > text", a => a.List(0) is [] ? null : $"[{a.Types[0].First}:{a.Types[0].First + a.List(0).Length - 1}]"),
+        Strict("trim_array", "_T int4 > _T", a => a.Whole(1) >= 0 && a.Whole(1) <= a.List(0).Length ? a.List(0)[..^(int)a.Whole(1)]
+            : throw PgError.Of("2202E", $"number of elements to trim must be between 0 and {a.List(0).Length}")),
+        Lax("enum_range", "T T? > _T", a => Labels(a).Where(label => a.Count == 1 || IsBetween(label, a[0], a[1]))),
+        Lax("enum_first", "T > T", a => Labels(a).FirstOrDefault()), Lax("enum_last", "T > T", a => Labels(a).LastOrDefault()),
         Lax("array_remove", "_T T > _T", a => a[0] is null ? null : a.List(0).Where(item => !IsSought(item, a))),
         Lax("array_replace", "_T T T > _T", a => a[0] is null ? null : a.List(0).Select(item => IsSought(item, a) ? a[2] : item)),
         Lax("array_to_string", "_T text text? > text", a => a[0] is null || a[1] is null ? null
             : TextFunctions.Join(a.Text(1), a.List(0).Select(item => item is null ? a[2] : PgText.Of(item, a.Types[0].Element!, a.Context)), a.Run)),
-        Lax("string_to_array", "text text text? > _text", a => a[0] is null ? null : Split(a).Select(part => part.Equals(a[2]) ? null : part)),
+        Lax("string_to_array", "text text text? > _text", SplitWithNulls),
+        Lax("string_to_table", "text text text? > text", SplitWithNulls) with { GivesRows = true },
         Rows("unnest", "_T > T", a => a[0]),
         Rows("generate_subscripts", "_T int4 > int4", a => Enumerable.Range(a.Types[0].First, LengthOf(a) ?? 0)),
         Rows("_pg_expandarray", "_T > x:T n:int4", a => a.List(0).Select((item, place) => new[] { item, place + 1d })),
@@ -47,6 +55,17 @@ internal static class PgListFunctions
 
     private static bool IsSought(object? item, PgArguments a) =>
         SqlOrder.Compare(a.Types[1].EqualityKey(item), a.Types[1].EqualityKey(a[1])) == 0;
+
+    private static IEnumerable<int> Positions(PgArguments a) =>
+        a.List(0).Index().Where(element => IsSought(element.Item, a)).Select(element => element.Index + a.Types[0].First);
+
+    private static IEnumerable<object> Labels(PgArguments a) => a.Types[0] is { Category: 'E' } type
+        ? type.Ranking!.Labels.Select(label => PgText.Parse(label, type, a.Context)) : throw PgError.Of("42883", $"{a.Types[0]} is not an enum type");
+
+    private static bool IsBetween(object label, object? first, object? last) =>
+        SqlOrder.Compare(first ?? label, label) <= 0 && SqlOrder.Compare(label, last ?? label) <= 0;
+
+    private static IEnumerable<string?>? SplitWithNulls(PgArguments a) => a[0] is null ? null : Split(a).Select(part => part.Equals(a[2]) ? null : part);
 
     private static HashSet<object?> SetOf(object?[] items) => new(items.Where(item => item is not null), SqlOrder.Equality);
 

@@ -36,7 +36,6 @@ internal static class PgNumberFunctions
         Strict("/", "numeric numeric > numeric", a => a.Exact(0).Over(a.Exact(1))),
         Strict("% mod", "numeric numeric > numeric", a => a.Exact(0).Remainder(a.Exact(1))),
         Strict("div", "numeric numeric > numeric", a => a.Exact(0).Over(a.Exact(1), 0, MidpointRounding.ToZero)),
-        Strict("^ power pow", "numeric numeric > numeric", a => a.Exact(0).Power(a.Exact(1))),
         Strict("abs @", "numeric > numeric", a => a.Exact(0).Digits.Sign < 0 ? a.Exact(0).Negated() : a[0]),
         Strict("sign", "numeric > numeric", a => PgNumeric.Of(a.Exact(0).Digits.Sign)),
         Strict("sqrt", "numeric > numeric", a => a.Exact(0).Root()),
@@ -45,7 +44,6 @@ internal static class PgNumberFunctions
         Strict("floor", "numeric > numeric", a => a.Exact(0).Rounded(0, MidpointRounding.ToNegativeInfinity)),
         Strict("ceil ceiling", "numeric > numeric", a => a.Exact(0).Rounded(0, MidpointRounding.ToPositiveInfinity)),
         Strict("trim_scale", "numeric > numeric", a => a.Exact(0).Trimmed()),
-        Strict("ln log log10 exp", "numeric numeric? > numeric", _ => throw PgError.NotServed("ln, log or exp of a numeric", "cast it to double precision")),
     ];
 
     /// <param name="most">Up to here doubles compute exactly, and the type holds the result.</param>

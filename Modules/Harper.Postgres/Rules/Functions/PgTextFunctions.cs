@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Text;
-using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using Harper.Core.Sql.Functions;
@@ -30,6 +29,8 @@ internal static partial class PgTextFunctions
         Total("rtrim", "text text? > text", a => Trimmed(a, start: false, end: true)),
         Strict("substring substr", "text int4 int4? > text", a => a.Whole(2) < 0 ? throw PgError.Of("22011", "negative substring length not allowed")
             : Part(a.Text(0), a.Whole(1) - 1, a.Whole(1) - 1 + a.Whole(2, uint.MaxValue))) with { Intrinsic = Intrinsic.Substring },
+        Strict("overlay", "text text int4 int4? > text", a => a.Whole(2) < 1 ? throw PgError.Of("22011", "negative substring length not allowed")
+            : Part(a.Text(0), 0, a.Whole(2) - 1) + a.Text(1) + Part(a.Text(0), a.Whole(2) - 1 + a.Whole(3, Length(a.Text(1))), int.MaxValue)),
         Strict("left", "text int4 > text", a => Part(a.Text(0), 0, a.Whole(1) + (a.Whole(1) < 0 ? Length(a.Text(0)) : 0))),
         Strict("right", "text int4 > text", a => Part(a.Text(0), (a.Whole(1) < 0 ? 0 : Length(a.Text(0))) - a.Whole(1), int.MaxValue)),
         Total("strpos position", "text text > int4", a => TextFunctions.IndexOf(a.Text(0), a.Text(1)) is >= 0 and var at ? Length(a.Text(0)[..at]) + 1 : 0),
@@ -42,11 +43,10 @@ internal static partial class PgTextFunctions
         Strict("chr", "int4 > text", a => a.Whole(0) > 0 && Rune.TryCreate((int)a.Whole(0), out var letter) ? letter.ToString()
             : throw PgError.Of("54000", "requested character not valid for encoding")),
         Strict("to_hex", "int4 > text", a => $"{(int)a.Whole(0):x}"), Strict("to_hex", "int8 > text", a => $"{a.Whole(0):x}"),
-        Total("md5", "text > text", a => Convert.ToHexStringLower(CryptographicOperations.HashData(HashAlgorithmName.MD5, Encoding.UTF8.GetBytes(a.Text(0))))),
-        Strict("sha256", "bytea > bytea", a => Convert.ToHexStringLower(SHA256.HashData(Convert.FromHexString(a.Text(0))))),
-        Strict("encode", "bytea text > text", a =>
-            IsHex(a.Text(1)) ? a[0] : Convert.ToBase64String(Convert.FromHexString(a.Text(0)), Base64FormattingOptions.InsertLineBreaks).Replace("\r", "")),
-        Strict("decode", "text text > bytea", a => IsHex(a.Text(1)) ? PgText.Parse("\\x" + a.Text(0), PgType.Bytea, a.Context)
+        Strict("encode", "bytea text > text", a => a.Text(1) == "escape" ? PgByteaFunctions.Escaped(a.Text(0), escapesControls: false)
+            : IsHex(a.Text(1)) ? a[0] : Convert.ToBase64String(Convert.FromHexString(a.Text(0)), Base64FormattingOptions.InsertLineBreaks).Replace("\r", "")),
+        Strict("decode", "text text > bytea", a => a.Text(1) == "escape" ? Unescaped(a)
+            : IsHex(a.Text(1)) ? PgText.Parse("\\x" + a.Text(0), PgType.Bytea, a.Context)
             : Base64.IsValid(a.Text(0)) ? Convert.ToHexStringLower(Convert.FromBase64String(a.Text(0))) : throw PgError.BadArgument("invalid base64")),
         Strict("quote_ident", "text > text", a => PgNames.Quoted(a.Text(0))),
         Lax("quote_nullable", "any > text", a => a[0] is null ? "NULL" : AsLiteral(Cast(a, 0))),
@@ -73,6 +73,9 @@ internal static partial class PgTextFunctions
     private static string? Cast(PgArguments a, int place) => a[place] is bool truth ? truth ? "true" : "false" : a.Shown(place);
 
     private static string Joined(PgArguments a) => Cast(a, 0) + Cast(a, 1);
+
+    private static object Unescaped(PgArguments a) =>
+        a.Text(0) is ['\\', 'x', ..] ? throw PgError.BadText(PgType.Bytea, a.Text(0)) : PgText.Parse(a.Text(0), PgType.Bytea, a.Context);
 
     private static bool IsHex(string form) => form == "hex" || (form == "base64" ? false : throw PgError.NotServed($"the encoding {SqlText.Short(form)}"));
 

@@ -41,6 +41,12 @@ internal static class PgTimeFunctions
         Strict("make_interval", "int4? int4? int4? int4? int4? int4? float8? > interval", a => checked(new PgInterval(
             (int)((12 * a.Whole(0)) + a.Whole(1)), (int)((7 * a.Whole(2)) + a.Whole(3)),
             (((60 * a.Whole(4)) + a.Whole(5)) * 60_000_000) + (a.Count < 7 ? 0 : (long)Math.Round(a.Float(6) * 1e6))))),
+        Strict("clock_timestamp", "> timestamptz", a => (long)(((Int128)a.Context.Settings.UuidTime() * 1000) >> 12)) with
+        {
+            Volatility = Volatility.Volatile,
+        },
+        Strict("txid_current", "> int8", a => TransactionId(a.Context)) with { Volatility = Volatility.Stable, IsLocal = true },
+        Strict("make_timestamptz", "int4 int4 int4 int4 int4 float8 text? > timestamptz", a => MomentOf(a)),
         Strict("make_date", "int4 int4 int4 > date", a => DayOf(a.Whole(0), a.Whole(1), a.Whole(2))),
         Strict("make_time", "int4 int4 float8 > time", a => ClockOf(a.Whole(0), a.Whole(1), a.Float(2))),
         Strict("make_timestamp", "int4 int4 int4 int4 int4 float8 > timestamp", a =>
@@ -64,12 +70,25 @@ internal static class PgTimeFunctions
     [
         Strict("extract", $"text {type} > numeric", a =>
             type == "date" && PgInterval.OfUnit(a.Text(0)) is { Micros: > 0 } ? throw NoUnit(a.Text(0)) : PartOf(a)),
+        Total("isfinite", $"{type} > bool", a => EndlessText(a[0]!) is null),
         Strict("date_part", $"text {type} > float8", a => PartOf(a).ToDouble()),
     ];
 
     /// <summary>An operator that takes its sides in either order.</summary>
     private static IEnumerable<PgFunction> Both(string sign, string one, string other, string result, Func<PgArguments, int, int, object> apply) =>
         [Strict(sign, $"{one} {other} > {result}", a => apply(a, 0, 1)), Strict(sign, $"{other} {one} > {result}", a => apply(a, 1, 0))];
+
+    /// <summary>The cluster has no transaction counter. This is the microsecond since 2020 at which it began, and 12 bits of the process ID.</summary>
+    private static long TransactionId(PgContext context) =>
+        ((Of(context.Began.UtcDateTime) - DayOf(2020, 1, 1)) << 12) + (context.Settings.ProcessId & 0xFFF);
+
+    /// <summary>A numeric offset counts eastwards here, as in a literal, but westwards in AT TIME ZONE.</summary>
+    private static long MomentOf(PgArguments a)
+    {
+        var local = DayOf(a.Whole(0), a.Whole(1), a.Whole(2)) + ClockOf(a.Whole(3), a.Whole(4), a.Float(5));
+        if (a.Text(6) is ['+' or '-', ..] offset) return local + Parse($"1970-01-01 00:00{offset}", PgType.Timestamptz, a.Context);
+        return (a.Count < 7 ? a.Context.Zone : ZoneOf(a, 6)).ToMoment(local);
+    }
 
     private static long Today(PgArguments a) => Floor(a.Context.Zone.ToLocal(a.Context.Now), Day);
 

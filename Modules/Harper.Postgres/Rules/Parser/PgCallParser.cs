@@ -8,6 +8,7 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
     public PgTerm.Function Parse(int at, PgName[] path)
     {
         var name = path is [_] or [{ Value: "pg_catalog" or "information_schema" }, _] ? path[^1].Value : string.Join('.', path);
+        if (path is [_, var own] && PgExtensionParser.HasFunction(own.Value)) name = own.Value;
         tokens.Expect("(");
         switch (path.Length == 1 ? name : null)
         {
@@ -22,7 +23,7 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
                 return tokens.Before(")", new PgTerm.Function(at, name, terms.After("from") is { } text ? [text, .. first] : [.. first]));
             case "make_interval" when tokens[1].Is("=>") || tokens[1].Is(":="):
                 return new(at, name, Named("years", "months", "weeks", "days", "hours", "mins", "secs"));
-            case "normalize" or "overlay" or "rollup" or "cube" or "grouping":
+            case "normalize" or "rollup" or "cube" or "grouping":
                 throw PgError.NotServed(name.ToUpperInvariant(), at: at);
             default:
                 return Plain(at, name);
@@ -74,7 +75,8 @@ internal sealed class PgCallParser(PgTokens tokens, PgTermParser terms)
     {
         var (isDistinct, arguments) = (tokens.TakeAny("distinct", "all") == "distinct", tokens.Is(")") ? [] : tokens.List(terms.Parse));
         if (name == "substring" && terms.After("similar") is { } pattern) arguments.AddRange(tokens.Before("escape", pattern), terms.Parse());
-        if (name == "substring" && tokens.IsAny("from", "for"))
+        if (name == "overlay" && terms.After("placing") is { } placed) arguments.Add(placed);
+        if (name is "substring" or "overlay" && tokens.IsAny("from", "for"))
         {
             arguments.Add(terms.After("from") ?? new PgTerm.Constant(at, 1d, PgType.Int4));
             if (terms.After("for") is { } length) arguments.Add(length);

@@ -23,7 +23,7 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     public static bool IsAt(PgTokens tokens) =>
         tokens.IsAny("create", "alter", "drop", "truncate", "comment", "vacuum", "analyze", "analyse", "reindex", "checkpoint");
 
-    public PgDefinition Parse() => tokens.Take().Value switch
+    public PgDefinition Parse() => PgExtensionParser.Parse(tokens) ?? tokens.Take().Value switch
     {
         "create" => Creation(),
         "alter" => Alteration(),
@@ -55,14 +55,6 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
     {
         if (tokens.Take("or", "replace", "view")) return View(replaces: true);
         if (tokens.Take("unique", "index")) return Index(isUnique: true);
-
-        // Every PostgreSQL has this one, so the schemas of Rails ask for it and mean nothing.
-        if (tokens[4].Value == "plpgsql" && tokens.Take("extension", "if", "not", "exists"))
-        {
-            tokens.Take();
-            if (tokens.Take("with", "schema") || tokens.Take("schema")) tokens.Name();
-            return new Maintain("CREATE EXTENSION", []);
-        }
 
         // An unlogged table promises less than any table here keeps.
         tokens.Take("unlogged");

@@ -10,8 +10,10 @@ internal sealed class PgParser(PgTokens tokens, string text)
     public const int CostOfChar = 40;
 
     private const long CostOfToken = 100;
+    private const int MaxSubscripts = 100;
 
     private readonly PgQueryParser _queries = new(tokens);
+    private PgFrom.Table? _target;
 
     public static List<PgStatement> Parse(string text)
     {
@@ -87,7 +89,7 @@ internal sealed class PgParser(PgTokens tokens, string text)
         return write is null ? new Read(_queries.Parse(with)) : write with { With = with, Returning = tokens.Take("returning") ? _queries.Items() : [] };
     }
 
-    private PgFrom.Table Target() =>
+    private PgFrom.Table Target() => _target =
         _queries.Table() with { Alias = tokens.Take("as") || (tokens.IsAtName && !tokens.IsAny("set", "values", "overriding")) ? tokens.Name().Value : null };
 
     private PgFrom? From(string word) => tokens.Take(word) ? _queries.From() : null;
@@ -124,11 +126,43 @@ internal sealed class PgParser(PgTokens tokens, string text)
         return conflict with { Assignments = Assignments(), Where = Where() };
     }
 
-    private List<(PgName, PgTerm)> Assignments() => [.. tokens.Expect("set").List(Assignment).SelectMany(pairs => pairs)];
+    private List<(PgName, PgTerm)> Assignments()
+    {
+        List<(PgName Column, PgTerm Value)> assignments = [];
+        tokens.Expect("set");
+        do
+        {
+            if (tokens[1].Is("[")) AssignToSubscript(assignments);
+            else assignments.AddRange(Assignment());
+        }
+        while (tokens.Take(","));
+        return assignments;
+    }
+
+    /// <summary>Several assignments to the subscripts of one column apply one after the other.</summary>
+    private void AssignToSubscript(List<(PgName Column, PgTerm Value)> assignments)
+    {
+        var at = tokens.At;
+        var column = tokens.Mention(at, tokens.Name());
+        List<PgTerm> subscripts = [];
+        while (tokens.Take("["))
+        {
+            if (!tokens.Is(":")) subscripts.Add(_queries.Terms.Parse());
+            tokens.Refuse(":", "assign the whole array", "assigning to a slice");
+            tokens.Expect("]").Refuse(".", name: "assigning to a field");
+        }
+
+        if (subscripts.Count > MaxSubscripts) throw PgError.TooComplex($"an assignment has at most {MaxSubscripts} subscripts");
+        tokens.Expect("=");
+        var earlier = assignments.FindIndex(one => one.Column.Value == column.Value && one.Value is PgTerm.SubscriptAssignment);
+        var table = _target!.Alias is { } alias ? new PgName(alias) : _target.Path[^1];
+        var container = earlier < 0 ? new PgTerm.Named(at, [table, column]) : assignments[earlier].Value;
+        if (earlier >= 0) assignments.RemoveAt(earlier);
+        assignments.Add((column, new PgTerm.SubscriptAssignment(at, container, subscripts, _queries.Terms.Parse())));
+    }
 
     private IEnumerable<(PgName, PgTerm)> Assignment()
     {
-        if (tokens[1].Is("[")) throw PgError.NotServed("assigning to a subscript", "use jsonb_set", tokens.At);
         if (!tokens.Is("(")) return [(tokens.Before("=", tokens.Name()), _queries.Terms.Parse())];
         var names = tokens.Before("=", tokens.Names());
         var source = _queries.Terms.Parse();

@@ -56,7 +56,11 @@ internal abstract record PgFrom(int At)
 
     public sealed record Nested(int At, PgQuery Query, bool IsLateral = false) : PgFrom(At);
 
-    public sealed record Function(int At, PgTerm.Function Call, bool IsNumbered) : PgFrom(At);
+    public sealed record Function(int At, PgTerm.Function Call, bool IsNumbered) : PgFrom(At)
+    {
+        /// <summary>The column definition list, as in <c>AS x (id int)</c>.</summary>
+        public List<(string Name, PgTerm.Cast Type)> Definitions { get; init; } = [];
+    }
 
     /// <param name="Using">Empty: a natural join.</param>
     public sealed record Join(int At, PgFrom Left, PgFrom Right, JoinKind Kind = JoinKind.Inner, PgTerm? On = null, List<PgName>? Using = null) : PgFrom(At)

@@ -168,8 +168,10 @@ internal sealed class PgQueryParser
             : _tokens.Take("(") ? _tokens.Before(")", _tokens.Nested(Joined)) : Named(at);
         if (_tokens.Take("as") || _tokens.IsAtName)
         {
-            if (_tokens[1].Is("(") && _tokens[3].Kind == TokenKind.Word) throw PgError.NotServed("a column definition list", at: at);
-            source = source with { Alias = _tokens.Name().Value, Columns = _tokens.Names() };
+            if (source is not PgFrom.Function || !_tokens.Is("(")) source = source with { Alias = _tokens.Name().Value };
+            source = source is PgFrom.Function call && _tokens.Is("(") && _tokens[2].Kind != TokenKind.Symbol
+                ? call with { Definitions = _tokens.Enclosed(() => (_tokens.Name().Value, PgTypeParser.CastOf(new PgTerm.Default(_tokens.At), _tokens))) }
+                : source with { Columns = _tokens.Names() };
         }
 
         _tokens.Refuse("tablesample", "use WHERE random() < 0.1");

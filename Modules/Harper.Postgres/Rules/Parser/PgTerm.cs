@@ -31,6 +31,9 @@ internal abstract record PgTerm(int At)
 
     public sealed record Nested(int At, PgQuery Query, SubQueryKind Kind) : PgTerm(At);
 
+    /// <summary>The new value of a column after <c>SET column[subscript] = value</c>.</summary>
+    public sealed record SubscriptAssignment(int At, PgTerm Container, List<PgTerm> Subscripts, PgTerm Value) : PgTerm(At);
+
     /// <summary>One of the values of <c>SET (a, b) = (SELECT ...)</c>.</summary>
     public sealed record SubqueryColumn(int At, Nested Row, int Index, int Count) : PgTerm(At);
 

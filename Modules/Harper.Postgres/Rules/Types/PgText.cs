@@ -24,6 +24,7 @@ internal static partial class PgText
         PgForm.Float => OfFloat(PgValue.Float(value), type),
         PgForm.Numeric => value.ToString()!,
         PgForm.Interval => IntervalStyles.Text((PgInterval)value, context.Settings),
+        PgForm.Bytes when context.Settings["bytea_output"] == "escape" => PgByteaFunctions.Escaped((string)value, escapesControls: true),
         PgForm.Bytes => "\\x" + value,
         PgForm.Time => PgTime.EndlessText(value) ?? PgTime.Text(PgTime.Of(value), type, context.Zone),
         PgForm.List when type.First == 0 => string.Join(' ', (object?[])value),
