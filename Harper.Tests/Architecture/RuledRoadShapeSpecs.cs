@@ -38,7 +38,7 @@ public sealed partial class RuledRoadShapeSpecs
         "PgIsolation",
 
         // It only fixes the moment of a view, and reads through the caller's session.
-        "OneRowQuery",
+        "PointSource",
 
         // It reads no stored record, and commits nothing.
         "UnstoredRecord",

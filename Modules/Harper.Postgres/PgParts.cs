@@ -20,7 +20,10 @@ internal delegate ValueTask<Caller> PgLogIn();
 /// <param name="Adopt">Starts a child of the node's root.</param>
 internal sealed record PgParts(
     DataAccess Data, SqlSettings Sql, PgLimits Limits, Func<string, string, IPAddress, PgLogIn> LogInOf, Func<string?> WhyNoClients,
-    Func<Props, string, Task<IActorRef>> Adopt, ILogger Log, ClusterSessions Sessions, AuditLog Audit);
+    Func<Props, string, Task<IActorRef>> Adopt, ILogger Log, ClusterSessions Sessions, AuditLog Audit)
+{
+    public StatementCache Statements { get; } = new(Data.Databases);
+}
 
 /// <summary>What the host knows of one connection.</summary>
 /// <param name="IsPrivate">A password may cross it.</param>

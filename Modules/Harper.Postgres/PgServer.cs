@@ -22,7 +22,6 @@ internal sealed partial class PgServer : ILocalSessions
     private readonly ConcurrentDictionary<string, long> _errors = new();
     private readonly Lazy<Task<IActorRef>> _actor;
     private volatile bool _isStopping;
-    private volatile DescribedStatements _described = new([]);
     private long _statements;
 
     public PgServer(PgParts parts) => (Parts, _actor) = (parts, new(() => parts.Adopt(PostgresActor.Props(this), NodePaths.Postgres)));
@@ -32,9 +31,6 @@ internal sealed partial class PgServer : ILocalSessions
     public int Clients => _clients.Count;
 
     public string? WhyNoClients => _isStopping ? "The node stops" : Parts.WhyNoClients();
-
-    /// <summary>The statements that were described under the present schemas.</summary>
-    public DescribedStatements Described() => _described = _described.Under([.. Parts.Data.Databases.All.Select(database => database.Engine.Catalog)]);
 
     /// <summary>Serves one connection until it ends.</summary>
     public async Task ServeAsync(PgSocket socket)
@@ -102,6 +98,7 @@ internal sealed partial class PgServer : ILocalSessions
     {
         reading.Add(MetricCatalogue.PostgresClients, Clients);
         reading.Add(MetricCatalogue.PostgresStatements, Volatile.Read(ref _statements));
+        reading.Add(MetricCatalogue.PostgresBinds, Parts.Statements.Binds);
         foreach (var (state, count) in _errors) reading.Add(MetricCatalogue.PostgresErrors, count, state);
     }
 

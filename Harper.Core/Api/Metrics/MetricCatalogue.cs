@@ -23,6 +23,8 @@ public static class MetricCatalogue
 
     internal static readonly Metric PostgresClients = Gauge("harper.postgres.clients", None, "Connected clients of PostgreSQL's protocol", []);
     internal static readonly Metric PostgresStatements = Counter("harper.postgres.statements", None, "Statements that they have run", []);
+    internal static readonly Metric PostgresBinds =
+        Counter("harper.postgres.binds", None, "Queries and writes that had to be bound, because the statement cache lacked them", []);
     internal static readonly Metric PostgresErrors = Counter("harper.postgres.errors", None, "Errors that they were told, by SQLSTATE", ["code"]);
     internal static readonly Metric MqttClients = Gauge("harper.mqtt.clients", None, "Connected clients of MQTT", []);
     internal static readonly Metric MqttSubscriptions = Gauge("harper.mqtt.subscriptions", None, "Topic filters of the connected clients", []);

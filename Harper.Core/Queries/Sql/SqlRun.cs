@@ -13,7 +13,7 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
     private const int MaxPatterns = 256;
     private const int RowsBetweenLooks = 32;
 
-    private readonly Dictionary<(string Language, string Pattern), object> _compiled = [];
+    private Dictionary<(string Language, string Pattern), object>? _compiled;
     private long _held = heldBytes;
     private long _made, _spared;
 
@@ -52,6 +52,10 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
 
     public Planning.TableSizes Sizes => field ??= new Planning.TableSizes(this);
 
+    /// <summary>Lets formulas that were compiled for this run serve another execution of their statement.</summary>
+    public void Restart(ISqlHost next, ISqlSession? session) =>
+        (host, Session, VolatileResults, _compiled, _held, _made) = (next, session, null, null, 0, 0);
+
     /// <summary>Grants memory that only saves time, up to a quarter of that of one step for the whole statement.</summary>
     public bool TrySpare(long bytes) => (_spared += bytes) <= host.StepBytes / 4;
 
@@ -88,6 +92,7 @@ internal sealed class SqlRun(ISqlHost host, SqlText text, long heldBytes)
 
     public T Compiled<T>(string language, string pattern, Func<string, string, T> compile) where T : class
     {
+        _compiled ??= [];
         if (_compiled.TryGetValue((language, pattern), out var known)) return (T)known;
         if (pattern.Length > MaxPatternChars) throw new FormatException($"a pattern has at most {MaxPatternChars} characters");
         if (_compiled.Count == MaxPatterns) _compiled.Clear();

@@ -10,6 +10,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
     private readonly PgReplies _replies = channel.Replies;
     private readonly PgTransaction _transaction = session.Transaction;
     private readonly PgExecution _execution = new(session, channel);
+    private readonly StatementCache _statements = server.Parts.Statements;
     private readonly CancellationTokenSource _leaving = new(), _ending = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private PgSettings? _reported;
@@ -140,10 +141,35 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
         return PgParser.Parse(_text = text);
     }
 
-    /// <summary>All statements of one query are one transaction, unless they say otherwise.</summary>
     private async ValueTask QueryAsync(string text)
     {
+        var extracted = LiteralExtractor.Extract(text);
+        if (CachedQuery(text, extracted) is not { } prepared)
+        {
+            await ParseAndRunAsync(text).ConfigureAwait(false);
+            if (extracted is not null) _statements.NoteSuccess(extracted.Text);
+            return;
+        }
+
+        var portal = new PgPortal(prepared, _ => extracted?.Values ?? [], []) { DescribesItself = true };
+        await session.AddAsync("", portal).ConfigureAwait(false);
+        await RunAsync(portal, long.MaxValue, isLast: true).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns null if a simple query has to be parsed.</summary>
+    private PgPrepared? CachedQuery(string text, ParameterizedText? extracted)
+    {
+        if (extracted is null) return _statements.Find(text)?.Statement is { Parameters: 0 } command ? new PgPrepared(command, [], null) : null;
+        if (_statements.FindParameterized(extracted.Text) is not { Statement: { } statement } cached) return null;
+        var prepared = new PgPrepared(statement, extracted.Types, null) { Cached = cached, WithLiterals = text };
+        return _statements.Find(prepared, session, _transaction.Settings) is { IsUncacheable: false } ? prepared : null;
+    }
+
+    /// <summary>All statements of one query are one transaction, unless they say otherwise.</summary>
+    private async ValueTask ParseAndRunAsync(string text)
+    {
         var statements = Parse(text);
+        if (statements is [PgStatement.Command or PgStatement.Set]) _statements.Add(text, statements[0]);
         foreach (var (place, statement) in statements.Index())
         {
             var portal = new PgPortal(new PgPrepared(statement, [], null), _ => [], []) { DescribesItself = true };
@@ -156,11 +182,12 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
     private async ValueTask ParseAsync(string name, string text, int[] oids)
     {
         if (name.Length == 0) session.Forget(name);
-        var described = server.Described();
-        var statement = described.StatementOf(_text = text)
+        var cached = _statements.Find(_text = text);
+        var statement = cached?.Statement
             ?? (Parse(text) is [var only] ? only : throw PgError.Syntax("cannot insert multiple commands into a prepared statement"));
-        var types = oids.Select(oid => oid == 0 ? PgType.Unknown : PgType.Find(oid) ?? PgType.Numbered(oid));
-        await _execution.PrepareAsync(name, statement, [.. types], described).ConfigureAwait(false);
+        var types = Array.ConvertAll(oids, oid => oid == 0 ? PgType.Unknown : PgType.Find(oid) ?? PgType.Numbered(oid));
+        var given = new PgPrepared(statement, types, null) { Cached = cached ?? _statements.Add(text, statement) };
+        await _execution.PrepareAsync(name, given).ConfigureAwait(false);
         _replies.Bare(PgReplies.Parsed);
     }
 
@@ -174,8 +201,18 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
         await session.AddAsync(name, new PgPortal(prepared, Read, message.Formats()) { Bytes = (long)bytes * PgParser.CostOfChar / 4 }).ConfigureAwait(false);
         _replies.Bare(PgReplies.Bound);
 
-        object?[] Read(PgContext context) => [.. prepared.Types.Select((type, place) => values[place] is not { } value ? null
-            : formats[place] ? PgBinary.Read(value.Span, type, context) : PgText.Parse(PgBinary.Utf8(value.Span), type, context))];
+        object?[] Read(PgContext context)
+        {
+            var decoded = new object?[values.Length];
+            for (var index = 0; index < decoded.Length; index++)
+            {
+                if (values[index] is not { } value) continue;
+                var type = PgLowering.CurrentType(prepared.Types[index], context);
+                decoded[index] = formats[index] ? PgBinary.Read(value.Span, type, context) : PgText.Parse(PgBinary.Utf8(value.Span), type, context);
+            }
+
+            return decoded;
+        }
     }
 
     private ValueTask Describe(bool isPortal, string name)
@@ -198,7 +235,7 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
 
     private async ValueTask RunAsync(PgPortal portal, long most, bool isLast)
     {
-        _text = portal.Prepared.Statement.Text;
+        _text = portal.Prepared.Text;
         server.CountStatement();
         session.Activity.Begin(_text, _transaction);
         var tag = await _execution.RunAsync(portal, most, isLast).ConfigureAwait(false);

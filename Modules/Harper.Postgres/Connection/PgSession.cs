@@ -17,6 +17,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     private readonly MemoryLease _lease = new(parts.Data.Memory);
     private volatile PgPortal? _running;
     private volatile bool _isTerminated;
+    private CancellationTokenRegistration? _onClose;
     private long _bytes, _leased;
 
     public PgParts Parts => parts;
@@ -34,6 +35,8 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public SessionControl Control => field ??= new(this);
 
+    public StatementRunner Runner => field ??= new(this);
+
     public DdlAudit Audit => field ??= new(this);
 
     /// <summary>That of the running statement.</summary>
@@ -43,7 +46,15 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public bool IsActive => _running is not null;
 
-    public bool HasOpenRows => _portals.Values.Any(portal => portal.Rows is not null);
+    public bool HasOpenRows
+    {
+        get
+        {
+            foreach (var portal in _portals.Values)
+                if (portal.Result is { IsOpen: true }) return true;
+            return false;
+        }
+    }
 
     public static PgFarewell Terminated() => new("57P01", "terminating connection due to administrator command");
 
@@ -56,25 +67,29 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     /// <summary>Works on a portal until the client cancels that, goes away, or has waited as long as it wants to.</summary>
     public async ValueTask<T> WatchAsync<T>(PgPortal portal, Func<ValueTask<T>> work)
     {
-        using var leaving = closed.Register(portal.Cancelling.Cancel);
-        _running = portal.HasFailed ? throw PgError.Of("55000", "the portal has failed, and cannot be run") : portal;
-        portal.Cancelling.CancelAfter(Transaction.Settings.Timeout("statement_timeout") ?? Timeout.InfiniteTimeSpan);
+        using var running = Watch(portal);
         try
         {
-            if (_isTerminated) throw Terminated();
             return await work().ConfigureAwait(false);
         }
         catch
         {
-            portal.HasFailed = true;
-            await portal.DisposeAsync().ConfigureAwait(false);
+            await portal.FailAsync().ConfigureAwait(false);
             throw;
         }
-        finally
-        {
-            portal.Cancelling.CancelAfter(Timeout.InfiniteTimeSpan);
-            _running = null;
-        }
+    }
+
+    /// <summary>Lets the client, a timeout and the end of the connection cancel a portal, until the result is disposed.</summary>
+    public RunningPortal Watch(PgPortal portal)
+    {
+        if (portal.HasFailed) throw PgError.Of("55000", "the portal has failed, and cannot be run");
+        _onClose ??= closed.Register(Cancel);
+        Interlocked.Exchange(ref _running, portal);
+        if (_isTerminated) throw Terminated();
+        if (closed.IsCancellationRequested) portal.Cancelling.Cancel();
+        var timeout = Transaction.Settings.Timeout("statement_timeout");
+        if (timeout is { } most) portal.Cancelling.CancelAfter(most);
+        return new RunningPortal(this, timeout is null ? null : portal.Cancelling);
     }
 
     /// <summary>Each statement and each commit has the rights that the user has then. What was begun under others is given up.</summary>
@@ -115,9 +130,11 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         foreach (var portal in _portals.Values) portal.IsHeld = portal.IsWithHold;
     }
 
-    public SqlHost HostOf(PgStatement statement, CancellationToken cancellation)
+    public SqlHost HostOf(PgStatement statement, CancellationToken cancellation) => HostOf(statement.Text, cancellation);
+
+    public SqlHost HostOf(string text, CancellationToken cancellation)
     {
-        var host = SqlHost.Of(statement.Text, null, parts.Data, Caller, parts.Sql);
+        var host = SqlHost.Of(text, null, parts.Data, Caller, parts.Sql);
         host.Session.PendingSchema = Transaction.Pending.Schema;
         host.Session.Snapshot = Transaction.Isolation?.Snapshot.Share();
         host.Begin(cancellation);
@@ -162,7 +179,8 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public async ValueTask ClosePortalsAsync(Func<PgPortal, bool> isClosed)
     {
-        foreach (var (name, _) in _portals.Where(each => isClosed(each.Value)).ToList()) await ClosePortalAsync(name).ConfigureAwait(false);
+        foreach (var (name, portal) in _portals)
+            if (isClosed(portal)) await ClosePortalAsync(name).ConfigureAwait(false);
     }
 
     public ValueTask ClosePortalsOfTransactionAsync() => ClosePortalsAsync(static portal => !portal.IsHeld);
@@ -184,11 +202,21 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
 
     public async ValueTask DisposeAsync()
     {
+        _onClose?.Unregister();
         Transaction.RollBack();
         Audit.RollBack();
         Transaction.Locks.ReleaseAllOfSession();
         using (_lease) await ClosePortalsAsync(static _ => true).ConfigureAwait(false);
         await Transaction.DiscardStagesAsync().ConfigureAwait(false);
         await Transaction.Locks.TellReleasesAsync().ConfigureAwait(false);
+    }
+
+    public readonly struct RunningPortal(PgSession session, CancellationTokenSource? timed) : IDisposable
+    {
+        public void Dispose()
+        {
+            timed?.CancelAfter(Timeout.InfiniteTimeSpan);
+            session._running = null;
+        }
     }
 }

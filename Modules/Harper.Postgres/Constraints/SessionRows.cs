@@ -118,7 +118,7 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
 
     private void Add(TableDefinition table, RecordKey key, WriteMode mode, EncodedRecord value, EncodedRecord? after, WriteCondition condition)
     {
-        if (!_tables.TryGetValue(table, out var known)) _tables[table] = known = new PgTable(database, table, context.Host, context.Catalog);
+        if (!_tables.TryGetValue(table, out var known)) _tables[table] = known = new PgTable(database, table, context.Catalog);
         var form = table.Declaration!.FormWithDefaults();
         var write = new LocalWrite(table.Name, key, mode, value) { Condition = condition, Source = WriteSource.Action, Form = form };
         Pending = Pending.With(known, SqlKeyOf(table, key), after, write, default, isUnseen: after is { } record && !Shows(table, key, record));

@@ -4,8 +4,8 @@ using Harper.Core.Sql.Postgres;
 namespace Harper.Actors.Postgres;
 
 /// <summary>Runs the code of a DO within the transaction of its session.</summary>
-/// <param name="run">Runs one statement of SQL, and gives the number of its rows.</param>
-internal sealed class PgBlockRun(PgTransaction transaction, DdlAudit audit, Func<PgStatement, ValueTask<long>> run)
+/// <param name="define">Runs a DDL statement.</param>
+internal sealed class PgBlockRun(PgSession session, Func<PgDefinition, Task> define, CancellationToken cancellation)
 {
     /// <summary>No client can give a savepoint this name.</summary>
     private const string Savepoint = "";
@@ -19,19 +19,19 @@ internal sealed class PgBlockRun(PgTransaction transaction, DdlAudit audit, Func
         }
 
         PgBlock.Handler? handler = null;
-        transaction.Save(Savepoint);
+        session.Transaction.Save(Savepoint);
         try
         {
             await RunAsync(block.Steps).ConfigureAwait(false);
         }
         catch (OperationError error) when (block.Handlers.Find(one => one.Takes(PgError.StateOf(error))) is { } taking)
         {
-            audit.RollBack(transaction.Release(Savepoint, isUndone: true));
+            session.Audit.RollBack(session.Transaction.Release(Savepoint, isUndone: true));
             handler = taking;
         }
         finally
         {
-            transaction.Release(Savepoint, isUndone: false);
+            session.Transaction.Release(Savepoint, isUndone: false);
         }
 
         await RunAsync(handler?.Steps ?? []).ConfigureAwait(false);
@@ -43,8 +43,20 @@ internal sealed class PgBlockRun(PgTransaction transaction, DdlAudit audit, Func
         {
             if (step is PgBlock inner) await RunAsync(inner).ConfigureAwait(false);
             else if (step is PgBlock.Choice choice)
-                await RunAsync(await run(choice.Test).ConfigureAwait(false) > 0 ? choice.Then : choice.Otherwise).ConfigureAwait(false);
-            else if (step is not PgStatement.Empty) await run(step).ConfigureAwait(false);
+                await RunAsync(await CountRowsAsync(choice.Test).ConfigureAwait(false) > 0 ? choice.Then : choice.Otherwise).ConfigureAwait(false);
+            else if (step is PgDefinition definition) await define(definition).ConfigureAwait(false);
+            else if (step is not PgStatement.Empty) await CountRowsAsync(step).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask<long> CountRowsAsync(PgStatement statement)
+    {
+        var rows = await session.Runner.RunNestedAsync(new PgPrepared(statement, [], null), [], cancellation).ConfigureAwait(false);
+        await using (rows.ConfigureAwait(false))
+        {
+            var count = 0L;
+            while (await rows.NextAsync().ConfigureAwait(false) is not null) count++;
+            return count;
         }
     }
 }

@@ -8,17 +8,17 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
 {
     private readonly PgReplies _replies = channel.Replies;
 
-    public async Task<long> SendAsync(Lowered query, PgLowering lowering)
+    public async Task<long> SendAsync(StatementResult rows)
     {
-        var (columns, rows, count) = (PgField.Of(query)!, lowering.Rows(query.Query), 0L);
+        var (columns, count) = (rows.Columns!, 0L);
         _replies.BeginCopy(isIn: false, format, columns);
-        await foreach (var row in rows.ConfigureAwait(false))
+        while (await rows.NextAsync().ConfigureAwait(false) is { } row)
         {
-            _replies.Copy(row, columns, format, lowering.Context, isFirst: count++ == 0);
+            _replies.Copy(row, columns, format, rows.Context, isFirst: count++ == 0);
             if (_replies.IsFull) await channel.FlushAsync().ConfigureAwait(false);
         }
 
-        _replies.Copy(null, columns, format, lowering.Context, isFirst: count == 0);
+        _replies.Copy(null, columns, format, rows.Context, isFirst: count == 0);
         return count;
     }
 

@@ -95,6 +95,11 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <summary>Its writes would not meet the same modes if they ran again.</summary>
     public void SetConstraints(DeferredChecks deferred) => (_now, _repeated) = (_now with { Pending = Pending with { Deferred = deferred } }, null);
 
+    public void RefuseReadOnly()
+    {
+        if (Settings.IsReadOnly) throw PgError.Of("25006", "cannot write in a read-only transaction");
+    }
+
     /// <summary>In PostgreSQL the earlier writes would have locked their rows during this read.</summary>
     public void NoteRead() => _repeated = Pending.Count > 0 ? null : _repeated;
 

@@ -28,6 +28,8 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
     private bool _mayBecomeLoad = prepared.Statement is PgStatement.Insert { Conflict: null, Returning: [], Rows: not PgQuery.Values }
         and { UsesSequences: false, LocksRows: false };
 
+    private BoundStatement? _bound;
+
     public long Bytes => _statement.Bytes + SqlValue.Size(values) + copied.Length;
 
     /// <param name="isAlone">It is the whole transaction, and commits.</param>
@@ -42,12 +44,19 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
             if (locks is null || reason is RestartReason.LockBusy or RestartReason.CommitConflict or RestartReason.DuplicateKey or RestartReason.IndexBuilding)
             {
                 isBlind &= reason is null;
-                locks = new PgStatementLocks(session, _statement, cancellation) { Parameters = (prepared.Types, values) };
+                locks = new PgStatementLocks(session, _statement, cancellation) { Prepared = prepared, Values = () => values };
                 await locks.BeginAsync(isAlone && reason is null, isBlind).ConfigureAwait(false);
             }
 
             isBlind &= locks.IsOptimistic;
-            return await locks.RunOnceAsync(host => RunOnceAsync(host, locks, pending, isAlone, isBlind, cancellation)).ConfigureAwait(false);
+            try
+            {
+                return await locks.RunOnceAsync(host => RunOnceAsync(host, locks, pending, isAlone, isBlind, cancellation)).ConfigureAwait(false);
+            }
+            finally
+            {
+                ReleaseBound();
+            }
         }, cancellation).ConfigureAwait(false);
         _mayBecomeLoad = false;
         return outcome;
@@ -101,10 +110,11 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
             Sequences = _sequences,
             Counters = session.Transaction.Sequences,
         };
-        var lowering = await PgLowering.OfAsync(_statement, context, prepared.Types, values).ConfigureAwait(false);
-        var plan = new WriteLowering(_statement, lowering);
-        var (columns, access) = (prepared.Checked(PgField.Of(plan.Returning)), Open(plan, host.Session));
-        var found = plan is { Inserted: null, Change.Query: { } query } ? OneRowQuery.Of(query, lowering) : null;
+        ReleaseBound();
+        _bound = await session.Parts.Statements.BindAsync(prepared, session, context, values).ConfigureAwait(false);
+        var (lowering, plan) = (_bound.Lowering, _bound.Write!);
+        var (columns, access) = (prepared.Checked(_bound.Columns), Open(plan, host.Session));
+        var found = plan is { Inserted: null, Change.Query: { } query } ? lowering.LookupOf(query) : null;
         if (found is not null) await locks.LockFoundAsync(plan, found).ConfigureAwait(false);
         var dependencies = locks.Track(plan, context);
         var constraints = plan.Table.Definition.Declaration is null ? null
@@ -135,6 +145,12 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
 
         var verb = _statement is PgStatement.CopyIn ? "COPY" : plan.Mode == WriteMode.Insert ? "INSERT 0" : plan.Mode.ToString().ToUpperInvariant();
         return (plan, records, new PgWritten($"{verb} {plan.Written.Count}", columns, await ReturnedAsync(plan, lowering).ConfigureAwait(false)));
+    }
+
+    private void ReleaseBound()
+    {
+        _bound?.Dispose();
+        _bound = null;
     }
 
     public static TableAccess Open(WriteLowering plan, DataSession data)

@@ -4,9 +4,14 @@ namespace Harper.Core.Sql.Postgres;
 
 /// <summary>What the meaning of one statement depends on besides its text.</summary>
 /// <param name="began">When its transaction began.</param>
-internal sealed class PgContext(ISqlHost host, PgSettings settings, DateTimeOffset began) : ISqlSession
+internal sealed class PgContext(ISqlHost? host, PgSettings settings, DateTimeOffset began) : ISqlSession
 {
-    public ISqlHost Host => host;
+    private readonly Func<ISqlHost>? _openHost;
+
+    /// <summary>For work that seldom needs a host, such as decoding parameters.</summary>
+    public PgContext(Func<ISqlHost> openHost, PgSettings settings, DateTimeOffset began) : this(host: null, settings, began) => _openHost = openHost;
+
+    public ISqlHost Host => host ??= _openHost!();
 
     public PgSettings Settings => settings;
 
@@ -17,7 +22,7 @@ internal sealed class PgContext(ISqlHost host, PgSettings settings, DateTimeOffs
     /// <summary>In whole milliseconds, so that a stored <c>now()</c> equals it.</summary>
     public long Now => began.ToUnixTimeMilliseconds() * 1000;
 
-    public PgCatalog Catalog { get; private set; } = new(host, settings);
+    public PgCatalog Catalog { get => field ??= new(Host, settings); set; }
 
     /// <summary>Takes the name of a setting, its value and whether that is local, and returns the value that it then has. A write has none.</summary>
     public Func<string, string?, bool, string>? Set { get; init; }

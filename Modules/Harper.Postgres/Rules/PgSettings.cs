@@ -109,10 +109,22 @@ internal sealed record PgSettings(string User, string Database)
     public bool MayBeReplica { get; init; }
 
     /// <summary>Foreign keys are neither checked nor acted on.</summary>
-    public bool IsReplica => this[ReplicationRole] == "replica";
+    public bool IsReplica { get; private init; }
 
     /// <summary>All statements of a transaction read the same moment.</summary>
-    public bool ReadsOneMoment => this[Isolation] is "repeatable read" or "serializable";
+    public bool ReadsOneMoment { get; private init; }
+
+    public bool IsReadOnly { get; private init; }
+
+    /// <summary>Reads do not wait for the leader.</summary>
+    public bool ReadsLocally { get; private init; }
+
+    public bool HasRowSecurity { get; private init; } = true;
+
+    /// <summary>Equal for sessions of one database that bind a statement alike.</summary>
+    public string BindingKey { get; private init; } = "";
+
+    private bool HasTimeouts { get; init; }
 
     public IEnumerable<(string Name, string Value)> All => Known.Keys.Order(StringComparer.OrdinalIgnoreCase).Select(name => (name, this[name]));
 
@@ -133,7 +145,7 @@ internal sealed record PgSettings(string User, string Database)
 
     /// <summary>Null: there is no such limit.</summary>
     public TimeSpan? Timeout(string name) =>
-        Changed.TryGetValue(name, out var value) && Milliseconds(value) is > 0 and var length ? TimeSpan.FromMilliseconds(length) : null;
+        HasTimeouts && Changed.TryGetValue(name, out var value) && Milliseconds(value) is > 0 and var length ? TimeSpan.FromMilliseconds(length) : null;
 
     public PgSettings With(string name, string value)
     {
@@ -150,7 +162,7 @@ internal sealed record PgSettings(string User, string Database)
 
             // The alternatives of these are distinct values, which SHOW returns. Those of the others are only spellings.
             return name is "extra_float_digits" or "synchronous_commit" or "bytea_output" or "role"
-                ? this with { Changed = Changed.SetItem(name, value.ToLowerInvariant()) } : this;
+                ? Storing(name, value.ToLowerInvariant()) : this;
         }
 
         value = SettingValues.Validated(name, value, this);
@@ -159,15 +171,41 @@ internal sealed record PgSettings(string User, string Database)
         if (name == ReplicationRole) value = ReplicationRoleOf(value);
         if (name == "IntervalStyle") value = IntervalStyles.Named(value);
         if (known.Value == "0" && Milliseconds(value) is < 0 or > int.MaxValue) throw PgError.BadArgument($"{value} is outside the valid range of {name}");
-        return this with
+        return Storing(name, value) with
         {
-            Changed = Changed.SetItem(name, value),
             Zone = name == "TimeZone" ? PgZone.Of(value, this, isSetting: true) : Zone,
             Path = name == "search_path" ? PgNames.Split(value, ',') : Path,
         };
     }
 
     public static OperationError ReplicaRoleDenied() => PgError.Of("42501", $"permission denied to set parameter \"{ReplicationRole}\"");
+
+    /// <summary>A new parameter counts as one that affects binding, unless it is listed here.</summary>
+    private static bool AffectsBinding(string name) => name is not ("application_name" or "client_min_messages") && !name.Contains('.')
+        && !name.Contains("transaction_", StringComparison.Ordinal) && !name.EndsWith("_timeout", StringComparison.Ordinal);
+
+    /// <summary>Stores a value, and computes what every statement asks for.</summary>
+    private PgSettings Storing(string name, string value)
+    {
+        var next = this with { Changed = Changed.SetItem(name, value) };
+        return next with
+        {
+            IsReplica = next[ReplicationRole] == "replica",
+            ReadsOneMoment = next[Isolation] is "repeatable read" or "serializable",
+            IsReadOnly = next["transaction_read_only"] == "on",
+            ReadsLocally = next.Find("harper.read") == "local",
+            HasRowSecurity = next["row_security"] == "on",
+            HasTimeouts = HasTimeouts || (name.EndsWith("_timeout", StringComparison.Ordinal) && value != "0"),
+            BindingKey = AffectsBinding(name) ? next.NewBindingKey() : BindingKey,
+        };
+    }
+
+    private string NewBindingKey()
+    {
+        var values = Changed.Where(one => AffectsBinding(one.Key)).Select(one => $"{one.Key}={one.Value}").Order(StringComparer.Ordinal);
+        var user = this["search_path"].Contains(PgCatalog.UserSchema, StringComparison.OrdinalIgnoreCase) ? User : "";
+        return string.Join('\0', values.Append(user));
+    }
 
     private string ReplicationRoleOf(string value) => value.ToLowerInvariant() switch
     {

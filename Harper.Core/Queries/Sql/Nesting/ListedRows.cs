@@ -8,12 +8,13 @@ namespace Harper.Core.Sql.Nesting;
 internal sealed class ListedRows(ValuesList list, SelectScope scope) : RowSource
 {
     private readonly List<RowSource?> _computed =
-        list.Rows.ConvertAll(row => row.TrueForAll(value => value is Literal) ? null : Computing(row, scope));
+        list.Rows.ConvertAll(row => row.TrueForAll(value => value is Literal or Placeholder) ? null : Computing(row, scope));
 
     private SourceColumn[]? _columns;
 
     public override SourceColumn[] Columns => _columns ??= [.. list.Rows[0].Select((_, place) => list.Rows
-        .Zip(_computed, (written, computed) => computed?.Columns[place] ?? new SourceColumn("", Time: written[place].Kind()))
+        .Zip(_computed, (written, computed) => computed?.Columns[place]
+            ?? new SourceColumn("", Time: ((written[place] as Placeholder)?.ToLiteral() ?? written[place]).Kind()))
         .Aggregate(new SourceColumn($"column{place + 1}", Time: TimeKind.Null), CombinedRows.Merged))];
 
     public override long Estimate => list.Rows.Count;
@@ -27,7 +28,7 @@ internal sealed class ListedRows(ValuesList list, SelectScope scope) : RowSource
     {
         foreach (var (written, computed) in list.Rows.Zip(_computed))
         {
-            if (computed is null) yield return [.. written.Select(value => ((Literal)value).Value)];
+            if (computed is null) yield return [.. written.Select(value => value is Placeholder given ? given.Slot.Value : ((Literal)value).Value)];
             else await foreach (var row in computed.ReadAsync().ConfigureAwait(false)) yield return row;
         }
     }

@@ -117,6 +117,8 @@ internal sealed class ColumnBinder
         {
             Call { Name: "COUNT", Arguments: [Column { Name: null, Table: [] }], Distinct: false, Detail: null } count =>
                 count with { Arguments = [new Literal(count.At, true)], Time = TimeKind.Plain },
+            Placeholder placeholder => placeholder.ToLiteral(),
+            Call { Specialize: { } specialize } call => Bind(specialize(call), aliases, visible),
             Call { Detail: SubQuery query } call => Bind(call, query, aliases, visible),
             Call call => Bind(Spellings.Plain(call, Windows, _run.Text), aliases, visible),
             Literal { MayBeName: true, Value: string word } => NamesColumn(word, aliases, visible ?? Tables.Length)

@@ -81,11 +81,14 @@ internal sealed class Formulas(SqlRun run, Func<Call, int>? aggregate = null)
     public Formula Of(Expression expression) => expression switch
     {
         Literal literal => Always(literal.Value),
+        Placeholder placeholder => Current(placeholder.Slot),
         Field field => Slot(field.Slot),
         _ => WithSharedResults((Call)expression),
     };
 
     private static Formula Always(object? value) => _ => value;
+
+    private static Formula Current(PlaceholderSlot slot) => _ => slot.Value;
 
     public static Formula Slot(int slot) => row => row[slot];
 

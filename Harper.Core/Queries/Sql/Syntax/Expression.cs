@@ -38,6 +38,7 @@ internal abstract record Expression(int At)
     public bool IsSameAs(Expression other) => (this, other) switch
     {
         (Literal one, Literal another) => Likeness.Holds(one.Value, another.Value),
+        (Placeholder one, Placeholder another) => one.Slot == another.Slot,
         (Field one, Field another) => one.Slot == another.Slot,
         (Call one, Call another) => one.Name == another.Name && one.Distinct == another.Distinct && Equals(one.Detail, another.Detail)
             && one.Arguments.Length == another.Arguments.Length
@@ -75,6 +76,9 @@ internal sealed record Call(int At, string Name, Expression[] Arguments, bool Di
 
     /// <summary>The function of a typed statement; null: the name tells which.</summary>
     public Functions.SqlFunction? Function { get; init; }
+
+    /// <summary>Rewrites this call for the current values of its placeholders, into a form that indexes can serve.</summary>
+    public Func<Call, Expression>? Specialize { get; init; }
 
     /// <summary>The entry of the function catalog. Null for an aggregate, a subquery, and syntax such as AND or CASE.</summary>
     public Functions.SqlFunction? Definition => Function ?? Functions.SqlFunction.Find(Name);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Agreement;
+using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
@@ -34,8 +35,11 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
     /// <summary>The statement is its own transaction and takes no locks. The leader checks at the commit that they are free.</summary>
     public bool IsOptimistic { get; private set; }
 
-    /// <summary>The parameters of a statement that has no <see cref="Portal"/>.</summary>
-    public (PgType[] Types, object?[] Values) Parameters { get; init; } = ([], []);
+    /// <summary>Null if the parameters are not known, so that the statement may depend on any row.</summary>
+    public PgPrepared? Prepared { get; init; }
+
+    /// <summary>Decodes the parameters of <see cref="Prepared"/>.</summary>
+    public Func<object?[]> Values { get; init; } = () => [];
 
     private PgWriteLocks WriteLocks => field ??= new(_locks, cancellation)
     {
@@ -47,15 +51,12 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
 
     private SqlHost Host => _host ?? throw new InvalidOperationException("The statement does not run.");
 
-    /// <summary>Has the parameters of the statement; null: they are not known yet.</summary>
-    public PgPortal? Portal { get; init; }
-
     /// <summary>Comes before anything is read.</summary>
     /// <param name="isAlone">It is the first attempt of a write that is its own transaction. The leader sees to the locks when it judges the commit.</param>
     /// <param name="isBlind">It reads nothing of the table that it writes.</param>
     public async ValueTask BeginAsync(bool isAlone = false, bool isBlind = false)
     {
-        if (statement.LocksRows && _transaction.Settings["transaction_read_only"] == "on")
+        if (statement.LocksRows && _transaction.Settings.IsReadOnly)
             throw PgError.Of("25006", "cannot execute SELECT FOR UPDATE in a read-only transaction");
         IsOptimistic = isAlone;
         var beginsMoment = !_transaction.HasQueried && _transaction.Settings.ReadsOneMoment;
@@ -77,7 +78,7 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         _canRestart = true;
         try
         {
-            using var host = _host = session.HostOf(statement, cancellation);
+            using var host = _host = session.HostOf(Prepared?.Text ?? statement.Text, cancellation);
             return await run(host).ConfigureAwait(false);
         }
         catch (OperationError error) when (!IsCurrent && MayComeOfOldData(error))
@@ -105,13 +106,13 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
     /// Locks the row that an UPDATE or a DELETE by key has found, before anything is computed from it. The run then goes on with the row as its last holder
     /// has left it, and need not begin again.
     /// </summary>
-    public async ValueTask LockFoundAsync(WriteLowering plan, OneRowQuery query)
+    public async ValueTask LockFoundAsync(WriteLowering plan, PointLookup query)
     {
         var (database, table, columns) = (plan.Table.Database, plan.Table.Definition, plan.Change!.Columns);
-        if (!_isByKey || IsOptimistic || statement.UsesSequences || _transaction is not { Isolation: null, Pending.Schema: null } || query.Key is not { } key
-            || columns.Exists(column => column.Attribute.IsPrimaryKey) || !await query.HasRowAsync().ConfigureAwait(false))
+        if (!_isByKey || IsOptimistic || statement.UsesSequences || _transaction is not { Isolation: null, Pending.Schema: null }
+            || columns.Exists(column => column.Attribute.IsPrimaryKey) || await query.FindAsync().ConfigureAwait(false) is not { StoredKey: { } key })
             return;
-        var row = WantedLock.OfRow(database, table.Name, key.Key, columns is [] ? LockMode.ForUpdate : LockMode.ForNoKeyUpdate);
+        var row = WantedLock.OfRow(database, table.Name, key, columns is [] ? LockMode.ForUpdate : LockMode.ForNoKeyUpdate);
         WantedLock[] wanted = [WantedLock.OfTable(database, table.Name, LockMode.RowExclusive), row, row.WriteIntent(LockMode.Exclusive)];
         if (!await WriteLocks.TakeAsync(database, wanted).ConfigureAwait(false)) return;
         Host.Session.MoveOn();
@@ -194,6 +195,24 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
             first.Database, each.Table.Definition.Name, KeyName.Of(SqlCodec.Encode(key), each.Table.Definition.KeyType).Key, each.Mode));
     }
 
+    public async ValueTask<object?[]?> LockAsync(RowLocking locking, PointLookup lookup) =>
+        await lookup.FindAsync().ConfigureAwait(false) is { } found
+            ? (await LockAsync(locking, [lookup.Project(found)], most: 1).ConfigureAwait(false)).FirstOrDefault() : null;
+
+    public KeyedRow? FindUnique(PgContext context, PgTable table, RowLookup index, ReadOnlyMemory<byte>[] values)
+    {
+        var access = Host.Session.Table(table.Database, table.Definition.Name, Grants.Read);
+        var rows = new SessionRows(table.Database, context, Host.Session, sequences: null, mostWrites: 0);
+        foreach (var row in rows.Find(Host.Session.DefinitionOf(access), index, values))
+        {
+            if (!rows.Shows(table.Definition, row.Key, row.Record)) continue;
+            access.Counts?.Read(row.Record);
+            return row;
+        }
+
+        return null;
+    }
+
     public async Task<bool> CallAsync(AdvisoryFunction function, long[] numbers)
     {
         // Such locks are counted, and no later run could take back what an earlier one has done.
@@ -210,28 +229,34 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         _onlyInserts ? PgError.StateOf(error) is ['4', '2', ..] or ['2', '1' or '2' or '3', ..]
         : error is { Status: 400, Sql.State: var state } && (state is ['4', '2', ..] || (_isByKey && state is ['2', '2' or '3', ..]));
 
-    private async Task PrepareTablesAsync(bool isBlind)
+    /// <summary>What the statement names. A cached statement knows that without a catalog.</summary>
+    private StatementRelations Relations()
     {
-        List<PgRelation?> relations;
-        using (var host = session.HostOf(statement, cancellation))
-        {
-            var context = _transaction.ContextOf(host);
-            var catalog = context.Catalog;
-            relations = ViewLowering.RelationsOf(statement, catalog).ConvertAll(one => one.Relation);
-            if (_transaction.Settings.ReadsOneMoment && relations is [PgTable read] && session.Caller.Rules is null)
-            {
-                var (types, values) = Portal is null ? Parameters : (Portal.Prepared.Types, Portal.Values(context));
-                _spans = NarrowStatements.OnlyUpserts(statement, read) ? []
-                    : ReadSpan.Of(statement, read, number => number <= values.Length ? (values[number - 1], types[number - 1]) : (null, PgType.Unknown));
-            }
+        if (Prepared is not null && session.Parts.Statements.Find(Prepared, session, _transaction.Settings)?.Relations is { } known) return known;
+        using var host = session.HostOf(statement, cancellation);
+        return new StatementRelations(statement, _transaction.ContextOf(host).Catalog);
+    }
 
-            if (relations is [PgTable only] && Portal is { } portal && session.Caller.Rules is null
-                && NarrowStatements.ReadsOwnRow(statement, only, context.Pending.Of(only), portal.Prepared.Types, () => portal.Values(context)))
-                return;
-            _target = statement is PgStatement.Write write && catalog.Find(write.Table.Path) is PgTable { Definition.IsAgreed: true } table ? table : null;
+    private List<ReadSpan>? SpansOf(PgTable table)
+    {
+        if (NarrowStatements.OnlyUpserts(statement, table)) return [];
+        var values = Values();
+        return ReadSpan.Of(statement, table, number => number <= values.Length ? (values[number - 1], Prepared!.Types[number - 1]) : (null, PgType.Unknown));
+    }
+
+    private Task PrepareTablesAsync(bool isBlind)
+    {
+        var named = Relations();
+        var relations = named.All;
+        if (relations is [PgTable only] && session.Caller.Rules is null)
+        {
+            if (_transaction.Settings.ReadsOneMoment) _spans = SpansOf(only);
+            if (Prepared is not null && NarrowStatements.ReadsOwnRow(statement, only, _transaction.Pending.Of(only), Prepared.Types, Values))
+                return Task.CompletedTask;
         }
 
-        _isByKey = _target is not null && !statement.LocksRows && NarrowStatements.IsByKey(statement, _target);
+        _target = named.Target;
+        _isByKey = named.IsByKey;
         var (hasMoment, needsMoment) = (_transaction.Isolation is not null, _transaction.Settings.ReadsOneMoment);
 
         // A rule by row may follow relationships to other tables.
@@ -240,10 +265,16 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         if (!needsMoment && _target is not null && (_isByKey || _onlyInserts || (isBlind && relations.Count == 1)))
         {
             _isCurrent = false;
-            return;
+            return Task.CompletedTask;
         }
 
-        var readsHere = _transaction.Settings.Find("harper.read") == "local";
+        if (named.OnlyReads is not { } database) return LockTablesAsync(relations);
+        return hasMoment || _transaction.Settings.ReadsLocally ? Task.CompletedTask : _locks.CatchUpAsync(database, cancellation);
+    }
+
+    private async Task LockTablesAsync(List<PgRelation?> relations)
+    {
+        var (hasMoment, readsHere) = (_transaction.Isolation is not null, _transaction.Settings.ReadsLocally);
         foreach (var tables in relations.OfType<PgTable>().Where(table => table.Definition.IsAgreed).GroupBy(table => table.Database))
         {
             var locked = tables.Where(table => table == _target ? !IsOptimistic : statement.LocksRows).Where(MayLock)
@@ -261,10 +292,10 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         // The catalog, a view, or a table that another node has just made.
         if (!hasMoment && !readsHere && relations.Exists(relation => relation is not PgTable))
             await _locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), cancellation).ConfigureAwait(false);
-
-        // Who may only read a table is refused later, and must not hold up others until then.
-        static bool MayLock(PgTable table) => (table.Permission.Granted & ~Grants.Read) != 0;
     }
+
+    /// <summary>Who may only read a table is refused later, and must not hold up others until then.</summary>
+    private static bool MayLock(PgTable table) => (table.Permission.Granted & ~Grants.Read) != 0;
 
     /// <summary>The databases of whose sequences a statement shows the last values.</summary>
     private IEnumerable<DatabaseName> CountersReadBy(List<PgRelation?> relations) => relations.Exists(one => one is CatalogTable { Name: "pg_sequences" })

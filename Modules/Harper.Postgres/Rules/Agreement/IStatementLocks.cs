@@ -1,4 +1,5 @@
 using Harper.Core.Agreement;
+using Harper.Core.Constraints;
 
 namespace Harper.Core.Sql.Postgres;
 
@@ -14,6 +15,12 @@ internal interface IStatementLocks
     /// <summary>Locks rows, and gives those that it has got. The statement runs again if one of them is outdated.</summary>
     /// <param name="most">So many are enough.</param>
     Task<IEnumerable<object?[]>> LockAsync(RowLocking locking, List<object?[]> rows, int most);
+
+    /// <summary>Finds and locks the row of a point lookup. Returns null if there is none, or if it is skipped.</summary>
+    ValueTask<object?[]?> LockAsync(RowLocking locking, PointLookup lookup);
+
+    /// <summary>The row that the caller sees under the values of a unique index, which may be one that the transaction has written.</summary>
+    KeyedRow? FindUnique(PgContext context, PgTable table, RowLookup index, ReadOnlyMemory<byte>[] values);
 
     /// <param name="numbers">The one or two that name the lock.</param>
     Task<bool> CallAsync(AdvisoryFunction function, long[] numbers);

@@ -58,6 +58,7 @@ internal sealed class LockLowering(PgScope scope, PgQuery query)
     {
         if (_tables is []) return rows;
         var (alias, locking) = (scope.Statement.NewName(), new RowLocking(_tables, _first.Wait));
+        scope.Statement.Locked[alias] = (rows.Query, locking);
         var locked = new Provided(within =>
         {
             var found = SelectBinder.RowsOf(_first.Wait == LockWait.Skip ? rows.Query : rows.Query with { Limit = most }, within);

@@ -4,8 +4,12 @@ namespace Harper.Core.Sql.Postgres;
 internal static class NarrowStatements
 {
     /// <summary>Whether a statement is an UPDATE or a DELETE that depends on nothing but the row under one key.</summary>
-    public static bool IsByKey(PgStatement statement, PgTable table) =>
-        statement is PgStatement.Change { From: null, Tables.Count: 1, Where: { } where } && KeyIn(where, table) is not null;
+    public static bool IsByKey(PgStatement statement, PgTable table)
+    {
+        if (statement is not PgStatement.Change { From: null, Tables.Count: 1, Where: { } where }) return false;
+        return FixedValueOf(where, table.Definition.PrimaryKey) is not null || table.Definition.Declaration?.Indexes.Any(index =>
+            PointLookupPlanner.IsKey(index) && index.Parts.All(part => FixedValueOf(where, part.Column!) is not null)) == true;
+    }
 
     /// <summary>
     /// Whether a statement is an INSERT that depends on nothing but the keys, unique values and parents that it locks. One that draws from a sequence is none,
@@ -27,7 +31,7 @@ internal static class NarrowStatements
         if (statement is not PgStatement.Read { Tables.Count: 1, LocksRows: false, Query: PgQuery.Select { With: [], From: PgFrom.Table { Columns: [] } } read }
             || read.Where is null || table.Find(table.Definition.PrimaryKey) is not { } column)
             return false;
-        var (key, type) = KeyIn(read.Where, table) switch
+        var (key, type) = FixedValueOf(read.Where, column.Name) switch
         {
             PgTerm.Constant constant => (constant.Value, constant.Type),
             PgTerm.Parameter { Number: var number } when number <= types.Length => (values()[number - 1], types[number - 1]),
@@ -40,14 +44,15 @@ internal static class NarrowStatements
         return isPlain && key is not null && pending.Rows.ContainsKey(key);
     }
 
-    /// <summary>The fixed value that a condition demands of the key; null: none.</summary>
-    private static PgTerm? KeyIn(PgTerm condition, PgTable table) => condition switch
+    /// <summary>The value that a condition requires of a column, if any. This reads the syntax, since binding comes after catching up.</summary>
+    private static PgTerm? FixedValueOf(PgTerm condition, string column)
     {
-        PgTerm.Operator { Sign: "and" } all => all.Sides.Select(side => KeyIn(side, table)).FirstOrDefault(key => key is not null),
-        PgTerm.Operator { Sign: "=", Sides: [PgTerm.Named column, var value] } when column.Path[^1].Value == table.Definition.PrimaryKey && IsFixed(value) =>
-            value,
-        _ => null,
-    };
+        if (condition is PgTerm.Operator { Sign: "=", Sides: [PgTerm.Named named, var value] })
+            return named.Path[^1].Value == column && IsFixed(value) ? value : null;
+        foreach (var side in condition is PgTerm.Operator { Sign: "and" } all ? all.Sides : [])
+            if (FixedValueOf(side, column) is { } found) return found;
+        return null;
+    }
 
     private static bool IsFixed(PgTerm term) => term is PgTerm.Constant or PgTerm.Parameter || (term is PgTerm.Cast cast && IsFixed(cast.Value));
 }

@@ -53,6 +53,7 @@ internal sealed class CalledRows
         series = null;
         if (!type.IsInteger) return statement.Apply(at, "generate_series", arguments);
         arguments = [.. arguments.Append(Typed.Of(at, 1d, type)).Take(3).Select(argument => statement.Convert(argument, type))];
+        for (var index = type == PgType.Int4 ? 2 : 0; index < arguments.Length; index++) arguments[index] = statement.Pinned(arguments[index]);
         if (arguments[2].Value is Literal { Value: not 0d }
             && (type == PgType.Int4 || Array.TrueForAll(arguments, argument => argument.Value is Literal { Value: double })))
             series = new Series([.. arguments.Select(argument => argument.Value)]);

@@ -25,6 +25,11 @@ internal sealed class Comparisons(PgScope scope)
     public Typed Compare(int at, string sign, Typed left, Typed right)
     {
         if (left.Fields is { } ones && right.Fields is { } others) return OfRows(at, sign, ones, others);
+        return _statement.Predicate(scope, [left, right], sides => OfValues(at, sign, sides[0], sides[1]));
+    }
+
+    private Typed OfValues(int at, string sign, Typed left, Typed right)
+    {
         var sides = Alike(at, sign, [left, right]);
         if (sign == "=" && scope.Clause == "WHERE" && new StoredTerms(_statement).RangeOfEquals(left, right) is { } range)
             return Test(at, "AND", range, Test(at, sign, sides));
@@ -32,7 +37,7 @@ internal sealed class Comparisons(PgScope scope)
     }
 
     public Typed In(int at, Typed value, Typed[] items) =>
-        value.Fields is null ? Test(at, "IN", Alike(at, "=", [value, .. items]))
+        value.Fields is null ? _statement.Predicate(scope, [value, .. items], sides => Test(at, "IN", Alike(at, "=", sides)))
             : All(at, "OR", items.Select(item => Compare(at, "=", _statement.Again(value), item)));
 
     /// <summary>A comparison holds for ALL if its opposite holds for none.</summary>
@@ -50,12 +55,12 @@ internal sealed class Comparisons(PgScope scope)
             var other => other[0] == '!' ? other[1..] : "!" + other,
         };
         var any = term.Among is PgTerm.Nested { Kind: SubQueryKind.Value } rows ? AnyRow(at, sign, value, rows.Query)
-            : AnyItem(at, sign, value, scope.Lower(term.Among));
+            : _statement.Predicate(scope, [value, scope.Lower(term.Among)], sides => AnyItem(at, sign, sides[0], sides[1]));
         return term.IsAll ? any.Not() : any;
     }
 
     /// <summary>The engine compares numbers exactly, but beside a float PostgreSQL rounds 9007199254740993 to 9007199254740992.</summary>
-    private static bool IsRounded(Typed integer, PgType common) => common == PgType.Float8 && integer.Value is Literal { Value: BigInteger };
+    private static bool IsRounded(Typed integer, PgType common) => common == PgType.Float8 && integer.Value is Literal { Value: BigInteger } or Placeholder;
 
     /// <summary>A numeric as the engine compares it with stored numbers; null: that could give another answer.</summary>
     private Typed? AsStored(Typed side) => side.Value switch
@@ -115,6 +120,7 @@ internal sealed class Comparisons(PgScope scope)
     private Typed AnyItem(int at, string sign, Typed value, Typed list)
     {
         if (list.Type == PgType.Unknown) list = _statement.Convert(list, PgCasts.Common([value.Type])!.Array);
+        if (!Has(sign)) list = _statement.Pinned(list);
         var element = list.Type.Element ?? throw PgError.Of("42809", "op ANY/ALL (array) requires array on right side", at);
         if (list.Value is Literal { Value: object?[] { Length: > 0 } known } && Array.ConvertAll(known, item => Of(at, item, element).CollatedAs(list)) is var items)
         {

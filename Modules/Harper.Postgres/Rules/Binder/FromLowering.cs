@@ -37,13 +37,13 @@ internal sealed class FromLowering(PgScope outer)
 
     public Joined Stored(PgFrom.Table written, TableUse use, PgTerm? where)
     {
-        var (names, pending) = (use.NamesOf(written), _statement.Context.Pending.Of(use.Table));
+        var names = use.NamesOf(written);
         if (!use.Table.IsReadable) throw use.Denied();
         use.NoteGuards();
         Uses.Add((written, use));
         _statement.Uses[use.Alias] = use;
-        _statement.Context.Locks?.NoteRead(use.Table);
-        return new Joined([pending.Rows.IsEmpty ? use.Source : use.Under(pending, Conditions.All(Narrowing(names, where, whole: null)))], names);
+        _statement.NoteRead(use.Table);
+        return new Joined([_statement.HasPendingRows(use.Table) ? use.Under(Conditions.All(Narrowing(names, where, whole: null))) : use.Source], names);
     }
 
     public Joined Beside(Joined left, PgFrom.Join join, PgTerm? where)

@@ -57,7 +57,7 @@ internal sealed class LateralRows(SelectStatement left, int lists, bool keepsLef
     {
         if (!Formulas.IsOfOneRow(value) || value.Parts().Any(part => part is Column && Handed(part) is null)) return null;
         var own = Handed(value) is { } column ? (StoredTerms.InOrder(column) ?? column).Value : value.Replace(part => Handed(part)?.Value);
-        return own is Literal ? null : own;
+        return own is Literal or Placeholder ? null : own;
     }
 
     private Typed? Handed(Expression part) => part is Column { Table: [var table], Name: { } name } && table == alias ? _handed.GetValueOrDefault(name) : null;

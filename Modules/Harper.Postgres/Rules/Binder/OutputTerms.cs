@@ -43,7 +43,7 @@ internal sealed class OutputTerms(PgScope scope, List<PgOutput> outputs)
 
     /// <summary>The engine reads a bare constant as the number or the name of a column.</summary>
     public Expression Engine(Typed value) => PlaceOf(value) is > 0 and var place ? new Literal(value.At, (double)place)
-        : value.Value is Literal ? new Call(value.At, "COALESCE", [value.Value]) : value.Value;
+        : value.Value is Literal or Placeholder ? new Call(value.At, "COALESCE", [value.Value]) : value.Value;
 
     public List<OrderTerm> Engine(IEnumerable<(Typed Value, Direction Direction)> order) =>
         [.. order.Select(term => new OrderTerm(Engine(term.Value), term.Direction) { StatesNulls = true })];

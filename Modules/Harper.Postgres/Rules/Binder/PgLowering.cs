@@ -13,7 +13,7 @@ namespace Harper.Core.Sql.Postgres;
 /// </summary>
 /// <param name="types">Of the parameters. Each that is unknown gets the type that its first use asks for.</param>
 /// <param name="values">Of the parameters; null: the statement is only described.</param>
-internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, object?[]? values)
+internal sealed partial class PgLowering(PgContext context, SqlRun run, PgType[] types, object?[]? values)
 {
     private const int MaxDepth = 200, MaxParts = 1_000_000;
 
@@ -56,7 +56,7 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
 
     public static async ValueTask<PgLowering> OfAsync(PgStatement statement, PgContext context, PgType[] types, object?[]? values)
     {
-        for (var place = 0; place < types.Length; place++) types[place] = PgColumnTypes.Resolved(types[place], context.Catalog);
+        for (var place = 0; place < types.Length; place++) types[place] = CurrentType(PgColumnTypes.Resolved(types[place], context.Catalog), context);
         var relations = ViewLowering.RelationsOf(statement, context.Catalog);
         List<Reading.TableChecks>? unproven = null;
         foreach (var (place, (relation, reader)) in relations.Index())
@@ -93,8 +93,10 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         return plan;
     }
 
-    public IAsyncEnumerable<object?[]> Rows(SelectStatement query) => OneRowQuery.Of(query, this)?.ReadAsync()
-        ?? (Plan(query) is { Limit: not 0 } plan ? SelectRows.Of(plan, run) : AsyncEnumerable.Empty<object?[]>());
+    public IAsyncEnumerable<object?[]> Rows(SelectStatement query) => LookupOf(query)?.ReadAsync() ?? PlannedRows(query);
+
+    public IAsyncEnumerable<object?[]> PlannedRows(SelectStatement query) =>
+        Plan(query) is { Limit: not 0 } plan ? SelectRows.Of(plan, run) : AsyncEnumerable.Empty<object?[]>();
 
     /// <summary>Runs a query, and gives the steps of its plan with their figures.</summary>
     public async IAsyncEnumerable<object?[]> AnalyzeAsync(SelectStatement query)
@@ -149,13 +151,27 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         return value;
     }
 
-    public Typed Parameter(int at, int number) => number > types.Length ? throw PgError.Of("42P02", $"there is no parameter ${number}", at)
-        : new(values is null ? new Call(at, $"${number}", []) : new Literal(at, values[number - 1]), types[number - 1]) { Parameter = number };
+    public Typed Parameter(int at, int number)
+    {
+        if (number > types.Length) throw PgError.Of("42P02", $"there is no parameter ${number}", at);
+        Expression value = values is null ? new Call(at, $"${number}", [])
+            : Placeholders is null ? new Literal(at, values[number - 1]) : new Placeholder(at, Placeholders.Parameter(number));
+        return new(value, types[number - 1]) { Parameter = number };
+    }
 
     /// <summary>The value of a constant. Null if it is null, or a parameter that has no value yet.</summary>
-    public object? Constant(Typed value, string what) =>
-        IsDescribed ? null : value.Value.Parts().All(part => part is Literal or Call { Detail: null })
-            ? new Formulas(run).Of(value.Value)([]) : throw PgError.NotServed($"{what} that is no constant", at: value.At);
+    public object? Constant(Typed value, string what)
+    {
+        if (IsDescribed) return null;
+        foreach (var part in value.Value.Parts())
+        {
+            if (part is Placeholder placeholder) Placeholders?.AssumeValue(placeholder.Slot);
+            else if (part is not (Literal or Call { Detail: null })) throw PgError.NotServed($"{what} that is no constant", at: value.At);
+            else if (part is Call { Definition.Volatility: not Volatility.Immutable }) Placeholders?.IsReusable = false;
+        }
+
+        return new Formulas(run).Of(value.Value)([]);
+    }
 
     public Typed Truth(Typed value, string clause) =>
         TryConvert(value, PgType.Bool) ?? throw PgError.Mismatch($"argument of {clause} must be type boolean, not type {value.Type}", value.At);
@@ -171,6 +187,7 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         if (value.Type == PgType.Unknown)
         {
             if (IsDescribed && value.Parameter > 0 && types[value.Parameter - 1] == PgType.Unknown) types[value.Parameter - 1] = to;
+            if (ParsedPerExecution(value, to) is { } placeholder) return placeholder;
             if (value.Value is not Literal { Value: string text }) return new Typed(value.Value, to);
             var parsed = PgText.Parse(text, to, context);
             _constants?.Add(value.At, text, parsed, to);
@@ -242,9 +259,10 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         Local(at, name, result, arguments, Volatility.Volatile, takesNull: false, (given, its) => compute(given, PgContext.Of(its)));
 
     public Typed List(int at, PgType type, params Typed[] items) => Array.TrueForAll(items, item => item.Value is Literal)
-        ? Typed.Of(at, Array.ConvertAll(items, item => ((Literal)item.Value).Value), type).CollatedAs(items) : Typed.Native(at, "[]", type, items);
+        ? Typed.Of(at, Array.ConvertAll(items, item => ((Literal)item.Value).Value), type).CollatedAs(items)
+        : ListPerExecution(at, type, items) ?? Typed.Native(at, "[]", type, items);
 
-    private static bool SetsAlone(PgStatement statement) => statement is PgStatement.Read { Query: PgQuery.Select { Order: [] } select }
+    public static bool SetsAlone(PgStatement statement) => statement is PgStatement.Read { Query: PgQuery.Select { Order: [] } select }
         && select.From is null or PgFrom.Table { Path: [.., { Value: SystemTables.Settings }] }
         && select.Items.SkipWhile(item => item.Value is PgTerm.Function { Name: "current_setting", Arguments: [PgTerm.Constant] })
             .All(item => item.Value is PgTerm.Function { Name: "set_config" } call
@@ -262,6 +280,7 @@ internal sealed class PgLowering(PgContext context, SqlRun run, PgType[] types, 
         run.Session ??= context;
         var result = function.Signature!.Result;
         if (function.IsVolatile) VolatileCalls++;
+        else if (FoldedPerExecution(at, function, arguments) is { } placeholder) return placeholder;
         else if (Array.TrueForAll(arguments, argument => argument.Value is Literal) && Folded(function, arguments) is [var known])
             return Typed.Of(at, known, result).CollatedAs(arguments);
 

@@ -22,7 +22,9 @@ internal sealed class QueryLowering(PgScope scope)
             PgQuery.Values values => Ordered(inner, query, Values(inner, values)),
             _ => Ordered(inner, query, new QueryLowering(inner).Combined((PgQuery.Combined)query, onFirst)),
         };
-        var (limit, offset) = (Count(inner, query.Limit, "LIMIT", "2201W"), Count(inner, query.Offset, "OFFSET", "2201X"));
+        var (most, skipped) = (Bigint(inner, query.Limit, "LIMIT"), Bigint(inner, query.Offset, "OFFSET"));
+        if (locking is null && TryDeferPage(query, most, skipped)) return lowered with { Query = lowered.Query with { With = with } };
+        var (limit, offset) = PageOf(most, skipped);
         lowered = locking?.Around(lowered, limit + (offset ?? 0)) ?? lowered;
         var paged = lowered.Query with { With = with, Limit = limit, Offset = offset ?? 0 };
         if (_statement is { VolatileCalls: 0, LockCalls: 0 }) paged = LimitPushdown.Apply(paged);
@@ -138,7 +140,24 @@ internal sealed class QueryLowering(PgScope scope)
         return Collation.OfColumns(combined, parts.ConvertAll(part => part.Columns.ConvertAll(column => column.Value)));
     }
 
-    private long? Count(PgScope inner, PgTerm? term, string clause, string state) =>
-        term is null || _statement.Constant(_statement.Convert(inner.In(clause).Lower(term), PgType.Int8, CastPlace.Assignment), clause) is not { } count ? null
+    /// <summary>Leaves the outermost LIMIT and OFFSET to each execution, so that all pages of a query share one tree.</summary>
+    private bool TryDeferPage(PgQuery query, Typed? most, Typed? skipped)
+    {
+        if (most?.Value is not Placeholder && skipped?.Value is not Placeholder) return false;
+        if (!ReferenceEquals(query, _statement.Root) || _statement is not { Laterals.Count: 0, VolatileCalls: 0, LockCalls: 0 }) return false;
+        _statement.Page = whole =>
+        {
+            var (limit, offset) = PageOf(most, skipped);
+            return LimitPushdown.Apply(whole with { Limit = limit, Offset = offset ?? 0 });
+        };
+        return true;
+    }
+
+    private Typed? Bigint(PgScope inner, PgTerm? term, string clause) =>
+        term is null ? null : _statement.Convert(inner.In(clause).Lower(term), PgType.Int8, CastPlace.Assignment);
+
+    private (long? Limit, long? Offset) PageOf(Typed? most, Typed? skipped) => (Count(most, "LIMIT", "2201W"), Count(skipped, "OFFSET", "2201X"));
+
+    private long? Count(Typed? value, string clause, string state) => value is null || _statement.Constant(value, clause) is not { } count ? null
         : PgValue.Long(count) is >= 0 and var rows ? Math.Min(rows, 1L << 50) : throw PgError.Of(state, $"{clause} must not be negative");
 }

@@ -109,7 +109,7 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
     private Typed Lifted(Typed value, List<SelectItem> inner, List<Typed> keys) => value with
     {
         Fields = null,
-        Value = value.Value.Replace(part => part is Literal || IsExpanded(part) || IsVolatilePerItem(part, keys) ? null
+        Value = value.Value.Replace(part => part is Literal or Placeholder || IsExpanded(part) || IsVolatilePerItem(part, keys) ? null
             : new Column(part.At, [_alias], Lowered.Add(inner, part))),
     };
 }

@@ -75,28 +75,21 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
             Alias);
     }
 
-    /// <param name="names">Of attributes, or those that <see cref="Other"/> has given.</param>
-    public object?[] ValuesOf(RowAtHand row, List<string> names)
-    {
-        var values = new object?[names.Count];
-        for (var slot = 0; slot < values.Length; slot++)
-        {
-            var name = names[slot];
-            values[slot] = Used.Contains(name) ? table.ValueOf(row.Record, name) : row.Others[int.Parse(name.AsSpan(1), CultureInfo.InvariantCulture)];
-        }
-
-        return values;
-    }
+    /// <param name="name">Of an attribute, or one that <see cref="Other"/> has given.</param>
+    public object? ValueOf(RowAtHand row, string name) =>
+        Used.Contains(name) ? table.ValueOf(row.Record, name) : row.Others[int.Parse(name.AsSpan(1), CultureInfo.InvariantCulture)];
 
     /// <summary>The table as the transaction has left it: the stored records that it has not written, and then its own.</summary>
     /// <param name="narrowing">Holds for all rows that the statement needs.</param>
-    public TableSource Under(PendingTable pending, Expression? narrowing) => Lowered.SourceOf(
+    public TableSource Under(Expression? narrowing) => Lowered.SourceOf(
         new Provided(scope =>
         {
+            var pending = statement.Context.Pending.Of(table);
             var parts = Conditions.Split(narrowing).Where(part => !part.Parts().Any(inner => IsNew(inner) || inner is Call { Detail: not null }));
             var items = Lowered.ItemsOf(Used.Select(Stored).Select(column => IsNew(column) ? new Literal(0, null) : column));
             var stored = SelectBinder.RowsOf(new SelectStatement(items, [Source], Conditions.All(parts)), scope);
-            var own = parts.Select(KeyIn).OfType<object>().FirstOrDefault() is { } key ? [pending.Rows.GetValueOrDefault(key)] : pending.Rows.Values;
+            var sought = PointLookupPlanner.KeyIn(parts, Alias, Used[0], value => value is Literal or Placeholder);
+            var own = sought is not null && new Formulas(scope.Run).Of(sought)([]) is { } key ? [pending.Rows.GetValueOrDefault(key)] : pending.Rows.Values;
             return new MadeRows(
                 Used, stored.Estimate + 1,
                 () => stored.ReadAsync().Where(row =>
@@ -107,8 +100,6 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
     private bool IsNew(Expression part) =>
         part is Column { Name: { } name } && table.Definition.Find(name) is null && table.Definition.Derived.Find(name) is null;
 
-    private object? KeyIn(Expression part) => part is Call { Name: "=", Arguments: [Column column, Literal key] } && column.Name == Used[0] ? key.Value : null;
-
     private object?[] ValuesOf(EncodedRecord record) => [.. Used.Select(name => table.ValueOf(record, name))];
 
     private Typed Use(PgColumn column, int at)
@@ -116,7 +107,7 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
         if (!table.MayRead(column)) throw Denied();
         statement.ReadsLooseValues |= !table.Definition.SchemaDefined;
         if (!Used.Contains(column.Name)) Used.Add(column.Name);
-        var isUnknownKey = column.Attribute.IsPrimaryKey && !(column.IsDirect && statement.Context.Pending.Of(table).Rows.IsEmpty);
+        var isUnknownKey = column.Attribute.IsPrimaryKey && !(column.IsDirect && !statement.HasPendingRows(table));
         return Read(column, column.Name, at) with { Dependents = isUnknownKey ? Used.Select(Stored) : [] };
     }
 }

@@ -131,7 +131,7 @@ internal sealed class TermLowering(PgScope scope)
         // Only a pattern sees the blanks that pad a text.
         ['~', ..] or ['!', '~', ..] when sides[0].Type == PgType.Bpchar =>
             Operator(at, sign, [new Typed(sides[0].Value, PgType.Text).CollatedAs(sides[0]), .. sides[1..]]),
-        "~~" => Like(at, sides),
+        "~~" => _statement.Predicate(scope, sides, known => Like(at, known)),
         _ => Comparisons.Has(sign) ? new Comparisons(scope).Compare(at, sign, sides[0], sides[1]) : _statement.Apply(at, sign, sides),
     };
 

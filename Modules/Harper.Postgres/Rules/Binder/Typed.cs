@@ -7,7 +7,8 @@ namespace Harper.Core.Sql.Postgres;
 internal sealed record Typed(Expression Value, PgType Type)
 {
     /// <summary>An expression keeps its first type when a cast needs no conversion, since copying a subquery would run it twice.</summary>
-    public Expression Value { get; init; } = Value.SqlType is null || (Value is Literal && Value.SqlType != Type) ? Value with { SqlType = Type } : Value;
+    public Expression Value { get; init; } = Value.SqlType is null || (Value is Literal or Placeholder && Value.SqlType != Type)
+        ? Value with { SqlType = Type } : Value;
 
     public int At => Value.At;
 

@@ -72,6 +72,15 @@ internal sealed class WriteLowering
     public object? ConstantDefault(string attribute) =>
         Operations.Writes.TableEncoder.Of(Table.Definition).Defaults is { } defaults ? SqlCodec.Decode(defaults.Find(attribute)) : null;
 
+    /// <summary>Forgets the rows of an execution.</summary>
+    public void Clear()
+    {
+        Defaults = null;
+        Conflicts.Clear();
+        Written.Clear();
+        if (Written.Capacity + Conflicts.Capacity > 16) Written.Capacity = Conflicts.Capacity = 0;
+    }
+
     private PgNamespace Lower(PgStatement.Change change, TableUse returned)
     {
         var (use, from) = (new TableUse(Table, _statement), new FromLowering(_scope));
@@ -158,8 +167,12 @@ internal sealed class WriteLowering
 
     private void Lower(PgConflict conflict, PgFrom.Table written)
     {
+        var folded = _statement.Placeholders?.FoldedCalls;
         if (Table.Definition.Declaration is not { } declared) Arbiters = UniqueColumnsOf(conflict);
         else ArbiterIndexes = new ConflictTarget(declared, _scope.Inner(TargetNames(written)).In("index expressions")).Of(conflict);
+
+        // Only literals show whether a predicate implies that of a partial index.
+        if (_statement.Placeholders?.FoldedCalls > folded) _statement.Placeholders.IsReusable = false;
         if (conflict.Assignments is []) return;
         if ((written.Alias ?? Table.Name) == "excluded")
             throw PgError.NotServed("ON CONFLICT DO UPDATE on a table named excluded", "give the table an alias", written.At);

@@ -28,6 +28,8 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
 
     public PgSettings Settings => settings;
 
+    public ISqlHost Host => host;
+
     public RolePermission Sight => host.Node.Sight;
 
     /// <summary>Those that are listed as schemas. Any other can be named, and is listed while it is in the path.</summary>
@@ -96,6 +98,9 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
     private ConcurrentDictionary<CatalogOwner, List<PgObject>> Owned => field ??= new(concurrencyLevel: 1, capacity: 1);
 
     private Dictionary<long, PgObject> ByOid => field ??= Numbered();
+
+    /// <summary>Lends the catalog of a cached statement to another execution with the same schemas, role and search path.</summary>
+    public void Attach(ISqlHost nextHost, PgSettings nextSettings) => (host, settings) = (nextHost, nextSettings);
 
     public static long OidOf(string name) => name == Own ? OwnOid : FirstOid + ((uint)StableHash.Of(name) % (int.MaxValue - (2 * FirstOid)));
 
@@ -305,7 +310,7 @@ internal sealed class PgCatalog(ISqlHost host, PgSettings settings)
         select table;
 
     private PgTable TableOf(string schema, TableDefinition table) =>
-        _tables.GetOrAdd(table, static (table, with) => new PgTable(new DatabaseName(with.schema), table, with.host, with.all), (schema, host, all: this));
+        _tables.GetOrAdd(table, static (table, with) => new PgTable(new DatabaseName(with.schema), table, with.all), (schema, all: this));
 
     private Dictionary<long, PgObject> Numbered()
     {

@@ -9,7 +9,7 @@ using Harper.Core.Values;
 namespace Harper.Core.Sql.Postgres;
 
 /// <summary>A stored table as one caller sees it during one statement.</summary>
-internal sealed class PgTable(DatabaseName database, TableDefinition definition, ISqlHost host, PgCatalog catalog)
+internal sealed class PgTable(DatabaseName database, TableDefinition definition, PgCatalog catalog)
     : PgRelation(catalog.HomeOf(database.Value, definition.Name.Value), definition.Name.Value)
 {
     private ValueSample? _sample;
@@ -19,7 +19,7 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
 
     public TableDefinition Definition => definition;
 
-    public TablePermission Permission { get; } = host.Node.Sight.On(database, definition.Name);
+    public TablePermission Permission { get; } = catalog.Sight.On(database, definition.Name);
 
     public bool IsReadable => Permission.Granted.HasFlag(Grants.Read);
 
@@ -62,14 +62,14 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
         select (NumberOf(column.Name), column);
 
     /// <summary>An estimate; null: the caller may not know.</summary>
-    public long? Records => IsReadable && !HidesRows ? host.Scope.View(database).Count(definition, exact: false) : null;
+    public long? Records => IsReadable && !HidesRows ? Host.Scope.View(database).Count(definition, exact: false) : null;
 
     /// <summary>A rule shows the caller only some of its records.</summary>
-    public bool HidesRows => RuledView.RuleOf(host.Scope.View(database), definition) is not null;
+    public bool HidesRows => RuledView.RuleOf(Host.Scope.View(database), definition) is not null;
 
     /// <summary>About what the records take in the files of this node.</summary>
     public long? Bytes =>
-        IsReadable && host.Scope.View(database).StoreOf(definition) is { AllRows: var rows } stored
+        IsReadable && Host.Scope.View(database).StoreOf(definition) is { AllRows: var rows } stored
             ? stored.Store.ApproximateBytes(rows.Family, rows.From, rows.To) : null;
 
     /// <summary>Those of the statement's snapshot, up to the last that may have changed this table; null: other nodes hold records too.</summary>
@@ -80,8 +80,10 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
     /// <summary>It has no schema and only its key, so its first write names its columns.</summary>
     public bool IsBare => !definition.SchemaDefined && definition.Attributes.All(one => one.IsPrimaryKey || one.Assigned != AssignedTime.None);
 
+    private ISqlHost Host => catalog.Host;
+
     /// <summary>Null: other nodes hold records too.</summary>
-    private TableStore? Store => definition.Allows(TableFeature.IndexAlone) ? host.Scope.ViewWithHiddenRows(database).StoreOf(definition) : null;
+    private TableStore? Store => definition.Allows(TableFeature.IndexAlone) ? Host.Scope.ViewWithHiddenRows(database).StoreOf(definition) : null;
 
     public PgColumn? Find(string name) => Columns.Find(column => column.Name == name);
 
@@ -101,18 +103,18 @@ internal sealed class PgTable(DatabaseName database, TableDefinition definition,
     public async ValueTask SampleAsync(PendingRows pending)
     {
         if (_isSampled || Columns.TrueForAll(column => column.IsTrusted)) return;
-        (_sample, _isSampled) = (await ValueSample.OfAsync(database, definition, Commits, host).ConfigureAwait(false), true);
+        (_sample, _isSampled) = (await ValueSample.OfAsync(database, definition, Commits, Host).ConfigureAwait(false), true);
         foreach (var (name, sorts) in pending.Of(this).Undeclared) (Find(name) ?? (definition.Find(name) is null ? Add(name) : null))?.Expect(sorts);
     }
 
     public object? ValueOf(EncodedRecord record, string name)
     {
-        if (definition.Derived.Find(name) is { } derived) return SqlCodec.Decode(host.Scope.Compute(definition, derived, record).Span);
-        return Stored(record) is var value && SqlCodec.HasBlob(value) ? Stored(host.WithTexts(database, definition.Name, new(default, record, 0, null)).Record)
+        if (definition.Derived.Find(name) is { } derived) return SqlCodec.Decode(Host.Scope.Compute(definition, derived, record).Span);
+        return Stored(record) is var value && SqlCodec.HasBlob(value) ? Stored(Host.WithTexts(database, definition.Name, new(default, record, 0, null)).Record)
             : value;
 
         object? Stored(EncodedRecord whole) => RecordReader.TryFind(whole, name, out var found) ? SqlCodec.Decode(found) : null;
     }
 
-    private Sorts SortsOf(AttributeDefinition attribute) => _sample?.Of(attribute, definition, host.Scope.ViewWithHiddenRows(database)) ?? Sorts.None;
+    private Sorts SortsOf(AttributeDefinition attribute) => _sample?.Of(attribute, definition, Host.Scope.ViewWithHiddenRows(database)) ?? Sorts.None;
 }

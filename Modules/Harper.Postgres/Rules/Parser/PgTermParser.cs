@@ -33,7 +33,7 @@ internal sealed class PgTermParser(PgTokens tokens, PgQueryParser queries)
         return tokens.Is("(") ? new PgCallParser(tokens, this).Parse(at, [name]) : new Function(at, name.Value);
     }
 
-    private static Constant Number(int at, string digits) => !long.TryParse(digits, out var whole) ? new(at, PgNumeric.Parse(digits), PgType.Numeric)
+    public static Constant Number(int at, string digits) => !long.TryParse(digits, out var whole) ? new(at, PgNumeric.Parse(digits), PgType.Numeric)
         : new(at, PgValue.Whole(whole, PgType.Int8), whole == (int)whole ? PgType.Int4 : PgType.Int8);
 
     private static PgTerm Parenthesized(PgTerm term) => term is Operator { Sign: "[:]" } slice ? slice with { IsParenthesized = true } : term;

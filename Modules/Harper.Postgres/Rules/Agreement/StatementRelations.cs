@@ -1,0 +1,36 @@
+using Harper.Core.Identity;
+
+namespace Harper.Core.Sql.Postgres;
+
+/// <summary>What a statement names, which decides what it asks of the leader. Sessions share it, so it reads no rows.</summary>
+internal sealed class StatementRelations
+{
+    public StatementRelations(PgStatement statement, PgCatalog catalog)
+    {
+        All = ViewLowering.RelationsOf(statement, catalog).ConvertAll(one => one.Relation);
+        if (statement is PgStatement.Write write)
+        {
+            Target = catalog.Find(write.Table.Path) is PgTable { Definition.IsAgreed: true } table ? table : null;
+            IsByKey = Target is not null && !statement.LocksRows && NarrowStatements.IsByKey(statement, Target);
+        }
+        else if (!statement.LocksRows && All is [PgTable first, ..] && All.TrueForAll(relation => IsDeclaredIn(relation, first.Database)))
+        {
+            OnlyReads = first.Database;
+        }
+    }
+
+    /// <summary>Includes what views name. A name that means nothing gives null.</summary>
+    public List<PgRelation?> All { get; }
+
+    /// <summary>The table that the statement writes, if that is strongly consistent.</summary>
+    public PgTable? Target { get; }
+
+    /// <inheritdoc cref="NarrowStatements.IsByKey"/>
+    public bool IsByKey { get; }
+
+    /// <summary>Set if the statement takes no locks, and names only strongly consistent tables that SQL has created in this database.</summary>
+    public DatabaseName? OnlyReads { get; }
+
+    private static bool IsDeclaredIn(PgRelation? relation, DatabaseName database) =>
+        relation is PgTable { Definition: { IsAgreed: true, Declaration: not null } } table && table.Database == database;
+}

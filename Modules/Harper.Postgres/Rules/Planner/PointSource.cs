@@ -1,0 +1,135 @@
+using System.Globalization;
+using System.Numerics;
+using Harper.Core.Constraints;
+using Harper.Core.Keys;
+using Harper.Core.Reading;
+using Harper.Core.Sql.Planning;
+using Harper.Core.Values;
+
+namespace Harper.Core.Sql.Postgres;
+
+internal readonly record struct PointRecord(bool Exists, EncodedRecord Record = default, RecordKey? StoredKey = null);
+
+/// <summary>A source of a <see cref="PointLookup"/>. It has at most one row.</summary>
+internal abstract class PointSource
+{
+    /// <summary>The columns that the query reads.</summary>
+    public List<(string Name, int Slot)> Columns { get; } = [];
+
+    /// <summary>Null for an inner join.</summary>
+    public Formula? LeftJoinOn { get; set; }
+
+    /// <inheritdoc cref="PointLookup.TryOpen"/>
+    public abstract bool TryOpen();
+
+    /// <summary>Fills its slots in a row that has those of the earlier sources.</summary>
+    public abstract ValueTask<PointRecord> ReadAsync(object?[] row);
+
+    /// <summary>The form in which a column of integers or strings stores a value. Null if no stored value can equal it.</summary>
+    private static object? Stored(object? value) => value switch
+    {
+        double number when !double.IsInteger(number) => null,
+        double number => Math.Abs(number) < 1L << 53 && number != 0 ? value : SqlValue.Whole(new BigInteger(number)),
+        _ => value is string or BigInteger ? value : null,
+    };
+
+    private PointRecord Fill(object?[] row, PgTable table, EncodedRecord record, RecordKey? storedKey)
+    {
+        foreach (var (name, slot) in Columns) row[slot] = table.ValueOf(record, name);
+        return new(Exists: true, record, storedKey);
+    }
+
+    public sealed class PrimaryKey(PgLowering statement, PgTable table, Formula key) : PointSource
+    {
+        public override bool TryOpen()
+        {
+            _ = statement.Run.Host.Scope.ViewWithHiddenRows(table.Database);
+            return true;
+        }
+
+        public override ValueTask<PointRecord> ReadAsync(object?[] row)
+        {
+            if (Stored(key(row)) is not { } value) return default;
+            if (statement.Context.Pending.Of(table).Rows is { IsEmpty: false } pending && pending.TryGetValue(value, out var own))
+                return own is { } written ? new(Fill(row, table, written, storedKey: null)) : default;
+            KeyName name;
+            try
+            {
+                name = KeyName.Of(SqlCodec.Encode(value), table.Definition.KeyType);
+            }
+            catch (KeyFormatException)
+            {
+                return default;
+            }
+
+            var finding = statement.Run.Host.Node.FindAsync(table.Database, table.Definition.Name, name);
+            return finding.IsCompletedSuccessfully ? new(Found(row, finding.Result, name.Key)) : AwaitAsync(row, finding, name.Key);
+        }
+
+        private async ValueTask<PointRecord> AwaitAsync(object?[] row, ValueTask<VisibleRecord?> finding, RecordKey stored) =>
+            Found(row, await finding.ConfigureAwait(false), stored);
+
+        private PointRecord Found(object?[] row, VisibleRecord? found, RecordKey stored) =>
+            found is { } visible ? Fill(row, table, visible.Record, stored) : default;
+    }
+
+    /// <summary>A composite primary key or a unique index.</summary>
+    public sealed class UniqueIndex(PgLowering statement, PgTable table, RowLookup index, Formula[] key) : PointSource
+    {
+        /// <summary>A transaction's snapshot can predate the index, or show a deleted row beside the one that has taken its values.</summary>
+        public override bool TryOpen() => statement.Context is { Locks: not null, Pending.Schema: null } context
+            && !(context.Settings.ReadsOneMoment && !context.Pending.Of(table).Rows.IsEmpty)
+            && ReferenceEquals(context.Host.Scope.ViewWithHiddenRows(table.Database).Catalog.Find(table.Definition.Name), table.Definition);
+
+        public override ValueTask<PointRecord> ReadAsync(object?[] row)
+        {
+            var values = new ReadOnlyMemory<byte>[key.Length];
+            for (var part = 0; part < values.Length; part++)
+            {
+                if (Stored(key[part](row)) is not { } value) return default;
+                values[part] = SqlCodec.Encode(value).ToArray();
+            }
+
+            var context = statement.Context;
+            return context.Locks!.FindUnique(context, table, index, values) is { } found ? new(Fill(row, table, found.Record, found.Key)) : default;
+        }
+    }
+
+    /// <summary>The row of RETURNING or of ON CONFLICT.</summary>
+    public sealed class Written(TableUse use) : PointSource
+    {
+        public override bool TryOpen() => use.RowsAtHand!.Count <= 1;
+
+        public override ValueTask<PointRecord> ReadAsync(object?[] row)
+        {
+            if (use.RowsAtHand is not [var only]) return default;
+            foreach (var (name, slot) in Columns) row[slot] = use.ValueOf(only, name);
+            return new(new PointRecord(Exists: true, only.Record));
+        }
+    }
+
+    public sealed class Values(Formula[] values, List<string> names) : PointSource
+    {
+        public override bool TryOpen() => true;
+
+        public override ValueTask<PointRecord> ReadAsync(object?[] row)
+        {
+            var computed = Formulas.Evaluate(values, []);
+            foreach (var (name, slot) in Columns) row[slot] = computed[names.IndexOf(name)];
+            return new(new PointRecord(Exists: true));
+        }
+    }
+
+    /// <summary>Another lookup under FOR UPDATE or FOR SHARE.</summary>
+    public sealed class Locked(PgLowering statement, PointLookup inner, RowLocking locking) : PointSource
+    {
+        public override bool TryOpen() => statement.Context.Locks is not null && inner.TryOpen();
+
+        public override async ValueTask<PointRecord> ReadAsync(object?[] row)
+        {
+            if (await statement.Context.Locks!.LockAsync(locking, inner).ConfigureAwait(false) is not { } locked) return default;
+            foreach (var (name, slot) in Columns) row[slot] = locked[int.Parse(name.AsSpan(1), CultureInfo.InvariantCulture)];
+            return new(Exists: true);
+        }
+    }
+}
