@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Harper.Actors.Postgres;
 using Harper.Core.Sql.Postgres;
 using Harper.Tests.Support;
@@ -9,7 +10,7 @@ namespace Harper.Tests.Postgres;
 
 /// <summary>A cached statement is bound once, and gives the answers of one that is bound for each execution.</summary>
 [StartsProcesses]
-public sealed class StatementCacheSpecs(Kennel kennel) : IClassFixture<Kennel>
+public sealed partial class StatementCacheSpecs(Kennel kennel) : IClassFixture<Kennel>
 {
     private const string Tables = """
         CREATE TABLE shop (id int8 PRIMARY KEY, name text UNIQUE);
@@ -88,7 +89,7 @@ public sealed class StatementCacheSpecs(Kennel kennel) : IClassFixture<Kennel>
         async Task CompareAsync(string sql, Func<PgProbe, Task<string>> ask)
         {
             var (expected, actual) = (await ask(real), await ask(ours));
-            Assert.True(expected == actual, $"{sql}\n{expected}\n{actual}\n{ours.Complaint}{kennel.Node.Output}");
+            Assert.True(expected == actual, $"{sql}\n{expected}\n{actual}\n{ours.Complaint}");
         }
     }
 
@@ -102,11 +103,11 @@ public sealed class StatementCacheSpecs(Kennel kennel) : IClassFixture<Kennel>
             """);
         var (typed, relations) = (new TypedDice(seed: 2), new RelationDice(seed: 2));
         var generated = Enumerable.Range(0, LongRun.Scale(100, 2000)).SelectMany(_ => new[] { typed.Next(), relations.Next() });
-        var written = Kennel.Statements.Where(sql => sql.Split(' ')[0].ToUpperInvariant() is "SELECT" or "WITH" && !sql.Contains("; "));
+        var written = Kennel.Statements.Where(sql => LiteralExtractor.Extract(sql) is not null && !Write().IsMatch(sql));
         foreach (var sql in written.Concat(generated))
         {
             List<string> answers = [await probe.AskAsync(sql), await probe.AskAsync(sql), await probe.AskAsync(sql)];
-            Assert.True(answers.Distinct().Count() == 1, $"{sql}\n{string.Join('\n', answers)}\n{probe.Complaint}{kennel.Node.Output}");
+            Assert.True(answers.Distinct().Count() == 1, $"{sql}\n{string.Join('\n', answers)}\n{probe.Complaint}");
         }
     }
 
@@ -169,6 +170,9 @@ public sealed class StatementCacheSpecs(Kennel kennel) : IClassFixture<Kennel>
     [InlineData("SET a = 1", null)]
     public void Only_literals_that_are_values_should_become_parameters(string sql, string? expected) =>
         Assert.Equal(expected, LiteralExtractor.Extract(sql)?.Text.Replace("  ", " "));
+
+    [GeneratedRegex("INSERT|UPDATE|DELETE|set_config")]
+    private static partial Regex Write();
 
     private static byte[] Bind(string portal, string statement, int value) =>
         Message('B', portal, statement, (short)0, (short)1, $"{value}".Length, System.Text.Encoding.ASCII.GetBytes($"{value}"), (short)0);

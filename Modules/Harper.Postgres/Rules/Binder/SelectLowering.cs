@@ -71,7 +71,7 @@ internal sealed class SelectLowering(PgScope outer, PgQuery.Select select, LockL
         return new Lowered(query with { Distinct = select.Distinct is [], DistinctOn = on.ConvertAll(terms.Engine), OrderBy = terms.Engine(order) }, outputs);
     }
 
-    private static bool IsFixed(Expression value) => value.Parts().All(part => part is Literal or Call { IsComparison: true });
+    private static bool IsFixed(Expression value) => value.Parts().All(part => part is Literal or Placeholder or Call { IsComparison: true });
 
     private static IEnumerable<PgOutput> AllOf(PgTerm.Star star, PgScope scope) =>
         from column in star.Table is not [] ? scope.ColumnsOf(star.Table, star.At)
