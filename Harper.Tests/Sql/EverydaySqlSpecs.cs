@@ -105,6 +105,7 @@ public sealed class EverydaySqlSpecs(ShopFixture shop) : IClassFixture<ShopFixtu
     [InlineData(
         "SELECT TRIM(LEADING '0' FROM '0100'), TRIM('xax', 'x'), LPAD(7, 3, '0'), RPAD('abc', 2), INITCAP('aB cd'), REVERSE('ab'), REPEAT('ab', 2)",
         "'100','a','007','ab','Ab Cd','ba','abab'")]
+    [InlineData("SELECT CAST('12' AS UNSIGNED INTEGER), CAST(-0.5 AS UNSIGNED) + 0, CAST('x' AS UNSIGNED)", "12,0,null")]
     [InlineData("SELECT -7 DIV 2, TRUNC(0.29, 2), SIGN(-3), '12'::int + 1, CAST('2.5' AS DOUBLE PRECISION), CAST(2.5 AS SIGNED)", "-3,0.29,-1,13,2.5,2")]
     [InlineData(
         "SELECT info->>'age', info->'$.pets[0].kind', JSON_EXTRACT('{\"a\": [4]}', '$.a[0]'), CARDINALITY(tags) FROM buyer WHERE 'vip' = ANY (tags)",
@@ -121,6 +122,7 @@ public sealed class EverydaySqlSpecs(ShopFixture shop) : IClassFixture<ShopFixtu
     [InlineData("SELECT id FROM sale UNION SELECT id, name FROM buyer", "they have 1 and 2")]
     [InlineData("SELECT id FROM sale WHERE RANK() OVER (ORDER BY id) = 1", "OVER can stand in SELECT and ORDER BY")]
     [InlineData("SELECT MAX(RANK() OVER (ORDER BY id)) FROM sale", "OVER can stand in SELECT and ORDER BY")]
+    [InlineData("SELECT CAST(1 - id AS UNSIGNED) FROM sale", "out of range for UNSIGNED")]
     [InlineData("SELECT RANK() FROM sale", "RANK needs OVER")]
     [InlineData("SELECT NTILE(0) OVER () FROM sale", "a whole number, 1 or more")]
     [InlineData("SELECT SUM(id) OVER w FROM sale", "WINDOW must name w")]

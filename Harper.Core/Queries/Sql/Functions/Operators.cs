@@ -67,6 +67,8 @@ internal static class Operators
     private static object? Cast(object value, object?[] type) => type[0] switch
     {
         "STRING" or "TEXT" or "CHAR" or "VARCHAR" or "NCHAR" or "NVARCHAR" => type is [_, double most] ? TextFunctions.Part(Text(value)!, 0, most) : Text(value),
+        "INT" when type is [.., "UNSIGNED"] && Number(value) <= -1 =>
+            throw new FormatException("a negative number is out of range for UNSIGNED: cast it to SIGNED"),
         "INT" or "INTEGER" or "SMALLINT" or "BIGINT" or "LONG" => Numeric(value) is double number ? Of(Math.Truncate(number)) : Numeric(value) as BigInteger?,
         "DECIMAL" or "NUMERIC" when type is [_, _, var digits] => NumberFunctions.Round(value, digits),
         "DECIMAL" or "NUMERIC" when type is [_, _] => NumberFunctions.Round(value, 0d),

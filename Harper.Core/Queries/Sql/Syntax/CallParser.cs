@@ -87,6 +87,7 @@ internal sealed class CallParser(SqlTokens tokens, ExpressionParser expressions)
             },
         ];
         if (tokens.Take("(")) type.AddRange(tokens.Before(")", tokens.List<object?>(() => (double)expressions.Count(), most: 2)));
+        if (name == "UNSIGNED") type.Add(name);
         return new Literal(at, type.ToArray());
     }
 }
