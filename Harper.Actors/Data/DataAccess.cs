@@ -51,6 +51,8 @@ public sealed class DataAccess(
 
     internal List<NodeName> PeersWithoutRenames => spread?.Peers.WithoutRenames() ?? [];
 
+    internal bool AllKnowWriteIntents => spread?.Peers.AllKnowWriteIntents() ?? true;
+
     internal bool AllKnowOnlineSchemas => spread?.Peers.AllKnowOnlineSchemas() ?? true;
 
     /// <inheritdoc cref="PublicRole"/>

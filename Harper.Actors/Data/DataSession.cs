@@ -29,6 +29,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     private readonly DataAccess _access;
     private readonly RoleChecks _roles;
     private readonly IComputedValues? _computed;
+    private IReadView? _intentSource;
     private ReadSlices? _ticks;
     private CancellationToken _reading;
     private Dictionary<DatabaseName, RuledView>? _ruledViews;
@@ -305,7 +306,8 @@ public sealed class DataSession : IDisposable, IQueryScope
     /// <summary>Whether a table may have been written since the session's moment. One that only its pending schema has cannot.</summary>
     internal bool HasChanged(DatabaseName database, TableName table) =>
         _databases.Find(database) is { } handle && StoredViewOf(handle, table) is var view && view.Catalog.Find(table) is { IsPending: false } definition
-        && (view.StoreOf(definition) is not { } store || store.State.ChangedIn > store.Commits || store.State.IsDropped);
+        && ((view.StoreOf(definition) ?? view.StoreOf(definition with { IgnoresIntents = true })) is not { } store
+            || store.State.ChangedIn > store.Commits || store.State.IsDropped);
 
     /// <summary>The same for some of its rows, whether the caller sees them or not.</summary>
     internal bool HasChanged(DatabaseName database, TableName table, IEnumerable<RecordKey> keys)
@@ -315,6 +317,7 @@ public sealed class DataSession : IDisposable, IQueryScope
         var then = StoredViewOf(handle, table);
         var definition = then.Catalog.Find(table)!;
         using var now = handle.OpenView();
+        if (ChangesOf(handle)?.Intents is { } own) keys = keys.Where(key => own.On(table).All(intents => now.ReadRow(intents, key) is null));
         return now.Catalog.Find(table)?.Id != definition.Id || keys.Any(key => then.ReadRow(definition, key)?.Latest != now.ReadRow(definition, key)?.Latest);
     }
 
@@ -462,6 +465,13 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         if (_views.TryGetValue(database.Name, out var view)) return view;
         view = Snapshot?.ViewOf(database) ?? database.OpenView();
+        if (ChangesOf(database)?.Intents is { Live.IsEmpty: false } own)
+        {
+            // The snapshot of a transaction is older than its intents.
+            _intentSource = Snapshot is null ? null : database.OpenView();
+            view = new IntentView(view, _intentSource ?? view, own.Live);
+        }
+
         if (ChangesOf(database) is { } pending) view = new PendingView(view, pending);
         _views[database.Name] = view = Watch?.Over(view) ?? view;
         return _views[database.Name] = SessionView.Of(view, database, this, _access);
@@ -478,6 +488,8 @@ public sealed class DataSession : IDisposable, IQueryScope
     {
         if (Snapshot is { } shared) shared.Dispose();
         else foreach (var view in _views.Values) view.Dispose();
+        _intentSource?.Dispose();
+        _intentSource = null;
         _views.Clear();
         (_ruledViews, _scopes, Snapshot) = (null, null, null);
     }

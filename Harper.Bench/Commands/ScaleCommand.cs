@@ -10,7 +10,7 @@ internal static class ScaleCommand
 {
     private static readonly IScaleScenario[] Scenarios =
     [
-        new KeyAccess(), new QueueHead(), new SpaceAfterDeletes(), new FileUploads(), new ManyTables(), new IndexBuild(), new AddedColumn(),
+        new LargeWrites(), new KeyAccess(), new QueueHead(), new SpaceAfterDeletes(), new FileUploads(), new ManyTables(), new IndexBuild(), new AddedColumn(),
     ];
 
     private static readonly Option<int> Size = new("--size")

@@ -40,6 +40,12 @@ internal sealed class ScaleConnection : IDisposable
         }
     }
 
+    public void Copy(string table, IEnumerable<string> lines)
+    {
+        using var writer = _connection.BeginTextImport($"COPY {table} FROM STDIN");
+        foreach (var line in lines) writer.Write(line);
+    }
+
     public void CreateOrders(long rows)
     {
         Execute("CREATE TABLE orders (id bigint PRIMARY KEY, customer int, cents int, note text)");

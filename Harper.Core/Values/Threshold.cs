@@ -87,6 +87,10 @@ internal enum Threshold
     LoadedRecords,
     LoadedBytes,
 
+    // Large transactions.
+    BufferedWrites,
+    IntentBatch,
+
     // MQTT.
     RetainedKeys,
     FedPublications,

@@ -88,6 +88,15 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
         Assert.Equal("", string.Join(", ", thresholds.Where(threshold => !TinyThresholds.WasCrossed(threshold))));
     }
 
+    [Fact]
+    [Slow]
+    public async Task Large_transactions_should_keep_the_laws()
+    {
+        var child = new WriteKin('a', Via.Rest, Family.Children, new Kin(1, null), IsDeleted: true);
+        Assert.Null(await searcher.SearchAsync([new WriteLarge('a', 1, false), new WriteLarge('b', 2, true), child, new WriteLarge('b', 2, false)]));
+        Assert.True(TinyThresholds.WasCrossed(BufferedWrites) && TinyThresholds.WasCrossed(IntentBatch));
+    }
+
     /// <summary>A history that cannot be run fails a soak too, but the hours after it are not given up.</summary>
     private async Task<string?> SearchInSoakAsync(List<Step> history)
     {
@@ -125,6 +134,7 @@ public sealed class AnyMixSpecs(LoneSearcher searcher) : IClassFixture<LoneSearc
         WaitingWrites or GroupRecords => ["bursts"],
         DeletedAtOnce => ["deleting by query"],
         LoadedRecords or LoadedBytes => ["loads and exports"],
+        BufferedWrites or IntentBatch => ["constraints"],
         StoredBlobPiece => ["stored blobs"],
         EventPiece => ["subscribers"],
         BusyTable or RecentKeys => ["generated keys"],

@@ -104,12 +104,12 @@ internal sealed record Feature(string Name, int Odds, Action<Dice> Prepare, para
             Opening = [Migrate.Draw, Migrate.Draw],
             Ending = [Migrate.Draw],
         },
-        new("constraints", 53, Nothing, WriteKin.Draw, WriteKin.Draw, WriteKin.Draw)
+        new("constraints", 53, Nothing, WriteKin.Draw, WriteKin.Draw, WriteKin.Draw, WriteLarge.Draw)
         {
             GoesBySeed = true,
             YieldsTo = ["undos and drops", "restores", "confirmations by default", "row rules", "rules with paths"],
             Opening = [WriteKin.Draw, WriteKin.Draw],
-            Ending = [WriteKin.Draw, WriteKin.Draw],
+            Ending = [WriteKin.Draw, WriteLarge.Draw, WriteKin.Draw],
         },
         new("a bucket", 300, Nothing, _ => new NoteMoment())
         {

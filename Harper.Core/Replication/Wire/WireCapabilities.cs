@@ -1,3 +1,5 @@
+using Harper.Core.Schema;
+
 namespace Harper.Core.Wire;
 
 /// <summary>
@@ -69,6 +71,9 @@ public static class WireCapabilities
     /// <summary>As the leader, the node skips the foreign keys of tables written under <c>session_replication_role = replica</c>.</summary>
     internal const string ReplicaRole = "replica-role-1";
 
+    /// <summary>The node overlays and resolves the write intents of large transactions.</summary>
+    internal const string WriteIntents = "intents-1";
+
     /// <summary>The node knows the declarations of online schema changes (ADR 43).</summary>
     internal const string OnlineSchemas = "schemas-2";
 
@@ -83,5 +88,6 @@ public static class WireCapabilities
     [
         Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain, Rows, Runs,
         Schemas, PersonRoles, ReplicaRole, OnlineSchemas,
+        WriteIntents,
     ];
 }

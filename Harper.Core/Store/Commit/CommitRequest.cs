@@ -44,6 +44,9 @@ public abstract record CommitRequest
         /// <summary>Null: the writes come from no session of SQL.</summary>
         internal Agreement.LockRequest? Locks { get; init; }
 
+        /// <summary>Set by the leader for a draft whose writes apply the committed write intents of this table.</summary>
+        internal TableName? Resolves { get; init; }
+
         /// <summary>Set by the leader for a draft, unless the caller already holds the locks of its constraints.</summary>
         internal Agreement.ILockGate? Gate { get; init; }
 

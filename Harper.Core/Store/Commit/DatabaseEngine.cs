@@ -137,7 +137,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
         {
             // The statistics are read first, so that they count no commit that the snapshot lacks.
             var statistics = _statistics;
-            return new ReadView(_state, _catalog, _state.Store.Snapshot(), statistics, now);
+            return IntentView.WithCommitted(new ReadView(_state, _catalog, _state.Store.Snapshot(), statistics, now));
         }
     }
 
@@ -145,7 +145,7 @@ public sealed class DatabaseEngine : IDatabaseEngine
     {
         var state = _state;
         if (!new ReadView(state, catalog, new LatestOfStore(state.Store), _statistics, now).TryRead(table, key, out record)) return false;
-        lock (_changing) return ReferenceEquals(catalog, _catalog) && !state.Blobs.Any;
+        lock (_changing) return ReferenceEquals(catalog, _catalog) && !state.Blobs.Any && catalog.Schema.IntentTables.IsEmpty;
     }
 
     Constraints.IExpressionDialect? IDatabaseEngine.Dialect => _state.Settings.Dialect;

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Harper.Core.Mending;
 using Harper.Core.Positions;
 using Harper.Core.Records;
+using Harper.Core.Schema;
 using Harper.Core.Storage;
 using Harper.Core.Storage.Layout;
 using Harper.Core.Values;
@@ -86,6 +87,7 @@ internal sealed class GroupSealing
             foreach (var guard in table.Guards) RaiseFormat(group, guard.Format);
             if (Permissions.TableRule.DeclaredIn(table.Definition.NestedTypes) is not null) RaiseFormat(group, MetaKeys.RuledFormat);
             if (table.Definition.Indexes.Any(index => index.IsOfWords)) RaiseFormat(group, MetaKeys.WordsFormat);
+            if (HiddenTables.HoldsIntents(table.Name)) RaiseFormat(group, MetaKeys.IntentFormat);
             if (table.IsSchema || table.Renaming is not null) RaiseFormat(group, MetaKeys.DeclaredFormat);
             if (!table.Builds.IsEmpty || table.Definition.Declaration is { HasOnlineChanges: true }) RaiseFormat(group, MetaKeys.OnlineFormat);
         }

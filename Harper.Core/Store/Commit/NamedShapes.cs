@@ -1,3 +1,5 @@
+using System.Text;
+using Harper.Core.Identity;
 using Harper.Core.Storage.Layout;
 using Harper.Core.TransactionLog;
 using Harper.Core.Values;
@@ -11,7 +13,30 @@ namespace Harper.Core.Commit;
 internal sealed class NamedShapes(ShapeCache? known)
 {
     private byte[] _spelled = [];
+    private string _table = "";
     private Shape? _last;
+
+    /// <summary>Writes what <see cref="Read"/> reads.</summary>
+    public void Write(ByteBuilder to, Shape shape)
+    {
+        if (ReferenceEquals(shape, _last))
+        {
+            to.Bytes(_spelled);
+            return;
+        }
+
+        var start = to.Length;
+        LogEntryCodec.WriteShape(to, shape, null);
+        (_last, _spelled) = (shape, to.Written[start..].ToArray());
+    }
+
+    /// <summary>Records in a run mostly name the same table too.</summary>
+    public TableName ReadTable(ref ByteParser parser)
+    {
+        var name = parser.Bytes(parser.Number() - 1);
+        if (!Ascii.Equals(name, _table)) _table = Encoding.UTF8.GetString(name);
+        return new TableName(_table);
+    }
 
     public Shape Read(ref ByteParser parser)
     {

@@ -61,6 +61,8 @@ internal sealed class ConstraintJudge(RowSpace rows)
                 throw Breaches.Null(table, column.Name, row);
         }
 
+        if (table.Checks.IsEmpty) return;
+
         // A stage gathers the rows that a table has already, for which NOT VALID is meant.
         var failed = table.Checks.Where(check => (check.IsValid || table.StagedAs is null) && (isWhole || check.Condition.Columns.All(Has)))
             .Where(check => rows.Expressions.Holds(table, check.Condition, row) == false);
@@ -151,7 +153,7 @@ internal sealed class ConstraintJudge(RowSpace rows)
         if (nulls == values.Length || (nulls > 0 && !reference.Key.MatchesFully)) return;
         if (nulls > 0 || reference.InParent.Taking(reference.InChild, values) is not { } sought) throw Breaches.NoParent(reference, values);
         var parents = Snapshot?.Table(reference.Parent.Name.Value) ?? reference.Parent;
-        foreach (var parent in (Snapshot ?? rows).Find(parents, reference.InParent, sought))
+        foreach (var parent in (Snapshot ?? rows).Find(parents, reference.InParent, sought, isParent: true))
         {
             if (rows.Expires(reference.Parent, parent.Key))
             {

@@ -26,6 +26,13 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
         }
     }
 
+    /// <summary>What an action does to one child, and the columns that change.</summary>
+    /// <param name="parent">As it is now, or null if it is deleted.</param>
+    public (RowChange Change, EncodedRecord Patch) Apply(ReferentialAction action, Reference reference, KeyedRow child, EncodedRecord? parent) =>
+        action == ReferentialAction.Cascade && parent is null
+            ? (new RowChange(reference.Child, child.Key, child.Record, null), EncodedRecord.Empty)
+            : Changed(reference.Child, child, NewValues(action, reference, parent));
+
     /// <param name="cause">The place of the parent's change.</param>
     private void Take(ReferentialAction action, Reference reference, ReadOnlyMemory<byte>[] left, int cause, List<RowChange> changes, FollowedParents followed)
     {
@@ -40,15 +47,14 @@ internal sealed class ReferentialActions(ConstraintJudge judge)
         var children = own.Take(_rows.MostWrites + 1).ToList();
         if (changes.Count + children.Count > _rows.MostWrites)
         {
+            _rows.OnTooManyWrites();
             throw new OperationError(413, $"The action of the foreign key \"{reference.Key.Name}\" would write more rows than a transaction may: "
                 + $"first delete or change the rows of \"{reference.Child.Name}\" in parts");
         }
 
         foreach (var child in children)
         {
-            var isDeleted = action == ReferentialAction.Cascade && parent is null;
-            var (change, patch) = isDeleted ? (new RowChange(reference.Child, child.Key, child.Record, null), EncodedRecord.Empty)
-                : Changed(reference.Child, child, NewValues(action, reference, parent));
+            var (change, patch) = Apply(action, reference, child, parent);
             judge.LockChanged(change, LockPurpose.Action);
             _rows.Write(change, patch);
             followed.Note(reference, change, cause);

@@ -24,7 +24,7 @@ internal sealed record RowChange(TableDefinition Table, RecordKey Key, EncodedRe
 /// The rows of one database as a transaction has left them so far, also those that are hidden from its caller. The leader's writer has one such view, and a
 /// session of SQL another, so that both judge by the same code.
 /// </summary>
-internal abstract class RowSpace
+internal abstract partial class RowSpace
 {
     /// <summary>For lookups that no index serves: the keys of all stored rows, by the hash of their values.</summary>
     private readonly Dictionary<(int Table, string Recipe), ILookup<int, RecordKey>> _scanned = [];
@@ -49,7 +49,7 @@ internal abstract class RowSpace
     /// <summary>False: this node has only some of its rows, so only the leader can say that one is missing.</summary>
     public virtual bool HasAll(TableDefinition table) => true;
 
-    /// <summary>Whether a row that has just been read will expire. A session leaves that to the leader.</summary>
+    /// <summary>Whether a row that has just been read will expire.</summary>
     public virtual bool Expires(TableDefinition table, RecordKey key) => false;
 
     /// <summary>Adds to the transaction what the action of a foreign key does to a row.</summary>
@@ -79,7 +79,13 @@ internal abstract class RowSpace
     }
 
     /// <summary>The rows that have these values now. Null equals null here.</summary>
-    public IEnumerable<KeyedRow> Find(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values)
+    /// <param name="isParent">The caller only depends on a row keeping these values.</param>
+    public IEnumerable<KeyedRow> Find(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values, bool isParent = false) =>
+        IntentsOn(table) is var intents && (intents is not [] || MayRepeatRows)
+            ? FindAmongIntents(table, intents, lookup, values, isParent)
+            : FindWithoutIntents(table, lookup, values);
+
+    private IEnumerable<KeyedRow> FindWithoutIntents(TableDefinition table, RowLookup lookup, ReadOnlyMemory<byte>[] values)
     {
         var identity = lookup.IdentityOf(values);
         foreach (var key in Candidates(table, lookup, values, identity).Distinct())

@@ -29,7 +29,7 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
 
     internal bool HasIndexBuilds => Tables.Values.Concat(Hidden.Values).Any(table => !table.Builds.IsEmpty);
 
-    internal bool HasOnlineChanges { get; } = Tables.Values.Any(table => table.Declaration is { HasOnlineChanges: true });
+    internal bool HasOnlineChanges { get => field || !Schema.IntentTables.IsEmpty; } = Tables.Values.Any(table => table.Declaration is { HasOnlineChanges: true });
 
     internal bool HasFormerNames { get; } = Tables.Values.Any(table => FormerNames.RenamingOf(table) is not null);
 

@@ -114,6 +114,9 @@ public sealed record TableDefinition
     /// <summary>Whether every stored value was judged under the column that it has now.</summary>
     internal bool KeepsItsTypes => IsAgreed && Former.IsEmpty;
 
+    /// <summary>A view reads the stored rows under this definition, without the write intents that it would overlay.</summary>
+    internal bool IgnoresIntents { get; init; }
+
     /// <summary>Only the transaction that has changed the table has this definition. Its <see cref="Id"/> is 0 if no rows are stored for it.</summary>
     internal bool IsPending { get; init; }
 

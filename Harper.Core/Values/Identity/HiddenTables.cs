@@ -6,6 +6,7 @@ namespace Harper.Core.Schema;
 internal static class HiddenTables
 {
     private const string StagePrefix = "/stage/";
+    private const char IntentMark = 'i';
     private const int IdLength = 32;
 
     /// <summary>The key of <see cref="Schema"/> and of <see cref="Sequences"/>.</summary>
@@ -27,6 +28,13 @@ internal static class HiddenTables
 
     /// <summary>The name of a table that gathers the rows of another one's next life.</summary>
     public static TableName StageOf(string table, Guid chance) => new($"{StagePrefix}{chance:N}/{table}");
+
+    /// <summary>The name of a stage that holds write intents (ADR 46). Its id begins with a letter that no other has.</summary>
+    public static TableName IntentsOf(string table, Guid chance) => new($"{StagePrefix}{IntentMark}{chance.ToString("N")[1..]}/{table}");
+
+    public static bool HoldsIntents(TableName table) => table.Value is ['/', ..] name && IsStage(name) && name[StagePrefix.Length] == IntentMark;
+
+    public static string IdOf(TableName stage) => stage.Value.Substring(StagePrefix.Length, IdLength);
 
     /// <summary>The table whose directions and filters hold for this one: itself, unless it is a stage.</summary>
     public static TableName TargetOf(TableName table) =>

@@ -46,6 +46,8 @@ internal sealed class Family
 
     public bool Has(string table, int key) => (table == Parents ? _parents : _children).Exists(row => row.Id == key);
 
+    public void ChangeAll(Converter<Kin, Kin> change) => (_parents, _children) = (_parents.ConvertAll(change), _children.ConvertAll(change));
+
     /// <returns>False: the write breaks a constraint, and has changed nothing.</returns>
     public bool TryWrite(string table, Kin row, bool isDeleted)
     {

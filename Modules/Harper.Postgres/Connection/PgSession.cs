@@ -6,6 +6,7 @@ using Harper.Core.Memory;
 using Harper.Core.Operations;
 using Harper.Core.Postgres;
 using Harper.Core.Sql.Postgres;
+using Harper.Core.Transactions;
 
 namespace Harper.Actors.Postgres;
 
@@ -126,6 +127,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         }
 
         Audit.Commit();
+        await Transaction.Large.AwaitResolutionAsync(closed).ConfigureAwait(false);
         if (builds is not null) await ((Task)builds.WaitAsync(closed)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var portal in _portals.Values) portal.IsHeld = portal.IsWithHold;
     }

@@ -22,6 +22,9 @@ internal sealed class DeclaredRecords
     private readonly TableDefinition _table;
     private readonly TableDeclaration _declared;
     private readonly int _form;
+    private readonly RecordBuffer _buffer = new(128);
+    private (Shape Shape, bool IsPlain)? _inserted;
+    private Shape? _changed;
 
     public DeclaredRecords(WriteLowering plan, PgConstraints constraints, Caller caller)
     {
@@ -37,10 +40,20 @@ internal sealed class DeclaredRecords
     /// <summary>The write of a new row that has these values in the inserted columns.</summary>
     public LocalWrite Inserted(object?[] values)
     {
-        var record = new RecordBuilder(_constraints.Judge.Shapes);
+        // An upsert holds its conflicting rows before it writes any.
+        if (_plan.Conflicts.Count > 0) Rows.CheckBuffer(_plan.Conflicts.Count, 0);
         var isHidden = _table.PrimaryKey == TableDeclaration.HiddenKey;
-        if (isHidden) record.Set(_table.PrimaryKey, RowSpace.ValueOf(_table, Rows.HiddenKeys.Next()));
-        return Insertion(_constraints.Completed(_declared, With(record, _plan.Inserted!, values))) with { HasRandomKey = isHidden };
+        var (shape, isPlain) = _inserted ??= PlanInserts(isHidden);
+        _buffer.BeginRecord();
+        if (isHidden) new ValueWriter(_buffer).Raw(RowSpace.ValueOf(_table, Rows.HiddenKeys.Next()));
+        for (var place = 0; place < _plan.Inserted!.Count; place++)
+        {
+            Append(values[place]);
+            isPlain &= values[place] is not null || _plan.Inserted[place].Attribute is { Nullable: true, IsPrimaryKey: false };
+        }
+
+        var row = new EncodedRecord(shape, _buffer.Written.ToArray());
+        return Insertion(isPlain ? row : _constraints.Completed(_declared, row)) with { HasRandomKey = isHidden };
     }
 
     public LocalWrite Insertion(EncodedRecord row) => Write(KeyOf(row), WriteMode.Insert, row, WriteCondition.New);
@@ -51,7 +64,7 @@ internal sealed class DeclaredRecords
     {
         var (judge, key) = (_constraints.Judge, KeyOf(before));
         if (columns is []) return (new RowChange(_table, key, before, null), Write(key, WriteMode.Delete, EncodedRecord.Empty, condition));
-        var patch = judge.WithGenerated(_declared, before, With(new RecordBuilder(judge.Shapes), columns, values));
+        var patch = judge.WithGenerated(_declared, before, PatchOf(columns, values));
         var after = RecordBuilder.Overlay(before, patch, judge.Shapes);
         judge.CheckRow(_declared, after);
         if (KeyOf(after) is var moved && moved == key) return (new RowChange(_table, key, before, after), Write(key, WriteMode.Update, patch, condition));
@@ -84,17 +97,31 @@ internal sealed class DeclaredRecords
 
     public OperationError KeyTaken(RecordKey key) => _constraints.KeyTaken(_table, key);
 
-    private static EncodedRecord With(RecordBuilder record, List<PgColumn> columns, IEnumerable<object?> values)
+    /// <summary>A plain row needs no default, no generated value and no check other than for null.</summary>
+    private (Shape Shape, bool IsPlain) PlanInserts(bool hasHiddenKey)
     {
-        foreach (var (column, value) in columns.Zip(values))
-        {
-            // Adding zero turns minus zero into the zero that indexes know.
-            var encoded = SqlCodec.Encode(value is double number ? number + 0.0 : value);
-            if (Counter.TryReadAdd(encoded, out _)) throw PgError.NotServed("a JSON object with __op__");
-            record.Set(column.Name, encoded);
-        }
+        var names = _plan.Inserted!.Select(column => column.Name);
+        var shape = _constraints.Judge.Shapes.Intern([.. hasHiddenKey ? names.Prepend(_table.PrimaryKey) : names]);
+        var needed = _declared.Columns.Where(column => column.HasDefault || column.IsRequired || column.Name == _table.PrimaryKey);
+        return (shape, _declared is { Checks: [], HasGenerated: false } && needed.All(column => shape.IndexOf(column.Name) >= 0));
+    }
 
-        return record.Build();
+    private EncodedRecord PatchOf(List<PgColumn> columns, IEnumerable<object?> values)
+    {
+        _changed ??= _constraints.Judge.Shapes.Intern([.. columns.Select(column => column.Name)]);
+        _buffer.BeginRecord();
+        foreach (var value in values.Take(columns.Count)) Append(value);
+        return new EncodedRecord(_changed, _buffer.Written.ToArray());
+    }
+
+    private void Append(object? value)
+    {
+        var start = _buffer.Length;
+
+        // Adding zero turns minus zero into the zero that indexes know.
+        if (value is double number) new ValueWriter(_buffer).Number(number + 0.0);
+        else SqlCodec.Encode(value, new ValueWriter(_buffer));
+        if (Counter.TryReadAdd(_buffer.Written[start..], out _)) throw PgError.NotServed("a JSON object with __op__");
     }
 
     private RecordKey KeyOf(in EncodedRecord row) => RowSpace.KeyOf(_table, StoredValues.In(row, _table.PrimaryKey));

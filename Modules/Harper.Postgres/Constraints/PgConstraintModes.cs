@@ -20,6 +20,12 @@ internal static class PgConstraintModes
         var context = transaction.ContextOf(host);
         foreach (var path in statement.Constraints) RefuseUnknown(context.Catalog, path, statement.IsDeferred);
         var names = statement.Constraints.ConvertAll(path => path[^1].Value);
+        if (!statement.IsDeferred)
+        {
+            await transaction.Large.CheckDeferredAsync(session.Caller, check => names is [] || names.Contains(check.Constraint), cancellation)
+                .ConfigureAwait(false);
+        }
+
         var pending = statement.IsDeferred ? transaction.Pending
             : await CheckAsync(session.Parts, transaction, session.Caller, transaction.Pending, names, cancellation).ConfigureAwait(false);
         transaction.SetConstraints(pending.Deferred.Setting(names, statement.IsDeferred));

@@ -37,6 +37,8 @@ internal sealed class PgConstraints
 
     public SessionRows Rows { get; }
 
+    public IReadOnlyList<RowChange> Changes => _changes;
+
     public ConstraintJudge Judge { get; }
 
     /// <summary>The row with the defaults of the columns that it lacks, and with its generated values. It has passed NOT NULL and CHECK.</summary>

@@ -24,7 +24,21 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
 {
     private readonly Dictionary<TableDefinition, PgTable> _tables = new(ReferenceEqualityComparer.Instance);
 
-    public PendingRows Pending { get; set; } = context.Pending;
+    private Dictionary<TableName, (IntentTable[] Intents, TableDefinition Stored)>? _intents;
+    private bool _hasMetExpiry;
+
+    public PendingRows Pending
+    {
+        get;
+        set
+        {
+            field = value;
+            CheckBuffer(value.Count - context.Pending.Count, value.Bytes - context.Pending.Bytes);
+        }
+    } = context.Pending;
+
+    /// <summary>Throws if the statement can run again with write intents. It is called at most once.</summary>
+    public Action? OnBufferExceeded { get; set; }
 
     public override DatabaseName Database => database;
 
@@ -46,6 +60,21 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
 
     private IReadView View => field ??= ((IQueryScope)data).ViewWithHiddenRows(database);
 
+    /// <summary>Takes what the statement has written or holds so far.</summary>
+    public void CheckBuffer(int writes, long bytes)
+    {
+        if (OnBufferExceeded is not null && PendingRows.ExceedsBuffer(writes, bytes)) OnTooManyWrites();
+    }
+
+    public override void OnTooManyWrites()
+    {
+        OnBufferExceeded?.Invoke();
+        OnBufferExceeded = null;
+    }
+
+    public override bool Expires(TableDefinition table, RecordKey key) => _hasMetExpiry && View.TryRead(table, key, out var stored)
+        && stored.ExpiresAt is not null && !Pending.Of(database, table.Name).Rows.ContainsKey(SqlKeyOf(table, key));
+
     public override TableDefinition? Table(string name) => View.Catalog.Find(new TableName(name));
 
     public override EncodedRecord? Read(TableDefinition table, RecordKey key)
@@ -53,7 +82,9 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
         var own = Pending.Of(database, table.Name);
         if (own.Unseen.TryGetValue(key, out var unseen)) return unseen;
         if (!own.Rows.IsEmpty && own.Rows.TryGetValue(SqlKeyOf(table, key), out var written)) return written;
-        return View.TryRead(table, key, out var stored) ? stored.Record : null;
+        if (!View.TryRead(table, key, out var stored)) return null;
+        _hasMetExpiry |= stored.ExpiresAt is not null;
+        return stored.Record;
     }
 
     /// <summary>The committed row, without the transaction's own writes.</summary>
@@ -89,6 +120,11 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
         data.Caller.Rules is null || !data.Caller.On(database, table.Name).Granted.HasFlag(Grants.Read)
         || data.Shows(data.Table(database, table.Name, Grants.Read), new VisibleRecord(key, record, 0, null));
 
+    protected override IntentTable[] IntentsOn(TableDefinition table) =>
+        Schema.IntentTables.IsEmpty && context.Pending.Intents is null ? [] : SourcesOf(table).Intents;
+
+    protected override TableDefinition WithoutIntents(TableDefinition table) => SourcesOf(table).Stored;
+
     /// <summary>Only writes are retried, and a transaction with one snapshot would never see the complete index.</summary>
     protected override bool OnIncompleteIndex(TableDefinition table) => sequences is not null && !context.Settings.ReadsOneMoment;
 
@@ -115,6 +151,20 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
         View.StoreOf(table) is { } store ? KeysBehind(prefix, () => store.Snapshot.Cursor(Family.Index)) : null;
 
     private static object SqlKeyOf(TableDefinition table, RecordKey key) => SqlCodec.Decode(ValueOf(table, key))!;
+
+    /// <summary>Waiting for other intents would not change a transaction's snapshot, so there the check at the commit has to find them.</summary>
+    private (IntentTable[] Intents, TableDefinition Stored) SourcesOf(TableDefinition table)
+    {
+        if ((_intents ??= []).TryGetValue(table.Name, out var known)) return known;
+        var own = context.Pending.Intents;
+        var others = WriteIntents.On(View.Catalog, table.Name).Where(one => WriteIntents.StateOf(one).Owner != own?.Owner);
+        IntentTable[] intents =
+        [
+            .. (own?.On(table.Name) ?? []).Select(one => new IntentTable(one, Blocks: false)),
+            .. others.Select(one => new IntentTable(one, Blocks: data.Snapshot is null)),
+        ];
+        return _intents[table.Name] = (intents, table with { IgnoresIntents = true });
+    }
 
     private void Add(TableDefinition table, RecordKey key, WriteMode mode, EncodedRecord value, EncodedRecord? after, WriteCondition condition)
     {

@@ -20,6 +20,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
 
     public async Task ApplyAsync(RowConsequences rows)
     {
+        await _transaction.Large.CheckDeferredAsync(session.Caller, rows.Affects, cancellation).ConfigureAwait(false);
         try
         {
             await RewriteAsync(rows).ConfigureAwait(false);
@@ -50,7 +51,7 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
 
         _transaction.Define(pending.Under(_database, changes, []));
 
-        bool HasOnlyCommittedRows(string table) => !pending.Tables.ContainsKey(new TableName(table))
+        bool HasOnlyCommittedRows(string table) => !pending.WrittenTables.Contains(new TableName(table))
             && constraints.Rows.Table(table) is { Declaration.Life.Began: > 0 } stored && constraints.Rows.HasAll(stored);
     }
 

@@ -22,12 +22,14 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
         return count;
     }
 
-    /// <summary>Takes the data, and inserts it as one write. More than that holds becomes a <see cref="PgLoad"/>, if the table allows one.</summary>
+    /// <summary>Takes the data, and inserts it as one write. More than that holds becomes a <see cref="LargeStatement"/> or a <see cref="PgLoad"/>.</summary>
     public async Task<PgWritten> ReceiveAsync(PgPrepared prepared, bool isLast, CancellationToken cancellation)
     {
         var table = await session.Transaction.Locks.WithCurrentNamesAsync(() => DescribeAsync((PgStatement.CopyIn)prepared.Statement)).ConfigureAwait(false);
         await channel.FlushAsync().ConfigureAwait(false);
         var (data, load, mayLoad) = (new CopyPieces(format), new PgLoad(session, prepared, [], cancellation), PgLoad.IsPossible(table, session));
+        var mayBeLarge = !mayLoad && LargeStatement.IsPossible((PgStatement.CopyIn)prepared.Statement, table, session);
+        LargeStatement? large = null;
         var most = session.Parts.Sql.Operations.MaxTransactionBytes;
         while (await channel.ReadAsync(session.Parts.Limits.Holding, leaving: CancellationToken.None).ConfigureAwait(false) is { Kind: not 'c' } message)
         {
@@ -39,6 +41,13 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
                 throw PgError.Of("54000", $"COPY takes at most {most >> 20} MiB: load a larger file with harper import");
             session.Hold(2L * (data.Bytes + message.Rest.Length));
             data.Add(message.Rest.Span);
+            if (mayBeLarge && large is null && PendingRows.ExceedsBuffer(data.Rows, 2L * data.Bytes))
+            {
+                large = new LargeStatement(session, prepared, [], table, cancellation);
+                await large.BeginAsync().ConfigureAwait(false);
+            }
+
+            if (large is not null) await large.CopyAsync(data).ConfigureAwait(false);
             if (mayLoad && !load.HasBegun && PgLoad.IsNeeded(table, session.Transaction.Pending, data.Rows, data.Bytes))
                 await load.BeginAsync(table).ConfigureAwait(false);
             while (load.HasBegun && data.Rows > 0 && (data.Rows >= PgLoad.BatchRows || data.Bytes >= PgLoad.BatchBytes))
@@ -46,6 +55,7 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
         }
 
         await session.CheckRightsAsync().ConfigureAwait(false);
+        if (large is not null) return await large.FinishCopyAsync(data).ConfigureAwait(false);
         if (!load.HasBegun)
             return await session.Transaction.WriteAsync(new PgWrite(session, prepared, [], data.Rest().Data), isLast, cancellation).ConfigureAwait(false);
         await load.AddAsync(data.Rest(), format).ConfigureAwait(false);
@@ -58,7 +68,7 @@ internal sealed class PgCopy(PgSession session, PgChannel channel, CopyFormat fo
     {
         using var host = session.HostOf(copy, default);
         var plan = new WriteLowering(copy, await PgLowering.OfAsync(copy, session.Transaction.ContextOf(host), [], null).ConfigureAwait(false));
-        if (PgLoad.IsPossible(plan.Table, session)) _ = PgWrite.Open(plan, host.Session);
+        if (LargeTransaction.CanHaveIntents(plan.Table.Definition)) _ = PgWrite.Open(plan, host.Session);
         _replies.BeginCopy(isIn: true, format, [.. plan.Inserted!.Select(column => new PgField(column.Name, column.Type))]);
         return plan.Table;
     }

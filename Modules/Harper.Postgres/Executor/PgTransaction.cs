@@ -41,6 +41,10 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
 
     public PgLocks Locks => field ??= new(parts, this);
 
+    public LargeTransaction Large => field ??= new(parts, this);
+
+    public IntentWaits IntentWaits => field ??= new(parts, this);
+
     public PgSequences Sequences { get; } = new(parts);
 
     /// <summary>Null: each statement reads a moment of its own, or none has run yet.</summary>
@@ -125,6 +129,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         _savepoints.Clear();
         Locks.EndTransaction();
         Sequences.EndTransaction();
+        Large.Dispose();
         Isolation?.Dispose();
         (Isolation, HasQueried) = (null, false);
     }
@@ -132,6 +137,10 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     public void Save(string name) => _savepoints.Add(
         _savepoints.Count < PgLimits.Savepoints ? (name, _now, ++LastSavepoint, Locks.Depth)
             : throw PgError.Of("54000", $"a transaction has at most {PgLimits.Savepoints} savepoints: release some"));
+
+    /// <summary>Whether a rollback could return to these intents, so that they must stay as they are.</summary>
+    public bool SavepointHas(TableDefinition intents) =>
+        _savepoints.Exists(point => point.State.Pending.Intents?.Live.Exists(table => table.Name == intents.Name) == true);
 
     /// <returns>The number of the savepoint.</returns>
     public long Release(string name, bool isUndone)
@@ -150,12 +159,17 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     /// <param name="isLast">No statement follows before the transaction ends by itself.</param>
     public async Task<PgWritten> WriteAsync(PgWrite write, bool isLast, CancellationToken cancellation)
     {
+        await Large.SpillIfFullAsync(write.Caller, isSavepoint: false, cancellation).ConfigureAwait(false);
         var isAlone = isLast && !IsInBlock && !Pending.HasChanges && !Settings.ReadsOneMoment;
         PendingRows pending;
         PgWritten told;
         try
         {
             (pending, told) = await write.RunAsync(Pending, isAlone, cancellation).ConfigureAwait(false);
+        }
+        catch (BufferExceededException large)
+        {
+            return await write.RunLargeAsync(large.Table, cancellation).ConfigureAwait(false);
         }
         catch (PgLoad.NeededException large)
         {
@@ -184,6 +198,7 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
     public async ValueTask DiscardStagesAsync()
     {
         foreach (var stage in _stages) await stage.DiscardAsync().ConfigureAwait(false);
+        if (Large.HasLeftovers) await Large.DiscardAsync().ConfigureAwait(false);
         _stages.Clear();
     }
 
@@ -193,6 +208,8 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         try
         {
             Locks.RefuseLost();
+            _savepoints.Clear();
+            if (Pending.HasChanges) await Large.PrepareCommitAsync(caller).ConfigureAwait(false);
             if (Pending.HasChanges) await CommitChangesAsync(caller).ConfigureAwait(false);
             _before = new State(PendingRows.None, _now.Lasting, _now.Lasting);
         }

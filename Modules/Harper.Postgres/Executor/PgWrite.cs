@@ -1,4 +1,5 @@
 using Harper.Actors.Data;
+using Harper.Actors.Operations;
 using Harper.Actors.Operations.Data;
 using Harper.Actors.Operations.Sql;
 using Harper.Core.Operations;
@@ -11,7 +12,11 @@ using Harper.Core.Transactions;
 namespace Harper.Actors.Postgres;
 
 /// <summary>The answer to a write.</summary>
-internal sealed record PgWritten(string Tag, PgField[]? Columns, object?[][] Rows);
+internal sealed record PgWritten(string Tag, PgField[]? Columns, object?[][] Rows)
+{
+    /// <summary>The rows of a large statement, in place of <see cref="Rows"/>. They can be read until the transaction ends.</summary>
+    public IEnumerable<object?[]>? Spilled { get; init; }
+}
 
 /// <summary>A statement that writes, with all that it needs to run more than once.</summary>
 /// <param name="copied">The data of COPY FROM.</param>
@@ -29,6 +34,9 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         and { UsesSequences: false, LocksRows: false };
 
     private BoundStatement? _bound;
+    private bool _hasAnswered;
+
+    public Caller Caller => session.Caller;
 
     public long Bytes => _statement.Bytes + SqlValue.Size(values) + copied.Length;
 
@@ -58,9 +66,13 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
                 ReleaseBound();
             }
         }, cancellation).ConfigureAwait(false);
-        _mayBecomeLoad = false;
+        (_mayBecomeLoad, _hasAnswered) = (false, true);
         return outcome;
     }
+
+    /// <summary>Runs a statement that has thrown <see cref="BufferExceededException"/>.</summary>
+    public Task<PgWritten> RunLargeAsync(PgTable table, CancellationToken cancellation) =>
+        new LargeStatement(session, prepared, values, table, cancellation).RunAsync(copied);
 
     /// <summary>Runs an INSERT that has thrown <see cref="PgLoad.NeededException"/>.</summary>
     public async Task<PgWritten> LoadAsync(PgTable table, CancellationToken cancellation)
@@ -119,6 +131,10 @@ internal sealed class PgWrite(PgSession session, PgPrepared prepared, object?[] 
         var dependencies = locks.Track(plan, context);
         var constraints = plan.Table.Definition.Declaration is null ? null
             : new PgConstraints(session.Parts, plan.Table.Database, context, _sequences, dependencies);
+        constraints?.Rows.OnBufferExceeded = () =>
+        {
+            if (!_hasAnswered && LargeStatement.IsPossible(_statement, plan, session)) throw new BufferExceededException(plan.Table);
+        };
         var declared = constraints is null ? null : new DeclaredRecords(plan, constraints, session.Caller);
         var required = isBlind ? null : dependencies?.Locks;
         var records = new PgRecords(plan, lowering, host.Session, access, declared, session.Parts.Sql.Operations, required, cancellation);

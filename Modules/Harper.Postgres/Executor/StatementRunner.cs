@@ -32,7 +32,9 @@ internal sealed class StatementRunner(PgSession session)
             {
                 _transaction.RefuseReadOnly();
                 var write = new PgWrite(session, prepared, values(result.Context), default);
-                (result.Tag, result.Columns, result.Buffered) = await _transaction.WriteAsync(write, isLast, cancellation).ConfigureAwait(false);
+                var written = await _transaction.WriteAsync(write, isLast, cancellation).ConfigureAwait(false);
+                (result.Tag, result.Columns, result.Buffered) = written;
+                result.Streamed = written.Spilled?.ToAsyncEnumerable().GetAsyncEnumerator(CancellationToken.None);
                 if (_transaction.Pending.Count > 0) session.Hold(0);
                 return result;
             }

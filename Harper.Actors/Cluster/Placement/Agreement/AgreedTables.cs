@@ -129,6 +129,12 @@ internal sealed class AgreedTables(IConsensus consensus, IDatabaseDirectory data
     public bool MayLackTables(IDatabaseHandle database) => consensus.OtherVoters is null && !Taken(database, _ => true).IsNone
         && Taken(database, consensus.KnownVoters.Contains) != TableFilter.All;
 
+    /// <summary>The session checks constraints and so needs all tables. An edge would miss the intents of rows that leave its filter.</summary>
+    public bool AllowsIntents(IDatabaseHandle database) => !MayLackTables(database) && database.Engine.Positions.RowFilters.IsEmpty
+        && (consensus.OtherVoters is not null
+            || view.Current.Plan.Peers.Values.Any(peer => peer.Links.GetValueOrDefault(database.Name)?.Sends == TableFilter.All))
+        && !view.Current.Plan.Peers.Keys.Any(peer => view.Current.Records.Find(peer) is { } record && LinkGraph.IsEdge(record, database.Name));
+
     public IEnumerable<string> Alarms(double now) => UndecidedWrites(now).Concat(
         from database in databases.All
         from table in LoneDrops.InDoubt(actors.Parts, database)

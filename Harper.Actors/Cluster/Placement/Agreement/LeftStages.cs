@@ -19,7 +19,8 @@ internal sealed class LeftStages
     {
         var catalog = database.Engine.Catalog;
         if (_seen.Count == 0 && !catalog.Hidden.Keys.Any(name => HiddenTables.IsStage(name.Value))) return null;
-        _seen = catalog.Hidden.Values.Where(table => HiddenTables.IsStage(table.Name.Value)).ToDictionary(table => table.Name, table =>
+        var stages = catalog.Hidden.Values.Where(table => HiddenTables.IsStage(table.Name.Value) && !HiddenTables.HoldsIntents(table.Name));
+        _seen = stages.ToDictionary(table => table.Name, table =>
             database.Engine.ChangedIn(table) is var commit && _seen.TryGetValue(table.Name, out var seen) && seen.ChangedIn == commit
                 ? seen
                 : (commit, database.Now));

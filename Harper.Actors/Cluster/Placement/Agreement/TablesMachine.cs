@@ -41,6 +41,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     private readonly ConditionalWeakTable<ILeadership, ConcurrentDictionary<DatabaseName, Rounds>> _rounds = [];
     private readonly ConditionalWeakTable<ILeadership, LeaderLocks> _locks = [];
     private readonly ConditionalWeakTable<ILeadership, ConcurrentDictionary<DatabaseName, LeaderSequences>> _sequences = [];
+    private readonly ConditionalWeakTable<ILeadership, IntentResolver> _resolvers = [];
     private readonly ClusterTime _time = new(parts.Others, parts.Clock, parts.Voters);
     private readonly ShapeCache _shapes = new();
 
@@ -59,7 +60,11 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
         var proposal = Proposal.Read(request.Span, _shapes);
         if (proposal.Purpose == ProposalPurpose.ListDrops) return Verdict.Current(default, Find(proposal.Database)?.Drops ?? []).Write();
         if (proposal is not { Purpose: ProposalPurpose.Judge, Tables.IsEmpty: true, Request.Locks: null })
-            return (await JudgeAsync(lead, proposal, cancellation).ConfigureAwait(false)).Write();
+        {
+            var verdict = await JudgeAsync(lead, proposal, cancellation).ConfigureAwait(false);
+            if (IntentResolver.Concerns(proposal, verdict)) verdict = await FollowIntentsAsync(lead, proposal, verdict, cancellation).ConfigureAwait(false);
+            return verdict.Write();
+        }
 
         // A nearby quorum is cheap to ask, and then the read does not depend on clocks.
         if (!lead.IsQuorumDistant) await lead.ConfirmAsync().ConfigureAwait(false);
@@ -70,6 +75,7 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
     public Task TendAsync(ILeadership lead)
     {
         LocksOf(lead).Sweep();
+        foreach (var database in parts.Databases.All) ResolverOf(lead).Wake(database);
         return Task.WhenAll(_sequences.GetOrCreateValue(lead).Values.Select(sequences => sequences.TendAsync()));
     }
 
@@ -211,6 +217,14 @@ internal sealed class TablesMachine(AgreementParts parts) : IAgreedMachine
 
     private LeaderLocks LocksOf(ILeadership lead) =>
         _locks.GetOrAdd(lead, static (lead, others) => new LeaderLocks(lead, mayHaveHolders: lead.EarlierTerm > 0 && others.All.Count > 0), parts.Others);
+
+    private Task<Verdict> FollowIntentsAsync(ILeadership lead, Proposal proposal, Verdict verdict, CancellationToken cancellation) =>
+        parts.Databases.Find(proposal.Database) is { } database
+            ? ResolverOf(lead).FollowAsync(database, proposal, verdict, () => JudgeAsync(lead, proposal, cancellation), cancellation)
+            : Task.FromResult(verdict);
+
+    private IntentResolver ResolverOf(ILeadership lead) =>
+        _resolvers.GetOrAdd(lead, _ => new IntentResolver(lead, LocksOf(lead), name => RoundsOf(lead, name), parts.Log));
 
     private Rounds RoundsOf(ILeadership lead, DatabaseName database)
     {

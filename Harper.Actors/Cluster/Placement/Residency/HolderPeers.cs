@@ -33,6 +33,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private readonly ConcurrentDictionary<(NodeName Peer, SpreadTable Table), Heard> _heard = new();
     private readonly ConcurrentDictionary<(NodeName Peer, DatabaseName Database), Polling> _polls = new();
     private readonly ConcurrentDictionary<NodeName, bool> _attaching = new(), _keeping = new(), _ruling = new(), _older = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _intents = new();
     private readonly ConcurrentDictionary<NodeName, bool> _ignoringRoles = new(), _online = new();
     private readonly ConcurrentDictionary<NodeName, bool> _lacksReplicaRole = new();
     private long _meetings;
@@ -58,6 +59,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _older[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Schemas) == false;
         _lacksReplicaRole[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.ReplicaRole) == false;
         _online[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.OnlineSchemas) != false;
+        _intents[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.WriteIntents) != false;
         _attaching[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Attached) == true;
         _keeping[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.KeepsAll) == true;
 
@@ -85,6 +87,9 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     /// <summary>A member that this node has not met since its start may run any release. Originals get no declarations, and do not count.</summary>
     internal bool AllKnowOnlineSchemas() => view.Current.Plan.Peers.Keys.All(peer => _online.GetValueOrDefault(peer));
+
+    /// <inheritdoc cref="AllKnowOnlineSchemas"/>
+    internal bool AllKnowWriteIntents() => view.Current.Plan.Peers.Keys.All(peer => _intents.GetValueOrDefault(peer));
 
     public bool IsCapable(NodeName peer) => _capable.GetValueOrDefault(peer);
 

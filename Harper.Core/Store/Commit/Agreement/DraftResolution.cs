@@ -105,7 +105,7 @@ internal sealed class DraftResolution
         {
             var mark = _group.Mark();
             Locks = request.Gate is null ? null : new RequiredLocks(_group.State.Name);
-            var result = Judge(request);
+            var result = IntentDraft.IsBatch(request) ? JudgeIntents(request, isLast: results.Count == requests.Length - 1) : Judge(request);
 
             // An open transaction may be about to remove the cause of a violation.
             if (result is CommitResult.Rejected && request.Gate is { IsBlocked: false }) result = RefuseLocked(request) ?? result;
@@ -126,7 +126,7 @@ internal sealed class DraftResolution
     {
         try
         {
-            if ((Declare(ref request) ?? Unfit(request)) is { } refusal) return refusal;
+            if ((IntentDraft.RefuseOther(_group, request) ?? Declare(ref request) ?? Unfit(request)) is { } refusal) return refusal;
             _edge = request.Rows is { } rows ? new EdgeProposal(_group, request, rows) : null;
             return LocalResolution.Resolve(_group, request, this);
         }
@@ -134,6 +134,19 @@ internal sealed class DraftResolution
         {
             return new CommitResult.Rejected(CommitRejection.Malformed, $"The record cannot be read: {malformed.Message}");
         }
+    }
+
+    private CommitResult JudgeIntents(CommitRequest.Local request, bool isLast)
+    {
+        _schema = null;
+        var first = request with { Writes = [request.Writes[0]] };
+        if ((IntentDraft.RefuseBatch(_group, request) ?? Unfit(first)) is { } refusal) return refusal;
+        if (_bytes + request.Bytes > Proposal.MaxBytes) return new CommitResult.Rejected(CommitRejection.TooLarge, Proposal.TooLarge);
+        _last = StampFor(first);
+        _bytes += request.Bytes;
+        _since = Math.Max(_since, DeclaredTables.AgreedFromStart);
+        _transactions.Add(new Transaction(_last, request.User, IntentDraft.Apply(_group, request, _last, isLast)));
+        return new CommitResult.Written(_last, [.. Enumerable.Repeat(true, request.Writes.Length)], []);
     }
 
     private CommitResult.Rejected? RefuseLocked(CommitRequest.Local request) => request.Gate?.TryPass(Locks!) == false

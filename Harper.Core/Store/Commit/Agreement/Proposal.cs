@@ -114,8 +114,9 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
         }
         to.Byte(Request.Rows is null ? Format : FilteredFormat).Text(Database.Value).Text(Request.User).Number(Tables.Length);
         foreach (var (name, unique) in Tables) WriteTexts(to.Text(name.Value), unique);
+        var shapes = new NamedShapes(null);
         to.Number(Request.Writes.Length);
-        for (var i = 0; i < Request.Writes.Length; i++) Write(to, Request.Writes[i], Request.SentKeys?.GetValueOrDefault(i) ?? default);
+        for (var i = 0; i < Request.Writes.Length; i++) Write(to, shapes, Request.Writes[i], Request.SentKeys?.GetValueOrDefault(i) ?? default);
         WriteSteps.Write(WriteName.Write(to, Request.Name), Request.Steps);
         if (Request.Rows is { } rows) to.Text(rows.Text);
         if (Purpose != ProposalPurpose.Judge || Request.Locks is not null) to.Byte((byte)Purpose);
@@ -177,14 +178,14 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
     private static ImmutableArray<string> UniqueOf(TableDefinition? table) =>
         table is null ? [] : [.. table.Attributes.Where(attribute => attribute.IsUnique).Select(attribute => attribute.Name)];
 
-    private static void Write(ByteBuilder to, in LocalWrite write, RecordKey sentKey)
+    private static void Write(ByteBuilder to, NamedShapes shapes, in LocalWrite write, RecordKey sentKey)
     {
         to.Text(write.Table.Value).Number(write.Key.Length).Bytes(write.Key.Span).Byte((byte)write.Mode).Byte((byte)write.Slots).Byte((byte)write.KeyOrigin);
         to.Byte((byte)((write.HasAdds ? HasAdds : 0) | (write.IsPartial ? IsPartial : 0) | (write.MayDescribeBlobs ? MayDescribeBlobs : 0)
             | (write.Condition is null ? 0 : HasCondition) | (sentKey.Length > 0 ? HasSentKey : 0) | (write.Form != 0 ? HasForm : 0)
             | ((int)write.Source << SourceShift)));
         if (write.Form != 0) to.Number((uint)write.Form);
-        LogEntryCodec.WriteShape(to.Double(write.ExpiresAt ?? double.NaN), write.Value.Shape ?? Shape.Empty, null);
+        shapes.Write(to.Double(write.ExpiresAt ?? double.NaN), write.Value.Shape ?? Shape.Empty);
         to.Number(write.Value.Values.Length).Bytes(write.Value.Values.Span);
         if (sentKey.Length > 0) to.Number(sentKey.Length).Bytes(sentKey.Span);
         if (write.Condition is not { } condition) return;
@@ -196,7 +197,7 @@ internal sealed record Proposal(DatabaseName Database, ImmutableArray<(TableName
 
     private static LocalWrite ReadWrite(ref ByteParser parser, NamedShapes shapes, out RecordKey sentKey)
     {
-        var (table, key) = (new TableName(parser.Name()), new RecordKey(parser.Bytes(parser.Number()).ToArray()));
+        var (table, key) = (shapes.ReadTable(ref parser), new RecordKey(parser.Bytes(parser.Number()).ToArray()));
         var (mode, slots, origin, flags) = ((WriteMode)parser.Byte(), (TimeSlots)parser.Byte(), (KeyOrigin)parser.Byte(), parser.Byte());
         var form = (flags & HasForm) == 0 ? 0 : (int)parser.Number();
         var expires = ReadTime(ref parser);

@@ -65,6 +65,8 @@ internal static class SchemaFollowing
         state.Schema = row.Current is { Alive: true } ? before.With(now, version) : before.Without(now.Key);
         group.OnUndo(() => state.Schema = before);
         group.SchemaChanged = true;
+        if (now.Declaration is TableDeclaration { Intents.IsCommitted: true } intents)
+            state.Tables.GetValueOrDefault(new TableName(intents.Name))?.ChangedIn = state.Commits + 1;
         if (now.Table is not { } table) return;
 
         // A peer may have announced a later table of this name, and thereby the end of this one.

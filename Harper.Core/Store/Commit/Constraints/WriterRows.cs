@@ -103,6 +103,9 @@ internal sealed class WriterRows(CommitGroup group) : RowSpace
         throw SequenceCounter.Exhausted(declared);
     }
 
+    protected override IntentTable[] IntentsOn(TableDefinition table) =>
+        Schema.IntentTables.IsEmpty ? [] : [.. IntentDraft.TablesOn(group.State, table.Name).Select(one => new IntentTable(one.Definition, Blocks: true))];
+
     protected override TableDefinition WithCompleteIndexes(TableDefinition table) =>
         table.Hiding(group.State.Tables[table.Name].Builds.RemoveAll(static build => build.IsComplete));
 

@@ -62,12 +62,13 @@ internal static class QuarantineCodec
 
     public static void WriteTransaction(ByteBuilder to, Transaction transaction)
     {
+        var shapes = new NamedShapes(null);
         to.Text(transaction.Stamp.Origin.Value).Double(transaction.Stamp.Version).Text(transaction.User).Number(transaction.Changes.Length);
         foreach (ref readonly var change in transaction.Changes.AsSpan())
         {
             to.Text(change.Table.Value).Byte((byte)change.Kind).Byte((byte)change.Operation).Double(change.ExpiresAt ?? double.NaN);
             to.Number(change.Key.Length).Bytes(change.Key.Span);
-            LogEntryCodec.WriteShape(to, change.Value.Shape, null);
+            shapes.Write(to, change.Value.Shape);
             to.Number(change.Value.Values.Length).Bytes(change.Value.Values.Span);
         }
 
@@ -112,7 +113,7 @@ internal static class QuarantineCodec
 
     private static Change ReadChange(ref ByteParser parser, NamedShapes shapes)
     {
-        var table = new TableName(parser.Name());
+        var table = shapes.ReadTable(ref parser);
         var kind = (ChangeKind)parser.Byte();
         if (!Kinds.Contains(kind)) throw new StoreException(StoreFault.Corrupt, "the quarantine holds a change of no known kind");
         var operation = (OriginatingOperation)parser.Byte();

@@ -95,8 +95,11 @@ internal static class MetaKeys
     /// <summary>The format of a database whose blobs may be in RocksDB's blob files. The repair of earlier versions would lose those files.</summary>
     public const byte BlobFileFormat = 12;
 
+    /// <summary>The format of a database that has had write intents. Earlier versions would discard those of a committed transaction.</summary>
+    public const byte IntentFormat = 13;
+
     /// <summary>The highest format that this version opens.</summary>
-    public const byte LatestFormat = BlobFileFormat;
+    public const byte LatestFormat = IntentFormat;
 
     public static void Write(ByteBuilder to, MetaKind kind, int first = 0, int second = 0)
     {

@@ -28,6 +28,9 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
 
     public IEnumerable<ViewDeclaration> Views => Declared.Values.OfType<ViewDeclaration>();
 
+    /// <summary>The stages that hold write intents. Every read and write asks, so they are kept apart.</summary>
+    public ImmutableList<TableDeclaration> IntentTables { get; private init; } = [];
+
     /// <summary>How many indexes and constraints have each name, so that choosing a new name need not read all tables.</summary>
     private ImmutableDictionary<string, int> PartNames { get; init; } = [];
 
@@ -68,7 +71,13 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
         foreach (var name in PartNamesOf(Declared.GetValueOrDefault(key)))
             if (--names[name] == 0) names.Remove(name);
         foreach (var name in PartNamesOf(declaration)) names[name] = names.GetValueOrDefault(name) + 1;
-        return this with { Declared = declaration is null ? Declared.Remove(key) : Declared.SetItem(key, declaration), PartNames = names.ToImmutable() };
+        var intents = IntentTables.RemoveAll(table => table.RowKey == key);
+        return this with
+        {
+            Declared = declaration is null ? Declared.Remove(key) : Declared.SetItem(key, declaration),
+            PartNames = names.ToImmutable(),
+            IntentTables = declaration is TableDeclaration { Intents: not null } added ? intents.Add(added) : intents,
+        };
     }
 
     /// <summary>False: no table has an index or a constraint of this name, which may begin with the prefix of a schema.</summary>

@@ -44,7 +44,7 @@ internal static class DeclaredTables
         var last = stored?.Attributes.Max(attribute => attribute.Id) ?? 0;
         ImmutableArray<AttributeDefinition> attributes =
         [
-            .. spec.Attributes.Select(attribute => built.TryGetValue(attribute.Name, out var id)
+            .. spec.Attributes.Select(attribute => attribute.Indexed && built.TryGetValue(attribute.Name, out var id)
                 ? attribute with { Id = id, Indexed = true }
                 : attribute with { Id = ++last, Indexed = false }),
         ];

@@ -22,9 +22,13 @@ internal sealed class PendingSchema
 
     public bool IsEmpty => _rows.IsEmpty;
 
+    /// <summary>Null until the transaction has outgrown its buffer.</summary>
+    public OwnIntents? Intents { get; private init; }
+
     /// <summary>They come first in the transaction. The leader refuses all of it if another one has changed the same declarations.</summary>
     public IEnumerable<LocalWrite> Writes => _rows.Values.Select(row => row.ToWrite())
         .Concat(Staged.Select(table => SchemaRow.EndOf(table.Life.Stage!)))
+        .Concat(Intents?.Writes ?? [])
         .Concat(_read.Select(table => SchemaRow.Unchanged(table.Key, table.Value)));
 
     public List<TableName> Tables => [.. _rows.Values.Select(row => row.Table).OfType<string>().Select(name => new TableName(name))];
@@ -69,7 +73,7 @@ internal sealed class PendingSchema
             rows = rows.SetItem(key, row with { Declaration = next });
         }
 
-        return new PendingSchema(rows, _read);
+        return new PendingSchema(rows, _read) { Intents = Intents };
     }
 
     /// <summary>Notes that a statement has validated the rows of a table. The earliest version of the transaction counts.</summary>
@@ -78,11 +82,15 @@ internal sealed class PendingSchema
     {
         if (_rows.GetValueOrDefault(TableDeclaration.RowKeyOf(table)) is not { } row) return this;
         var at = version > 0 ? version.Value : double.NegativeInfinity;
-        return new(_rows.SetItem(row.Key, row with { ValidatedAt = row.ValidatedAt == 0 ? at : Math.Min(at, row.ValidatedAt) }), _read);
+        var validated = row with { ValidatedAt = row.ValidatedAt == 0 ? at : Math.Min(at, row.ValidatedAt) };
+        return new(_rows.SetItem(row.Key, validated), _read) { Intents = Intents };
     }
 
     /// <summary>Makes the commit depend on a table having the rows that it had at a version.</summary>
-    public PendingSchema HavingRead(string table, double version) => _read.ContainsKey(table) ? this : new(_rows, _read.Add(table, version));
+    public PendingSchema HavingRead(string table, double version) =>
+        _read.ContainsKey(table) ? this : new(_rows, _read.Add(table, version)) { Intents = Intents };
+
+    public PendingSchema With(OwnIntents intents) => new(_rows, _read) { Intents = intents };
 
     /// <exception cref="Operations.OperationError">412: another transaction has ended those rows.</exception>
     private static TableDefinition? RowsOf(TableLife life, DatabaseCatalog stored) => life switch

@@ -32,6 +32,9 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     /// <summary>The hidden table that gathers rows for <see cref="Declaration.Name"/>; null: this declares that table itself.</summary>
     public string? StagedAs { get; init; }
 
+    /// <summary>Set if the hidden table holds write intents, and not a whole new generation of the table.</summary>
+    public IntentState? Intents { get; init; }
+
     internal override string RowKey => RowKeyOf(StagedAs ?? Name);
 
     internal IndexDeclaration? PrimaryKey => Indexes.FirstOrDefault(index => index.Role == IndexRole.PrimaryKey);

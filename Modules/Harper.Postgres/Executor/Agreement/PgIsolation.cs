@@ -78,7 +78,7 @@ internal sealed class PgIsolation(PgParts parts, SharedSnapshot snapshot, bool i
     public async Task ValidateAsync(PgLocks locks, PendingRows pending, Caller caller)
     {
         if (_searched.Count == 0) return;
-        var written = pending.Tables.Keys.Select(table => (pending.First!.Value.Database, Table: table)).ToHashSet();
+        var written = pending.WrittenTables.Select(table => (pending.First!.Value.Database, Table: table)).ToHashSet();
 
         // In one order for all, so that two commits never wait for each other.
         var tables = _searched.Keys.Union(written)

@@ -11,7 +11,7 @@ namespace Harper.Actors.Postgres;
 
 /// <summary>
 /// Inserts more rows than one decision holds. They go batch by batch into the table's next life, after the rows that it has, and the commit of the transaction
-/// puts that life in place (ADR 35). So memory is bounded, and nobody sees a part.
+/// puts that life in place (ADR 35). So memory is bounded, and nobody sees a part. It serves where write intents are not available (ADR 46).
 /// </summary>
 internal sealed class PgLoad(PgSession session, PgPrepared prepared, object?[] values, CancellationToken cancellation)
 {
@@ -36,7 +36,8 @@ internal sealed class PgLoad(PgSession session, PgPrepared prepared, object?[] v
     /// </summary>
     public static bool IsPossible(PgTable table, PgSession session) =>
         table.Definition is { IsAgreed: true, Declaration: { } declared } && declared.ForeignKeys.All(key => key.IsValid)
-        && PgTableLocking.MayStopWriters(table, session);
+        && PgTableLocking.MayStopWriters(table, session) && session.Transaction.Pending.Intents is null
+        && !session.Transaction.Large.IsAvailable(table.Database, session.Caller);
 
     /// <summary>Whether so many rows more would not fit the commit of a transaction.</summary>
     /// <param name="bytes">Of their values as texts.</param>

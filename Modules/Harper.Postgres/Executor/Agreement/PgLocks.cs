@@ -309,6 +309,22 @@ internal sealed class PgLocks(PgParts parts, PgTransaction transaction)
     /// <summary>Null: a lock is held by another, and the request does not wait.</summary>
     private async Task<LockGrant?> AskAsync(DatabaseName database, LockRequest request, CancellationToken cancellation)
     {
+        while (true)
+        {
+            var depth = Depth;
+            var grant = await AskLeaderAsync(database, request, cancellation).ConfigureAwait(false);
+
+            // Write intents lock their rows without an entry in the leader's memory.
+            if (grant is null || request.Wait == LockWait.Skip || transaction.IntentWaits.FindBlocker(database, request.Wanted) is not { } intents)
+                return grant;
+            ReleaseTo(depth);
+            if (request.Wait == LockWait.Refuse) return null;
+            await transaction.IntentWaits.WaitAsync(database, intents, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<LockGrant?> AskLeaderAsync(DatabaseName database, LockRequest request, CancellationToken cancellation)
+    {
         var began = parts.Sql.Time.GetTimestamp();
         var timeout = request.Wait == LockWait.Wait ? transaction.Settings.Timeout("lock_timeout") : null;
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

@@ -169,9 +169,16 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         if (locking.Wait != LockWait.Skip) reads.RefuseConcurrentUpdates(rows.SelectMany(RequiredBy));
         if (locking.Wait == LockWait.Skip)
         {
+            rows = rows.FindAll(row => !HasIntents(row));
+            if (rows is []) return rows;
             var taken = await _locks.TakeFreeAsync(first.Database, [.. rows.SelectMany(LocksOf)], locking.Tables.Count, most, cancellation)
                 .ConfigureAwait(false);
             rows = [.. rows.Where((_, place) => taken[place])];
+            if (rows.Exists(HasIntents))
+            {
+                _locks.ReleaseTo(depth);
+                throw new RestartException(RestartReason.RowChanged);
+            }
         }
         else if (!await _locks.TryTakeAsync(first.Database, rows.SelectMany(LocksOf), locking.Wait, cancellation).ConfigureAwait(false))
         {
@@ -187,6 +194,8 @@ internal sealed class PgStatementLocks(PgSession session, PgStatement statement,
         }
 
         return Stopwatch.GetElapsedTime(began) < LongWait ? rows : throw new RestartException(RestartReason.LongWait);
+
+        bool HasIntents(object?[] row) => _transaction.IntentWaits.FindBlocker(first.Database, LocksOf(row)) is not null;
 
         IEnumerable<RequiredLock> RequiredBy(object?[] row) => locking.Tables.Zip(LocksOf(row), (each, wanted) =>
             new RequiredLock(wanted, each.Table.Definition, each.Mode == LockMode.ForKeyShare ? LockPurpose.Parent : LockPurpose.Change));

@@ -69,6 +69,12 @@ internal static class Restarts
                 (reason, began, waitedBefore) = (RestartReason.IndexBuilding, parts.Sql.Time.GetTimestamp(), transaction.Locks.TimeWaited);
                 continue;
             }
+            catch (OperationError error) when (IntentConflict.Is(error.Message) && ++restarts < MaxRestarts)
+            {
+                await transaction.IntentWaits.WaitAsync(error, cancellation).ConfigureAwait(false);
+                (reason, began, waitedBefore) = (RestartReason.LockBusy, parts.Sql.Time.GetTimestamp(), transaction.Locks.TimeWaited);
+                continue;
+            }
             catch (OperationError error) when (error.Status == 412)
             {
                 reason = RestartReason.CommitConflict;

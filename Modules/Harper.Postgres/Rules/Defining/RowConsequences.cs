@@ -24,10 +24,15 @@ internal sealed class RowConsequences
         _all = draft.Schema.Tables
             .Select(table => new TableChange(draft.Before.Table(draft.OldNames.GetValueOrDefault(table.Name, table.Name)), table)).ToList();
         Changed = _all.FindAll(change => change.Before != change.After);
-        var written = pending.First?.Database.Value == draft.Database ? pending.Tables.Keys.Select(table => table.Value).ToHashSet() : [];
+        var written = pending.First?.Database.Value == draft.Database ? pending.WrittenTables.Select(table => table.Value).ToHashSet() : [];
         var affected = draft.Before.Tables.Select(table => table.Name).Except(_all.Select(change => change.Before?.Name).OfType<string>())
             .Concat(Changed.Where(change => change.Before is not null && !JudgesAlike(change)).Select(change => change.Before!.Name));
-        Folded = [.. affected.Where(written.Contains).Select(name => new TableName(name))];
+        Folded = [.. affected.Concat(draft.Emptied).Where(written.Contains).Select(name => new TableName(name))];
+
+        // An intent table has the columns and indexes that its target had when it was created.
+        var reshaped = _all.Where(change => change.Before is { } before
+            && (!before.Indexes.SequenceEqual(change.After.Indexes) || IsFilled(change.After)));
+        if (pending.Intents is { } intents) Folded.UnionWith(reshaped.Select(change => new TableName(change.Before!.Name)).Intersect(intents.Targets));
         Rewritten = _all.FindAll(change => change.Before is { } before && !draft.Emptied.Contains(before.Name)
             && (change.After.NeedsRewrite || RewritesColumns(change, avoidsRewrite) || Folded.Contains(new TableName(before.Name))));
         foreach (var change in Changed) TableOptions.RefuseWhatCannotHold(draft.Schema, change.Before, change.After, Rewritten.Contains(change));
@@ -48,6 +53,7 @@ internal sealed class RowConsequences
     public IEnumerable<string> Names =>
         _draft.Schema.ChangesSince(_draft.Before).OrderBy(pair => pair.Before is null).Select(pair => (pair.After ?? pair.Before)!.Name)
             .Concat(Rewritten.Select(change => change.After.Name))
+            .Concat(Folded.Select(table => table.Value))
             .Concat(Changed.SelectMany(change => NamesOfIndexes(change.After).Except(NamesOfIndexes(change.Before))))
             .Distinct();
 
@@ -58,7 +64,9 @@ internal sealed class RowConsequences
 
     /// <summary>The tables whose rows must stay while new foreign keys rely on them.</summary>
     public IEnumerable<string> Parents =>
-        Changed.SelectMany(change => change.After.ForeignKeys.Except(change.Before?.ForeignKeys ?? [])).Select(key => key.Table).Distinct();
+        Changed.SelectMany(change => change.After.ForeignKeys.Except(change.Before?.ForeignKeys ?? []))
+            .Concat(Rewritten.SelectMany(change => change.After.ForeignKeys.Where(key => IsComputed(change.After.Name, key.Columns))))
+            .Select(key => key.Table).Distinct();
 
     /// <summary>What new views read, and the inner schemas that get objects. These must keep their names.</summary>
     public IEnumerable<string> Sources =>
@@ -72,6 +80,10 @@ internal sealed class RowConsequences
         let kept = change.Before!.ForeignKeys.RemoveAll(key => IsComputed(change.After.Name, key.Columns) || IsComputed(key.Table, key.ParentColumns))
         where change.Before != change.After || kept.Length < change.Before!.ForeignKeys.Length
         select (change.After.Name, (Rewritten.Contains(change) ? change.After : change.Before!) with { ForeignKeys = kept });
+
+    /// <summary>Whether a deferred check knows its rows or its constraint by names that the statement may change.</summary>
+    public bool Affects(SpilledCheck check) => Folded.Contains(check.Table)
+        || Changed.Exists(change => change.Before?.ForeignKeys.Any(key => key.Name == check.Constraint) == true);
 
     private IEnumerable<string> NamesOfIndexes(TableDeclaration? table) => SchemaDraft.IndexesOf(_draft.Before, table);
 

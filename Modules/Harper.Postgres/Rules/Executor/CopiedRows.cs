@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using Harper.Core.Operations;
+using Harper.Core.Sql.Syntax;
 using Harper.Core.Storage.Layout;
 
 namespace Harper.Core.Sql.Postgres;
@@ -8,6 +10,10 @@ namespace Harper.Core.Sql.Postgres;
 internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable table, List<PgColumn> columns, PgContext context)
 {
     private readonly ByteBuilder _field = new();
+
+    /// <summary>What ends a field, and last what begins a quote or an escape.</summary>
+    private readonly byte[] _stops = [10, 13, (byte)format.Delimiter, (byte)(format.IsCsv ? format.Quote : '\\')];
+
     private int _at;
     private bool? _endsWithReturn;
 
@@ -34,8 +40,14 @@ internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable tab
             var count = fields?.Count ?? BinaryPrimitives.ReadUInt16BigEndian(Take(2));
             if (count != columns.Count)
                 throw Malformed(count > columns.Count ? "extra data after last expected column" : $"missing data for column \"{columns[count].Name}\"");
-            object?[] row = [.. columns.Select((column, place) => column.Stored(
-                fields is null ? Binary(column.Type) : fields[place] is { } text ? Parsed(text, column) : null, column.Type, context))];
+            var row = new object?[count];
+            for (var place = 0; place < row.Length; place++)
+            {
+                var column = columns[place];
+                var value = fields is null ? Binary(column.Type) : fields[place] is { } text ? Parsed(text, column) : null;
+                row[place] = column.Stored(value, column.Type, context);
+            }
+
             for (var place = 0; place < row.Length; place++)
                 if (row[place] is null && columns[place].IsRequired) throw NullIn(row, columns[place]);
             return row;
@@ -52,6 +64,8 @@ internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable tab
     private object Parsed(string text, PgColumn column)
     {
         if (column.IsBlank && column.Undoubted(text).Length > 0) column.Expect(Sorts.Text);
+        if (column.Type.IsInteger && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var whole))
+            return PgValue.Whole(whole, column.Type);
         return PgText.Parse(text, column.Type, context);
     }
 
@@ -63,7 +77,7 @@ internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable tab
 
     private List<string?> Fields()
     {
-        List<string?> fields = [Field()];
+        var fields = new List<string?>(columns.Count) { Field() };
         while (Rest.StartsWith((byte)format.Delimiter))
         {
             _at++;
@@ -79,6 +93,13 @@ internal sealed class CopiedRows(CopyPiece piece, CopyFormat format, PgTable tab
 
     private string? Field()
     {
+        var rest = Rest;
+        if (rest.IndexOfAny(_stops) is >= 0 and var end && rest[end] != _stops[^1])
+        {
+            _at += end;
+            return PgBinary.Utf8(rest[..end]) is var plain && plain == format.Null ? null : plain;
+        }
+
         var (isOpen, isQuoted) = (false, false);
         for (_field.Clear(); isOpen || (Rest is [not (10 or 13) and var next, ..] && next != format.Delimiter);)
         {

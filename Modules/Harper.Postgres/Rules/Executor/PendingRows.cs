@@ -5,6 +5,7 @@ using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Operations;
 using Harper.Core.Schema;
+using Harper.Core.Sql.Kinds;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 
@@ -30,6 +31,9 @@ internal sealed record PendingTable(ImmutableSortedDictionary<object, EncodedRec
     /// <summary>The rows that an action has changed and that the caller may not see. <see cref="Rows"/> has them as deleted.</summary>
     public ImmutableDictionary<RecordKey, EncodedRecord> Unseen { get; init; } = [];
 
+    /// <summary>The latest of <see cref="Forms"/> for each key.</summary>
+    public IEnumerable<RowForm> LastForms() => Forms.Reverse().DistinctBy(form => form.Key).OrderBy(form => form.Key);
+
     public IEnumerable<string> UniqueColumns => Owners.Keys.Select(pair => (string)((object?[])pair)[0]!).Distinct();
 }
 
@@ -37,6 +41,9 @@ internal sealed record PendingTable(ImmutableSortedDictionary<object, EncodedRec
 internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> Tables, ImmutableStack<(LocalWrite Write, RecordKey Sent)> Writes)
 {
     public static readonly PendingRows None = new(ImmutableDictionary<TableName, PendingTable>.Empty, []);
+
+    /// <summary>Beyond these a transaction stores its writes as intents (ADR 46).</summary>
+    public const int BufferWrites = 10_000, BufferBytes = 12 << 20;
 
     /// <summary>About what the trees take for one write.</summary>
     private const int WriteBytes = 400;
@@ -61,6 +68,26 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     public long Bytes { get; private init; }
 
     public DeferredChecks Deferred { get; init; } = DeferredChecks.None;
+
+    public OwnIntents? Intents => Schema?.Changes.Intents;
+
+    /// <summary>The tables with buffered writes or with intents.</summary>
+    public IEnumerable<TableName> WrittenTables => Tables.Keys.Union(Intents?.Targets ?? []);
+
+    public static bool ExceedsBuffer(int writes, long bytes) => Threshold.BufferedWrites.IsExceeded(writes, BufferWrites) || bytes > BufferBytes;
+
+    public PendingRows WithIntents(DatabaseName database, OwnIntents intents) => this with
+    {
+        Schema = (database, (Schema?.Changes ?? PendingSchema.None).With(intents)),
+        First = First ?? (database, intents.Live[0] with { Name = intents.Targets.First() }),
+    };
+
+    public PendingRows WithoutBuffered(HashSet<TableName> tables)
+    {
+        var kept = Writes.Where(one => !tables.Contains(one.Write.Table)).Reverse().ToList();
+        var bytes = kept.Sum(one => WriteBytes + (2L * one.Write.Value.Values.Length));
+        return this with { Tables = Tables.RemoveRange(tables), Writes = ImmutableStack.CreateRange(kept), Count = kept.Count, Bytes = bytes };
+    }
 
     public PendingTable Of(PgTable table) => Of(table.Database, table.Definition.Name);
 
@@ -90,8 +117,8 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
     public PendingRows Under(DatabaseName database, PendingSchema changes, HashSet<TableName> folded)
     {
         if (folded.Count == 0) return this with { Schema = (database, changes) };
-        var kept = Writes.Where(one => !folded.Contains(one.Write.Table)).Reverse().ToList();
-        return this with { Schema = (database, changes), Tables = Tables.RemoveRange(folded), Writes = ImmutableStack.CreateRange(kept), Count = kept.Count };
+        if (changes.Intents is { } intents) changes = changes.With(intents.Without(folded));
+        return WithoutBuffered(folded) with { Schema = (database, changes) };
     }
 
     /// <param name="write">Its condition is judged on the stored record, so only the first write of a key keeps it.</param>
@@ -119,7 +146,7 @@ internal sealed record PendingRows(ImmutableDictionary<TableName, PendingTable> 
             Writes = Writes.Push((rows.ContainsKey(key) ? write with { Condition = null } : write, sent)),
             First = First ?? (table.Database, table.Definition),
             Count = Count + 1,
-            Bytes = Bytes + WriteBytes + write.Value.Values.Length + (after?.Values.Length ?? 0),
+            Bytes = Bytes + WriteBytes + WriteIntents.SizeOf(write.Value) + (after?.Values.Length ?? 0),
         };
     }
 

@@ -14,6 +14,9 @@ internal sealed record PgLimits
     /// <summary>A transaction that needs more locks of rows takes their tables instead.</summary>
     public const int Locks = 100_000;
 
+    /// <summary>Of one transaction on one table. Each read of the table consults them all.</summary>
+    public const int IntentTables = 100;
+
     /// <summary>Of those that outlast a transaction. Each request for a lock names them all.</summary>
     public const int AdvisoryLocks = 1000;
 

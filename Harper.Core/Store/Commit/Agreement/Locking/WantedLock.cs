@@ -1,6 +1,7 @@
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Residency;
+using Harper.Core.Schema;
 using Harper.Core.Transactions;
 
 namespace Harper.Core.Agreement;
@@ -57,6 +58,10 @@ internal readonly record struct WantedLock(LockName Name, LockMode Mode)
 
     public static WantedLock OfCommits(DatabaseName database, TableName table, LockMode mode) => new(new(database, table.Value, LockKind.Commits, 0), mode);
 
+    /// <summary>The lock on which other writers wait for the owner of write intents (ADR 46).</summary>
+    public static WantedLock OfIntents(DatabaseName database, TableName intents, bool isOwner) =>
+        OfCommits(database, intents, isOwner ? LockMode.Exclusive : LockMode.RowShare);
+
     public static WantedLock OfRow(DatabaseName database, TableName table, RecordKey key, LockMode mode) =>
         new(new(database, table.Value, LockKind.Row, StableHash.Of(key.Span)), mode) { Key = key };
 
@@ -67,20 +72,31 @@ internal readonly record struct WantedLock(LockName Name, LockMode Mode)
     public static IEnumerable<WantedLock> ToWrite(DatabaseName database, IEnumerable<LocalWrite> writes)
     {
         TableName? last = null;
+        TableName table = default;
         foreach (var write in writes.Where(IsChange))
         {
-            if (write.Table != last) yield return OfTable(database, write.Table, LockMode.RowExclusive);
+            if (write.Table != last)
+            {
+                table = HiddenTables.HoldsIntents(write.Table) ? HiddenTables.TargetOf(write.Table) : write.Table;
+                yield return OfTable(database, table, LockMode.RowExclusive);
+            }
+
             last = write.Table;
             if (write.KeyOrigin != KeyOrigin.Given || write.HasRandomKey) continue;
             var mode = write.Mode is WriteMode.Insert or WriteMode.Delete ? LockMode.ForUpdate : LockMode.ForNoKeyUpdate;
-            yield return OfRow(database, write.Table, write.Key, mode);
+            yield return OfRow(database, table, write.Key, mode);
         }
     }
 
     /// <summary>The same with the right to commit. That comes last, so that nobody waits for a row while holding it.</summary>
     public static IEnumerable<WantedLock> ToCommit(DatabaseName database, IReadOnlyCollection<LocalWrite> writes) => ToWrite(database, writes).Concat(
-        writes.Where(IsChange).Select(write => write.Table).Distinct().OrderBy(table => table.Value, StringComparer.Ordinal)
+        writes.Where(IsChange).Select(CommittedTable).Distinct().OrderBy(table => table.Value, StringComparer.Ordinal)
             .Select(table => OfCommits(database, table, LockMode.RowExclusive)));
+
+    /// <summary>The declaration of an intent table commits rows of its target.</summary>
+    private static TableName CommittedTable(LocalWrite write) =>
+        SchemaRow.SubjectOf(write.Table, write.Key) is var subject && subject != write.Table && HiddenTables.HoldsIntents(subject)
+            ? HiddenTables.TargetOf(subject) : write.Table;
 
     private static bool IsChange(LocalWrite write) => write.Mode is not (WriteMode.Check or WriteMode.Publish);
 }

@@ -1,0 +1,113 @@
+using System.Collections.Concurrent;
+using Harper.Actors.Consensus;
+using Harper.Actors.Databases;
+using Harper.Core.Agreement;
+using Harper.Core.Commit;
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Records;
+using Harper.Core.Schema;
+using Microsoft.Extensions.Logging;
+
+namespace Harper.Actors.Agreement;
+
+/// <summary>
+/// Resolves committed write intents and drops abandoned ones while this node leads (ADR 46). It keeps no state that matters, so after any
+/// failure the next call starts again. Any thread may use it.
+/// </summary>
+internal sealed partial class IntentResolver(ILeadership lead, LeaderLocks locks, Func<DatabaseName, Rounds> roundsOf, ILogger log)
+{
+    private static readonly TimeSpan StepDeadline = TimeSpan.FromSeconds(30), WritePatience = TimeSpan.FromSeconds(3);
+
+    private readonly ConcurrentDictionary<DatabaseName, bool> _running = new();
+
+    public static bool Concerns(Proposal proposal, Verdict verdict) => proposal.ChangesSchema || IsBlocked(verdict);
+
+    /// <summary>Starts the resolution after a commit, and lets a blocked write wait for a while. A SQL session waits by itself.</summary>
+    public async Task<Verdict> FollowAsync(
+        IDatabaseHandle database, Proposal proposal, Verdict verdict, Func<Task<Verdict>> decideAgain, CancellationToken cancellation)
+    {
+        Wake(database, verdict.Last);
+        if (proposal.Request.Locks is not null || !IsBlocked(verdict)) return verdict;
+        var message = ((CommitResult.Rejected)verdict.Result).Message;
+        var isFree = await database.WaitUntilAsync(() => IntentConflict.FindIn(database.Engine.Catalog, message) is null, WritePatience, cancellation)
+            .ConfigureAwait(false);
+        return isFree ? await decideAgain().ConfigureAwait(false) : verdict;
+    }
+
+    /// <summary>Starts the work that a database needs, unless that is running.</summary>
+    /// <param name="decided">A commit that the database may not have applied yet.</param>
+    public void Wake(IDatabaseHandle database, Stamp? decided = null)
+    {
+        if (!database.Engine.Catalog.Schema.IntentTables.IsEmpty && _running.TryAdd(database.Name, true)) _ = Task.Run(() => RunAsync(database, decided));
+    }
+
+    private static bool IsBlocked(Verdict verdict) => verdict.Result is CommitResult.Rejected rejected && IntentConflict.Is(rejected.Message);
+
+    private async Task RunAsync(IDatabaseHandle database, Stamp? decided)
+    {
+        try
+        {
+            if (decided is { } commit) await database.WaitForVersionAsync(commit, StepDeadline, lead.Lost).ConfigureAwait(false);
+            Dictionary<TableName, IntentResolution> resolutions = [];
+            for (var goesOn = true; goesOn;) goesOn = await StepAsync(database, resolutions).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            if (!lead.Lost.IsCancellationRequested) LogInterrupted(log, database.Name.Value, failure.Message);
+        }
+        finally
+        {
+            _running.TryRemove(database.Name, out _);
+        }
+    }
+
+    /// <summary>Gives each table one batch, so that a small transaction does not wait for a huge one.</summary>
+    /// <returns>False if nothing is left to do.</returns>
+    private async Task<bool> StepAsync(IDatabaseHandle database, Dictionary<TableName, IntentResolution> resolutions)
+    {
+        // A full copy brings the declaration of an intent table before its rows.
+        var catalog = database.Engine.Catalog;
+        if (database.Engine.Positions.Copy is not null) return false;
+        var tables = WriteIntents.In(catalog).ToLookup(table => WriteIntents.StateOf(table).IsCommitted);
+        var abandoned = tables[false].Where(table => locks.AreFree([WantedLock.OfIntents(database.Name, table.Name, isOwner: false)])).ToList();
+
+        // A commit that this catalog lacks has freed its locks too, and makes the request fail.
+        if (abandoned is not []) await DecideAsync(database, IntentResolution.Drop(catalog, abandoned)).ConfigureAwait(false);
+        foreach (var group in tables[true].GroupBy(table => (WriteIntents.StateOf(table).Owner, table.Declaration!.Name)))
+        {
+            var name = group.First().Name;
+            if (!resolutions.TryGetValue(name, out var resolution)) resolutions[name] = resolution = new IntentResolution([.. group]);
+            CommitRequest.Local request;
+            if (resolution.IsComplete)
+            {
+                resolutions.Remove(name);
+                request = IntentResolution.Drop(catalog, group);
+            }
+            else
+            {
+                using var view = database.OpenView();
+                request = resolution.Next(view);
+            }
+
+            if (!request.Writes.IsEmpty) WriteResult.Of(await DecideAsync(database, request).ConfigureAwait(false)).OrThrow();
+        }
+
+        return tables.Contains(true) || !ReferenceEquals(catalog, database.Engine.Catalog);
+    }
+
+    /// <summary>Intents exclude all other writers of their rows, so these requests need no locks.</summary>
+    private async Task<CommitResult> DecideAsync(IDatabaseHandle database, CommitRequest.Local request)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(lead.Lost);
+        deadline.CancelAfter(StepDeadline);
+        var proposal = new Proposal(database.Name, [(request.Writes[0].Table, [])], request);
+        var verdict = await roundsOf(database.Name).DecideAsync(proposal, deadline.Token).ConfigureAwait(false);
+        return await database.WaitForVersionAsync(verdict.Last, StepDeadline, deadline.Token).ConfigureAwait(false)
+            ? verdict.Result
+            : throw new TimeoutException("this node has not applied the last batch");
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Database [{Database}]: the cleanup after a large transaction will be retried: {Reason}")]
+    private static partial void LogInterrupted(ILogger log, string database, string reason);
+}

@@ -1,0 +1,178 @@
+using System.Text;
+using Harper.Actors.Databases;
+using Harper.Core.Identity;
+using Harper.Tests.Support;
+using Xunit;
+using static Harper.Tests.Postgres.PgProbe;
+
+namespace Harper.Tests.Postgres;
+
+/// <summary>Large transactions beside other sessions, and while nodes stop (ADR 46).</summary>
+[Slow]
+[Collection(typeof(Alone))]
+public sealed class WriteIntentSpecs(Voters voters) : IClassFixture<Voters>, IDisposable
+{
+    private readonly SmallBuffer _buffer = new();
+
+    public void Dispose() => _buffer.Dispose();
+
+    [Theory]
+    [InlineData("a", "UPDATE a SET n = n + 1 WHERE id = 3 RETURNING n", "COMMIT", "11; UPDATE 1")]
+    [InlineData("b", "BEGIN; UPDATE b SET n = n + 1 WHERE id = 3 RETURNING n; COMMIT", "ROLLBACK", "; 1; UPDATE 1; COMMIT")]
+    [InlineData("c", "INSERT INTO c VALUES (99, 0, -3)", "COMMIT", "error 23505")]
+    [InlineData("d", "INSERT INTO d VALUES (99, 0, 3)", "COMMIT", "INSERT 0 1")]
+    [InlineData("e", "INSERT INTO e VALUES (99, 0, 99, 15)", "COMMIT", "error 23503")]
+    [InlineData("f", "DELETE FROM f WHERE id = 30", "COMMIT", "error 23503")]
+    [InlineData("g", "UPDATE g SET n = n + 1 WHERE id < 25; SELECT sum(n) FROM g", "COMMIT", "; 114; ")]
+    [InlineData("h", "CREATE UNIQUE INDEX CONCURRENTLY ON h (up)", "COMMIT", "error 23505")]
+    public async Task Intents_should_block_only_the_writes_that_depend_on_them(string table, string blocked, string end, string outcome)
+    {
+        using PgProbe large = await CreateAsync(table), other = await LogInAsync(voters.Nodes[0].Address);
+        await RunAsync(large, $"BEGIN; UPDATE {table} SET n = 10, u = -u, up = 30 WHERE id <= 10; DELETE FROM {table} WHERE id BETWEEN 11 AND 20");
+
+        await RunAsync(other, $"UPDATE {table} SET u = 130 WHERE id = 30; INSERT INTO {table} VALUES (31, 0, 31, 3)");
+        Assert.Equal("31|0", await other.RowsAsync($"SELECT count(*), sum(n) FROM {table}"));
+        Assert.Equal("21", await other.RowsAsync($"SELECT id FROM {table} ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"));
+        Assert.EndsWith("error 55P03; ready I", await other.AskAsync($"SELECT FROM {table} WHERE id = 3 FOR UPDATE NOWAIT"));
+
+        var waiting = await BlockedAsync(other, blocked);
+        await RunAsync(large, end);
+        Assert.Contains(outcome, await waiting);
+        await UntilCleanAsync();
+    }
+
+    [Theory]
+    [InlineData("rc", "READ COMMITTED", "UPDATE 28; COMMIT", "29|133")]
+    [InlineData("rr", "REPEATABLE READ", "error 40001", "29|105")]
+    public async Task A_large_update_should_lose_no_concurrent_change(string table, string level, string outcome, string totals)
+    {
+        using PgProbe large = await CreateAsync(table), other = await LogInAsync(voters.Nodes[0].Address);
+        await RunAsync(other, $"BEGIN; UPDATE {table} SET n = 5 WHERE id = 10; UPDATE {table} SET n = 100 WHERE id = 20; DELETE FROM {table} WHERE id = 25");
+        var waiting = await BlockedAsync(large, $"BEGIN ISOLATION LEVEL {level}; UPDATE {table} SET n = n + 1 WHERE n < 100; COMMIT");
+        await RunAsync(other, "COMMIT");
+        Assert.Contains(outcome, await waiting);
+        Assert.Equal(totals, await other.RowsAsync($"SELECT count(*), sum(n) FROM {table}"));
+    }
+
+    [Fact]
+    public async Task A_cancelled_statement_should_leave_nothing()
+    {
+        using PgProbe large = await CreateAsync("halted"), other = await LogInAsync(voters.Nodes[0].Address);
+        await RunAsync(other, "BEGIN; SELECT FROM halted WHERE id = 25 FOR UPDATE");
+        var waiting = await BlockedAsync(large, "DELETE FROM halted");
+        await other.RowsAsync($"SELECT pg_cancel_backend({large.Key.Pid})");
+        Assert.Equal("error 57014; ready I", await waiting);
+        await UntilCleanAsync();
+        Assert.Equal("30", await other.RowsAsync("SELECT count(*) FROM halted"));
+    }
+
+    [Fact]
+    public async Task Copies_should_run_side_by_side_and_log_only_their_committed_rows()
+    {
+        using PgProbe one = await CreateAsync("loaded"), other = await LogInAsync(voters.Nodes[0].Address);
+        await voters.UntilReplicatedAsync();
+        var database = DataOf(voters.Nodes[0]);
+        var head = database.Engine.Positions.Head;
+        foreach (var (probe, first) in new[] { (one, 100), (other, 200) })
+        {
+            var data = Encoding.UTF8.GetBytes(string.Concat(Enumerable.Range(first, 20).Select(id => $"{id}\t{id}\n")));
+            await RunAsync(probe, "BEGIN");
+            Assert.Equal("COPY 20; ready T", await probe.SendAsync(Message('Q', "COPY loaded (id, u) FROM STDIN"), Message('d', data), Message('c')));
+        }
+
+        Assert.Equal(503, (await voters.Nodes[1].RunAsync(new { operation = "insert", table = "loaded", records = new[] { new { id = 100 } } })).Status);
+        await RunAsync(other, "COMMIT");
+        await RunAsync(one, "ROLLBACK");
+        await UntilCleanAsync();
+        Assert.Equal(20, ChangesSince(database, head, "loaded"));
+        Assert.Equal("50|219", await one.RowsAsync("SELECT count(*), max(u) FROM loaded"));
+    }
+
+    [Fact]
+    public async Task A_new_leader_should_resolve_committed_intents_and_drop_abandoned_ones()
+    {
+        using PgProbe large = await CreateAsync("half"), surviving = await CreateAsync("kept");
+        var leader = await Voters.LeaderAsync(voters.Nodes);
+        using var abandoned = await LogInAsync(leader.Address);
+        await RunAsync(abandoned, "BEGIN; DELETE FROM kept WHERE id > 20");
+        await RunAsync(surviving, "BEGIN; UPDATE kept SET n = 1 WHERE id <= 10");
+        await RunAsync(large, "BEGIN; UPDATE half SET n = 1, u = -u; DELETE FROM half WHERE id % 3 = 0");
+        var follower = DataOf(voters.Nodes.First(node => node != leader));
+        var head = follower.Engine.Positions.Head;
+
+        // The resolution fails from its second batch on.
+        var batches = 0;
+        _buffer.OnBatch = () =>
+        {
+            if (Interlocked.Increment(ref batches) > 1) throw new IOException("interrupted");
+        };
+        var committing = large.AskAsync("COMMIT");
+        await Wait.UntilAsync(() => batches > 1, "one batch is resolved");
+        await voters.UntilReplicatedAsync();
+        Assert.Equal(7, ChangesSince(follower, head, "half"));
+        await AssertWholeAsync();
+
+        await leader.StopAsync();
+        await Voters.LeaderAsync(voters.Nodes);
+        await leader.StartAgainAsync();
+        await AssertWholeAsync();
+        _buffer.OnBatch = null;
+        Assert.Equal("COMMIT; ready I", await committing);
+
+        // A session that is too slow to reclaim its locks loses its whole transaction.
+        var hasSurvived = await surviving.AskAsync("UPDATE kept SET n = 1 WHERE id BETWEEN 11 AND 20; COMMIT") == "UPDATE 10; COMMIT; ready I";
+        Assert.True(hasSurvived || surviving.Fields['C'] == "40001", surviving.Complaint);
+        await UntilCleanAsync();
+        await AssertWholeAsync();
+        Assert.Equal(30, ChangesSince(follower, head, "half"));
+        Assert.Equal(hasSurvived ? "30|20" : "30|0", await large.RowsAsync("SELECT count(*), sum(n) FROM kept"));
+
+        async Task AssertWholeAsync()
+        {
+            foreach (var node in voters.Nodes)
+            {
+                using var reader = await LogInAsync(node.Address);
+                await RunAsync(reader, "SET harper.read = local");
+                Assert.Equal("20|20|-29|20", await reader.RowsAsync("SELECT count(*), sum(n), min(u), (SELECT count(*) FROM half WHERE u < 0) FROM half"));
+                var counted = await node.CallAsync(new { operation = "sql", sql = "SELECT count(*) AS n FROM data.half" });
+                Assert.Equal(20, counted[0].GetProperty("n").GetInt32());
+                var found = await node.CallAsync(new { operation = "search_by_id", table = "half", ids = (int[])[29, 30], get_attributes = (string[])["u"] });
+                Assert.Equal("""[{"u":-29}]""", found.GetRawText());
+            }
+        }
+    }
+
+    private static IDatabaseHandle DataOf(LocalNode node) => node.Databases.Find(DatabaseName.Data)!;
+
+    private static int ChangesSince(IDatabaseHandle database, double position, string table) =>
+        database.Engine.ReadLog(position, 1 << 20).Transactions.SelectMany(one => one.Changes).Count(one => one.Change.Table.Value == table);
+
+    private static async Task RunAsync(PgProbe probe, string sql) =>
+        Assert.False((await probe.AskAsync(sql)).Contains("error ", StringComparison.Ordinal), $"{sql}: {probe.Complaint}");
+
+    /// <returns>A session on a follower.</returns>
+    private async Task<PgProbe> CreateAsync(string table)
+    {
+        var leader = await Voters.LeaderAsync(voters.Nodes);
+        var follower = voters.Nodes.First(node => node != leader);
+        await Wait.UntilAsync(() => voters.Nodes.TrueForAll(node => node.Running.Data!.AllKnowWriteIntents), "all nodes have met");
+        var probe = await LogInAsync(follower.Address);
+        await RunAsync(probe, $"CREATE TABLE {table} (id int PRIMARY KEY, n int, u int UNIQUE, up int REFERENCES {table})");
+        await RunAsync(probe, $"INSERT INTO {table} SELECT i, 0, i FROM generate_series(1, 30) i");
+        return probe;
+    }
+
+    private async Task<Task<string>> BlockedAsync(PgProbe probe, string sql)
+    {
+        var running = probe.AskAsync(sql);
+        await Wait.UntilAsync(() => running.IsCompleted || voters.LockWaiters > 0, "the statement waits");
+        if (running.IsCompleted) Assert.Fail($"{await running} {probe.Complaint}");
+        return running;
+    }
+
+    private async Task UntilCleanAsync()
+    {
+        await voters.UntilReplicatedAsync();
+        await Wait.UntilAsync(() => voters.Nodes.TrueForAll(node => DataOf(node).Engine.Catalog.Hidden.Count == 2), "no intents are left");
+    }
+}

@@ -1,0 +1,68 @@
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>
+/// Checks unique keys and foreign keys for changes that are stored as intents. It needs no locks, because the leader checks each later
+/// write against those intents (ADR 46).
+/// </summary>
+internal sealed class LargeChecks(LargeScope scope)
+{
+    private readonly PgTransaction _transaction = scope.Transaction;
+
+    /// <summary>Checks the constraints that are due at the end of a statement, and leaves the others to the transaction.</summary>
+    public async Task CheckAsync(List<ChangeList> changes, Func<Reference, bool> isEnforced)
+    {
+        var deferred = _transaction.Pending.Deferred;
+        foreach (var list in changes)
+        {
+            HashSet<string> postponed = [];
+            await RunAsync(list.Table.Name, list.ReadAll, IsDue, isEnforced).ConfigureAwait(false);
+            var checks = postponed.Select(constraint => new SpilledCheck(constraint, list.Table.Name, list.ReadAll));
+            deferred = deferred with { Spilled = deferred.Spilled.AddRange(checks) };
+
+            bool IsDue(string constraint, Deferral declared)
+            {
+                if (!deferred.Defers(constraint, declared)) return true;
+                postponed.Add(constraint);
+                return false;
+            }
+        }
+
+        _transaction.SetConstraints(deferred);
+    }
+
+    public async Task CheckDeferredAsync(Predicate<SpilledCheck> isMeant)
+    {
+        var deferred = _transaction.Pending.Deferred;
+        foreach (var check in deferred.Spilled.FindAll(isMeant))
+            await RunAsync(check.Table, check.Changes, (name, _) => name == check.Constraint, static _ => true).ConfigureAwait(false);
+        _transaction.SetConstraints(deferred with { Spilled = deferred.Spilled.RemoveAll(isMeant) });
+    }
+
+    private async Task RunAsync(
+        TableName name, Func<IEnumerable<RowChange>> changes, Func<string, Deferral, bool> isDue, Func<Reference, bool> isEnforced)
+    {
+        Func<TableDefinition, string, Deferral, bool> isKeyDue = (_, constraint, declared) => isDue(constraint, declared);
+        Func<Reference, bool> isReferenceDue = reference => isEnforced(reference) && isDue(reference.Key.Name, reference.Key.Deferral);
+
+        // A check that has passed stays valid, so after a wait the pass continues where it was.
+        using var rest = changes().GetEnumerator();
+        var hasMore = rest.MoveNext();
+        await scope.ReadAsync(async latest =>
+        {
+            for (var table = latest.Table(name); hasMore; hasMore = rest.MoveNext())
+            {
+                var change = rest.Current with { Table = table };
+                latest.Judge.CheckKeys(change, isKeyDue);
+                latest.Judge.CheckReferences(change, isReferenceDue);
+                await latest.Host.PauseIfDueAsync().ConfigureAwait(false);
+            }
+
+            return true;
+        }).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,245 @@
+using Harper.Actors.Data;
+using Harper.Actors.Operations.Sql;
+using Harper.Core;
+using Harper.Core.Agreement;
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Postgres;
+using Harper.Core.Schema;
+using Harper.Core.Sql;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Sql.Syntax;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>A statement has written more rows than the transaction's buffer holds, and has to run again as a <see cref="LargeStatement"/>.</summary>
+internal sealed class BufferExceededException(PgTable table) : Exception
+{
+    public PgTable Table => table;
+}
+
+/// <summary>Runs an INSERT, UPDATE, DELETE or COPY of any size, in batches of write intents (ADR 46).</summary>
+internal sealed class LargeStatement
+{
+    private readonly PgSession _session;
+    private readonly PgTransaction _transaction;
+    private readonly PgPrepared _prepared;
+    private readonly PgStatement.Write _statement;
+    private readonly object?[] _values;
+    private readonly PgTable _table;
+    private readonly LargeScope _scope;
+    private readonly IntentWriter _writer;
+    private ReturnedRows? _returned;
+    private double _beganAt;
+    private long _count;
+
+    public LargeStatement(PgSession session, PgPrepared prepared, object?[] values, PgTable table, CancellationToken cancellation)
+    {
+        (_session, _transaction, _prepared, _values, _table) = (session, session.Transaction, prepared, values, table);
+        _statement = (PgStatement.Write)prepared.Statement;
+        _scope = _transaction.Large.ScopeOf(table.Database, session.Caller, prepared.Text, cancellation);
+        _writer = new IntentWriter(_scope, session);
+    }
+
+    private TableName Name => _table.Definition.Name;
+
+    /// <summary>
+    /// Its query is read once, so it cannot start again to lock rows or to draw from sequences. An upsert computes each batch from the
+    /// latest rows, which have its own earlier batches.
+    /// </summary>
+    public static bool IsPossible(PgStatement.Write statement, PgTable table, PgSession session)
+    {
+        if (statement.UsesSequences || statement.LocksRows || !LargeTransaction.CanHaveIntents(table.Definition)) return false;
+        var isSupported = statement switch
+        {
+            PgStatement.Insert { Conflict: not null } when session.Transaction.Settings.ReadsOneMoment => false,
+            PgStatement.Insert insert => insert.Rows is not PgQuery.Values && insert.Overriding != Overriding.UserValue,
+            PgStatement.Change change => !change.Assignments.Exists(one => one.Value is PgTerm.Default && DrawsDefault(one.Column)),
+            _ => true,
+        };
+        return isSupported && session.Transaction.Large.IsAvailable(table.Database, session.Caller);
+
+        bool DrawsDefault(PgName name) => name.Among(table.Columns, column => column.Name)
+            .Select(column => table.Definition.Declaration!.Find(column.Name)!)
+            .Any(column => column.Sequence is not null || column.Default?.Contains("nextval", StringComparison.OrdinalIgnoreCase) == true);
+    }
+
+    /// <summary>A subquery in ON CONFLICT DO UPDATE would see the earlier batches.</summary>
+    public static bool IsPossible(PgStatement.Write statement, WriteLowering plan, PgSession session)
+    {
+        var values = plan is { Inserted: not null, Change.Query: var update } ? update.Items.Select(item => item.Value).Append(update.Where) : [];
+        return !values.SelectMany(value => value?.Parts() ?? []).Any(part => part is Call { Detail: SubQuery }) && IsPossible(statement, plan.Table, session);
+    }
+
+    /// <param name="copied">The data of COPY FROM.</param>
+    public async Task<PgWritten> RunAsync(ReadOnlyMemory<byte> copied)
+    {
+        var locks = await BeginAsync().ConfigureAwait(false);
+        if (_statement is PgStatement.CopyIn copy)
+        {
+            var pieces = new CopyPieces(copy.Format);
+            pieces.Add(copied.Span);
+            return await FinishCopyAsync(pieces).ConfigureAwait(false);
+        }
+
+        _beganAt = _scope.Version;
+        using var host = _session.HostOf(_prepared.Text, _scope.Cancellation);
+
+        // The snapshot is fixed before the first batch, so that the statement never reads its own writes.
+        var snapshot = host.Scope.View(_table.Database);
+        var (source, plan, _) = await PlanAsync(locks.ContextOf(host)).ConfigureAwait(false);
+        var columns = _prepared.Checked(PgField.Of(plan.Returning));
+        _returned = columns is null ? null : new ReturnedRows(_transaction.Large.Scratch, columns.Length);
+        _transaction.Isolation?.Admit(plan.Table);
+        var declared = new DeclaredRecords(plan, new PgConstraints(_session.Parts, _table.Database, source.Context), _session.Caller);
+        var changing = new LargeChange(source, plan, declared, _beganAt) { Snapshot = _transaction.Isolation is null ? null : snapshot };
+
+        var (batch, bytes) = (new List<object?[]>(), 0L);
+        await foreach (var row in source.Rows(plan.NewRows ?? plan.Change!.Query).ConfigureAwait(false))
+        {
+            batch.Add([.. row]);
+            if (WriteIntents.IsBatchFull(batch.Count, bytes += SqlValue.Size(row))) await FlushAsync().ConfigureAwait(false);
+        }
+
+        await FlushAsync().ConfigureAwait(false);
+        await FinishAsync().ConfigureAwait(false);
+        var verb = plan.Mode == WriteMode.Insert ? "INSERT 0" : plan.Mode.ToString().ToUpperInvariant();
+        return new PgWritten($"{verb} {_count}", columns, []) { Spilled = _returned?.ReadAll() };
+
+        async Task FlushAsync()
+        {
+            for (bytes = 0; batch is not [];)
+            {
+                var done = default(RowBatch);
+                await _writer.WriteAsync(Name, async latest =>
+                {
+                    done = await (plan.Inserted is null ? changing.ComputeAsync(latest, batch) : InsertAsync(latest, batch)).ConfigureAwait(false);
+                    return done.Changes;
+                }).ConfigureAwait(false);
+                batch.RemoveRange(0, done.Consumed);
+                _count += done.Written.Count;
+                await ReturnAsync(source, plan, done.Written).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Locks the table against DDL, and empties the transaction's buffer, whose rows would hide the statement's intents.</summary>
+    public async Task<PgStatementLocks> BeginAsync()
+    {
+        _transaction.Pending.Admit(_table);
+        await _transaction.Locks.LockTableAsync(_table.Database, Name, LockMode.RowExclusive, _scope.Cancellation).ConfigureAwait(false);
+        await _transaction.Locks.CatchUpAsync(_table.Database, _scope.Cancellation).ConfigureAwait(false);
+        var locks = new PgStatementLocks(_session, _statement, _scope.Cancellation) { Prepared = _prepared, Values = () => _values };
+        await locks.BeginAsync().ConfigureAwait(false);
+        await _transaction.Large.SpillAsync(_scope).ConfigureAwait(false);
+        using var latest = new LatestRows(_scope, _transaction.Pending);
+        _transaction.Define(ReplicaRole.NoteWrite(_session, _transaction.Settings, _transaction.Pending, _table, latest.Judge.Rows.Schema, isLoad: false));
+        return locks;
+    }
+
+    /// <summary>Writes the full batches among the rows that a COPY has received.</summary>
+    public async Task CopyAsync(CopyPieces data)
+    {
+        while (data.Rows > 0 && WriteIntents.IsBatchFull(data.Rows, data.Bytes))
+            await CopyAsync(data.Take(Threshold.IntentBatch.Piece(data.Rows, WriteIntents.BatchRows))).ConfigureAwait(false);
+    }
+
+    public async Task<PgWritten> FinishCopyAsync(CopyPieces data)
+    {
+        await CopyAsync(data).ConfigureAwait(false);
+        await CopyAsync(data.Rest()).ConfigureAwait(false);
+        await FinishAsync().ConfigureAwait(false);
+        return new PgWritten($"COPY {_count}", null, []);
+    }
+
+    private async Task CopyAsync(CopyPiece piece)
+    {
+        List<object?[]>? rows = null;
+        do
+        {
+            var changes = await _writer.WriteAsync(Name, async latest =>
+            {
+                var (_, plan, _) = await PlanAsync(latest.Context).ConfigureAwait(false);
+                rows ??= [.. new CopiedRows(piece, ((PgStatement.CopyIn)_statement).Format, plan.Table, plan.Inserted!, latest.Context).Read()];
+                return NewRows(latest, plan, rows);
+            }).ConfigureAwait(false);
+            rows!.RemoveRange(0, changes.Count);
+            _count += changes.Count;
+        }
+        while (rows is not []);
+    }
+
+    private async Task<(PgLowering Lowering, WriteLowering Plan, TableAccess Access)> PlanAsync(PgContext context)
+    {
+        var lowering = await PgLowering.OfAsync(_statement, context, _prepared.Types, _values).ConfigureAwait(false);
+        var plan = new WriteLowering(_statement, lowering);
+        if (plan.Table.Database != _table.Database || plan.Table.Definition.Name != Name || !LargeTransaction.CanHaveIntents(plan.Table.Definition))
+            throw PgTransaction.Overtaken();
+        return (lowering, plan, PgWrite.Open(plan, ((SqlHost)context.Host).Session));
+    }
+
+    /// <returns>As many of the first rows as fit into a batch with their defaults.</returns>
+    private List<RowChange> NewRows(LatestRows latest, WriteLowering plan, List<object?[]> rows)
+    {
+        var (table, declared) = (latest.Table(Name), new DeclaredRecords(plan, latest.Constraints, _session.Caller));
+        var changes = new List<RowChange>(rows.Count);
+        for (var bytes = 0L; changes.Count < rows.Count && bytes < 2 * WriteIntents.BatchBytes;)
+        {
+            var write = declared.Inserted(rows[changes.Count]);
+            changes.Add(new RowChange(table, write.Key, null, write.Value));
+            bytes += WriteIntents.SizeOf(write.Value);
+        }
+
+        if (table.PrimaryKey != TableDeclaration.HiddenKey) latest.RefuseTakenKeys(table, changes);
+        return changes;
+    }
+
+    private async Task<RowBatch> InsertAsync(LatestRows latest, List<object?[]> rows)
+    {
+        var (lowering, plan, access) = await PlanAsync(latest.Context).ConfigureAwait(false);
+        if (_statement is PgStatement.Insert { Conflict: null })
+        {
+            var inserts = NewRows(latest, plan, rows);
+            return new RowBatch(inserts.Count, inserts, inserts.ConvertAll(insert => new RowAtHand(insert.After!.Value, [])));
+        }
+
+        var declared = new DeclaredRecords(plan, latest.Constraints, _session.Caller);
+        var records = new PgRecords(plan, lowering, latest.Host.Session, access, declared, _session.Parts.Sql.Operations, null, _scope.Cancellation);
+        var consumed = 0;
+        await records.InsertAsync(WhileThereIsRoom().ToAsyncEnumerable(), isBlind: false).ConfigureAwait(false);
+        var table = latest.Table(Name);
+        foreach (var key in plan.Conflicts.Select(conflict => RowSpace.KeyOf(table, StoredValues.In(conflict.Record, table.PrimaryKey))))
+        {
+            if (latest.Read(table, key)?.Version > _beganAt && latest.HasOwnIntent(Name, key))
+                throw PgError.Of("21000", "ON CONFLICT DO UPDATE command cannot affect row a second time");
+        }
+
+        if (plan.Change is { } change) await records.ChangeAsync(change, null, needsWhole: false).ConfigureAwait(false);
+        return new RowBatch(consumed, [.. latest.Constraints.Changes], plan.Written);
+
+        // The rows that it updates may be much wider than those that it proposes.
+        IEnumerable<object?[]> WhileThereIsRoom()
+        {
+            for (var held = lowering.Run.Held; consumed < rows.Count && lowering.Run.Held - held < 4 * WriteIntents.BatchBytes;) yield return rows[consumed++];
+        }
+    }
+
+    private async Task ReturnAsync(PgLowering source, WriteLowering plan, List<RowAtHand> written)
+    {
+        if (plan.Returning is not { } returning || written is []) return;
+        plan.Written.Clear();
+        plan.Written.AddRange(written);
+        var held = source.Run.Held;
+        await foreach (var row in source.Rows(returning.Query).ConfigureAwait(false)) _returned!.Add(row);
+        source.Run.Hold(held - source.Run.Held);
+    }
+
+    private async Task FinishAsync()
+    {
+        var hasForeignKeys = !_transaction.Settings.IsReplica;
+        var changes = await _writer.FinishAsync().ConfigureAwait(false);
+        if (hasForeignKeys) changes = await new LargeCascade(_scope, _writer).RunAsync(changes).ConfigureAwait(false);
+        await new LargeChecks(_scope).CheckAsync(changes, _ => hasForeignKeys).ConfigureAwait(false);
+    }
+}

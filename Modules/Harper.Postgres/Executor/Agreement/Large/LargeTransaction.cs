@@ -1,0 +1,166 @@
+using Harper.Actors.Data;
+using Harper.Actors.Databases;
+using Harper.Actors.Operations;
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Agreement;
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Transactions;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>Moves a transaction's buffered writes to write intents when they outgrow the buffer, and prepares their commit (ADR 46).</summary>
+internal sealed class LargeTransaction(PgParts parts, PgTransaction transaction) : IDisposable
+{
+    /// <summary>A commit is durable before its intents are resolved, so its client waits only while the resolution makes progress.</summary>
+    private static readonly TimeSpan ProgressPatience = TimeSpan.FromSeconds(15);
+
+    private readonly List<(LargeScope Scope, TableName Table)> _created = [];
+    private ScratchFile? _scratch;
+    private (IDatabaseHandle Database, OwnIntents Intents)? _committing;
+
+    public ScratchFile Scratch => _scratch ??= new ScratchFile(parts.Sql.ScratchFolder);
+
+    public bool HasLeftovers => _created.Count > 0;
+
+    public static bool CanHaveIntents(TableDefinition table) => table is { IsAgreed: true, Declaration: not null };
+
+    /// <summary>Only the leader applies row-level security to writes, and it cannot do so for intents.</summary>
+    public bool IsAvailable(DatabaseName name, Caller caller) =>
+        parts.Data.Databases.Find(name) is { } database && caller.Rules?.MayLimit(database.Engine.Catalog) != true
+        && (transaction.Pending.Intents is not null
+            || (transaction.Pending.LoadedTables.IsEmpty && parts.Data.AllKnowWriteIntents && parts.Data.Writes.Agreed!.AllowsIntents(database)));
+
+    public LargeScope ScopeOf(DatabaseName database, Caller caller, string text, CancellationToken cancellation) =>
+        new(parts, transaction, caller, parts.Data.Databases.Require(database, 404), text, cancellation);
+
+    /// <param name="isSavepoint">Intents under a savepoint need a table of their own, so before one a half-full buffer is spilled.</param>
+    public Task SpillIfFullAsync(Caller caller, bool isSavepoint, CancellationToken cancellation)
+    {
+        var (pending, factor) = (transaction.Pending, isSavepoint ? 2 : 1);
+        return pending.First is var (database, _) && PendingRows.ExceedsBuffer(factor * pending.Count, factor * pending.Bytes) && IsAvailable(database, caller)
+            ? SpillAsync(ScopeOf(database, caller, "", cancellation))
+            : Task.CompletedTask;
+    }
+
+    /// <summary>Turns the buffered writes to SQL tables into intents. The leader no longer checks these, so the session does that again.</summary>
+    public async Task SpillAsync(LargeScope scope)
+    {
+        var pending = transaction.Pending;
+        var catalog = pending.Schema?.Changes.Over(scope.Database.Engine.Catalog) ?? scope.Database.Engine.Catalog;
+        var tables = pending.Tables.Keys.Select(catalog.Find).OfType<TableDefinition>().Where(CanHaveIntents).ToList();
+        if (tables is []) return;
+        transaction.Define(pending);
+        var writer = new IntentWriter(scope, session: null);
+        var writes = pending.Writes.Select(one => one.Write).ToLookup(write => write.Table);
+        foreach (var name in tables.Select(table => table.Name))
+        {
+            var inserted = writes[name].Where(write => write.Mode == WriteMode.Insert).Select(write => write.Key).ToHashSet();
+            var conditions = writes[name].Where(write => write.Condition is not null).ToLookup(write => write.Key);
+            foreach (var batch in IntentWriter.Batches(pending.Tables[name].LastForms(), form => form.Record))
+            {
+                await writer.WriteAsync(name, latest =>
+                {
+                    var changes = latest.ChangesOf(name, batch, inserted);
+                    RefuseOutdated(latest, latest.Table(name), changes, conditions);
+                    return Task.FromResult(changes);
+                }).ConfigureAwait(false);
+            }
+        }
+
+        // The net changes are deferred in place of the single ones, unless session_replication_role exempts some of them.
+        var exempt = pending.UncheckedTables;
+        var rest = transaction.Pending.WithoutBuffered([.. tables.Select(table => table.Name)]);
+        transaction.Define(exempt.IsEmpty ? rest with { Deferred = rest.Deferred with { Waiting = [] } } : rest);
+        var changed = await writer.FinishAsync().ConfigureAwait(false);
+        await new LargeChecks(scope).CheckAsync(changed, IsEnforced).ConfigureAwait(false);
+
+        bool IsEnforced(Reference reference) => !exempt.Contains(reference.Child.Name.Value) && !exempt.Contains(reference.Parent.Name.Value);
+    }
+
+    public Task CheckDeferredAsync(Caller caller, Predicate<SpilledCheck> isMeant, CancellationToken cancellation) =>
+        transaction.Pending is { Deferred.Spilled.IsEmpty: false, Schema: var (database, _) }
+            ? new LargeChecks(ScopeOf(database, caller, "SET CONSTRAINTS", cancellation)).CheckDeferredAsync(isMeant)
+            : Task.CompletedTask;
+
+    /// <summary>Leaves a transaction with intents nothing that the leader would have to check against them.</summary>
+    public async Task PrepareCommitAsync(Caller caller)
+    {
+        await SpillIfFullAsync(caller, isSavepoint: false, default).ConfigureAwait(false);
+        if (transaction.Pending is not { Intents: not null, Schema: var (name, _) }) return;
+        var scope = ScopeOf(name, caller, "COMMIT", default);
+        await SpillAsync(scope).ConfigureAwait(false);
+        await CheckDeferredAsync(caller, static _ => true, default).ConfigureAwait(false);
+
+        var pending = transaction.Pending;
+        var own = pending.Intents!;
+        var schema = pending.Schema!.Value.Changes.Over(scope.Database.Engine.Catalog).Schema;
+        var written = own.Live.Concat(own.Superseded).Select(table => table.Declaration!.Name).ToHashSet();
+        var children = written.SelectMany(schema.ReferencesTo).Select(reference => reference.Child.Name);
+        transaction.Define(pending with { UncheckedTables = pending.UncheckedTables.Union(written.Concat(children)) });
+        _committing = (scope.Database, own);
+    }
+
+    /// <summary>After a commit, waits until the rows are unlocked, so that the client's next write finds them free through any API.</summary>
+    public async ValueTask AwaitResolutionAsync(CancellationToken cancellation)
+    {
+        if (_committing is not var (database, own)) return;
+        _committing = null;
+        var (engine, time) = (database.Engine, parts.Sql.Time);
+        for (var (began, seen) = (time.GetTimestamp(), -1L); Progress() > seen && time.GetElapsedTime(began) < parts.Limits.LockWait;)
+        {
+            seen = Progress();
+            Task waiting = database.WaitUntilAsync(IsResolved, ProgressPatience, cancellation).AsTask();
+            await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (IsResolved() || cancellation.IsCancellationRequested) return;
+        }
+
+        bool IsResolved() => !own.Live.Exists(table => engine.Catalog.FindStored(table.Name) is { Declaration.Intents.IsCommitted: true });
+
+        long Progress() => own.Targets.Select(engine.Catalog.Find).OfType<TableDefinition>().Select(engine.ChangedIn).DefaultIfEmpty().Max();
+    }
+
+    public void NoteCreated(LargeScope scope, TableName intents) => _created.Add((scope, intents));
+
+    /// <summary>Drops the uncommitted intents of ended transactions. If that fails, the leader drops them a moment later.</summary>
+    public async Task DiscardAsync()
+    {
+        foreach (var (scope, name) in _created)
+        {
+            var catalog = scope.Database.Engine.Catalog;
+            if (catalog.Hidden.GetValueOrDefault(name) is not { Declaration.Intents.IsCommitted: false } table) continue;
+            var writes = parts.Data.Writes.NewList();
+            writes.Add(IntentResolution.Drop(catalog, [table]).Writes[0]);
+            var request = new LockRequest(LockStep.Commit) { IsOptimistic = true };
+            Task dropping = transaction.Locks.CommitAsync(scope.Caller, scope.Database, writes, request, default);
+            await dropping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!dropping.IsCompletedSuccessfully) break;
+        }
+
+        _created.Clear();
+    }
+
+    /// <summary>Called at the end of each transaction.</summary>
+    public void Dispose()
+    {
+        _scratch?.Dispose();
+        _scratch = null;
+    }
+
+    /// <summary>Applies the conditions that the leader would have checked at the commit.</summary>
+    private static void RefuseOutdated(LatestRows latest, TableDefinition table, List<RowChange> changes, ILookup<RecordKey, LocalWrite> conditions)
+    {
+        var form = table.Declaration!.FormWithDefaults();
+        foreach (var change in changes)
+        {
+            foreach (var write in conditions[change.Key])
+            {
+                if (write.Mode == WriteMode.Insert && change.Before is not null) throw latest.Constraints.KeyTaken(table, change.Key);
+                if (write.Form != form || !write.Condition!.Holds(change.Before, 0)) throw PgTransaction.Overtaken();
+            }
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using Harper.Actors.Operations.Sql;
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Keys;
+using Harper.Core.Reading;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Postgres;
+using Harper.Core.Values;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>The latest rows of a database under a large transaction's own intents, for one batch or one pass of checks.</summary>
+internal sealed class LatestRows : IDisposable
+{
+    private readonly OwnIntents? _own;
+    private readonly IReadView _view;
+
+    /// <param name="pending">Its buffered rows count for constraints, but not for <see cref="Read"/>.</param>
+    public LatestRows(LargeScope scope, PendingRows pending, SequenceCalls? sequences = null)
+    {
+        // The version is read first, so that the snapshot has at least that.
+        Version = scope.Version;
+        _own = pending.Intents;
+        Host = SqlHost.Of(scope.Text, null, scope.Parts.Data, scope.Caller, scope.Parts.Sql);
+        Host.Session.PendingSchema = pending.Schema;
+        Host.Begin(scope.Cancellation);
+        Context = new PgContext(Host, scope.Transaction.Settings, scope.Transaction.Began) { Pending = pending };
+        Constraints = new PgConstraints(scope.Parts, scope.Database.Name, Context, sequences);
+        Constraints.Rows.MayRepeatRows = true;
+        _view = Host.Scope.View(scope.Database.Name);
+    }
+
+    public double Version { get; }
+
+    public SqlHost Host { get; }
+
+    public PgContext Context { get; }
+
+    public PgConstraints Constraints { get; }
+
+    public ConstraintJudge Judge => Constraints.Judge;
+
+    /// <summary>The expiry times of the rows that were read, which an update keeps.</summary>
+    public Dictionary<RecordKey, double> Expiries { get; } = [];
+
+    public TableDefinition Table(TableName name) =>
+        _view.Catalog.Find(name) is { Declaration: not null } table ? table : throw PgTransaction.Overtaken();
+
+    public VisibleRecord? Read(TableDefinition table, RecordKey key)
+    {
+        if (!_view.TryRead(table, key, out var record)) return null;
+        if (record.ExpiresAt is { } time) Expiries[key] = time;
+        return record;
+    }
+
+    /// <summary>An intent is a complete row, and cannot refer to a text that is stored beside the old one.</summary>
+    public EncodedRecord WithTexts(EncodedRecord row) => _view.HasBlobs ? BlobValue.WithTexts(row, _view.ReadContent) : row;
+
+    public bool HasOwnIntent(TableName table, RecordKey key) => _own?.On(table).Any(intents => _view.ReadRow(intents, key) is not null) == true;
+
+    /// <summary>Until they are resolved, another transaction's committed rows have versions from before its commit.</summary>
+    public bool HasCommittedIntents(TableName table) => WriteIntents.On(_view.Catalog, table).Any(intents => WriteIntents.StateOf(intents).IsCommitted);
+
+    /// <summary>Fails if a new row has the key of another new row, or of an existing one.</summary>
+    public void RefuseTakenKeys(TableDefinition table, List<RowChange> inserts)
+    {
+        if (inserts is []) return;
+        var isAscending = inserts.Zip(inserts.Skip(1)).All(pair => pair.First.Key.CompareTo(pair.Second.Key) < 0);
+        if (isAscending && IsUnused(table, inserts[0].Key, inserts[^1].Key)) return;
+        var keys = new HashSet<RecordKey>(inserts.Count);
+        foreach (var insert in inserts)
+            if (!keys.Add(insert.Key) || _view.TryRead(table, insert.Key, out _)) throw Constraints.KeyTaken(table, insert.Key);
+    }
+
+    /// <summary>The net effect of buffered writes on rows, given their last forms.</summary>
+    /// <param name="inserted">The keys that were inserted, and so do not keep the expiry of a deleted row.</param>
+    public List<RowChange> ChangesOf(TableName name, IEnumerable<RowForm> forms, IReadOnlySet<RecordKey> inserted)
+    {
+        var table = Table(name);
+        List<RowChange> changes = [];
+        foreach (var (key, after) in forms)
+        {
+            var before = Read(table, key)?.Record;
+            if (inserted.Contains(key)) Expiries.Remove(key);
+            if (after is { } row) Judge.CheckRow(table.Declaration!, row);
+            if (before is not null || after is not null) changes.Add(new RowChange(table, key, before, after));
+        }
+
+        return changes;
+    }
+
+    public void Dispose() => Host.Dispose();
+
+    /// <summary>Most loads append, so one seek replaces a lookup for each row. Deleted rows count, because a scan might pass millions of them.</summary>
+    private bool IsUnused(TableDefinition table, RecordKey first, RecordKey last)
+    {
+        foreach (var source in WriteIntents.On(_view.Catalog, table.Name).Append(table))
+        {
+            using var rows = _view.ScanRows(source, after: first);
+            if (rows.MoveNext() && rows.Key.CompareTo(last) <= 0) return false;
+        }
+
+        return !_view.TryRead(table, first, out _);
+    }
+}
