@@ -32,6 +32,7 @@ public sealed class WriteIntentSpecs(Voters voters) : IClassFixture<Voters>, IDi
 
         await RunAsync(other, $"UPDATE {table} SET u = 130 WHERE id = 30; INSERT INTO {table} VALUES (31, 0, 31, 3)");
         Assert.Equal("31|0", await other.RowsAsync($"SELECT count(*), sum(n) FROM {table}"));
+        Assert.Equal("3", await other.RowsAsync($"SELECT id FROM {table} WHERE u = 3"));
         Assert.Equal("21", await other.RowsAsync($"SELECT id FROM {table} ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"));
         Assert.EndsWith("error 55P03; ready I", await other.AskAsync($"SELECT FROM {table} WHERE id = 3 FOR UPDATE NOWAIT"));
 
@@ -134,6 +135,7 @@ public sealed class WriteIntentSpecs(Voters voters) : IClassFixture<Voters>, IDi
                 using var reader = await LogInAsync(node.Address);
                 await RunAsync(reader, "SET harper.read = local");
                 Assert.Equal("20|20|-29|20", await reader.RowsAsync("SELECT count(*), sum(n), min(u), (SELECT count(*) FROM half WHERE u < 0) FROM half"));
+                Assert.Equal("29", await reader.RowsAsync("SELECT id FROM half WHERE u = -29"));
                 var counted = await node.CallAsync(new { operation = "sql", sql = "SELECT count(*) AS n FROM data.half" });
                 Assert.Equal(20, counted[0].GetProperty("n").GetInt32());
                 var found = await node.CallAsync(new { operation = "search_by_id", table = "half", ids = (int[])[29, 30], get_attributes = (string[])["u"] });

@@ -30,7 +30,7 @@ internal sealed class PgConstraints
         _context = context;
         _dependencies = dependencies;
         var data = dependencies?.Latest ?? ((SqlHost)context.Host).Session;
-        Rows = new SessionRows(database, context, data, sequences, parts.Sql.Operations.MaxTransactionRecords);
+        Rows = new SessionRows(database, context, data, sequences, parts.Sql.Operations.MaxTransactionRecords) { AwaitsIntents = true };
         _snapshot = dependencies?.Latest is null ? null : dependencies.Snapshot;
         Judge = new ConstraintJudge(Rows) { Locks = dependencies?.Locks, Snapshot = _snapshot };
     }

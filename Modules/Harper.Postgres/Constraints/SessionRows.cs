@@ -37,6 +37,9 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
         }
     } = context.Pending;
 
+    /// <summary>A lookup fails if its result depends on another transaction's write intents. A query's lookup must not.</summary>
+    public bool AwaitsIntents { get; init; }
+
     /// <summary>Throws if the statement can run again with write intents. It is called at most once.</summary>
     public Action? OnBufferExceeded { get; set; }
 
@@ -161,7 +164,7 @@ internal sealed class SessionRows(DatabaseName database, PgContext context, Data
         IntentTable[] intents =
         [
             .. (own?.On(table.Name) ?? []).Select(one => new IntentTable(one, Blocks: false)),
-            .. others.Select(one => new IntentTable(one, Blocks: data.Snapshot is null)),
+            .. others.Select(one => new IntentTable(one, Blocks: AwaitsIntents && data.Snapshot is null)),
         ];
         return _intents[table.Name] = (intents, table with { IgnoresIntents = true });
     }

@@ -4,6 +4,7 @@ using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Sql;
 using Harper.Core.Sql.Postgres;
+using Harper.Core.Sql.Syntax;
 using Harper.Core.Transactions;
 using Harper.Core.Values;
 
@@ -18,6 +19,9 @@ internal readonly record struct RowBatch(int Consumed, List<RowChange> Changes, 
 /// <param name="beganAt">The snapshot has at least this version.</param>
 internal sealed class LargeChange(PgLowering source, WriteLowering plan, DeclaredRecords declared, double beganAt)
 {
+    private readonly List<RowAtHand> _rechecked = [];
+    private SelectStatement? _recheck;
+
     /// <summary>Set above READ COMMITTED, where a concurrent change fails the statement.</summary>
     public IReadView? Snapshot { get; init; }
 
@@ -68,7 +72,9 @@ internal sealed class LargeChange(PgLowering source, WriteLowering plan, Declare
     private IAsyncEnumerable<object?[]> Reevaluate(IEnumerable<EncodedRecord> records)
     {
         var query = plan.Change!.Query;
-        var target = source.Uses[query.From[0].Alias!].AtHand([.. records.Select(record => new RowAtHand(record, []))]);
-        return source.Rows(query with { From = [target, .. query.From.Skip(1)] });
+        _recheck ??= query with { From = [source.Uses[query.From[0].Alias!].AtHand(_rechecked), .. query.From.Skip(1)] };
+        _rechecked.Clear();
+        _rechecked.AddRange(records.Select(record => new RowAtHand(record, [])));
+        return source.Rows(_recheck);
     }
 }
