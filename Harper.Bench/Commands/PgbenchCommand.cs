@@ -5,45 +5,47 @@ using Harper.Bench.Transfers;
 
 namespace Harper.Bench.Commands;
 
-/// <summary>Prints the rate of pgbench on three nodes, and on PostgreSQL with a synchronous standby.</summary>
+/// <summary>Prints the rate of pgbench on one node and on three, beside PostgreSQL with as many servers.</summary>
 internal static class PgbenchCommand
 {
-    private const int Turns = 3, Clients = 16;
+    private const int Turns = 3, Clients = 12;
 
-    /// <summary>Our nodes optimize a method after a number of calls, and each gets a third of the transactions. A slow machine stops at the time.</summary>
-    private const int WarmingTransactions = 20_000, WarmingSeconds = 60;
+    /// <summary>The JIT optimizes a method after a number of calls, and needs time for that beside the load.</summary>
+    private const int WarmingSecondsPerNode = 10;
 
-    private static readonly Option<int[]> Scales = new("--scale") { Description = "The number of branches, for each row", DefaultValueFactory = _ => [1, 10] };
+    private static readonly PgbenchWorkload[] Workloads =
+    [
+        new(IsSelectOnly: true, "prepared"), new(IsSelectOnly: true, "simple"), new(IsSelectOnly: false, "prepared"), new(IsSelectOnly: false, "simple"),
+    ];
+
+    private static readonly Option<int> Scale = new("--scale") { Description = "Branches, with 100,000 accounts each", DefaultValueFactory = _ => 4 };
     private static readonly Option<int> Seconds = new("--seconds") { Description = "How long each turn lasts", DefaultValueFactory = _ => 4 };
-    private static readonly Option<bool> Whole = new("--whole") { Description = "100,000 accounts for each branch, and not for all together" };
+    private static readonly Option<int[]> Nodes = new("--nodes") { Description = "The size of the cluster: 1 or 3", DefaultValueFactory = _ => [1, 3] };
 
     public static Command Create() =>
-        new("pgbench", "pgbench with 16 clients over three nodes, beside PostgreSQL with a synchronous standby") { Scales, Seconds, Whole };
+        new("pgbench", "pgbench with 12 clients on one node and on three, beside PostgreSQL alone and with two standbys") { Nodes, Scale, Seconds };
 
     public static int Execute(BenchSettings settings, ParseResult parse)
     {
         var postgres = PostgresPair.Find() ?? throw new BenchFailure("PostgreSQL is missing: install the package postgresql");
-        var folder = Path.Combine(settings.Folder, "pgbench");
-        var pgbench = new Pgbench(Path.GetDirectoryName(postgres.Program)!, folder);
-        var (seconds, filled, isWarm) = (Math.Max(1, (int)(parse.GetValue(Seconds) * settings.Trial)), 0, false);
+        var sizes = parse.GetValue(Nodes)!.Distinct().ToList();
+        if (sizes.Exists(nodes => nodes is not (1 or 3))) throw new BenchFailure("--nodes is 1 or 3");
+        var (build, folder) = (settings.Build(Console.WriteLine), Path.Combine(settings.Folder, "pgbench"));
+        var pgbench = new Pgbench(Path.GetDirectoryName(postgres.Program)!);
         try
         {
-            using var ours = new HarperBank(settings.Build(Console.WriteLine), Path.Combine(folder, "ours"));
-            using var theirs = new PostgresBank(postgres, Path.Combine(folder, "postgres"));
-            Console.WriteLine($"| Branches, accounts | this system | PostgreSQL {postgres.Version} |\n|---|---|---|");
-            foreach (var scale in parse.GetValue(Scales)!)
+            Console.WriteLine($"| Workload | Nodes | this system | PostgreSQL {postgres.Version} | Share of its rate |\n|---|---|---|---|---|");
+            foreach (var nodes in sizes)
             {
-                var size = new BankSize(scale, parse.GetValue(Whole) ? scale : 1);
-                if (size.Scale != filled)
-                    Console.WriteLine($"| filling {size.Accounts:n0} accounts | {Filled(ours, size.Scale)} | {Filled(theirs, filled = size.Scale)} |");
-                foreach (var bank in (IBank[])[ours, theirs]) pgbench.Open(bank, size);
-                if (!isWarm) Warm(pgbench, ours, theirs, size, settings.Trial);
-                isWarm = true;
-
-                // The speed of a shared machine changes within seconds, so the two take turns.
-                var turns = Enumerable.Range(0, Turns)
-                    .Select(_ => (Ours: pgbench.Transfer(ours, size, Clients, seconds), Theirs: pgbench.Transfer(theirs, size, Clients, seconds))).ToList();
-                Console.WriteLine($"| {scale}, {size.Accounts:n0} | {Cell(turns.Select(turn => turn.Ours))} | {Cell(turns.Select(turn => turn.Theirs))} |");
+                using var ours = new HarperBank(build, Path.Combine(folder, $"ours-{nodes}"), nodes);
+                using var theirs = new PostgresBank(postgres, Path.Combine(folder, $"postgres-{nodes}"), nodes);
+                Console.WriteLine($"| `pgbench -i -s {parse.GetValue(Scale)}` | {nodes} | {Filled(ours)} | {Filled(theirs)} | |");
+                foreach (var workload in Workloads)
+                {
+                    pgbench.Measure(ours, workload, Clients, Scaled(WarmingSecondsPerNode * nodes));
+                    pgbench.Measure(theirs, workload, Clients, seconds: 1);
+                    PrintRow($"{workload}", ours, theirs, bank => pgbench.Measure(bank, workload, Clients, Scaled(parse.GetValue(Seconds))));
+                }
             }
 
             return 0;
@@ -54,21 +56,20 @@ internal static class PgbenchCommand
             if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
         }
 
-        string Filled(IBank bank, int scale) => $"{pgbench.Fill(bank, scale).TotalSeconds:0.0} s";
+        int Scaled(int seconds) => Math.Max(1, (int)(seconds * settings.Trial));
+
+        string Filled(IBank bank) => $"{pgbench.Fill(bank, parse.GetValue(Scale)).TotalSeconds:0.0} s";
     }
 
-    /// <summary>PostgreSQL has only caches to fill.</summary>
-    private static void Warm(Pgbench pgbench, IBank ours, IBank theirs, BankSize size, double trial)
+    /// <summary>The speed of a shared machine changes within seconds, so the two systems take turns.</summary>
+    private static void PrintRow(string name, HarperBank ours, PostgresBank theirs, Func<IBank, TransferFigures> measure)
     {
-        const int Step = 5;
-        pgbench.Transfer(theirs, size, Clients, seconds: 1);
-        for (var (done, seconds) = (0d, 0); done < WarmingTransactions * trial && seconds < WarmingSeconds * trial; seconds += Step)
-            done += pgbench.Transfer(ours, size, Clients, Step).PerSecond * Step;
+        var turns = Enumerable.Range(0, Turns).Select(_ => (Ours: measure(ours), Theirs: measure(theirs))).ToList();
+        var (own, other) = (Median(turns.Select(turn => turn.Ours)), Median(turns.Select(turn => turn.Theirs)));
+        Console.WriteLine($"| {name} | {ours.Connections.Count} | {Cell(own)} | {Cell(other)} | {own.PerSecond / other.PerSecond:0.00} |");
     }
 
-    private static string Cell(IEnumerable<TransferFigures> turns)
-    {
-        var median = turns.OrderBy(turn => turn.PerSecond).ElementAt(Turns / 2);
-        return $"{median.PerSecond:n0} a second, CPU {median.CpuMilliseconds:0.00} ms";
-    }
+    private static TransferFigures Median(IEnumerable<TransferFigures> turns) => turns.OrderBy(turn => turn.PerSecond).ElementAt(Turns / 2);
+
+    private static string Cell(TransferFigures figures) => $"{figures.PerSecond:n0} a second, CPU {figures.CpuMilliseconds:0.000} ms";
 }

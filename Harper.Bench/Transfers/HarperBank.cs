@@ -3,17 +3,33 @@ using Harper.Bench.Systems;
 
 namespace Harper.Bench.Transfers;
 
-/// <summary>Three voters, each of which takes clients.</summary>
-internal sealed class HarperBank(SystemUnderTest system, string folder) : IBank
+/// <summary>One node or three voters, each of which takes clients.</summary>
+internal sealed class HarperBank : IBank
 {
     private const int Port = 5499;
 
-    private readonly HarperTrio _trio = new(system, folder, Port);
+    private readonly IDisposable _nodes;
 
-    public IReadOnlyList<string> Connections =>
-        [.. _trio.Addresses.Select(address => $"host={address} port={Port} dbname=data user={BenchNode.User} password={BenchNode.Password} sslmode=disable")];
+    public HarperBank(SystemUnderTest system, string folder, int nodes = 3)
+    {
+        if (nodes == 1)
+        {
+            var node = new BenchNode(system, "n2", "127.0.0.2", folder) { PostgresPort = Port };
+            node.Start();
+            (_nodes, Connections, ProcessIds) = (node, [ConnectionTo(node.Address)], [node.ProcessId]);
+            return;
+        }
 
-    public IEnumerable<int> ProcessIds => _trio.ProcessIds;
+        var trio = new HarperTrio(system, folder, Port);
+        (_nodes, Connections, ProcessIds) = (trio, [.. trio.Addresses.Select(ConnectionTo)], trio.ProcessIds);
+    }
 
-    public void Dispose() => _trio.Dispose();
+    public IReadOnlyList<string> Connections { get; }
+
+    public IEnumerable<int> ProcessIds { get; }
+
+    public void Dispose() => _nodes.Dispose();
+
+    private static string ConnectionTo(string address) =>
+        $"host={address} port={Port} dbname=data user={BenchNode.User} password={BenchNode.Password} sslmode=disable";
 }

@@ -18,19 +18,17 @@ internal interface IBank : IDisposable
 /// <param name="CpuMilliseconds">Of all servers together, for one transaction.</param>
 internal sealed record TransferFigures(double PerSecond, double CpuMilliseconds);
 
-/// <param name="Scale">That with which the tables are filled. It gives the number of accounts.</param>
-internal sealed record BankSize(int Branches, int Scale)
+/// <summary>One of pgbench's built-in scripts.</summary>
+/// <param name="Protocol">The value of <c>--protocol</c>.</param>
+internal sealed record PgbenchWorkload(bool IsSelectOnly, string Protocol)
 {
-    public int Accounts => 100_000 * Scale;
+    public override string ToString() => $"`pgbench {(IsSelectOnly ? "-S " : "")}-M {Protocol}`";
 }
 
-/// <summary>PostgreSQL's own pgbench with its usual transaction.</summary>
+/// <summary>PostgreSQL's own pgbench.</summary>
 /// <param name="programs">The folder of PostgreSQL's programs.</param>
-/// <param name="folder">Takes the script.</param>
-internal sealed partial class Pgbench(string programs, string folder)
+internal sealed partial class Pgbench(string programs)
 {
-    private const string AccountsInScript = "100000 * :scale";
-
     private const string SumsAgree = "SELECT count(DISTINCT total) FROM (SELECT sum(abalance) AS total FROM pgbench_accounts UNION ALL "
         + "SELECT sum(tbalance) FROM pgbench_tellers UNION ALL SELECT sum(bbalance) FROM pgbench_branches UNION ALL "
         + "SELECT sum(delta) FROM pgbench_history) sums";
@@ -44,26 +42,20 @@ internal sealed partial class Pgbench(string programs, string folder)
             : throw new BenchFailure($"pgbench -i failed: {output}");
     }
 
-    /// <summary>Adds the branches and tellers that the tables lack. Their number decides how often clients meet.</summary>
-    public void Open(IBank bank, BankSize size) => Run(
-        "psql", "-Xqc",
-        $"INSERT INTO pgbench_branches (bid, bbalance) SELECT n, 0 FROM generate_series(1, {size.Branches}) n ON CONFLICT DO NOTHING; "
-        + $"INSERT INTO pgbench_tellers (tid, bid, tbalance) SELECT n, (n + 9) / 10, 0 FROM generate_series(1, {10 * size.Branches}) n ON CONFLICT DO NOTHING",
-        bank.Connections[0]);
-
     /// <summary>The clients are dealt out to the nodes.</summary>
-    public TransferFigures Transfer(IBank bank, BankSize size, int clients, int seconds)
+    public TransferFigures Measure(IBank bank, PgbenchWorkload workload, int clients, int seconds)
     {
-        var script = ScriptFor(size);
+        var script = workload.IsSelectOnly ? "select-only" : "tpcb-like";
         var (cpu, nodes) = (CpuSeconds(), bank.Connections.Count);
         var runs = bank.Connections.Select((connection, node) => Task.Factory.StartNew(
-            () => Run("pgbench", "--no-vacuum", $"--file={script}", $"--scale={size.Branches}", $"--client={(clients + node) / nodes}",
+            () => Run("pgbench", "--no-vacuum", $"--builtin={script}", $"--protocol={workload.Protocol}", $"--client={(clients + node) / nodes}",
                 $"--time={seconds}", connection),
             default, TaskCreationOptions.LongRunning, TaskScheduler.Default)).ToList();
         var results = runs.ConvertAll(run => Result().Match(run.Result) is { Success: true } result && !run.Result.Contains("aborted", StringComparison.Ordinal)
             ? (Count: Number(result, "count"), Rate: Number(result, "rate"))
             : throw new BenchFailure($"a transaction failed, so there is no figure: {run.Result}"));
         var figures = new TransferFigures(results.Sum(result => result.Rate), (CpuSeconds() - cpu) * 1000 / results.Sum(result => result.Count));
+        if (workload.IsSelectOnly) return figures;
         return Run("psql", "-XAtc", SumsAgree, bank.Connections[^1]).Trim() == "1" ? figures : throw new BenchFailure("the sums differ: no figure");
 
         double CpuSeconds() => bank.ProcessIds.Sum(ProcessUsage.CpuSecondsWithChildren);
@@ -73,15 +65,6 @@ internal sealed partial class Pgbench(string programs, string folder)
 
     [GeneratedRegex(@"actually processed: (?<count>\d+)\s+number of failed transactions: 0 .*tps = (?<rate>[\d.]+)", RegexOptions.Singleline)]
     private static partial Regex Result();
-
-    /// <summary>Writes pgbench's own script, with a number of accounts that does not follow from that of the branches.</summary>
-    private string ScriptFor(BankSize size)
-    {
-        var (own, path) = (Run("pgbench", "--show-script=tpcb-like"), Path.Combine(folder, "transfer.sql"));
-        if (!own.Contains(AccountsInScript, StringComparison.Ordinal)) throw new BenchFailure($"this pgbench has another script: {own}");
-        File.WriteAllText(path, own.Replace(AccountsInScript, $"{size.Accounts}", StringComparison.Ordinal));
-        return path;
-    }
 
     private string Run(string program, params string[] arguments) =>
         Tool.Run(Path.Combine(programs, program), arguments) ?? throw new BenchFailure($"{program} is missing: install the package postgresql");

@@ -5,25 +5,30 @@ using Harper.Bench.Systems;
 
 namespace Harper.Bench.Transfers;
 
-/// <summary>A primary whose commits wait for the disk of one standby, so that they too survive the loss of a node.</summary>
+/// <summary>A primary, alone or with standbys. Commits wait for the disk of any one standby, as a quorum of three voters does.</summary>
 internal sealed class PostgresBank : IBank
 {
-    private const string Primary = "127.0.0.52", Standby = "127.0.0.53";
+    private const string Primary = "127.0.0.52";
     private const int Port = 5499;
 
     private readonly List<Process> _servers = [];
     private readonly string _programs, _folder;
 
-    public PostgresBank(SystemUnderTest system, string folder)
+    public PostgresBank(SystemUnderTest system, string folder, int nodes = 3)
     {
         (_programs, _folder) = (Path.GetDirectoryName(system.Program)!, Directory.CreateDirectory(folder).FullName);
         if (Environment.IsPrivilegedProcess) Tool.Run("chown", "postgres", _folder);
         Run("initdb", "-A", "trust", "-U", "postgres", "--locale=C", "-E", "UTF8", "-D", Path.Combine(_folder, Primary));
-        Serve(Primary, "--synchronous_standby_names=*");
+        Serve(Primary, nodes == 1 ? [] : ["--synchronous_standby_names=ANY 1 (*)"]);
         Wait.Until("the primary answers", TimeSpan.FromMinutes(1), () => Ask("SELECT 1") == "1", pauseMs: 100);
-        Run("pg_basebackup", "--checkpoint=fast", "--write-recovery-conf", "-d", Connections[0], "-D", Path.Combine(_folder, Standby));
-        Serve(Standby);
-        Wait.Until("the standby follows", TimeSpan.FromMinutes(1), () => Ask("SELECT sync_state FROM pg_stat_replication") == "sync", pauseMs: 100);
+        foreach (var standby in Enumerable.Range(53, nodes - 1).Select(number => $"127.0.0.{number}"))
+        {
+            Run("pg_basebackup", "--checkpoint=fast", "--write-recovery-conf", "-d", Connections[0], "-D", Path.Combine(_folder, standby));
+            Serve(standby);
+        }
+
+        const string Following = "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'";
+        Wait.Until("the standbys follow", TimeSpan.FromMinutes(1), () => Ask(Following) == $"{nodes - 1}", pauseMs: 100);
     }
 
     public IReadOnlyList<string> Connections { get; } = [$"host={Primary} port={Port} user=postgres sslmode=disable"];
