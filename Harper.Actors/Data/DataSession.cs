@@ -307,7 +307,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     internal bool HasChanged(DatabaseName database, TableName table) =>
         _databases.Find(database) is { } handle && StoredViewOf(handle, table) is var view && view.Catalog.Find(table) is { IsPending: false } definition
         && ((view.StoreOf(definition) ?? view.StoreOf(definition with { IgnoresIntents = true })) is not { } store
-            || store.State.ChangedIn > store.Commits || store.State.IsDropped);
+            || store.State.ChangedIn > store.Commits || store.State.IsDropped || store.State.Name != table);
 
     /// <summary>The same for some of its rows, whether the caller sees them or not.</summary>
     internal bool HasChanged(DatabaseName database, TableName table, IEnumerable<RecordKey> keys)

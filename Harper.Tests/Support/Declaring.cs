@@ -27,6 +27,9 @@ internal sealed class Declaring(Guid origin)
     public static TableDeclaration Indexed(TableDeclaration table, params string[] columns) =>
         table with { Indexes = table.Indexes.Add(new($"index{table.Indexes.Length}", IndexRole.Plain, [.. columns.Select(column => new IndexPart(column))])) };
 
+    public static DatabaseSchema Renamed(DatabaseSchema schema, string table, string name) =>
+        schema.With(schema.Table(table)!.RenamedInPlace()).RenameTable(table, name);
+
     public static LocalWrite Put(string table, string key, params (string Name, object? Value)[] values) =>
         new(new TableName(table), KeyCodec.FromText(key), WriteMode.Put, Records.Record([("id", key), .. values]));
 

@@ -109,6 +109,47 @@ public sealed class OnlineSchemaSpecs(Voters voters) : IClassFixture<Voters>
         }
     }
 
+    [Fact]
+    public async Task Renaming_tables_should_keep_their_stored_rows_and_their_constraints()
+    {
+        (await FilledAsync("item_new", 1200)).Dispose();
+        using var probe = await FilledAsync("item", 1100);
+        await SucceedAsync(probe, "CREATE UNIQUE INDEX ON item (n); CREATE TABLE line (item int REFERENCES item); INSERT INTO line VALUES (7)");
+        await AssertEverywhereAsync("line", "SELECT count(*) FROM item", "1100");
+        var stored = voters.Nodes.Select(node => (Definition(node, "item").Id, Definition(node, "item_new").Id)).ToList();
+        await SucceedAsync(probe, "BEGIN; ALTER TABLE item RENAME TO gone; ROLLBACK");
+
+        await SucceedAsync(probe, "BEGIN; ALTER TABLE item RENAME TO item_old; ALTER TABLE item_new RENAME TO item");
+        Assert.Equal("1200|1100", await probe.RowsAsync("SELECT (SELECT count(*) FROM item), count(*) FROM item_old"));
+        await SucceedAsync(probe, "DELETE FROM item WHERE id = 7; UPDATE item_old SET n = -1 WHERE n = 1; COMMIT");
+
+        await AssertEverywhereAsync("item", "SELECT (SELECT count(*) FROM item), id FROM item_old WHERE n = -1", "1199|1");
+        Assert.Equal(stored, voters.Nodes.Select(node => (Definition(node, "item_old").Id, Definition(node, "item").Id)));
+        Assert.Equal("error 23503; ready I", await probe.AskAsync("DELETE FROM item_old WHERE id = 7"));
+        Assert.Equal("error 23505; ready I", await probe.AskAsync("INSERT INTO item_old VALUES (0, 2)"));
+        Assert.Equal("error 42P01; ready I", await probe.AskAsync("TABLE item_new"));
+
+        await SucceedAsync(probe, "BEGIN; ALTER TABLE item RENAME TO item_new; CREATE TABLE item (id int); ALTER TABLE item_new ALTER n TYPE text; COMMIT");
+        await AssertEverywhereAsync("item", "SELECT (SELECT count(*) FROM item), count(n) FROM item_new", "0|1199");
+    }
+
+    [Fact]
+    public async Task A_rewrite_should_keep_the_foreign_keys_on_both_sides_of_its_table()
+    {
+        using var probe = await FilledAsync("team", 20);
+        using var writer = await LogInAsync(voters.Nodes[1].Address);
+        await SucceedAsync(probe, "CREATE TABLE player (team int REFERENCES team, n int); INSERT INTO player VALUES (1, 1)");
+        Assert.Equal("error 23503; ready I", await probe.AskAsync("ALTER TABLE team ALTER id TYPE bigint USING id + 1"));
+        Assert.Equal("error 23503; ready I", await probe.AskAsync("ALTER TABLE player ALTER team TYPE bigint USING 0"));
+
+        await SucceedAsync(probe, "BEGIN; ALTER TABLE player ALTER n TYPE text");
+        await SucceedAsync(writer, "INSERT INTO team VALUES (21)");
+        await SucceedAsync(probe, "ALTER TABLE team ALTER id TYPE bigint; COMMIT");
+
+        Assert.Equal("error 23503; ready I", await writer.AskAsync("DELETE FROM team WHERE id = 1"));
+        await AssertEverywhereAsync("team", "SELECT count(*), count(player.n) FROM team LEFT JOIN player ON player.team = team.id", "21|1");
+    }
+
     [Theory]
     [InlineData("stock", "REPEATABLE READ", "SELECT tax FROM stock WHERE id = 1")]
     [InlineData("store", "SERIALIZABLE", "SELECT count(*) FROM store WHERE tax = 7")]

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using Harper.Actors.Databases;
+using Harper.Core.Commit;
 using Harper.Core.Identity;
 using Harper.Core.Rest;
 using Harper.Core.Schema;
@@ -92,8 +93,20 @@ public sealed class ResourceDirectory : IDisposable
 
     private sealed class Paths(Dictionary<string, IResource> byPath, (IDatabaseHandle Database, DatabaseCatalog Catalog)[] catalogs)
     {
+        private long _checkedAt = -1;
+
         /// <summary>DDL can be acknowledged before its database raises the event of a schema change, so that event would invalidate too late.</summary>
-        public bool IsCurrent => Array.TrueForAll(catalogs, static source => ReferenceEquals(source.Catalog, source.Database.Engine.Catalog));
+        public bool IsCurrent
+        {
+            get
+            {
+                var changes = DatabaseEngine.CatalogChanges;
+                if (changes == Volatile.Read(ref _checkedAt)) return true;
+                if (!Array.TrueForAll(catalogs, static source => ReferenceEquals(source.Catalog, source.Database.Engine.Catalog))) return false;
+                Volatile.Write(ref _checkedAt, changes);
+                return true;
+            }
+        }
 
         public FrozenDictionary<string, IResource> ByPath { get; } = byPath.ToFrozenDictionary(StringComparer.Ordinal);
 

@@ -28,7 +28,7 @@ internal sealed class WriteRefusal(DiskRoom? room)
     public bool Refuses(CommitRequest request) => _failure is not null || (room?.Refusal is not null && request switch
     {
         CommitRequest.Local local => local.Writes.Any(write => write.Mode != WriteMode.Delete),
-        CommitRequest.Draft or IndexBuilds.Slice => true,
+        CommitRequest.Draft or IndexBuilds.Slice or UniqueValidation.Slice => true,
         CommitRequest.Schema schema => schema.Edits.Any(edit => edit is not SchemaEdit.DropTable),
         CommitRequest.FillValues fill => fill.Rows.Length > 0,
         CommitRequest.CopyChunk chunk => chunk.Changes.Length > 0,

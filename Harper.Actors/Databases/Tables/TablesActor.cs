@@ -24,7 +24,7 @@ internal sealed class TablesActor : DescribedActor, IWithTimers
 
     private readonly DatabaseHandle _database;
     private readonly NodeServices _services;
-    private readonly Dictionary<TableName, (Guid Incarnation, IActorRef Actor)> _tables = [];
+    private readonly Dictionary<TableName, (TableDefinition Definition, IActorRef Actor)> _tables = [];
     private readonly HashSet<string> _stopping = [];
     private bool _isBuilding;
     private string? _buildFailure;
@@ -58,13 +58,22 @@ internal sealed class TablesActor : DescribedActor, IWithTimers
 
     private void Follow(DatabaseCatalog catalog)
     {
-        foreach (var (name, table) in _tables.ToList())
-            if (catalog.Find(name)?.Incarnation != table.Incarnation) Stop(name, table.Actor);
-        foreach (var definition in catalog.Tables.Values)
+        foreach (var (name, table) in _tables)
         {
-            if (_tables.TryGetValue(definition.Name, out var table)) table.Actor.Tell(new TableProtocol.DefinitionChanged(definition));
-            else Start(definition);
+            var definition = catalog.Find(name);
+            if (ReferenceEquals(definition, table.Definition)) continue;
+            if (definition is null || definition.Incarnation != table.Definition.Incarnation)
+            {
+                Stop(name, table.Actor);
+                continue;
+            }
+
+            _tables[name] = (definition, table.Actor);
+            table.Actor.Tell(new TableProtocol.DefinitionChanged(definition));
         }
+
+        foreach (var definition in _tables.Count < catalog.Tables.Count ? catalog.Tables.Values : [])
+            if (!_tables.ContainsKey(definition.Name)) Start(definition);
 
         if (!_isBuilding) BuildIndexes();
     }
@@ -114,7 +123,7 @@ internal sealed class TablesActor : DescribedActor, IWithTimers
         var name = NodePaths.Escape(definition.Name.Value);
         // The old actor of this name is still stopping. When it has stopped, the catalog is followed again.
         if (_stopping.Contains(name)) return;
-        _tables[definition.Name] = (definition.Incarnation, Context.ActorOf(TableActor.Props(_database, definition, _services), name));
+        _tables[definition.Name] = (definition, Context.ActorOf(TableActor.Props(_database, definition, _services), name));
     }
 
     private void Stop(TableName name, IActorRef table)

@@ -77,6 +77,9 @@ public static class WireCapabilities
     /// <summary>The node knows the declarations of online schema changes (ADR 43).</summary>
     internal const string OnlineSchemas = "schemas-2";
 
+    /// <summary>The node renames a table without a rewrite (ADR 47).</summary>
+    internal const string TableRenames = "table-renames-1";
+
     /// <summary>Only some nodes say this: while it is attached, the node keeps every record of spread tables.</summary>
     internal const string KeepsAll = "keeps-all";
 
@@ -88,6 +91,6 @@ public static class WireCapabilities
     [
         Batches, Parts, Credit, Vectors, Held, Traces, Holders, Patience, Messages, Consensus, Narrows, Routed, Attached, Links, Writes, Drain, Rows, Runs,
         Schemas, PersonRoles, ReplicaRole, OnlineSchemas,
-        WriteIntents,
+        WriteIntents, TableRenames,
     ];
 }

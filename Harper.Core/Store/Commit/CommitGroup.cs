@@ -166,7 +166,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         Head = Math.Max(NextVersion, stamp.Version);
         if (double.IsNaN(previous)) Positions = Positions with { UnorderedTo = Head };
         var transaction = new LoggedTransaction(Head, stamp, previous, user, changes);
-        LogEntryCodec.Write(scratch.Entry.Begin(Batch, Head), transaction, FindInLog, State.Origins);
+        LogEntryCodec.Write(scratch.Entry.Begin(Batch, Head), transaction, TablesInLog(stamp.Version), State.Origins);
         var bytes = scratch.Entry.End();
         _logged.Add(transaction with { Bytes = bytes });
         State.LogBytes += bytes;
@@ -177,7 +177,7 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
     public void Relog(LoggedTransaction entry)
     {
         LogEntries.Delete(Batch, entry.Position, entry.Bytes, _key);
-        LogEntryCodec.Write(scratch.Entry.Begin(Batch, entry.Position), entry, FindInLog, State.Origins);
+        LogEntryCodec.Write(scratch.Entry.Begin(Batch, entry.Position), entry, TablesInLog(entry.Stamp.Version), State.Origins);
         State.LogBytes += scratch.Entry.End() - entry.Bytes;
     }
 
@@ -258,6 +258,15 @@ internal sealed class CommitGroup(DatabaseState state, CommitScratch scratch, do
         Held += bytes;
         if (_boundedTo is { } most && Held > most) throw new TooMuchAtOnceException();
     }
+
+    private Func<TableName, LogTable> TablesInLog(double version) => version < State.LastRenameAt ? TablesBeforeRename(version) : FindInLog;
+
+    private Func<TableName, LogTable> TablesBeforeRename(double version) => name =>
+    {
+        var table = TableRenames.InLog(State, name, version);
+        (LoggedDropped ??= []).Add(table);
+        return table.InLog;
+    };
 
     private LogTable FindInLog(TableName name)
     {

@@ -136,6 +136,9 @@ public abstract record CommitRequest
 
         /// <summary>What the peer's table had taken before the rows were read (<see cref="RowHealing.Taken"/>); null: the peer did not say.</summary>
         internal ImmutableDictionary<NodeName, double>? Taken { get; init; }
+
+        /// <summary>The table that must still have the name of the rows; null: any.</summary>
+        internal TableDefinition? Compared { get; init; }
     }
 
     /// <summary>Rows of filtered tables that come outside transactions: they enter, leave or are copied (rules 49, 50).</summary>

@@ -19,6 +19,8 @@ public sealed class DatabaseEngine : IDatabaseEngine
     /// <summary>Beside a larger batch a sync costs little.</summary>
     private const int MostUnsyncedBytes = 64 << 10;
 
+    private static long _catalogChanges;
+
     private volatile DatabaseState _state;
     private GroupSealing _sealing = new();
     private CommitScratch _scratch = new();
@@ -41,11 +43,15 @@ public sealed class DatabaseEngine : IDatabaseEngine
         _state = state;
         _log = new LogScan(state);
         _catalog = state.Catalog();
+        _tables = ListTables();
         _positions = state.Positions;
         state.Shares = Routing.Shares.AtStart(state.Positions, state.Self);
-        _statistics = Measure(allTables: true);
+        _statistics = Measure(before: null, []);
         _sealing.Copy(Mending.DefinitionCopies.Missing(state.Store));
     }
+
+    /// <summary>Rises when any database of this process gets a new catalog, before the commit is acknowledged.</summary>
+    internal static long CatalogChanges => Volatile.Read(ref _catalogChanges);
 
     public DatabaseName Name => _state.Name;
 
@@ -232,11 +238,11 @@ public sealed class DatabaseEngine : IDatabaseEngine
         {
             _state = state;
             _log = new LogScan(state);
-            _catalog = state.Catalog();
+            PublishCatalog();
             (_positions, _writing, _shown) = (state.Positions, null, null);
         }
 
-        _statistics = Measure(allTables: true);
+        _statistics = Measure(before: null, []);
     }
 
     /// <summary>
@@ -375,18 +381,42 @@ public sealed class DatabaseEngine : IDatabaseEngine
         _state.Positions = positions;
         _state.Commits++;
         if (group.HasRoutedChanges) _state.Shares = _state.Shares.After(group.Logged, _state.Self);
-        if (group.SchemaChanged) _catalog = _state.Catalog();
+        var before = _catalog;
+        if (group.SchemaChanged) PublishCatalog();
         if (owesSync) _shown = positions;
         else (_positions, _shown) = (positions, null);
-        _statistics = Measure(group.SchemaChanged);
+        _statistics = Measure(before, group.ChangedTables);
     }
 
-    private EngineStatistics Measure(bool allTables)
+    private void PublishCatalog()
+    {
+        _catalog = _state.Catalog();
+        Interlocked.Increment(ref _catalogChanges);
+        _tables = ListTables();
+    }
+
+    private Storage.Layout.StoredTable[] ListTables() =>
+        [.. StoredTables.Where(table => table.DroppedAt is not null || !HiddenTables.Has(table.Definition.Name))];
+
+    private ImmutableDictionary<TableName, long> RowCounts(DatabaseCatalog? before, HashSet<TableState> changed)
+    {
+        if (before is not null)
+        {
+            var rows = _statistics.Rows;
+            if (ReferenceEquals(before, _catalog)) return rows;
+            foreach (var table in changed)
+                rows = _catalog.Find(table.Name) is null ? rows.Remove(table.Name) : rows.SetItem(table.Name, _state.Tables[table.Name].Rows);
+            if (rows.Count == _catalog.Tables.Count) return rows;
+        }
+
+        return _catalog.Tables.Keys.ToImmutableDictionary(name => name, name => _state.Tables[name].Rows);
+    }
+
+    /// <param name="before">The catalog of the previous statistics; null: there are none.</param>
+    private EngineStatistics Measure(DatabaseCatalog? before, HashSet<TableState> changed)
     {
         _state.Published = _catalog;
-        if (allTables)
-            _tables = [.. StoredTables.Where(table => table.DroppedAt is not null || _catalog.Find(table.Definition.Name)?.Id == table.Definition.Id)];
-        var rows = allTables ? _catalog.Tables.Keys.ToImmutableDictionary(name => name, name => _state.Tables[name].Rows) : _statistics.Rows;
+        var rows = RowCounts(before, changed);
         for (var i = 0; i < _sealing.Moved.Count; i++)
             if (_sealing.Moved[i] is { IsDropped: false } table && !HiddenTables.Has(table.Name)) rows = rows.SetItem(table.Name, table.Rows);
         var logBytes = _state.LogBytes + _state.Blobs.References.ReleasedBytes;

@@ -136,6 +136,8 @@ internal static class DatabaseLoading
     private static void Place(DatabaseState state, TableState table)
     {
         if (table.Definition.Declaration?.Life.Stage is { } stage) state.Dropped[new(stage)] = table;
+        state.LastRenameAt = Math.Max(state.LastRenameAt, table.Definition.RenamedAt);
+        table.WrittenTo = state.Positions.Head;
         if (!table.IsDropped)
         {
             state.Tables.Add(table.Name, table);
@@ -143,8 +145,13 @@ internal static class DatabaseLoading
             state.NewestTable = Math.Max(state.NewestTable, table.Definition.Born);
             state.Dropped.Remove(table.Name);
         }
-        else if (!state.Tables.ContainsKey(table.Name) && (!state.Dropped.TryGetValue(table.Name, out var other) || other.Id < table.Id))
+        else if (!state.Tables.ContainsKey(table.Name) && (!state.Dropped.TryGetValue(table.Name, out var other) || IsDroppedAfter(other)))
             state.Dropped[table.Name] = table;
+
+        // A renamed table may be older than the one whose name it took.
+        bool IsDroppedAfter(TableState earlier) => table.Definition.RenamedAt + earlier.Definition.RenamedAt > 0
+            ? earlier.Definition.DroppedUpTo < table.Definition.DroppedUpTo
+            : earlier.Id < table.Id;
     }
 
     private static void LoadQuarantine(DatabaseState state)

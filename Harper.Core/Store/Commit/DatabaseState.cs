@@ -49,6 +49,9 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
 
     public Constraints.IExpressions ExpressionsAt(double now) => Settings.Dialect?.Open(Name, Schema, now) ?? Constraints.NoExpressions.Instance;
 
+    /// <summary>No table was renamed after this version; 0: none ever was.</summary>
+    public double LastRenameAt { get; set; }
+
     public int LastTableId { get; set; }
 
     /// <summary>The stored format. It only rises, and only with the first entry that an earlier version would misread.</summary>
@@ -147,12 +150,20 @@ internal sealed class DatabaseState(DatabaseName name, NodeName self, IOrderedSt
         Schema = Schema,
         Hidden = ForReaders(hidden: true),
         Dropped = Dropped.ToFrozenDictionary(pair => pair.Key, pair => pair.Key == pair.Value.Name ? pair.Value.Definition : StageOf(pair.Value, pair.Key)),
+        HasRenamedTables = LastRenameAt > 0,
         OnceStrict = StrictGuard.DroppedOf(this),
     };
 
     /// <summary>The table that takes the changes of this name, which may be that of its stage; null: there is none.</summary>
     public TableState? FindRows(TableName name) =>
         Tables.GetValueOrDefault(name) ?? (Dropped.GetValueOrDefault(name) is { IsDropped: false } swapped ? swapped : null);
+
+    /// <summary>The table that takes a logged change of this name and version; null: its table has ended.</summary>
+    public TableState? FindRows(TableName name, double version)
+    {
+        if (TableRenames.RenamedFrom(this, name, version) is { IsDropped: false } renamed) return renamed;
+        return FindRows(name) is { } table && version >= table.Definition.Began ? table : null;
+    }
 
     public LogTable LogTable(int id) =>
         ById.TryGetValue(id, out var table) ? table.InLog : throw new StoreException(StoreFault.Corrupt, $"the log speaks of table {id}, which is not in the store");

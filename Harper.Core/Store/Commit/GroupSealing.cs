@@ -88,6 +88,7 @@ internal sealed class GroupSealing
             if (Permissions.TableRule.DeclaredIn(table.Definition.NestedTypes) is not null) RaiseFormat(group, MetaKeys.RuledFormat);
             if (table.Definition.Indexes.Any(index => index.IsOfWords)) RaiseFormat(group, MetaKeys.WordsFormat);
             if (HiddenTables.HoldsIntents(table.Name)) RaiseFormat(group, MetaKeys.IntentFormat);
+            if (table.Definition.RenamedAt > 0) RaiseFormat(group, MetaKeys.RenamedTableFormat);
             if (table.IsSchema || table.Renaming is not null) RaiseFormat(group, MetaKeys.DeclaredFormat);
             if (!table.Builds.IsEmpty || table.Definition.Declaration is { HasOnlineChanges: true }) RaiseFormat(group, MetaKeys.OnlineFormat);
         }
@@ -128,6 +129,7 @@ internal sealed class GroupSealing
             Count(row);
             row.Table.VectorIndexes?.Note(group.State.Commits + 1, row.Key, Kept(row.Stored), Kept(row.Current), row.Table.Rows);
             row.Table.Touches(row.Key);
+            row.Table.WrittenTo = group.Head;
             row.Table.ChangedIn = group.State.Commits + 1;
             row.Table.Columns.Note(row.Key, group.State.Commits + 1);
             row.Table.FormerValues?.Note(row.Key, row.Current);

@@ -78,6 +78,12 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     /// <summary>The indexes of <see cref="Definition"/> that writes maintain, and that queries do not use yet.</summary>
     public ImmutableArray<IndexBuild> Builds { get; set; } = [];
 
+    /// <summary>These hear of every written key; null: none is running.</summary>
+    public List<UniqueValidation>? Validations { get; set; }
+
+    /// <summary>No stored row has a later version.</summary>
+    public double WrittenTo { get; set; }
+
     public Reading.TableSurveys Surveys { get; } = new();
 
     public SurveyKeeping Surveying => field ??= new SurveyKeeping(this);
@@ -154,10 +160,13 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
         return _recent?.Excludes(key) == true;
     }
 
+    public bool IsBuilding(AttributeDefinition attribute) => !Builds.IsEmpty && Builds.Any(build => build.IsOf(attribute) && !build.IsComplete);
+
     /// <summary>Notes that a batch stores or deletes a row under this key.</summary>
     public void Touches(RecordKey key)
     {
         Changes++;
+        if (Validations is { } validations) NoteWritten(validations, key);
         if (key.Span[0] < FirstOfText) _holdsNumbers = true;
         if (!_greatestKnown) return;
         if (IsAboveAll(key))
@@ -195,6 +204,13 @@ internal sealed class TableState(StoredTable stored, OriginTable origins)
     }
 
     private ReadOnlySpan<byte> Greatest => _greatest.AsSpan(0, _greatestLength);
+
+    private void NoteWritten(List<UniqueValidation> validations, RecordKey key)
+    {
+        validations.RemoveAll(static validation => validation.IsDisposed);
+        foreach (var validation in validations) validation.Written.Add(new RecordKey(key.Span.ToArray()));
+        if (validations.Count == 0) Validations = null;
+    }
 
     private bool IsAboveAll(RecordKey key) => _greatestLength < 0 || key.Span.SequenceCompareTo(Greatest) > 0;
 

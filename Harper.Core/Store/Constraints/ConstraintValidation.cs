@@ -13,6 +13,9 @@ internal sealed class ConstraintValidation(ConstraintJudge judge)
     /// <summary>Tables whose foreign keys are not validated, because their rows were written without those checks.</summary>
     public IReadOnlyList<string> UncheckedTables { get; init; } = [];
 
+    /// <summary>The foreign keys that need no scan. Each one that passes is added.</summary>
+    public HashSet<(string Table, string Constraint)> ValidKeys { get; init; } = [];
+
     /// <param name="before">The table as it was declared; null: none of its rows was judged yet.</param>
     /// <returns>False: it gains none.</returns>
     public bool Validate(TableDeclaration? before, TableDefinition table)
@@ -81,7 +84,9 @@ internal sealed class ConstraintValidation(ConstraintJudge judge)
 
     private void ValidateReference(Reference reference)
     {
-        if (UncheckedTables.Contains(reference.Child.Name.Value)) return;
+        var name = (reference.Child.Name.Value, reference.Key.Name);
+        if (UncheckedTables.Contains(reference.Child.Name.Value) || ValidKeys.Contains(name)) return;
         foreach (var (_, row) in _rows.All(reference.Child)) judge.CheckParent(reference, row);
+        ValidKeys.Add(name);
     }
 }

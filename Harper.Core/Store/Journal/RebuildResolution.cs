@@ -35,6 +35,11 @@ internal static class RebuildResolution
 
     public static CommitResult Resolve(CommitGroup group, CommitRequest.PutRows request)
     {
+        TableRenames.Apply(
+            group,
+            from image in request.Rows
+            where image.Table == HiddenTables.Schema && image.Row is { Alive: true }
+            select new CopiedChange(new Change(image.Table, image.Key, ChangeKind.Put, image.Row!.Value), image.Row.Base));
         foreach (var (name, key, image) in request.Rows)
         {
             if ((HiddenTables.Has(name) ? TableChanges.FindOrMake(group, name) : group.State.FindRows(name)) is not { } table) continue;
@@ -83,7 +88,7 @@ internal static class RebuildResolution
 
     private static void Apply(CommitGroup group, in Change change, Stamp stamp, IReadOnlySet<TableName> shared)
     {
-        if (group.State.FindRows(change.Table) is not { } table || stamp.Version < table.Definition.Began) return;
+        if (group.State.FindRows(change.Table, stamp.Version) is not { } table) return;
         ImmutableArray<string>.Builder? added = null;
         DynamicAttributes.Add(group, table, change, ref added);
         var row = group.Find(table, change.Key);

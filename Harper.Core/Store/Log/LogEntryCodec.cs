@@ -181,7 +181,7 @@ internal readonly record struct LogTable(int Id, TableName Name, IRowDictionary 
     private Schema.TableLife? Swapped { get; init; }
 
     public static LogTable Of(Schema.TableDefinition table, IRowDictionary shapes) =>
-        new(table.Id, table.Name, shapes) { Swapped = table.Declaration?.Life is { Stage: not null } life ? life : null };
+        new(table.Id, table.Name, shapes) { Swapped = table.Declaration?.Life is ({ Stage: not null } or { Renames: not null }) and var life ? life : null };
 
     /// <inheritdoc cref="Schema.TableLife.NameAt"/>
     public LogTable At(double version) => Swapped is { } life ? this with { Name = new TableName(life.NameAt(version)) } : this;

@@ -24,7 +24,7 @@ internal static class RowsFromLog
         {
             foreach (var logged in transaction.Changes)
             {
-                if (!logged.IsApplied || state.FindRows(logged.Change.Table) is not { } table || transaction.Stamp.Version < table.Definition.Began) continue;
+                if (!logged.IsApplied || state.FindRows(logged.Change.Table, transaction.Stamp.Version) is not { } table) continue;
                 StoreKeys.Row(key.Clear(), table.Id, logged.Change.Key.Span);
                 if (!stretches.Any(stretch => stretch.Holds(key.Written))) continue;
                 var address = new RowAddress(table.Id, logged.Change.Key);

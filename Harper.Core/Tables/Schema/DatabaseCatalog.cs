@@ -29,7 +29,10 @@ public sealed record DatabaseCatalog(DatabaseName Database, FrozenDictionary<Tab
 
     internal bool HasIndexBuilds => Tables.Values.Concat(Hidden.Values).Any(table => !table.Builds.IsEmpty);
 
-    internal bool HasOnlineChanges { get => field || !Schema.IntentTables.IsEmpty; } = Tables.Values.Any(table => table.Declaration is { HasOnlineChanges: true });
+    internal bool HasOnlineChanges => Schema.HasOnlineChanges || !Schema.IntentTables.IsEmpty;
+
+    /// <summary>Some table, which may be dropped by now, was renamed without a rewrite.</summary>
+    internal bool HasRenamedTables { get; init; }
 
     internal bool HasFormerNames { get; } = Tables.Values.Any(table => FormerNames.RenamingOf(table) is not null);
 

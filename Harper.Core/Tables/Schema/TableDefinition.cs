@@ -108,6 +108,9 @@ public sealed record TableDefinition
     /// <summary>What SQL has declared, from which the rest is derived; null: a schema file, an operation or a peer has made the table.</summary>
     internal TableDeclaration? Declaration { get; init; }
 
+    /// <inheritdoc cref="TableLife.RenamedAt"/>
+    internal double RenamedAt => Declaration?.Life.RenamedAt ?? 0;
+
     /// <summary>SQL has declared it, or it is one of the hidden tables that serve such declarations.</summary>
     internal bool IsOfSql => Declaration is not null || HiddenTables.Has(Name);
 

@@ -122,6 +122,42 @@ public sealed class IndexBuildSpecs : IDisposable
         Assert.IsType<CommitResult.Written>(Decide(Change(Unique).HavingValidated("dogs", _leader.Last.Version).Writes));
     }
 
+    [Fact]
+    public void The_leader_should_scan_a_foreign_key_of_a_rewritten_table_only_without_a_current_validation()
+    {
+        var child = Declaring.Table("pets") with { ForeignKeys = [new("owned", ["id"], "owners", ["id"])] };
+        Decide(Declaring.Changing(_node.Engine.Catalog, schema => schema.With(child).With(Declaring.Table("owners"))).Writes);
+        var (begin, stage, swapped) = Declaring.Staging(child with { ForeignKeys = [] }, Guid.NewGuid());
+        Decide([begin, Declaring.Put(stage, "orphan")]);
+        var swap = Declaring.Changing(_node.Engine.Catalog, schema => schema.With(swapped with { ForeignKeys = child.ForeignKeys }));
+        var (key, validatedAt) = (ForeignKeyLink.From(swap.Over(_node.Engine.Catalog).Schema, "pets").Single(), _leader.Last.Version);
+        Decide([Declaring.Put("owners", "other")]);
+
+        Assert.NotNull(Refused(swap.Writes).Violation);
+        Assert.NotNull(Refused(swap.HavingValidated(key, validatedAt).Writes).Violation);
+
+        // A scan would find the orphan.
+        Assert.IsType<CommitResult.Written>(Decide(swap.HavingValidated(key, _leader.Last.Version).Writes));
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(11_999, false)]
+    [InlineData(-1, true)]
+    public void A_unique_attribute_should_be_validated_in_slices_together_with_the_writes_between_them(int written, bool isUnique)
+    {
+        _node.CreateTable(Dogs, spec => spec with { SchemaDefined = true, Attributes = [.. spec.Attributes, new(0, "a")] });
+        _node.Commit(new CommitRequest.Local([.. Enumerable.Range(0, 12_000).Select(row => Support.Records.Insert($"{row}", ("a", row)))], null));
+        using var validation = new UniqueValidation(Dogs, "a");
+        while (validation.NextEntry is []) Assert.Equal(new CommitResult.Maintained(1), _node.Commit(new UniqueValidation.Slice(validation)));
+
+        _node.Write(Support.Records.Insert("new", ("a", written)));
+        var unique = TableSpec.Of(_node.Table) with { IsAgreed = true, Attributes = [new(0, "a", Indexed: true) { IsUnique = true }] };
+        _node.Commit(new CommitRequest.Schema([new SchemaEdit.EnsureTable(unique, Declared: true)]));
+
+        Assert.Equal(isUnique, _node.Table.Find("a")!.IsUnique);
+    }
+
     public void Dispose() => _node.Dispose();
 
     private static TableDeclaration Unique(TableDeclaration table) =>

@@ -13,7 +13,7 @@ public sealed class SchemaModelSpecs
     [InlineData(true)]
     public void Every_node_should_show_the_schema_and_the_rows_of_one_decision_and_end_with_the_last(bool restores)
     {
-        var swaps = 0;
+        var (swaps, renames) = (0, 0);
         for (var seed = 0; seed < SampledAttribute.Share(LongRun.Scale(12, 2000)); seed++)
         {
             var world = new ReplicationWorld(seed, sync: true);
@@ -22,8 +22,10 @@ public sealed class SchemaModelSpecs
             Assert.True(failure is null, $"seed {seed}: {failure}\n{world.LastNotes}");
             Assert.True(world.Converges(out var why), $"seed {seed}: {why}");
             swaps += schemas.Swaps;
+            renames += schemas.Renames;
         }
 
         Assert.NotEqual(0, swaps);
+        Assert.NotEqual(0, renames);
     }
 }

@@ -30,6 +30,8 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
     private Rewrite? _rewrite;
     private int _counter;
 
+    public int Renames { get; private set; }
+
     public int Swaps { get; private set; }
 
     /// <summary>False: the writes of a node may be lost, so the ordinary table is left out.</summary>
@@ -123,7 +125,7 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
     {
         var (name, column) = (table.Name, table.Columns[^1].Name);
         var (freeColumn, freeName) = (Columns.FirstOrDefault(each => table.Find(each) is null), Names.FirstOrDefault(each => _schema.Table(each) is null));
-        var (after, target) = chance.Next(9) switch
+        var (after, target) = chance.Next(12) switch
         {
             0 => (_schema.DropTable(name), name),
             1 => (_schema.With(table.Emptied()), name),
@@ -134,11 +136,27 @@ internal sealed class SimulatedSchemas(Random chance, List<SimulatedNode> nodes,
             7 when column != "id" =>
                 (_schema.With(table.Indexes.Length > 1 ? table with { Indexes = table.Indexes[..1] } : Declaring.Indexed(table, column)), name),
             8 when freeColumn is not null && !table.Life.Former.ContainsKey(freeColumn) => (_schema.With(WithDefault(table, freeColumn)), name),
+            > 8 when freeName is not null => (_schema.RenameTable(name, freeName), freeName),
             _ => (_schema, name),
         };
-        if (after.Table(target) is { NeedsRewrite: true } changed) Begin(leader, name, after, changed);
+        if (target != name && chance.Next(3) > 0) RenameInPlace(leader, name, target);
+        else if (after.Table(target) is { NeedsRewrite: true } changed) Begin(leader, name, after, changed);
         else if (after.Table(target) is not { } next) Commit(leader, _ => after, [], () => _rows.Remove(name));
         else Commit(leader, _ => after, [], () => _rows[name] = next.Life.Began == 0 ? _rows[name].Clear() : WithDefaults(next, _rows[name]));
+    }
+
+    /// <summary>Another table may take the freed name in the same transaction, and the two may exchange their names.</summary>
+    private void RenameInPlace(SimulatedNode leader, string name, string free)
+    {
+        var other = Names.Single(each => each != name && each != free);
+        (string From, string To)[] steps = [(name, free), (other, name), (free, other)];
+        steps = steps[..(_schema.Table(other) is null ? 1 : chance.Next(1, 4))];
+        Commit(leader, schema => steps.Aggregate(schema, (all, step) => Declaring.Renamed(all, step.From, step.To)), [], () =>
+        {
+            foreach (var (from, to) in steps)
+                if (_rows.Remove(from, out var rows)) _rows[to] = rows;
+            Renames++;
+        });
     }
 
     private static TableDeclaration WithDefault(TableDeclaration table, string column) =>

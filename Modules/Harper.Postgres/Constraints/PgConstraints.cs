@@ -126,9 +126,6 @@ internal sealed class PgConstraints
         bool IsMeant(DeferredCheck check) => names is [] || names.Contains(check.Constraint);
     }
 
-    /// <summary>Judges the rows of a table, pending ones too, by what a statement has added to it. The context must have the new schema.</summary>
-    public bool Validate(TableDeclaration before, string table) => new ConstraintValidation(new ConstraintJudge(Rows)).Validate(before, Rows.Table(table)!);
-
     public OperationError KeyTaken(TableDefinition table, RecordKey key) =>
         Judge.Taken(table, table.Declaration!.PrimaryKey!, [RowSpace.ValueOf(table, key)], key);
 

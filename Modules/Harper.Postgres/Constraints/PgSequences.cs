@@ -90,10 +90,10 @@ internal sealed class PgSequences(PgParts parts) : ISequenceCounters
     /// <summary>What a commit that changes the schema must store of counters: those of its new sequences, and the end of those that it drops.</summary>
     public IEnumerable<LocalWrite> WritesOfCommit(DatabaseSchema stored, DatabaseSchema next)
     {
-        var kept = next.Sequences.Select(sequence => sequence.Id).ToHashSet();
-        foreach (var gone in stored.Sequences.Where(sequence => !kept.Contains(sequence.Id)))
+        var changes = next.ChangesSince(stored);
+        foreach (var gone in changes.Select(change => change.Before).OfType<SequenceDeclaration>().Where(sequence => !next.HasSequenceWithId(sequence.Id)))
             yield return new LocalWrite(HiddenTables.Sequences, SequenceCounter.KeyOf(gone), WriteMode.Delete, Core.Values.EncodedRecord.Empty);
-        foreach (var sequence in next.Sequences)
+        foreach (var sequence in changes.Select(change => change.After).OfType<SequenceDeclaration>())
             if (_uncommitted.TryGetValue(sequence.Id, out var counter)) yield return counter.ToWrite(sequence);
     }
 
@@ -113,5 +113,5 @@ internal sealed class PgSequences(PgParts parts) : ISequenceCounters
 
     private bool IsCommitted(SequenceIn sequence) =>
         parts.Data.Databases.Find(sequence.Database)?.Engine.Catalog.Schema is { } schema
-        && (schema.Sequence(sequence.Declared.Name)?.Id == sequence.Id || schema.Sequences.Any(stored => stored.Id == sequence.Id));
+        && (schema.Sequence(sequence.Declared.Name)?.Id == sequence.Id || schema.HasSequenceWithId(sequence.Id));
 }

@@ -61,6 +61,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
             var lowering = await PgLowering.OfAsync(_statement, _transaction.ContextOf(host), [.. portal.Prepared.Types], null).ConfigureAwait(false);
             var draft = new SchemaDraft(host.Session.CatalogOf(database), lowering);
             edit(draft);
+            RenameInPlace(database, draft);
             if (_statement is Drop { IsForced: true }) await session.Control.TerminateAllAsync(database.Name.Value).ConfigureAwait(false);
             var rows = new RowConsequences(draft, _transaction.Pending, table => AvoidsRewrite(database, table));
             if (rows.AddsCollatedExpression && !session.Parts.Data.AllKnowOnlineSchemas)
@@ -140,10 +141,21 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         var mode = ModeFor(rows);
         var ofParents = mode == LockMode.ShareUpdateExclusive ? LockMode.RowShare : LockMode.ShareRowExclusive;
         var wanted = rows.Names.Select(name => WantedLock.OfTable(database, new TableName(name), mode))
-            .Concat(rows.Parents.Select(name => WantedLock.OfTable(database, new TableName(name), ofParents)))
+            .Concat(rows.Related.Select(name => WantedLock.OfTable(database, new TableName(name), ofParents)))
             .Concat(rows.Sources.Select(name => WantedLock.OfTable(database, new TableName(name), LockMode.AccessShare)))
             .Where(_held.Add).ToList();
         return wanted is not [] && await _transaction.Locks.TryTakeAsync(database, wanted, LockWait.Wait, cancellation).ConfigureAwait(false);
+    }
+
+    private void RenameInPlace(IDatabaseHandle database, SchemaDraft draft)
+    {
+        // Conflicts with the snapshot of a transaction are found by the names that tables have in it.
+        if (_transaction.Settings.ReadsOneMoment) return;
+        foreach (var table in draft.OldNames.Keys.Select(draft.Table))
+        {
+            var isLarge = table is { Placement.IsByCluster: true, Life.Began: > 0 } && AvoidsRewrite(database, table.Life.Table);
+            if (isLarge && session.Parts.Data.CanRenameInPlace(database.Name)) draft.Put(table.RenamedInPlace());
+        }
     }
 
     private bool AvoidsRewrite(IDatabaseHandle database, string table) =>

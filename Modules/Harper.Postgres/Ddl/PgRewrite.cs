@@ -37,22 +37,13 @@ internal sealed class PgRewrite(PgSession session, PgStatement statement, Schema
     private void Validate(RowConsequences rows)
     {
         // The version is read first, so that the snapshot has at least that.
-        var version = AgreedOrigin.LatestIn(session.Parts.Data.Databases.Require(_database, 404).Engine.Positions.Through);
+        var engine = session.Parts.Data.Databases.Require(_database, 404).Engine;
+        var version = AgreedOrigin.LatestIn(engine.Positions.Through);
         var pending = _transaction.Pending;
-        var changes = pending.Schema!.Value.Changes;
         using var host = WholeTable.OpenHost(session, statement, cancellation);
         var constraints = new PgConstraints(session.Parts, _database, _transaction.ContextOf(host));
-        foreach (var (table, kept) in rows.ToValidate)
-        {
-            if (!constraints.Validate(kept, table)) continue;
-            var read = ConstraintValidation.NewForeignKeys(kept, draft.Schema.Table(table)!).Select(key => key.Table).Append(table);
-            changes = changes.HavingValidated(table, read.All(HasOnlyCommittedRows) ? version : null);
-        }
-
-        _transaction.Define(pending.Under(_database, changes, []));
-
-        bool HasOnlyCommittedRows(string table) => !pending.WrittenTables.Contains(new TableName(table))
-            && constraints.Rows.Table(table) is { Declaration.Life.Began: > 0 } stored && constraints.Rows.HasAll(stored);
+        var validation = new RowValidation(draft, rows, constraints.Rows, engine.Catalog.Schema, version);
+        _transaction.Define(pending.Under(_database, validation.Run(pending.Schema!.Value.Changes), []));
     }
 
     /// <summary>A deferred check knows its row by the present columns, so it cannot wait until they have changed.</summary>

@@ -44,6 +44,7 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
     private readonly BlobExchange _contents = new(database, peer, peers);
     private bool _isPartial = database.Engine.Positions.Since is not null;
 
+    private readonly TableDefinition? _compared = database.Engine.Catalog.Find(table);
     private string? _heldThere;
     private bool _isSpreadThere;
 
@@ -144,7 +145,8 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
             var rows = RowExchangeCodec.Read(table, answer.GetProperty("rows").GetBytesFromBase64());
             await _contents.FetchAsync(rows, cancellation).ConfigureAwait(false);
             var takenThere = answer.TryGetProperty(TakenVersions.Member, out var member) ? TakenVersions.Read(member) : null;
-            var merged = await database.CommitOrThrowAsync<CommitResult.Maintained>(new CommitRequest.MergeRows(rows, peer) { IsAsked = isAsked, Taken = takenThere }).ConfigureAwait(false);
+            var merge = new CommitRequest.MergeRows(rows, peer) { IsAsked = isAsked, Taken = takenThere, Compared = _compared };
+            var merged = await database.CommitOrThrowAsync<CommitResult.Maintained>(merge).ConfigureAwait(false);
             here += merged.Count;
             there += answer.GetProperty("healed").GetInt64();
             ranges++;
@@ -162,7 +164,7 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
     private byte[] OwnRows(RangeDigest range)
     {
         using var view = database.OpenView();
-        return view.Catalog.Find(table) is { } definition
+        return view.Catalog.Find(table) is { } definition && definition.Incarnation == _compared?.Incarnation
             ? RowExchangeCodec.Write(view, ExchangeOperations.Exchangeable(definition, _isSpreadThere), range.After, range.UpTo, ExchangeOperations.MaxBytes)
             : [];
     }
@@ -185,6 +187,7 @@ internal sealed class TableComparison(IDatabaseHandle database, TableName table,
             if (upTo is { } last) writer.WriteBase64String("up_to", last.Span);
             if (operation == "exchange_rows") writer.WriteBase64String("rows", rows.Span);
             ComparisonRules.Of(database.Engine.Catalog.Find(table)).Announce(writer);
+            if (operation == "exchange_rows" && _compared is { Declaration: not null }) writer.WriteNumber("began", _compared.Began);
             if (!isAsked) writer.WriteBoolean("asked", false);
             writer.WriteEndObject();
         }

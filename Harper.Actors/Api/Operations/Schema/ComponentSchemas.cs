@@ -69,8 +69,7 @@ public sealed partial class ComponentSchemas(IGraphQlSchemaReader reader, IDatab
             if (RenameProblems.HasNews(table.Spec, database.Engine.Catalog.Find(table.Spec.Name)) && WithoutRenames() is [var peer, ..])
                 return RenameProblems.Beside(peer);
             var builds = new IndexBuildWait(database, [table.Spec.Name]);
-            await database.CommitOrThrowAsync<CommitResult.SchemaChanged>(
-                new CommitRequest.Schema([new SchemaEdit.EnsureTable(table.Spec, Declared: true)])).ConfigureAwait(false);
+            await DeclareAsync(database, table.Spec).ConfigureAwait(false);
             using var timeout = new CancellationTokenSource(IndexWait);
             await ((Task)builds.WaitAsync(timeout.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return null;
@@ -78,6 +77,30 @@ public sealed partial class ComponentSchemas(IGraphQlSchemaReader reader, IDatab
         catch (OperationError error)
         {
             return error.Message;
+        }
+    }
+
+    private static async Task DeclareAsync(IDatabaseHandle database, TableSpec spec)
+    {
+        var rows = database.Engine.Counts.Rows.GetValueOrDefault(spec.Name);
+        var validations = UniqueValidation.NeededFor(spec, database.Engine.Catalog.Find(spec.Name), rows)
+            .Select(attribute => new UniqueValidation(spec.Name, attribute)).ToList();
+        try
+        {
+            // Those that are complete keep taking turns, so that the rows written meanwhile do not pile up.
+            for (var isRunning = true; isRunning;)
+            {
+                isRunning = false;
+                foreach (var slice in validations.Select(validation => new UniqueValidation.Slice(validation)))
+                    isRunning |= (await database.CommitOrThrowAsync<CommitResult.Maintained>(slice).ConfigureAwait(false)).Count > 0;
+            }
+
+            await database.CommitOrThrowAsync<CommitResult.SchemaChanged>(
+                new CommitRequest.Schema([new SchemaEdit.EnsureTable(spec, Declared: true)])).ConfigureAwait(false);
+        }
+        finally
+        {
+            foreach (var validation in validations) validation.Dispose();
         }
     }
 

@@ -98,6 +98,7 @@ public sealed class SendingConnectionActor : DescribedActor, IWithTimers
             CarriesTraces = capabilities.Contains(WireCapabilities.Traces), CarriesPatience = capabilities.Contains(WireCapabilities.Patience),
             SkipsMessages = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.Messages),
             LacksSchemas = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.Schemas),
+            LacksTableRenames = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.TableRenames),
             LacksOnlineSchemas = capabilities.Contains(WireCapabilities.Batches) && !capabilities.Contains(WireCapabilities.OnlineSchemas),
         };
         _credit = new CreditGate(capabilities.Contains(WireCapabilities.Credit));

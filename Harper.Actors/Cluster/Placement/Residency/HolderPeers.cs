@@ -27,6 +27,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
     private static readonly TimeSpan PollPatience = TimeSpan.FromSeconds(5), MeetingPatience = TimeSpan.FromSeconds(10), Look = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentDictionary<NodeName, long> _firstAsked = new();
+    private readonly ConcurrentDictionary<NodeName, bool> _renaming = new();
     private readonly ConcurrentDictionary<NodeName, bool> _capable = new(), _original = new(), _routing = new(), _draining = new(), _writing = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ReadOnlyMemory<byte>>> _links = new();
     private readonly ConcurrentDictionary<NodeName, HolderLink<ControlFrame.HolderResponse>> _passing = new();
@@ -60,6 +61,7 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
         _lacksReplicaRole[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.ReplicaRole) == false;
         _online[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.OnlineSchemas) != false;
         _intents[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.WriteIntents) != false;
+        _renaming[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.TableRenames) == true;
         _attaching[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.Attached) == true;
         _keeping[peer] = name.Announcement?.Capabilities.Contains(WireCapabilities.KeepsAll) == true;
 
@@ -90,6 +92,16 @@ internal sealed class HolderPeers(MembershipView view, ResidencySettings setting
 
     /// <inheritdoc cref="AllKnowOnlineSchemas"/>
     internal bool AllKnowWriteIntents() => view.Current.Plan.Peers.Keys.All(peer => _intents.GetValueOrDefault(peer));
+
+    /// <summary>Filters go by the names of tables, so only a rewrite gives a member with a filter the right rows under a new name.</summary>
+    internal bool CanRenameInPlace(DatabaseName database)
+    {
+        var known = view.Current;
+        var members = known.Records.All.Select(record => record.Name).Union(known.Plan.Peers.Keys).Where(node => node != known.Settings.Self);
+        return members.All(member => _renaming.GetValueOrDefault(member)
+            && known.Plan.Find(member)?.Links.GetValueOrDefault(database) is { Rows: null } link
+            && link.Sends == TableFilter.All && link.Receives == TableFilter.All);
+    }
 
     public bool IsCapable(NodeName peer) => _capable.GetValueOrDefault(peer);
 

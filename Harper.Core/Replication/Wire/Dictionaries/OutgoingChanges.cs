@@ -167,6 +167,9 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
         }
 
         Entry(change, isStub: false, hasBlobs ? HeldKind.WithBlobs : HeldKind.None, stamp.Version, _dictionary.Origins.IdOf(stamp.Origin), user: null, catalog, messages);
+
+        // A rename spans two declarations, which the receiver must get together.
+        if (change.Table == HiddenTables.Schema) return;
         if (!RowGoesOn && Threshold.Batch.IsReached(_entries.WrittenCount, BatchWriter.AimedAtBytes)) EndCopied(messages);
     }
 
@@ -181,7 +184,10 @@ public sealed class OutgoingChanges(NodeName self, bool batches, bool parts, lon
 
     internal bool LacksOnlineSchemas { get; init; }
 
-    internal bool WouldMisread(DatabaseCatalog declared) => (LacksSchemas && declared.Hidden.Count > 0) || (LacksOnlineSchemas && declared.HasOnlineChanges);
+    internal bool LacksTableRenames { get; init; }
+
+    internal bool WouldMisread(DatabaseCatalog declared) => (LacksSchemas && declared.Hidden.Count > 0) || (LacksOnlineSchemas && declared.HasOnlineChanges)
+        || (LacksTableRenames && declared.HasRenamedTables);
 
     /// <summary>A message was left out for that reason. Any thread may read this.</summary>
     internal bool HasSkippedMessages { get; private set; }

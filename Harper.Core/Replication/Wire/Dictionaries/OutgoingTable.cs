@@ -31,7 +31,11 @@ public sealed class OutgoingTable(TableDefinition definition)
     public bool MustBeAnnounced { get; private set; } = true;
 
     /// <summary>Takes the table's definition of a later commit. The announced shapes stay valid, and DB_SCHEMA tells the peer about new attributes.</summary>
-    public void Refresh(TableDefinition definition) => Definition = definition;
+    public void Refresh(TableDefinition definition)
+    {
+        MustBeAnnounced |= definition.Name != Definition.Name;
+        Definition = definition;
+    }
 
     /// <summary>The last description may not have reached the peer. It is sent again before the next record, and the shapes keep their numbers.</summary>
     public void Doubt() => MustBeAnnounced = true;

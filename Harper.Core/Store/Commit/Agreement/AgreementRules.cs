@@ -52,9 +52,7 @@ internal static class AgreementRules
         foreach (var attribute in now.Attributes.Where(attribute => attribute.IsUnique && before?.Find(attribute.Name)?.IsUnique != true))
         {
             if (!attribute.Indexed) return Invalid($"Attribute '{attribute.Name}' cannot both be unique and have an index of vectors");
-            if (new UniqueValues(group).FindTwins(table, attribute) is not var (one, other)) continue;
-            return Invalid($"Attribute '{attribute.Name}' of '{now.Name}' cannot become unique: the records {WriteRefusals.TextOf(one)} and "
-                + $"{WriteRefusals.TextOf(other)} have the same value. Change one of them first");
+            if (UniqueValidation.Finish(group, table, attribute) is { } duplicate) return duplicate;
         }
 
         return null;

@@ -19,6 +19,9 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
     /// <summary>For each of these tables, the constraints that its stored rows are known to satisfy; null: none.</summary>
     public Dictionary<TableName, TableDeclaration?> Satisfied { get; } = [];
 
+    /// <summary>The foreign keys that the stored rows are known to satisfy.</summary>
+    public HashSet<(string Table, string Constraint)> ValidKeys { get; } = [];
+
     /// <param name="request">Gets the declarations as they are stored.</param>
     public CommitResult.Rejected? Apply(ref CommitRequest.Local request)
     {
@@ -31,9 +34,13 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
         var writes = request.Writes.Select((write, index) =>
             index < proposed.Count && write.Mode == WriteMode.Put ? Stored(proposed[index], write.Key).ToWrite() : write).ToImmutableArray();
         request = request with { Writes = writes };
-        foreach (var row in proposed)
-            if (row.Declaration is TableDeclaration declared) Satisfied[new TableName(row.Table!)] = SatisfiedBy(declared, row.ValidatedAt);
         var earlier = group.State.Schema;
+        var stored = proposed.Where((_, index) => writes[index].Mode == WriteMode.Put);
+        var next = stored.Aggregate(earlier, (schema, row) => schema.Replace(row.Key, row.Declaration));
+        foreach (var row in proposed)
+            if (row.Declaration is TableDeclaration declared) Satisfied[new TableName(row.Table!)] = SatisfiedBy(declared, row.ValidatedAt, next);
+        foreach (var key in ForeignKeyLink.Around(next, before.Select(table => table.Name.Value)))
+            if (key.IsEnforcedIn(earlier) || IsStillValid(key, proposed[0].ValidatedKeys)) ValidKeys.Add(key.Name);
         var declarations = writes.Take(proposed.Count).Where(write => write.Mode == WriteMode.Put);
         SchemaFollowing.Precede(group, declarations.Select(write => new Change(write.Table, write.Key, ChangeKind.Put, write.Value)), stamp);
         if (group.State.Schema.DanglingSince(earlier).FirstOrDefault() is { } missing)
@@ -76,7 +83,7 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
     }
 
     /// <summary>Decides how much of a session's validation still holds, so that the writer need not scan the table (ADR 43).</summary>
-    private TableDeclaration? SatisfiedBy(TableDeclaration table, double validatedAt)
+    private TableDeclaration? SatisfiedBy(TableDeclaration table, double validatedAt, DatabaseSchema next)
     {
         if (table.Life is { Began: 0, Stage: { } stage })
         {
@@ -84,28 +91,38 @@ internal sealed class SchemaDraft(CommitGroup group, Stamp stamp)
             return table.Life.Former.IsEmpty && Find(stage)?.Definition.Declaration is { } staged ? staged with { ForeignKeys = [] } : null;
         }
 
-        if (Find(table.Name)?.Definition.Declaration is not { } before || before.Life.Began != table.Life.Began) return null;
+        if (Find(table.Life.Table)?.Definition.Declaration is not { } before || before.Life.Identity != table.Life.Identity) return null;
         if (validatedAt <= 0) return before;
-        var read = ConstraintValidation.NewForeignKeys(before, table).Select(key => key.Table).Append(table.Name).ToList();
-        if (!read.TrueForAll(HasLastingRows)) return before;
+        var read = ConstraintValidation.NewForeignKeys(before, table)
+            .Select(key => next.Table(key.Table)?.Life.Table ?? key.Table).Append(table.Life.Table).ToList();
+        if (!read.TrueForAll(name => HasLastingRows(name, validatedAt))) return before;
         return read.TrueForAll(name => RefuseChanged(new TableName(name), validatedAt) is null) ? table : before.AsValidated();
-
-        TableState? Find(string name) => group.State.Tables.GetValueOrDefault(new TableName(name));
-
-        // Only the leader's clock says which rows have expired.
-        bool HasLastingRows(string name) => Find(name) is { Definition.Declaration.Life: var life } state
-            && Math.Max(life.Began, life.SwappedAt) <= validatedAt
-            && !Eviction.IsDue(group.State.Store, state, double.PositiveInfinity);
     }
+
+    private bool IsStillValid(ForeignKeyLink key, IReadOnlyDictionary<string, double>? validated)
+    {
+        if (!key.HasStoredRows || validated is null || !validated.TryGetValue(key.Signature, out var version)) return false;
+        return version == ForeignKeyLink.Preserved || (IsUnchanged(key.Child.Life.StoredIn!) && IsUnchanged(key.Parent.Life.StoredIn!));
+
+        bool IsUnchanged(string name) => HasLastingRows(name, version) && RefuseChanged(new TableName(name), version) is null;
+    }
+
+    private TableState? Find(string name) => group.State.Tables.GetValueOrDefault(new TableName(name));
+
+    /// <summary>Only the leader's clock says which rows have expired.</summary>
+    private bool HasLastingRows(string name, double validatedAt) => Find(name) is { Definition.Declaration.Life: var life } state
+        && Math.Max(state.Definition.Began, life.SwappedAt) <= validatedAt
+        && !Eviction.IsDue(group.State.Store, state, double.PositiveInfinity);
 
     private SchemaRow Stored(SchemaRow row, RecordKey key)
     {
         var earlier = group.State.Tables.TryGetValue(HiddenTables.Schema, out var rows) ? group.Find(rows, key).Current : null;
-        row = row with { ValidatedAt = 0 };
+        row = row with { ValidatedAt = 0, ValidatedKeys = null };
         var namesakes = SchemaRow.Namesakes(row.Key).ToList();
         row = earlier is { Alive: true } ? row with { Seen = 0, Line = SchemaRow.LineOf(earlier.Value), IsFirst = SchemaRow.IsFirstIn(earlier.Value) }
             : row with { Seen = 0, Line = stamp.Version, IsFirst = namesakes is not [] && !namesakes.Exists(group.State.Schema.Versions.ContainsKey) };
         if (row.Declaration is not TableDeclaration { Life: var life } table) return row;
+        if (life.IsRenamePending is not null) life = life.RenamedTo(table.Name, stamp.Version);
         life = life.Began > 0 ? life : life.Stage is { } stage
             ? life with { Began = group.State.Tables[new TableName(stage)].Definition.Began, SwappedAt = stamp.Version }
             : life with { Began = stamp.Version };

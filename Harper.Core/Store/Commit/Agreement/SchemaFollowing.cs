@@ -32,7 +32,9 @@ internal static class SchemaFollowing
     /// <summary>Merges the declarations that lead a transaction, because its other changes are written to the tables as these leave them.</summary>
     public static void Precede(CommitGroup group, IEnumerable<Change> changes, Stamp stamp)
     {
-        foreach (var change in changes.TakeWhile(change => change.Table == HiddenTables.Schema))
+        var declarations = changes.TakeWhile(change => change.Table == HiddenTables.Schema).ToList();
+        TableRenames.Apply(group, declarations.Select(change => new CopiedChange(change, stamp)));
+        foreach (var change in declarations)
             group.Apply(group.Find(TableChanges.FindOrMake(group, change.Table)!, change.Key), change, stamp);
     }
 
@@ -81,7 +83,7 @@ internal static class SchemaFollowing
         var present = state.Tables.GetValueOrDefault(name);
         if (now.Line > 0 && present?.Definition.Declaration is { } other && other.Life.Line != now.Line) Displace(group, present, version);
         if (now.Declaration is not TableDeclaration declared) End(group, name, version);
-        else if (state.Tables.GetValueOrDefault(name)?.Definition.Declaration?.Life.Began == declared.Life.Began) Alter(group, present!, declared);
+        else if (state.Tables.GetValueOrDefault(name)?.Definition.Declaration?.Life.Identity == declared.Life.Identity) Alter(group, present!, declared);
         else Begin(group, name, declared);
     }
 
@@ -94,6 +96,33 @@ internal static class SchemaFollowing
         var name = table.Name;
         Displace(group, table, droppedUpTo);
         End(group, name, droppedUpTo);
+    }
+
+    /// <summary>The first half of a rename. A dropped placeholder keeps the name, because the log still has changes under it.</summary>
+    public static void ReleaseName(CommitGroup group, TableState table)
+    {
+        Put(group, group.State.Tables, table.Name, null);
+        End(group, table.Name, DeclaredTables.AgreedFromStart);
+    }
+
+    /// <summary>The second half. To subscribers and caches it is a new table, and a schema file's export stays with the name.</summary>
+    public static void TakeName(CommitGroup group, TableState table, TableLife life)
+    {
+        var name = new TableName(life.Table);
+        var holder = group.State.Tables.GetValueOrDefault(name);
+        if (holder is not null && holder.Definition.Declaration?.Life.Line != life.Line) Displace(group, holder, life.RenamedAt);
+        End(group, name, Math.BitDecrement(life.RenamedAt));
+        var declared = table.Definition.Declaration!;
+        var export = group.State.Published.Find(name) is { Exported: true, Declaration.IsExported: false } byFile ? byFile : null;
+        Rename(group, table, table.Definition with
+        {
+            Name = name,
+            Incarnation = group.State.NewGuid(),
+            Declaration = declared with { Life = life with { Former = declared.Life.Former }, IsExported = false },
+            Exported = export is not null,
+            ExportPath = export?.ExportPath,
+            HasNoTopics = export?.HasNoTopics == true,
+        });
     }
 
     /// <summary>Ends the declared table of a name, so that no change up to the version counts. A node that never had one notes that too.</summary>
@@ -116,7 +145,7 @@ internal static class SchemaFollowing
         var (state, life, spec) = (group.State, declared.Life, DeclaredTables.SpecOf(declared));
         var earlier = state.Tables.GetValueOrDefault(name)?.Definition;
         if (earlier is { Declaration: null }) Displace(group, state.Tables[name], life.Began);
-        else if (earlier is not null) End(group, name, Math.BitDecrement(life.Began));
+        else if (earlier is not null || life.Renames is not null) End(group, name, Math.BitDecrement(Math.Max(life.Began, life.RenamedAt)));
         var hadName = state.Dropped.ContainsKey(name);
         var table = life.Stage is { } stage && state.Tables.TryGetValue(new TableName(stage), out var staged)
             ? staged
@@ -151,6 +180,10 @@ internal static class SchemaFollowing
         AttributeRenames.Follow(group, table, declared.Life.Former);
         var (before, spec, last) = (table.Definition, DeclaredTables.SpecOf(declared), table.Stored.LastAttributeId);
         var after = TableChanges.WithOptions(before, spec) with { Declaration = declared, Attributes = [.. spec.Attributes.Select(Numbered)] };
+
+        // Earlier changes under this name were written to another table.
+        after = after with { Began = Math.Max(after.Began, after.RenamedAt) };
+        group.State.LastRenameAt = Math.Max(group.State.LastRenameAt, after.RenamedAt);
         if ((earlier ?? before) is { Exported: true, Declaration.IsExported: false } byFile)
             after = after with { Exported = true, ExportPath = byFile.ExportPath, HasNoTopics = byFile.HasNoTopics };
         AttributeRenames.Revise(group, table, after, last);
@@ -178,7 +211,7 @@ internal static class SchemaFollowing
     private static void Rename(CommitGroup group, TableState table, TableDefinition next)
     {
         var name = next.Name;
-        Put(group, group.State.Tables, table.Name, null);
+        if (group.State.Tables.GetValueOrDefault(table.Name) == table) Put(group, group.State.Tables, table.Name, null);
         Put(group, group.State.Dropped, name, null);
         Put(group, group.State.Tables, name, table);
         Change(group, table, next);

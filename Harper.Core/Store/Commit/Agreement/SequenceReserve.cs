@@ -34,9 +34,10 @@ internal sealed record SequenceReserve(SequenceDeclaration Sequence, SequenceCou
     public static bool IsDrawnInRounds(SequenceDeclaration sequence, DatabaseSchema schema) =>
         DrawnInRounds.GetOrCreateValue(schema).GetOrAdd(sequence.Name, _ => HasDrawingColumn(sequence, schema));
 
-    private static bool HasDrawingColumn(SequenceDeclaration sequence, DatabaseSchema schema) => schema.Tables.Any(table => table.Columns.Any(column =>
-        column.Sequence is not null ? column.Sequence == sequence.Name && column.Name != table.Key
-        : column.MayDraw && column.Default!.Contains(sequence.Name, StringComparison.OrdinalIgnoreCase)));
+    private static bool HasDrawingColumn(SequenceDeclaration sequence, DatabaseSchema schema) =>
+        schema.TablesDrawingFrom(sequence.Name).Any(table => table.Columns.Any(column =>
+            column.Sequence is not null ? column.Sequence == sequence.Name && column.Name != table.Key
+            : column.MayDraw && column.Default!.Contains(sequence.Name, StringComparison.OrdinalIgnoreCase)));
 
     public bool HasRested(long nowMs) => nowMs - UsedAtMs > RestMs;
 

@@ -21,7 +21,7 @@ internal static class TableLives
         if (drop.Table == HiddenTables.Schema) OtherLines.Forget(group);
 
         // The rows of the schema go one by one, so that the tables which they declare go too.
-        if (!HiddenTables.Has(drop.Table) && table.Definition.Born <= drop.Born && RowsOf(group, table).All(row => row.Version <= drop.Version))
+        if (!HiddenTables.Has(drop.Table) && table.Definition.Born <= drop.Born && HasNoRowAfter(group, table, drop.Version))
         {
             TableChanges.Drop(group, table);
             return null;
@@ -64,6 +64,10 @@ internal static class TableLives
         definition = definition with { Began = Math.Max(definition.Began, first), Born = Math.Max(definition.Born, first) };
         TableChanges.Become(group, table, table.Stored with { Definition = definition });
     }
+
+    private static bool HasNoRowAfter(CommitGroup group, TableState table, double version) =>
+        (table.WrittenTo <= version && !group.Touched.Any(row => row.Table == table && row.Changed))
+        || RowsOf(group, table).All(row => row.Version <= version);
 
     /// <summary>The store does not have the rows of this group yet.</summary>
     private static IEnumerable<(RecordKey Key, double Version)> RowsOf(CommitGroup group, TableState table)

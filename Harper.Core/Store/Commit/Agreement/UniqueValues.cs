@@ -49,28 +49,38 @@ internal sealed class UniqueValues(CommitGroup group)
     }
 
     /// <summary>The keys of two records that have the same value; null: there are none.</summary>
-    public (RecordKey, RecordKey)? FindTwins(TableState table, AttributeDefinition attribute)
+    public (RecordKey, RecordKey)? FindTwins(TableState table, AttributeDefinition attribute, UniqueValidation progress, int maxEntries)
     {
-        IndexBuilding.Complete(group.State, table, attribute);
         var (prefix, value, alike) = (StoreKeys.Attribute(table.Id, attribute.Id), new ByteBuilder(), new List<RecordKey>());
         byte[] before = [];
         using var cursor = group.State.Store.Cursor(Family.Index);
-        for (cursor.SeekPrefix(prefix); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        byte[]? next = null;
+        cursor.Seek([.. prefix, .. progress.NextEntry ?? []]);
+        for (var read = 0L; progress.NextEntry is not null && cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next(), read++)
         {
             var key = new RecordKey(IndexKeys.Split(cursor.Key, value).ToArray());
             if (!value.Written.SequenceEqual(before)) (before, alike) = (value.Written.ToArray(), []);
+            if (alike.Count == 0 && read >= maxEntries)
+            {
+                next = cursor.Key[prefix.Length..].ToArray();
+                break;
+            }
+
             foreach (var other in alike)
                 if (ValuesOf(group.Find(table, key), attribute).Intersect(ValuesOf(group.Find(table, other), attribute)).Any()) return (other, key);
             alike.Add(key);
         }
 
-        foreach (var row in group.Touched.Where(row => row.Changed && row.Table == table).ToList())
+        var changed = group.Touched.Where(row => row.Changed && row.Table == table).ToList();
+        foreach (var row in changed.Union(progress.Written.Select(key => group.Find(table, key))))
         {
             Note(row);
             foreach (var own in ValuesOf(row, attribute))
                 if (Twin(row, attribute, own) is { } other) return (other.Key, row.Key);
         }
 
+        progress.NextEntry = next;
+        progress.Written.Clear();
         return null;
     }
 
@@ -91,7 +101,7 @@ internal sealed class UniqueValues(CommitGroup group)
             locks?.AddValue(row.Table.Definition, attribute, value);
         }
 
-        return null;
+        return values.Count > 0 && row.Table.IsBuilding(attribute) ? ConstrainedWrites.RefusalOf(Constraints.IndexNotReady.Error(row.Table.Definition)) : null;
     }
 
     /// <param name="keys">How many keys the index has of the value.</param>
@@ -109,7 +119,6 @@ internal sealed class UniqueValues(CommitGroup group)
 
     private List<PendingRow> Candidates(TableState table, AttributeDefinition attribute, RecordKey value)
     {
-        IndexBuilding.Complete(group.State, table, attribute);
         List<PendingRow> candidates = [.. _unindexed!.GetValueOrDefault((table.Id, attribute.Id, value)) ?? []];
         StoreKeys.IndexStart(_scratch.Clear(), table.Id, attribute.Id);
         IndexKeys.Escape(_scratch, IndexKeys.Cut(value.Span));

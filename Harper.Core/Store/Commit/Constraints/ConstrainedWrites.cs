@@ -48,13 +48,13 @@ internal sealed class ConstrainedWrites
     {
         var judge = JudgeOf(group);
         ((WriterRows)judge.Rows).Changes = null;
-        var validation = new ConstraintValidation(judge) { UncheckedTables = request.Locks?.UncheckedTables ?? [] };
+        var validation = new ConstraintValidation(judge) { UncheckedTables = request.Locks?.UncheckedTables ?? [], ValidKeys = draft.ValidKeys };
         try
         {
             foreach (var (before, table) in draft.Changed)
             {
                 if (table.Definition.Declaration is not { Placement.IsByCluster: true, StagedAs: null } declared) continue;
-                var isSameLife = before?.Declaration?.Life.Began == declared.Life.Began;
+                var isSameLife = before?.Declaration?.Life.Identity == declared.Life.Identity;
                 validation.Validate(draft.Satisfied[table.Name], table.Definition);
                 if (!isSameLife) validation.ValidateChildren(table.Definition);
             }

@@ -17,6 +17,7 @@ internal static class CopyResolution
 {
     public static CommitResult Resolve(CommitGroup group, CommitRequest.CopyChunk request)
     {
+        if (TableRenames.RefuseOutdated(group, request.Cursor) is { } outdated) return outdated;
         request = KeptProperties.TakeFrom(group, request);
         CopySweep.Run(group, request);
 
@@ -34,7 +35,8 @@ internal static class CopyResolution
 
     /// <summary>The source may have read rows just before it dropped their table. They must not enter the next table of that name (rule 20).</summary>
     public static bool IsOfFormerLife(CommitGroup group, CopiedChange copied, double askedAt) =>
-        group.State.Tables.TryGetValue(copied.Change.Table, out var table) && table.MadeAgainAt > askedAt && copied.Stamp.Version < table.Definition.Began;
+        group.State.Tables.TryGetValue(copied.Change.Table, out var table) && table.MadeAgainAt > askedAt
+        && copied.Stamp.Version < (table.Definition.Declaration?.Life.Began ?? table.Definition.Began);
 
     /// <summary>Merges rows that come apart from the chunks of the copy, because they waited for the content of their blobs.</summary>
     public static CommitResult Resolve(CommitGroup group, CommitRequest.BlobRows request)
@@ -70,6 +72,8 @@ internal static class CopyResolution
     /// </summary>
     public static CommitResult Resolve(CommitGroup group, CommitRequest.MergeRows request)
     {
+        if (request.Compared is { } compared && group.State.Tables.GetValueOrDefault(compared.Name)?.Definition.Incarnation != compared.Incarnation)
+            return new CommitResult.Rejected(CommitRejection.ConditionFailed, $"Table '{compared.Name}' was replaced during the comparison: compare again");
         var changes = request.IsAsked ? request.Changes : [.. request.Changes.Where(copied => !IsThinned(group, copied.Change.Table))];
         var completed = 0L;
         if (group.State.Blobs.Any)
@@ -121,6 +125,7 @@ internal static class CopyResolution
         List<(PendingRow Row, Stamp Stamp)>? unique = null;
         (PendingRow? Row, Row? Own) merging = default;
         var mayCross = fromOriginal && group.Positions.CopiedTo.ContainsKey(source);
+        if (changes.Any(static copied => copied.Change.Table == Schema.HiddenTables.Schema)) TableRenames.Apply(group, changes);
         for (var i = 0; i < changes.Length; i++)
         {
             // Every node of ours sends a row with the time that it has there, so the lack of one means never.
@@ -142,6 +147,7 @@ internal static class CopyResolution
                 if (TableChanges.FindOrMake(group, copied.Change.Table) is { } table)
                 {
                     if (table.Definition.DroppedUpTo is > 0 and var dropped && stamp.Version <= dropped) continue;
+                    if (copy is not null && TableRenames.IsRenamedSince(table.Definition, copy)) continue;
                     var row = group.Find(table, copied.Change.Key);
                     if (UndecidedWrite.LeavesOut(group, row, stamp)) continue;
                     var before = row.Current;
@@ -255,6 +261,7 @@ internal static class CopyResolution
 
     public static CommitResult Resolve(CommitGroup group, CommitRequest.CopyComplete request)
     {
+        if (TableRenames.RefuseOutdated(group, request.Cursor) is { } outdated) return outdated;
         var cursor = request.Cursor;
         var self = group.State.Self;
 

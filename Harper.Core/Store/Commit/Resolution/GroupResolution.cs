@@ -89,6 +89,7 @@ internal static class GroupResolution
         CommitRequest.StoreDisguised disguised => ResidencyResolution.Store(group, disguised),
         CommitRequest.LookForFormerValues look => FormerValueWatch.Resolve(group, look),
         CommitRequest.HearOfFormerValues heard => FormerValueWatch.Resolve(group, heard),
+        UniqueValidation.Slice slice => slice.Validation.Advance(group),
         IndexBuilds.Slice => IndexBuilds.Advance(group),
         CommitRequest.Scrub scrub => Scrubbing.Resolve(group, scrub),
         CommitRequest.Sync => ResidencyResolution.Sync(group),

@@ -122,7 +122,8 @@ internal static class RemoteResolution
         var changes = new TransactionChanges(group, group.BeginTransaction()) { Received = transaction };
         foreach (ref readonly var change in transaction.Changes.AsSpan())
         {
-            var table = TableChanges.FindOrMake(group, change.Table);
+            var renamed = TableRenames.RenamedFrom(group.State, change.Table, transaction.Stamp.Version);
+            var table = renamed is { IsDropped: false } ? renamed : TableChanges.FindOrMake(group, change.Table);
             if (change.Kind == ChangeKind.Message)
             {
                 changes.AddMessage(change);
@@ -130,7 +131,7 @@ internal static class RemoteResolution
             }
 
             if (request is not null && table?.Rules.OnlyRelays(group, table, change.Key, request) == true) table = null;
-            var row = table is not null && transaction.Stamp.Version >= table.Definition.Began ? group.Find(table, change.Key) : null;
+            var row = table is not null && (table == renamed || transaction.Stamp.Version >= table.Definition.Began) ? group.Find(table, change.Key) : null;
             foreach (var guard in row?.Table.Guards ?? [])
             {
                 if (!guards.Contains(guard)) guards = guards.Add(guard);

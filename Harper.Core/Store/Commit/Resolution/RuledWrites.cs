@@ -28,7 +28,13 @@ internal sealed class RuledWrites(CommitGroup group, CommitRequest.Local request
     private HashSet<PendingRow>? _named;
 
     /// <param name="isHidden">The row exists, but not for the caller.</param>
-    public CommitResult.Rejected? RefuseBefore(in LocalWrite write, PendingRow row, out bool isHidden)
+    public CommitResult.Rejected? RefuseBefore(in LocalWrite write, PendingRow row, out bool isHidden) =>
+        UnlessUnready(JudgeBefore(write, row, out isHidden));
+
+    private CommitResult.Rejected? UnlessUnready(CommitResult.Rejected? verdict) =>
+        _scope?.Unready is { } table ? ConstrainedWrites.RefusalOf(Constraints.IndexNotReady.Error(table)) : verdict;
+
+    private CommitResult.Rejected? JudgeBefore(in LocalWrite write, PendingRow row, out bool isHidden)
     {
         isHidden = false;
         if (request.RightsOn(write.Table) is not { } rights || write.Source == WriteSource.Action) return null;
@@ -63,7 +69,9 @@ internal sealed class RuledWrites(CommitGroup group, CommitRequest.Local request
         ? RefuseBefore(write, group.Find(group.State.Tables[write.Table], write.Key), out _) : null;
 
     /// <summary>Called when the changes are applied. A row that fails is judged again if later ones have passed, as a task before its new team.</summary>
-    public CommitResult.Rejected? RefuseAfter(TransactionChanges changes)
+    public CommitResult.Rejected? RefuseAfter(TransactionChanges changes) => UnlessUnready(JudgeAfter(changes));
+
+    private CommitResult.Rejected? JudgeAfter(TransactionChanges changes)
     {
         _scope?.NoteApplied();
         List<int>? open = null;

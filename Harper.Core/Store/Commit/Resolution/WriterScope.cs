@@ -23,6 +23,9 @@ internal sealed class WriterScope(CommitGroup group) : RuleScope(group.Now, grou
     private readonly Dictionary<(int Table, int Attribute), ILookup<RecordKey, RecordKey>> _pending = [];
     private readonly Dictionary<int, VisibleRecords> _visible = [];
 
+    /// <summary>A table whose incomplete index a rule has read, so that no verdict counts; null: there is none.</summary>
+    public TableDefinition? Unready { get; private set; }
+
     public override TableDefinition? TableOf(TableName name) => group.State.Tables.GetValueOrDefault(name)?.Definition;
 
     /// <summary>Called before the transaction changes the row.</summary>
@@ -81,7 +84,7 @@ internal sealed class WriterScope(CommitGroup group) : RuleScope(group.Now, grou
 
     private IEnumerable<RecordKey> Stored(TableDefinition table, AttributeDefinition attribute, RecordKey value)
     {
-        IndexBuilding.Complete(group.State, group.State.Tables[table.Name], attribute);
+        if (group.State.Tables[table.Name].IsBuilding(attribute)) Unready = table;
         var prefix = new ByteBuilder(64);
         StoreKeys.IndexStart(prefix, table.Id, attribute.Id);
         IndexKeys.Escape(prefix, IndexKeys.Cut(value.Span));

@@ -98,8 +98,11 @@ internal static class MetaKeys
     /// <summary>The format of a database that has had write intents. Earlier versions would discard those of a committed transaction.</summary>
     public const byte IntentFormat = 13;
 
+    /// <summary>The format of a database in which a table was renamed in place. Earlier versions would send its log under the wrong name.</summary>
+    public const byte RenamedTableFormat = 14;
+
     /// <summary>The highest format that this version opens.</summary>
-    public const byte LatestFormat = IntentFormat;
+    public const byte LatestFormat = RenamedTableFormat;
 
     public static void Write(ByteBuilder to, MetaKind kind, int first = 0, int second = 0)
     {

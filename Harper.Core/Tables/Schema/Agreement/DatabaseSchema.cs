@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.CompilerServices;
 
 namespace Harper.Core.Schema;
 
@@ -10,36 +9,47 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
 {
     public static readonly DatabaseSchema None = new(ImmutableSortedDictionary.Create<string, Declaration>(StringComparer.Ordinal), []);
 
-    /// <summary>Every update and delete asks, and a schema may have thousands of tables.</summary>
-    private static readonly ConditionalWeakTable<DatabaseSchema, ILookup<string, (TableDeclaration, ForeignKeyDeclaration)>> References = [];
-
-    private static readonly ConditionalWeakTable<DatabaseSchema, HashSet<string>> SequenceIds = [];
+    /// <summary>Bounds the memory of <see cref="LastEdit"/>.</summary>
+    private const int MaxEdits = 1000;
 
     public DatabaseDeclaration Database => Declared.GetValueOrDefault("database") as DatabaseDeclaration ?? new();
 
     /// <summary>The schemas within the database.</summary>
-    public IEnumerable<DatabaseDeclaration> Inner => Declared.Values.OfType<DatabaseDeclaration>().Where(one => one.Name is not "");
+    public IEnumerable<DatabaseDeclaration> Inner => All<DatabaseDeclaration>().Where(one => one.Name is not "");
 
     public IEnumerable<TableDeclaration> Tables => Declared.Values.OfType<TableDeclaration>().Where(table => table.StagedAs is null);
 
-    public IEnumerable<SequenceDeclaration> Sequences => Declared.Values.OfType<SequenceDeclaration>();
+    public IEnumerable<SequenceDeclaration> Sequences => All<SequenceDeclaration>();
 
-    public IEnumerable<EnumDeclaration> Enums => Declared.Values.OfType<EnumDeclaration>();
+    public IEnumerable<EnumDeclaration> Enums => All<EnumDeclaration>();
 
-    public IEnumerable<ViewDeclaration> Views => Declared.Values.OfType<ViewDeclaration>();
+    public IEnumerable<ViewDeclaration> Views => All<ViewDeclaration>();
 
     /// <summary>The stages that hold write intents. Every read and write asks, so they are kept apart.</summary>
     public ImmutableList<TableDeclaration> IntentTables { get; private init; } = [];
 
-    /// <summary>How many indexes and constraints have each name, so that choosing a new name need not read all tables.</summary>
-    private ImmutableDictionary<string, int> PartNames { get; init; } = [];
+    public bool HasOnlineChanges => !Index.Find(SchemaIndex.By.OnlineChanges, "").IsEmpty;
+
+    private SchemaIndex Index { get; init; } = SchemaIndex.Empty;
+
+    /// <summary>The latest edits, by which a schema is compared with one that it was derived from.</summary>
+    private Edit? LastEdit { get; init; }
 
     public TableDeclaration? Table(string name) => Declared.GetValueOrDefault($"table/{name}") as TableDeclaration;
 
     public SequenceDeclaration? Sequence(string name) => Declared.GetValueOrDefault($"sequence/{name}") as SequenceDeclaration;
 
-    public bool HasSequenceWithId(string id) =>
-        SequenceIds.GetOrAdd(this, static schema => [.. schema.Sequences.Select(sequence => sequence.Id)]).Contains(id);
+    public bool HasSequenceWithId(string id) => !Index.Find(SchemaIndex.By.SequenceId, id).IsEmpty;
+
+    public IEnumerable<SequenceDeclaration> SequencesOwnedBy(string table) => Find<SequenceDeclaration>(SchemaIndex.By.Owner, table);
+
+    /// <summary>The tables with a default that may draw from a sequence.</summary>
+    public IEnumerable<TableDeclaration> TablesDrawingFrom(string sequence) =>
+        Find<TableDeclaration>(SchemaIndex.By.Sequence, sequence).Union(Find<TableDeclaration>(SchemaIndex.By.NextvalDefault, ""));
+
+    public IEnumerable<TableDeclaration> TablesWithEnum(string type) => Find<TableDeclaration>(SchemaIndex.By.EnumType, type);
+
+    public IEnumerable<TableDeclaration> ChildrenOf(string table) => Find<TableDeclaration>(SchemaIndex.By.Parent, table);
 
     public EnumDeclaration? Enum(string name) => Declared.GetValueOrDefault($"enum/{name}") as EnumDeclaration;
 
@@ -56,32 +66,33 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
     }
 
     /// <summary>The foreign keys that point at a table, each with the table that has it.</summary>
-    public IEnumerable<(TableDeclaration Child, ForeignKeyDeclaration Key)> ReferencesTo(string table) => References.GetOrAdd(
-        this, static schema => (from child in schema.Tables from key in child.ForeignKeys select (child, key)).ToLookup(one => one.key.Table))[table];
+    public IEnumerable<(TableDeclaration Child, ForeignKeyDeclaration Key)> ReferencesTo(string table) =>
+        from child in ChildrenOf(table) from key in child.ForeignKeys where key.Table == table select (child, key);
 
     /// <summary>Adds a declaration, or replaces the one of its kind and name.</summary>
     public DatabaseSchema With(Declaration declaration) => Replace(declaration.RowKey, declaration);
 
     public DatabaseSchema Without(Declaration declaration) => Replace(declaration.RowKey, null);
 
-    /// <summary>The only way in which declarations change, because <see cref="PartNames"/> must follow. Null removes one.</summary>
-    public DatabaseSchema Replace(string key, Declaration? declaration)
+    /// <summary>The only way in which declarations change, because <see cref="Index"/> must follow. Null removes one.</summary>
+    public DatabaseSchema Replace(string key, Declaration? declaration) => this with
     {
-        var names = PartNames.ToBuilder();
-        foreach (var name in PartNamesOf(Declared.GetValueOrDefault(key)))
-            if (--names[name] == 0) names.Remove(name);
-        foreach (var name in PartNamesOf(declaration)) names[name] = names.GetValueOrDefault(name) + 1;
-        var intents = IntentTables.RemoveAll(table => table.RowKey == key);
-        return this with
-        {
-            Declared = declaration is null ? Declared.Remove(key) : Declared.SetItem(key, declaration),
-            PartNames = names.ToImmutable(),
-            IntentTables = declaration is TableDeclaration { Intents: not null } added ? intents.Add(added) : intents,
-        };
-    }
+        Declared = declaration is null ? Declared.Remove(key) : Declared.SetItem(key, declaration),
+        Index = Index.Replace(key, Declared.GetValueOrDefault(key), declaration),
+        IntentTables = IntentTables.RemoveAll(table => table.RowKey == key)
+            .AddRange(declaration is TableDeclaration { Intents: not null } added ? [added] : []),
+        LastEdit = new Edit(key, LastEdit?.Count < MaxEdits ? LastEdit : null),
+    };
 
-    /// <summary>False: no table has an index or a constraint of this name, which may begin with the prefix of a schema.</summary>
-    public bool MayHaveIndexOrConstraint(string name) => PartNames.ContainsKey(LastPartOf(name));
+    /// <summary>The tables that may have an index or a constraint of this name, which begins with the prefix of their schema.</summary>
+    public IEnumerable<TableDeclaration> TablesWithPart(string name)
+    {
+        // One schema for each tenant repeats every name, so only the range of this schema is read.
+        var (keys, start) = (Index.Find(SchemaIndex.By.PartName, SchemaIndex.LastPartOf(name)), $"table/{PrefixOf(name)}");
+        var found = keys.IndexOf(start);
+        for (var at = found < 0 ? ~found : found; at < keys.Count && keys[at].StartsWith(start, StringComparison.Ordinal); at++)
+            yield return (TableDeclaration)Declared[keys[at]];
+    }
 
     /// <summary>Takes a stored row.</summary>
     public DatabaseSchema With(SchemaRow row, double version) => Replace(row.Key, row.Declaration) with { Versions = Versions.SetItem(row.Key, version) };
@@ -96,11 +107,9 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
     /// <param name="earlier">What was missing in this schema already is left out.</param>
     public IEnumerable<string> DanglingSince(DatabaseSchema earlier)
     {
-        // Declarations that are only added take nothing away from the other tables.
         var changes = ChangesSince(earlier);
-        var suspects = changes.Exists(change => change.Before is not null)
-            ? Tables
-            : changes.Select(change => change.After).OfType<TableDeclaration>().Where(table => table.StagedAs is null);
+        var suspects = changes.Select(change => change.After).OfType<TableDeclaration>().Where(table => table.StagedAs is null)
+            .Union(changes.SelectMany(change => DependentsOf(change.Before)));
         var dangling = Dangling([.. suspects]).ToList();
         return dangling.Count == 0 ? dangling : dangling.Except(earlier.Dangling([.. earlier.Tables]));
     }
@@ -108,30 +117,42 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
     /// <summary>The declarations that differ, in the order of their keys. Null: it does not exist on that side.</summary>
     public List<(Declaration? Before, Declaration? After)> ChangesSince(DatabaseSchema earlier)
     {
-        var changes = new List<(Declaration?, Declaration?)>();
-        using var left = earlier.Declared.GetEnumerator();
-        using var right = Declared.GetEnumerator();
-        var (hasLeft, hasRight) = (left.MoveNext(), right.MoveNext());
-        while (hasLeft || hasRight)
-        {
-            var order = !hasLeft ? 1 : !hasRight ? -1 : string.CompareOrdinal(left.Current.Key, right.Current.Key);
-            var before = order <= 0 ? left.Current.Value : null;
-            var after = order >= 0 ? right.Current.Value : null;
-            if (before != after) changes.Add((before, after));
-            if (order <= 0) hasLeft = left.MoveNext();
-            if (order >= 0) hasRight = right.MoveNext();
-        }
-
-        return changes;
+        var keys = KeysEditedSince(earlier) ?? [.. earlier.Declared.Keys, .. Declared.Keys];
+        return
+        [
+            .. keys.Where(key => earlier.Declared.GetValueOrDefault(key) != Declared.GetValueOrDefault(key)).Order(StringComparer.Ordinal)
+                .Select(key => (earlier.Declared.GetValueOrDefault(key), Declared.GetValueOrDefault(key))),
+        ];
     }
 
-    private static string LastPartOf(string name) => name[(name.LastIndexOf('.') + 1)..];
+    /// <summary>Null: the two schemas have no recent edit in common.</summary>
+    private HashSet<string>? KeysEditedSince(DatabaseSchema earlier)
+    {
+        HashSet<string> keys = [];
+        var (one, other) = (LastEdit, earlier.LastEdit);
+        while (one is not null && other is not null)
+        {
+            if (one == other) return keys;
+            if (one.Count < other.Count) (one, other) = (other, one);
+            keys.Add(one.Key);
+            one = one.Previous;
+        }
 
-    private static IEnumerable<string> PartNamesOf(Declaration? declaration) => declaration is not TableDeclaration table ? []
-        : table.Indexes.Select(index => index.Name)
-            .Concat(table.Checks.Select(check => check.Name))
-            .Concat(table.ForeignKeys.Select(key => key.Name))
-            .Select(LastPartOf);
+        return null;
+    }
+
+    private IEnumerable<T> All<T>() where T : Declaration => Find<T>(SchemaIndex.By.Kind, typeof(T).Name);
+
+    private IEnumerable<T> Find<T>(SchemaIndex.By by, string name) where T : Declaration =>
+        Index.Find(by, name) is { IsEmpty: false } keys ? keys.Select(key => (T)Declared[key]) : [];
+
+    private IEnumerable<TableDeclaration> DependentsOf(Declaration? declaration) => declaration switch
+    {
+        TableDeclaration => ChildrenOf(declaration.Name),
+        SequenceDeclaration => TablesDrawingFrom(declaration.Name),
+        EnumDeclaration => TablesWithEnum(declaration.Name),
+        _ => [],
+    };
 
     private IEnumerable<string> Dangling(List<TableDeclaration> tables) => (
         from table in tables
@@ -147,4 +168,13 @@ internal sealed record DatabaseSchema(ImmutableSortedDictionary<string, Declarat
         from column in table.Columns
         where column.Type.Family == TypeFamily.Enum && Enum(column.Type.EnumName)?.Labels.SequenceEqual(column.Type.Labels) != true
         select $"the type '{column.Type.EnumName}' as '{table.Name}' has it");
+
+    private sealed class Edit(string key, Edit? previous)
+    {
+        public string Key => key;
+
+        public Edit? Previous { get; } = previous;
+
+        public int Count { get; } = (previous?.Count ?? 0) + 1;
+    }
 }

@@ -8,17 +8,28 @@ namespace Harper.Core.Schema;
 /// <summary>What a transaction has changed of the schema of one database. It is immutable, so a savepoint simply keeps one.</summary>
 internal sealed class PendingSchema
 {
-    public static readonly PendingSchema None = new(ImmutableSortedDictionary.Create<string, SchemaRow>(StringComparer.Ordinal), []);
+    public static readonly PendingSchema None = new();
 
-    private readonly ImmutableSortedDictionary<string, SchemaRow> _rows;
+    private ImmutableSortedDictionary<string, SchemaRow> _rows = ImmutableSortedDictionary.Create<string, SchemaRow>(StringComparer.Ordinal);
 
     /// <summary>The tables from which it has rewritten rows, each with the version at which it began to read them.</summary>
-    private readonly ImmutableDictionary<string, double> _read;
+    private ImmutableDictionary<string, double> _read = [];
 
-    /// <summary>Encoders are kept for each definition, so the statements of a transaction should get the same ones.</summary>
-    private volatile Tuple<DatabaseCatalog, DatabaseCatalog>? _last;
+    /// <summary>
+    /// Encoders are kept for each definition, so the statements of a transaction should get the same ones. Copies inherit it, and so a long migration
+    /// derives only what each statement has changed.
+    /// </summary>
+    private volatile Overlay? _last;
 
-    private PendingSchema(ImmutableSortedDictionary<string, SchemaRow> rows, ImmutableDictionary<string, double> read) => (_rows, _read) = (rows, read);
+    private PendingSchema()
+    {
+    }
+
+    private PendingSchema(PendingSchema other) =>
+        (_rows, _read, _last, ValidatedKeys, Intents) = (other._rows, other._read, other._last, other.ValidatedKeys, other.Intents);
+
+    /// <summary>By <see cref="ForeignKeyLink.Signature"/>: the version at which the stored rows satisfied a foreign key.</summary>
+    public ImmutableDictionary<string, double> ValidatedKeys { get; private init; } = [];
 
     public bool IsEmpty => _rows.IsEmpty;
 
@@ -26,7 +37,7 @@ internal sealed class PendingSchema
     public OwnIntents? Intents { get; private init; }
 
     /// <summary>They come first in the transaction. The leader refuses all of it if another one has changed the same declarations.</summary>
-    public IEnumerable<LocalWrite> Writes => _rows.Values.Select(row => row.ToWrite())
+    public IEnumerable<LocalWrite> Writes => _rows.Values.Select((row, place) => (place == 0 ? row with { ValidatedKeys = ValidatedKeys } : row).ToWrite())
         .Concat(Staged.Select(table => SchemaRow.EndOf(table.Life.Stage!)))
         .Concat(Intents?.Writes ?? [])
         .Concat(_read.Select(table => SchemaRow.Unchanged(table.Key, table.Value)));
@@ -41,9 +52,10 @@ internal sealed class PendingSchema
     public DatabaseCatalog Over(DatabaseCatalog stored)
     {
         if (IsEmpty) return stored;
-        if (_last is { } last && ReferenceEquals(last.Item1, stored)) return last.Item2;
-        var (schema, tables) = (stored.Schema, stored.Tables.ToDictionary());
-        foreach (var row in _rows.Values)
+        var last = _last is { } known && ReferenceEquals(known.Stored, stored) ? known : new Overlay(stored, None._rows, stored);
+        if (last.Rows == _rows) return last.Seen;
+        var (schema, tables) = (last.Seen.Schema, last.Seen.Tables.ToDictionary());
+        foreach (var row in _rows.Values.Where(row => !ReferenceEquals(row, last.Rows.GetValueOrDefault(row.Key))))
         {
             schema = schema.Replace(row.Key, row.Declaration);
             if (row.Declaration is TableDeclaration table) tables[new TableName(table.Name)] = DeclaredTables.Pending(table, RowsOf(table.Life, stored));
@@ -55,7 +67,7 @@ internal sealed class PendingSchema
             Schema = schema,
             Hidden = stored.Hidden,
         };
-        return (_last = Tuple.Create(stored, seen)).Item2;
+        return (_last = new Overlay(stored, _rows, seen)).Seen;
     }
 
     /// <summary>Takes what a statement has changed. A table without a life begins one.</summary>
@@ -63,17 +75,16 @@ internal sealed class PendingSchema
     public PendingSchema With(DatabaseSchema before, DatabaseSchema after)
     {
         var rows = _rows;
-        foreach (var key in before.Declared.Keys.Union(after.Declared.Keys))
+        foreach (var change in after.ChangesSince(before))
         {
-            var next = after.Declared.GetValueOrDefault(key);
-            if (Equals(next, before.Declared.GetValueOrDefault(key))) continue;
+            var (key, next) = ((change.After ?? change.Before)!.RowKey, change.After);
             if (next is TableDeclaration { NeedsRewrite: true }) throw new InvalidOperationException($"The rows of '{next.Name}' were not rewritten.");
             if (next is TableDeclaration { Life.Form: 0 } created) next = created.Emptied();
             var row = rows.GetValueOrDefault(key) ?? new SchemaRow(key, null, before.Versions.GetValueOrDefault(key));
             rows = rows.SetItem(key, row with { Declaration = next });
         }
 
-        return new PendingSchema(rows, _read) { Intents = Intents };
+        return new(this) { _rows = rows };
     }
 
     /// <summary>Notes that a statement has validated the rows of a table. The earliest version of the transaction counts.</summary>
@@ -83,21 +94,25 @@ internal sealed class PendingSchema
         if (_rows.GetValueOrDefault(TableDeclaration.RowKeyOf(table)) is not { } row) return this;
         var at = version > 0 ? version.Value : double.NegativeInfinity;
         var validated = row with { ValidatedAt = row.ValidatedAt == 0 ? at : Math.Min(at, row.ValidatedAt) };
-        return new(_rows.SetItem(row.Key, validated), _read) { Intents = Intents };
+        return new(this) { _rows = _rows.SetItem(row.Key, validated) };
     }
+
+    public PendingSchema HavingValidated(ForeignKeyLink key, double version) => new(this) { ValidatedKeys = ValidatedKeys.SetItem(key.Signature, version) };
 
     /// <summary>Makes the commit depend on a table having the rows that it had at a version.</summary>
     public PendingSchema HavingRead(string table, double version) =>
-        _read.ContainsKey(table) ? this : new(_rows, _read.Add(table, version)) { Intents = Intents };
+        _read.ContainsKey(table) ? this : new(this) { _read = _read.Add(table, version) };
 
-    public PendingSchema With(OwnIntents intents) => new(_rows, _read) { Intents = intents };
+    public PendingSchema With(OwnIntents intents) => new(this) { Intents = intents };
 
     /// <exception cref="Operations.OperationError">412: another transaction has ended those rows.</exception>
     private static TableDefinition? RowsOf(TableLife life, DatabaseCatalog stored) => life switch
     {
         { Began: 0, Stage: null } => null,
         { Began: 0, Stage: { } stage } when stored.Hidden.GetValueOrDefault(new TableName(stage)) is { } staged => staged,
-        _ when stored.Find(new TableName(life.Table)) is { Declaration.Life: var own } table && own.Began == life.Began => table,
+        _ when stored.Find(new TableName(life.Table)) is { Declaration.Life: var own } table && own.Identity == life.Identity => table,
         _ => throw new Operations.OperationError(412, $"Table '{life.Table}' {WriteCondition.StaleRead}"),
     };
+
+    private sealed record Overlay(DatabaseCatalog Stored, ImmutableSortedDictionary<string, SchemaRow> Rows, DatabaseCatalog Seen);
 }

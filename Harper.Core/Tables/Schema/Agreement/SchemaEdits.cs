@@ -5,13 +5,13 @@ namespace Harper.Core.Schema;
 /// <summary>The changes of a schema that concern several of its parts. They judge nothing: a statement has checked its names before.</summary>
 internal static class SchemaEdits
 {
-    /// <summary>Foreign keys and sequences follow. The table then <see cref="TableDeclaration.NeedsRewrite"/>.</summary>
+    /// <summary>Foreign keys and sequences follow. The table then <see cref="TableDeclaration.NeedsRewrite"/>, unless it is renamed in place.</summary>
     public static DatabaseSchema RenameTable(this DatabaseSchema schema, string old, string name)
     {
         var table = schema.Table(old)!;
         return schema.Without(table).With(table with { Name = name })
             .WithReferences(old, key => key with { Table = name })
-            .WithOwners(owner => owner.Table == old ? owner with { Table = name } : owner);
+            .WithOwners(old, owner => owner with { Table = name });
     }
 
     /// <summary>Indexes, constraints and sequences follow.</summary>
@@ -37,7 +37,7 @@ internal static class SchemaEdits
         };
         return schema.With(after)
             .WithReferences(table, key => key with { ParentColumns = All(key.ParentColumns) })
-            .WithOwners(owner => owner.Table == table ? owner with { Column = One(owner.Column) } : owner);
+            .WithOwners(table, owner => owner with { Column = One(owner.Column) });
 
         string One(string column) => column == old ? name : column;
 
@@ -64,45 +64,46 @@ internal static class SchemaEdits
         };
         return schema.With(after)
             .WithReferences(table, key => key.ParentColumns.Contains(name) ? null : key)
-            .WithoutSequences(owner => owner.Table == table && owner.Column == name);
+            .WithoutSequences(table, owner => owner.Column == name);
     }
 
     /// <summary>With it go the foreign keys that point at it, and the sequences that it owns.</summary>
     public static DatabaseSchema DropTable(this DatabaseSchema schema, string table) =>
-        schema.Without(schema.Table(table)!).WithReferences(table, _ => null).WithoutSequences(owner => owner.Table == table);
+        schema.Without(schema.Table(table)!).WithReferences(table, _ => null).WithoutSequences(table, _ => true);
 
     /// <summary>The columns whose default it gives follow.</summary>
     public static DatabaseSchema RenameSequence(this DatabaseSchema schema, string old, string name)
     {
         var sequence = schema.Sequence(old)!;
         return schema.Without(sequence).With(sequence with { Name = name })
-            .WithColumns(column => column.Sequence == old ? column with { Sequence = name } : column);
+            .WithColumns(schema.TablesDrawingFrom(old), column => column.Sequence == old ? column with { Sequence = name } : column);
     }
 
     /// <summary>The columns whose default it gave have none afterwards.</summary>
     public static DatabaseSchema DropSequence(this DatabaseSchema schema, string name) => schema.Without(schema.Sequence(name)!)
-        .WithColumns(column => column.Sequence == name ? column with { Sequence = null, Identity = IdentityKind.None } : column);
+        .WithColumns(schema.TablesDrawingFrom(name), column => column.Sequence == name ? column with { Sequence = null, Identity = IdentityKind.None } : column);
 
     /// <summary>Gives an enum another name or other labels, also in its columns. Rows hold labels, so a renamed one needs a rewrite.</summary>
     public static DatabaseSchema ChangeEnum(this DatabaseSchema schema, string old, EnumDeclaration changed) => schema.Without(schema.Enum(old)!).With(changed)
-        .WithColumns(column => column.Type is { Family: TypeFamily.Enum } type && type.EnumName == old
+        .WithColumns(schema.TablesWithEnum(old), column => column.Type is { Family: TypeFamily.Enum } type && type.EnumName == old
             ? column with { Type = type with { EnumName = changed.Name, Labels = changed.Labels } }
             : column);
 
     /// <param name="change">Null: the key goes.</param>
     private static DatabaseSchema WithReferences(this DatabaseSchema schema, string parent, Func<ForeignKeyDeclaration, ForeignKeyDeclaration?> change) =>
-        schema.Tables.Aggregate(schema, (all, child) =>
+        schema.ChildrenOf(parent).Aggregate(schema, (all, child) =>
             child.ForeignKeys.Select(key => key.Table == parent ? change(key) : key).OfType<ForeignKeyDeclaration>().ToImmutableArray() is var keys
             && keys.SequenceEqual(child.ForeignKeys) ? all : all.With(child with { ForeignKeys = keys }));
 
-    private static DatabaseSchema WithColumns(this DatabaseSchema schema, Func<ColumnDeclaration, ColumnDeclaration> change) =>
-        schema.Tables.Aggregate(schema, (all, table) =>
+    private static DatabaseSchema WithColumns(this DatabaseSchema schema, IEnumerable<TableDeclaration> tables, Func<ColumnDeclaration, ColumnDeclaration> change) =>
+        tables.Aggregate(schema, (all, table) =>
             table.Columns.Select(change).ToImmutableArray() is var columns && columns.SequenceEqual(table.Columns)
                 ? all : all.With(table with { Columns = columns }));
 
-    private static DatabaseSchema WithOwners(this DatabaseSchema schema, Func<SequenceDeclaration.ColumnName, SequenceDeclaration.ColumnName> change) =>
-        schema.Sequences.Aggregate(schema, (all, sequence) => sequence.Owner is { } owner ? all.With(sequence with { Owner = change(owner) }) : all);
+    private static DatabaseSchema WithOwners(
+        this DatabaseSchema schema, string table, Func<SequenceDeclaration.ColumnName, SequenceDeclaration.ColumnName> change) =>
+        schema.SequencesOwnedBy(table).Aggregate(schema, (all, sequence) => all.With(sequence with { Owner = change(sequence.Owner!) }));
 
-    private static DatabaseSchema WithoutSequences(this DatabaseSchema schema, Func<SequenceDeclaration.ColumnName, bool> isGone) =>
-        schema.Sequences.Where(sequence => sequence.Owner is { } owner && isGone(owner)).Aggregate(schema, (all, sequence) => all.DropSequence(sequence.Name));
+    private static DatabaseSchema WithoutSequences(this DatabaseSchema schema, string table, Func<SequenceDeclaration.ColumnName, bool> isGone) =>
+        schema.SequencesOwnedBy(table).Where(sequence => isGone(sequence.Owner!)).Aggregate(schema, (all, sequence) => all.DropSequence(sequence.Name));
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using Harper.Core.Identity;
 using Harper.Core.Keys;
 using Harper.Core.Transactions;
@@ -11,7 +12,7 @@ namespace Harper.Core.Schema;
 /// <param name="Seen">In a proposal: the version of the row that its transaction has seen, or 0 if there was none.</param>
 internal sealed record SchemaRow(string Key, Declaration? Declaration, double Seen = 0)
 {
-    private const string Declared = "declaration", SeenAt = "seen", LineAt = "line", First = "first", Validated = "validated";
+    private const string Declared = "declaration", SeenAt = "seen", LineAt = "line", First = "first", Validated = "validated", Keys = "foreign_keys";
 
     private static readonly ShapeCache Shapes = new(8);
     private static readonly string[] Relations = ["table", "view", "sequence"];
@@ -24,6 +25,9 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
 
     /// <summary>In a proposal: the version at which its session has validated the rows against the new constraints; 0: it has not.</summary>
     public double ValidatedAt { get; init; }
+
+    /// <summary>In the first row of a proposal: <see cref="PendingSchema.ValidatedKeys"/>.</summary>
+    public IReadOnlyDictionary<string, double>? ValidatedKeys { get; init; }
 
     /// <summary>The table that a row of this key declares; null: it declares something else.</summary>
     public string? Table => Key.StartsWith("table/", StringComparison.Ordinal) ? Key["table/".Length..] : Key is ['~', .. var stage] ? stage : null;
@@ -47,6 +51,8 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
     {
         Line = LineOf(record),
         IsFirst = IsFirstIn(record),
+        ValidatedKeys = RecordReader.TryFind(record, Keys, out var keys)
+            ? JsonSerializer.Deserialize<Dictionary<string, double>>(new ValueReader(keys).ReadText()) : null,
         ValidatedAt = RecordReader.TryFind(record, Validated, out var validated) ? new ValueReader(validated).ReadNumber() : 0,
     };
 
@@ -81,6 +87,7 @@ internal sealed record SchemaRow(string Key, Declaration? Declaration, double Se
         if (Declaration is not null) record.SetText(Declared, Declaration.ToText());
         if (Seen > 0) record.SetNumber(SeenAt, Seen);
         if (ValidatedAt > 0) record.SetNumber(Validated, ValidatedAt);
+        if (ValidatedKeys is { Count: > 0 }) record.SetText(Keys, JsonSerializer.Serialize(ValidatedKeys));
         if (Line > 0) record.SetNumber(LineAt, Line);
         if (IsFirst) record.SetNumber(First, 1);
         var mode = Declaration is null && Table is { } table && HiddenTables.IsStage(table) ? WriteMode.Delete : WriteMode.Put;

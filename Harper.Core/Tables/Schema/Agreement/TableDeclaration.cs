@@ -66,7 +66,7 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
     /// The replicas of a spread table compare their rows by name, so it can have no former names.
     /// </summary>
     internal bool NeedsRewrite => Life.Form != 0 && (
-        Life.Table != Name
+        (Life.Table != Name && Life.IsRenamePending is null)
         || Life.Former.GetValueOrDefault(Life.Key, Life.Key) != Key
         || Columns.Any(column => Life.Former.ContainsKey(column.Name))
         || (Placement.Residency is not null && !Life.Former.IsEmpty));
@@ -103,6 +103,9 @@ internal sealed record TableDeclaration(string Name) : Declaration(Name)
         ForeignKeys = [.. ForeignKeys.Select(key => key with { IsValid = true })],
         Indexes = [.. Indexes.Select(index => index.IsUnique ? index with { Phase = null } : index)],
     };
+
+    /// <summary>Lets a table with committed rows take its new name without a rewrite.</summary>
+    public TableDeclaration RenamedInPlace() => this with { Life = Life with { IsRenamePending = true } };
 
     /// <summary>The same table without its rows.</summary>
     public TableDeclaration Emptied()

@@ -5,7 +5,7 @@ namespace Harper.Core.Schema;
 /// <summary>
 /// The rows that a declared table has now. A table begins a new life when it is created, emptied or rewritten, and no row of an earlier life counts in it.
 /// </summary>
-/// <param name="Table">The name under which its rows travel, which a life never changes.</param>
+/// <param name="Table">The name under which its rows are stored. A rename changes it when it commits.</param>
 /// <param name="Key">The attribute that was the key of its rows when it began.</param>
 /// <param name="Form">Stands for the columns with which it began. A write that was encoded for another form is refused.</param>
 internal sealed record TableLife(string Table, string Key, int Form)
@@ -25,9 +25,36 @@ internal sealed record TableLife(string Table, string Key, int Form)
     /// <summary>The version that first declared its name. It differs between two clusters that each had such a table before they were joined.</summary>
     public double Line { get; init; }
 
+    /// <summary>The names that it has had, oldest first (ADR 47); null: it was never renamed.</summary>
+    public ImmutableList<Rename>? Renames { get; init; }
+
+    /// <summary>Only in an open transaction: the leader is to give the rows the name of their declaration.</summary>
+    public bool? IsRenamePending { get; init; }
+
+    /// <summary>The version of its latest rename; 0: it had none.</summary>
+    internal double RenamedAt => Renames?[^1].At ?? 0;
+
+    /// <summary>Outlasts renames. Tables that one transaction has created differ only by their first names.</summary>
+    internal (double Began, string FirstName) Identity => (Began, Renames?[0].From ?? Table);
+
+    /// <summary>The table or stage that has its rows until the open transaction commits; null: it has no stored rows.</summary>
+    internal string? StoredIn => Began > 0 ? Table : Stage;
+
     /// <summary>The name under which its changes of a version were written. A peer that reads the log swaps only when it comes to that decision.</summary>
-    public string NameAt(double version) => version >= Began && version < SwappedAt ? Stage! : Table;
+    public string NameAt(double version)
+    {
+        if (version >= Began && version < SwappedAt) return Stage!;
+        for (var i = 0; i < Renames?.Count; i++)
+            if (version < Renames[i].At) return Renames[i].From;
+        return Table;
+    }
+
+    public TableLife RenamedTo(string name, double version) => name == Table
+        ? this with { IsRenamePending = null }
+        : this with { IsRenamePending = null, Table = name, Renames = (Renames ?? []).Add(new Rename(Table, version)) };
 
     /// <inheritdoc cref="FormerNames"/>
     public ImmutableDictionary<string, string?> Former { get; init; } = ImmutableDictionary<string, string?>.Empty;
+
+    internal sealed record Rename(string From, double At);
 }

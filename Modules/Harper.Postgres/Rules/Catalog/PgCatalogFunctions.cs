@@ -86,7 +86,7 @@ internal static class PgCatalogFunctions
         if (table is null) return null;
         if (table is PgTable stored && stored.Find(column) is null)
             throw PgError.Of("42703", $"column \"{column}\" of relation \"{table.Name}\" does not exist");
-        var owned = catalog.SchemaOf(table.Home.Database).Sequences.FirstOrDefault(one => one.Owner?.Table == table.StoredName && one.Owner.Column == column);
+        var owned = catalog.SchemaOf(table.Home.Database).SequencesOwnedBy(table.StoredName).FirstOrDefault(one => one.Owner!.Column == column);
         return owned is null ? null : catalog.NameOf(new PgSequence(catalog.HomeOf(table.Home.Database, owned.Name), owned), isShort: false);
     }
 

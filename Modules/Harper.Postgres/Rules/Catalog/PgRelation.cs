@@ -83,7 +83,8 @@ internal sealed class PgSequence(PgHome home, SequenceDeclaration declared) : Pg
         [new("last_value", PgType.Int8, true), new("log_cnt", PgType.Int8, true), new("is_called", PgType.Bool, true)];
 
     /// <summary>A role has no rights to sequences, so those to the tables that draw from one stand for them.</summary>
-    public bool Allows(Grants needed, PgCatalog catalog) => catalog.Sight.SuperUser || catalog.SchemaOf(Home.Database).Tables
+    public bool Allows(Grants needed, PgCatalog catalog) => catalog.Sight.SuperUser || catalog.SchemaOf(Home.Database).TablesDrawingFrom(StoredName)
+        .Append(catalog.SchemaOf(Home.Database).Table(declared.Owner?.Table ?? "")).OfType<TableDeclaration>()
         .Where(table => table.Name == declared.Owner?.Table || table.Columns.Any(column => column.Sequence == StoredName))
         .Any(table => catalog.Sight.On(new DatabaseName(Home.Database), new TableName(table.Name)).Granted.HasFlag(needed));
 

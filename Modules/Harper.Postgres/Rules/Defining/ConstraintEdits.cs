@@ -11,9 +11,9 @@ internal sealed class ConstraintEdits(SchemaDraft draft, string name)
     private TableDeclaration Table => draft.Table(name);
 
     /// <summary>A chosen name differs from those in all tables of the schema, although a given one need not.</summary>
-    public bool IsTaken(string constraint) => draft.Schema.MayHaveIndexOrConstraint(constraint)
-        && draft.Schema.Tables.Where(table => draft.Before.PrefixOf(table.Name) == draft.Before.PrefixOf(name))
-            .SelectMany(ObjectNames.OfConstraints).Contains(constraint);
+    public bool IsTaken(string constraint) => draft.Schema.TablesWithPart(draft.Before.PrefixOf(name) + constraint)
+        .Where(table => draft.Before.PrefixOf(table.Name) == draft.Before.PrefixOf(name))
+        .SelectMany(ObjectNames.OfConstraints).Contains(constraint);
 
     /// <summary>Refuses the name of a new constraint if the table has one of it.</summary>
     public string Free(string constraint) => !ObjectNames.OfConstraints(Table).Contains(constraint) ? constraint

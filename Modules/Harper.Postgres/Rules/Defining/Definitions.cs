@@ -133,7 +133,7 @@ internal static class Definitions
 
         draft.Emptied.UnionWith(names);
         foreach (var name in names) draft.Put(draft.Table(name).Emptied());
-        foreach (var sequence in draft.Schema.Sequences.Where(one => truncate.RestartsIdentity && one.Owner is { } owner && names.Contains(owner.Table)))
+        foreach (var sequence in truncate.RestartsIdentity ? names.SelectMany(draft.Schema.SequencesOwnedBy) : [])
             draft.Put(sequence with { Id = draft.NewId(), RestartsWith = null });
     }
 

@@ -96,7 +96,7 @@ internal sealed class Dropping(SchemaDraft draft, bool cascades)
         foreach (var (child, key) in Schema.ReferencesTo(name).Where(pair => !along.Contains(pair.Child.Name)))
             Needed(dropped, $"constraint {key.Name} on table {child.Name}");
         Views(dropped, ViewEdits.Readers(Schema, name));
-        Defaults(dropped, sequence => sequence.Owner?.Table == name, (table, _) => along.Contains(table));
+        Defaults(dropped, Schema.SequencesOwnedBy(name), (table, _) => along.Contains(table));
         draft.Schema = Schema.DropTable(name);
     }
 
@@ -116,7 +116,7 @@ internal sealed class Dropping(SchemaDraft draft, bool cascades)
         }
 
         Views(dropped, ViewEdits.Readers(Schema, table, column));
-        Defaults(dropped, sequence => sequence.Owner == new SequenceDeclaration.ColumnName(table, column), (user, own) => (user, own) == (table, column));
+        Defaults(dropped, Schema.SequencesOwnedBy(table).Where(sequence => sequence.Owner!.Column == column), (user, own) => (user, own) == (table, column));
         draft.Schema = Schema.DropColumn(table, column);
     }
 
@@ -138,18 +138,19 @@ internal sealed class Dropping(SchemaDraft draft, bool cascades)
     private void Sequence(string name)
     {
         if (new SequenceEdits(draft).IsOfIdentity(name)) throw PgError.Of("2BP01", $"cannot drop sequence {name} because an identity column requires it");
-        Defaults($"sequence {name}", sequence => sequence.Name == name, (_, _) => false);
+        Defaults($"sequence {name}", [Schema.Sequence(name)!], (_, _) => false);
         draft.Schema = Schema.DropSequence(name);
     }
 
     /// <summary>The defaults that draw from sequences which are about to go.</summary>
     /// <param name="goesToo">Takes the names of a table and of its column.</param>
-    private void Defaults(string dropped, Func<SequenceDeclaration, bool> isDropped, Func<string, string, bool> goesToo)
+    private void Defaults(string dropped, IEnumerable<SequenceDeclaration> sequences, Func<string, string, bool> goesToo)
     {
+        var names = sequences.Select(sequence => sequence.Name).ToList();
         var users =
-            from table in Schema.Tables
+            from table in names.SelectMany(Schema.TablesDrawingFrom).Distinct()
             from column in table.Columns
-            where SequenceEdits.UsedBy(column).Select(Schema.Sequence).OfType<SequenceDeclaration>().Any(isDropped) && !goesToo(table.Name, column.Name)
+            where SequenceEdits.UsedBy(column).Any(names.Contains) && !goesToo(table.Name, column.Name)
             select (table.Name, column);
         foreach (var (table, column) in users.ToList())
         {

@@ -15,19 +15,25 @@ internal sealed record TableChange(TableDeclaration? Before, TableDeclaration Af
 internal sealed class RowConsequences
 {
     private readonly SchemaDraft _draft;
+
+    /// <summary>The tables that the statement changes or fills, and the children of the latter.</summary>
     private readonly List<TableChange> _all;
 
     /// <param name="avoidsRewrite">Whether columns of the table with this name are added and dropped without a rewrite.</param>
     public RowConsequences(SchemaDraft draft, PendingRows pending, Func<string, bool> avoidsRewrite)
     {
         _draft = draft;
-        _all = draft.Schema.Tables
-            .Select(table => new TableChange(draft.Before.Table(draft.OldNames.GetValueOrDefault(table.Name, table.Name)), table)).ToList();
+        var changes = draft.Schema.ChangesSince(draft.Before);
+        var filled = draft.Fills.Keys.Select(fill => fill.Table).Distinct().ToList();
+        var names = changes.Select(change => change.After).OfType<TableDeclaration>().Select(table => table.Name)
+            .Union(filled).Union(filled.SelectMany(draft.Schema.ReferencesTo).Select(reference => reference.Child.Name));
+        _all = [.. names.Order(StringComparer.Ordinal).Select(name => new TableChange(draft.Before.Table(draft.OldNameOf(name)), draft.Table(name)))];
         Changed = _all.FindAll(change => change.Before != change.After);
-        var written = pending.First?.Database.Value == draft.Database ? pending.WrittenTables.Select(table => table.Value).ToHashSet() : [];
-        var affected = draft.Before.Tables.Select(table => table.Name).Except(_all.Select(change => change.Before?.Name).OfType<string>())
+        Written = pending.First?.Database.Value == draft.Database ? pending.WrittenTables.Select(table => table.Value).ToHashSet() : [];
+        var affected = changes.Select(change => change.Before).OfType<TableDeclaration>().Select(table => table.Name)
+            .Except(_all.Select(change => change.Before?.Name).OfType<string>())
             .Concat(Changed.Where(change => change.Before is not null && !JudgesAlike(change)).Select(change => change.Before!.Name));
-        Folded = [.. affected.Concat(draft.Emptied).Where(written.Contains).Select(name => new TableName(name))];
+        Folded = [.. affected.Concat(draft.Emptied).Where(Written.Contains).Select(name => new TableName(name))];
 
         // An intent table has the columns and indexes that its target had when it was created.
         var reshaped = _all.Where(change => change.Before is { } before
@@ -46,6 +52,9 @@ internal sealed class RowConsequences
     /// <summary>The tables whose rows get the defaults of new columns on reading.</summary>
     public IEnumerable<TableChange> Defaulted => Changed.Except(Rewritten).Where(change => change.Before is not null && IsFilled(change.After));
 
+    /// <summary>The tables to which the transaction has written, by their names before the statement.</summary>
+    public HashSet<string> Written { get; }
+
     /// <summary>The tables whose pending writes end here, by their names before the statement.</summary>
     public HashSet<TableName> Folded { get; }
 
@@ -62,28 +71,33 @@ internal sealed class RowConsequences
     public bool AddsValidUniqueIndex => Changed.Exists(change => change.After.Indexes.Any(index =>
         index is { IsUnique: true, IsValid: true } && change.Before?.Indexes.Any(old => old.Name == index.Name) != true));
 
-    /// <summary>The tables whose rows must stay while new foreign keys rely on them.</summary>
-    public IEnumerable<string> Parents =>
-        Changed.SelectMany(change => change.After.ForeignKeys.Except(change.Before?.ForeignKeys ?? []))
-            .Concat(Rewritten.SelectMany(change => change.After.ForeignKeys.Where(key => IsComputed(change.After.Name, key.Columns))))
-            .Select(key => key.Table).Distinct();
+    /// <summary>The tables whose rows must stay while foreign keys rely on them that are new, or whose columns get new values.</summary>
+    public IEnumerable<string> Related =>
+        from change in _all
+        from key in change.After.ForeignKeys
+        where change.Before?.ForeignKeys.Contains(key) != true || IsRecomputed(change.After.Name, key)
+        from table in change.Before == change.After ? new[] { change.After.Name, key.Table } : [key.Table]
+        select table;
 
     /// <summary>What new views read, and the inner schemas that get objects. These must keep their names.</summary>
     public IEnumerable<string> Sources =>
-        _draft.Schema.Views.Where(view => view != _draft.Before.View(view.Name)).SelectMany(view => view.Reads).Select(source => source.Name)
+        _draft.Schema.ChangesSince(_draft.Before).Select(change => change.After).OfType<ViewDeclaration>()
+            .SelectMany(view => view.Reads).Select(source => source.Name)
             .Concat(Names.Select(_draft.Before.PrefixOf).Where(prefix => prefix is not ""));
 
     /// <summary>Each table whose rows must be judged now, with the rules that they are known to keep.</summary>
     public IEnumerable<(string Table, TableDeclaration Kept)> ToValidate =>
         from change in _all
         where change is { Before: not null, After.Placement.IsByCluster: true }
-        let kept = change.Before!.ForeignKeys.RemoveAll(key => IsComputed(change.After.Name, key.Columns) || IsComputed(key.Table, key.ParentColumns))
+        let kept = change.Before!.ForeignKeys.RemoveAll(key => IsRecomputed(change.After.Name, key))
         where change.Before != change.After || kept.Length < change.Before!.ForeignKeys.Length
         select (change.After.Name, (Rewritten.Contains(change) ? change.After : change.Before!) with { ForeignKeys = kept });
 
     /// <summary>Whether a deferred check knows its rows or its constraint by names that the statement may change.</summary>
     public bool Affects(SpilledCheck check) => Folded.Contains(check.Table)
         || Changed.Exists(change => change.Before?.ForeignKeys.Any(key => key.Name == check.Constraint) == true);
+
+    public bool IsRecomputed(string child, ForeignKeyDeclaration key) => IsComputed(child, key.Columns) || IsComputed(key.Table, key.ParentColumns);
 
     private IEnumerable<string> NamesOfIndexes(TableDeclaration? table) => SchemaDraft.IndexesOf(_draft.Before, table);
 
@@ -107,7 +121,7 @@ internal sealed class RowConsequences
         var drops = after.Life.Former.Any(former => former.Value is null && !before.Life.Former.Contains(former));
         if (!drops && !IsFilled(after)) return false;
         var areConstant = _draft.Fills.All(fill => fill.Key.Table != after.Name || fill.Value is ColumnFill.Computed { IsConstant: true });
-        return !areConstant || before.Life.Began == 0 || !avoidsRewrite(before.Name);
+        return !areConstant || before.Life.Began == 0 || !avoidsRewrite(before.Life.Table);
     }
 
     private bool IsFilled(TableDeclaration table) => _draft.Fills.Keys.Any(fill => fill.Table == table.Name);

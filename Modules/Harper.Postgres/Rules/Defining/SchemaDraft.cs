@@ -45,6 +45,8 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
 
     public List<(string State, string Words)> Notices { get; } = [];
 
+    public string OldNameOf(string table) => OldNames.GetValueOrDefault(table, table);
+
     public static string WordFor(PgKind kind) => kind.ToString().ToLowerInvariant();
 
     /// <summary>Tables, indexes, sequences and views share their names. Null: none has this one.</summary>
@@ -176,8 +178,8 @@ internal sealed class SchemaDraft(DatabaseCatalog stored, PgLowering lowering)
 
     public string NewId() => lowering.Context.Host.Node.NewId().ToString("N");
 
-    private static TableDeclaration? TableOfIndex(DatabaseSchema schema, string index) =>
-        schema.MayHaveIndexOrConstraint(index) ? schema.Tables.FirstOrDefault(table => IndexesOf(schema, table).Contains(index)) : null;
+    public static TableDeclaration? TableOfIndex(DatabaseSchema schema, string index) =>
+        schema.TablesWithPart(index).FirstOrDefault(table => IndexesOf(schema, table).Contains(index));
 
     private static string NameIn(PgHome? home, PgName[] path) => (home?.Stored(path[^1]) ?? path[^1]).Value;
 

@@ -38,7 +38,7 @@ internal sealed class SequenceEdits(SchemaDraft draft)
     public void Rename(string name, string to)
     {
         draft.Schema = draft.Schema.RenameSequence(name, draft.Free(to));
-        foreach (var (table, column) in draft.Schema.Tables.SelectMany(table => table.Columns.Select(column => (table.Name, column))).ToList())
+        foreach (var (table, column) in draft.Schema.TablesDrawingFrom(name).SelectMany(table => table.Columns.Select(column => (table.Name, column))).ToList())
         {
             if (column.Default is { } text && UsedBy(column).Contains(name))
                 draft.Put(table, column with { Default = new StoredText(text).WithSequence(name, to) });
@@ -46,7 +46,7 @@ internal sealed class SequenceEdits(SchemaDraft draft)
     }
 
     public bool IsOfIdentity(string name) =>
-        draft.Schema.Tables.SelectMany(table => table.Columns).Any(column => column.Sequence == name && column.Identity != IdentityKind.None);
+        draft.Schema.TablesDrawingFrom(name).SelectMany(table => table.Columns).Any(column => column.Sequence == name && column.Identity != IdentityKind.None);
 
     private static (long Least, long Most) RangeOf(TypeFamily type) => PgColumnTypes.TypeOf(new ColumnType(type), "").Range;
 

@@ -123,7 +123,7 @@ internal sealed class TableEdits(SchemaDraft draft, string name)
     {
         new ViewEdits(draft).FollowRelation(name, draft.FreeForType(draft.Free(to)));
         foreach (var index in changesSchema ? Table.Indexes : []) draft.Free(draft.Beside(to, index.Name));
-        foreach (var sequence in draft.Schema.Sequences.Where(one => changesSchema && one.Owner?.Table == name))
+        foreach (var sequence in changesSchema ? draft.Schema.SequencesOwnedBy(name) : [])
             new SequenceEdits(draft).Rename(sequence.Name, draft.Beside(to, draft.Short(sequence.Name)));
         (draft.Schema, draft.OldNames[to]) = (draft.Schema.RenameTable(name, to), name);
     }

@@ -50,6 +50,7 @@ internal sealed class ReceivingFromOurs : ReceivingDialect
 
         // Each hub must have given an edge all its rows itself (rule 49).
         if (context.Rows is not null && resumed?.Source != context.Peer) resumed = null;
+        if (resumed is not null && TableRenames.MustRestart(resumed, positions, step.Moment.Catalog.Tables.Values)) resumed = null;
         var only = mayTakeLess && resumed is null && (wish.WidenedFrom is not null || !wish.IsWanted)
             ? OurRequests.OnlyAdded(context.Self, context.Peer, theirs, positions, context.Filter, wish.WidenedFrom) : null;
         var since = mayTakeLess ? resumed?.Since ?? OurRequests.CopySince(context, positions) : null;

@@ -1,0 +1,72 @@
+using Harper.Core.Constraints;
+using Harper.Core.Identity;
+using Harper.Core.Operations;
+using Harper.Core.Schema;
+using Harper.Core.Sql.Postgres;
+
+namespace Harper.Actors.Postgres;
+
+/// <summary>Validates the stored rows under a statement's new schema, and notes the result, so that the leader's writer need not scan them (ADR 43, 47).</summary>
+/// <param name="version">The snapshot of <paramref name="space"/> has at least this version.</param>
+internal sealed class RowValidation(SchemaDraft draft, RowConsequences rows, SessionRows space, DatabaseSchema committed, double version)
+{
+    private readonly ConstraintValidation _validation = new(new ConstraintJudge(space));
+
+    public PendingSchema Run(PendingSchema changes)
+    {
+        List<ForeignKeyLink> open = [];
+        foreach (var key in ForeignKeyLink.Around(draft.Schema, rows.Changed.Concat(rows.Rewritten).Select(change => change.After.Name)))
+        {
+            if (!key.HasStoredRows) continue;
+            var earlier = EarlierFormOf(key);
+            if (earlier?.Signature == key.Signature)
+            {
+                _validation.ValidKeys.Add(key.Name);
+            }
+            else if (earlier is not null && IsPreserved(earlier, key, changes))
+            {
+                _validation.ValidKeys.Add(key.Name);
+                changes = changes.HavingValidated(key, ForeignKeyLink.Preserved);
+            }
+            else if (HasOnlyStoredRows(key.Child.Name) && HasOnlyStoredRows(key.Parent.Name))
+            {
+                open.Add(key);
+            }
+        }
+
+        foreach (var (table, kept) in rows.ToValidate)
+        {
+            if (!_validation.Validate(kept, space.Table(table)!)) continue;
+            var read = ConstraintValidation.NewForeignKeys(kept, draft.Schema.Table(table)!).Select(key => key.Table).Append(table);
+            var isCommitted = read.All(name => draft.Schema.Table(name)!.Life.Began > 0 && HasOnlyStoredRows(name));
+            changes = changes.HavingValidated(table, isCommitted ? version : null);
+        }
+
+        return open.Where(Holds).Aggregate(changes, (all, key) => all.HavingValidated(key, version));
+    }
+
+    private ForeignKeyLink? EarlierFormOf(ForeignKeyLink key) => ForeignKeyLink.From(draft.Before, draft.OldNameOf(key.Child.Name))
+        .FirstOrDefault(old => old.Parent.Name == draft.OldNameOf(key.Parent.Name) && old.Columns == key.Columns);
+
+    /// <summary>The leader enforces the earlier key until the commit, and refuses that commit if a rewritten table has changed.</summary>
+    private bool IsPreserved(ForeignKeyLink earlier, ForeignKeyLink key, PendingSchema changes) =>
+        (earlier.IsEnforcedIn(committed) || changes.ValidatedKeys.GetValueOrDefault(earlier.Signature) == ForeignKeyLink.Preserved)
+        && !rows.IsRecomputed(key.Child.Name, key.Key)
+        && !rows.Written.Contains(earlier.Child.Name) && !rows.Written.Contains(earlier.Parent.Name);
+
+    private bool HasOnlyStoredRows(string table) => !space.Pending.WrittenTables.Contains(new TableName(table)) && space.HasAll(space.Table(table)!);
+
+    private bool Holds(ForeignKeyLink key)
+    {
+        try
+        {
+            _validation.Validate(key.Child with { ForeignKeys = key.Child.ForeignKeys.Remove(key.Key) }, space.Table(key.Child.Name)!);
+            return _validation.ValidKeys.Contains(key.Name);
+        }
+        catch (OperationError broken) when (broken.Violation is not null)
+        {
+            // This statement has not changed the key, and later ones may still add the parents. The commit decides.
+            return false;
+        }
+    }
+}
