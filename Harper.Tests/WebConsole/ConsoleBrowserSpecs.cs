@@ -18,6 +18,10 @@ public sealed class ConsoleBrowserSpecs
     public async Task An_operator_should_manage_people_and_files() =>
         Assert.Matches(@"pass [1-9]", await RunAsync("people-and-files", ("PREFIX", Loopback.TakePrefix())));
 
+    [Fact]
+    public async Task An_operator_should_find_and_end_a_blocking_session() =>
+        Assert.Matches(@"pass 1\s", await RunAsync("sessions-test", ("PREFIX", Loopback.TakePrefix())));
+
     [LongRunFact]
     public async Task People_should_sign_in_by_a_provider_and_the_administrator_without_it() => Assert.Matches(@"pass 1\s", await RunAsync("sign-in"));
 

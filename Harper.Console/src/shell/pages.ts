@@ -1,6 +1,6 @@
 import {
-  Archive, Bell, Blocks, Contact, Database, GitMerge, ListChecks, ListTree, type LucideIcon, Radio, Rocket, ScrollText, ShieldCheck, SquareCode, Users,
-  Waypoints,
+  Archive, Bell, Blocks, Cable, Contact, Database, GitMerge, ListChecks, ListTree, type LucideIcon, Radio, Rocket, ScrollText, ShieldCheck, SquareCode,
+  Users, Waypoints,
 } from 'lucide-preact';
 import type { FunctionComponent } from 'preact';
 import { Applications } from '../applications/Applications';
@@ -17,6 +17,7 @@ import { Conflicts } from '../pages/Conflicts';
 import { Jobs } from '../pages/Jobs';
 import { Logs } from '../pages/Logs';
 import { Mqtt } from '../pages/Mqtt';
+import { Sessions } from '../pages/Sessions';
 import { Start } from '../pages/Start';
 import { SqlPage } from '../sql/SqlPage';
 import { PeoplePage } from '../users/PeoplePage';
@@ -49,6 +50,7 @@ const pages: PageEntry[] = [
   { path: 'alarms', title: 'Alarms', needs: ['get_quarantine'], View: Alarms, menu: operate(Bell) },
   { path: 'bucket', title: 'Backups', needs: ['bucket_status', 'create_backup'], View: BackupsPage, menu: operate(Archive) },
   { path: 'jobs', title: 'Jobs', needs: ['search_jobs_by_start_date'], View: Jobs, menu: operate(ListChecks) },
+  { path: 'sessions', title: 'Sessions and locks', needs: ['list_sessions'], View: Sessions, menu: operate(Cable) },
   { path: 'conflicts', title: 'Write conflicts', needs: ['get_conflicts'], View: Conflicts, menu: operate(GitMerge) },
   { path: 'certificates', title: 'Certificates', needs: ['list_certificates'], View: Certificates, menu: operate(ShieldCheck) },
   { path: 'mqtt', title: 'MQTT clients', needs: ['get_metrics'], View: Mqtt, menu: operate(Radio) },

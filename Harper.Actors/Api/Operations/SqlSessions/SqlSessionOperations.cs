@@ -21,7 +21,16 @@ internal sealed class SqlSessionOperations(ClusterSessions cluster) : IOperation
     {
         var activity = await cluster.ReadAsync(call.Caller, cancellation).ConfigureAwait(false);
         var sessions = activity.Sessions.Select(session => session with { Identity = null, LockOwner = null, BlockedBy = activity.BlockersOf(session.Pid) });
-        return Answer(new { sessions, activity.Warnings });
+        var locks = activity.Locks.Select(status => new
+        {
+            Pid = activity.PidOf(status.Owner),
+            status.Database,
+            status.Table,
+            Type = status.TypeName,
+            Mode = status.ModeName,
+            Granted = status.IsGranted,
+        });
+        return Answer(new { sessions, locks, activity.Warnings });
     }
 
     private async ValueTask<OperationAnswer> EndAsync(OperationCall call, CancellationToken cancellation)

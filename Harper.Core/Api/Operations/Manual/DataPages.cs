@@ -170,7 +170,7 @@ internal static class DataPages
         cancel_query: Ends a running query.
           id! text as list_running_queries shows it
           > {"id": "17"}
-        list_sessions: Lists the sessions on the PostgreSQL ports of all nodes, with their statements and the sessions that block them.
+        list_sessions: Lists the sessions on the PostgreSQL ports of all nodes, with their statements, their locks and the sessions that block them.
         end_session: Rolls back and disconnects a session on the PostgreSQL port of any node.
           pid! number as list_sessions shows it
           cancel_only boolean cancels the running statement, and keeps the session

@@ -33,7 +33,7 @@ internal static class ActivityTables
     private static object?[] RowOf(SqlSession session, LockStatus? awaited, PgContext context)
     {
         var (waitType, waitEvent) = session.State != "active" ? ("Client", "ClientRead")
-            : awaited is not null ? ("Lock", TypeOf(awaited)) : default((string?, string?));
+            : awaited is not null ? ("Lock", awaited.TypeName) : default((string?, string?));
         var user = session.User == context.Settings.User ? PgCatalog.UserOid : PgCatalog.OidOf($"user/{session.User}");
         return
         [
@@ -47,31 +47,13 @@ internal static class ActivityTables
     /// <summary>A row has no page here, so <c>page</c> and <c>tuple</c> hold a hash of its key. Queries that join on them still work.</summary>
     private static object?[] RowOf(LockStatus status, int? pid, PgCatalog catalog)
     {
-        var type = TypeOf(status);
+        var type = status.TypeName;
         long? relation = status.Table is "" ? null
             : catalog.Find([new(status.Database), new(status.Table)])?.Oid ?? PgCatalog.OidOf($"{status.Database}/{status.Table}");
         object?[] tuple = type == "tuple" ? [status.High & int.MaxValue, status.Low & short.MaxValue] : [null, null];
         object?[] advisory = type == "advisory" ? [status.High, status.Low, status.Kind == LockKind.Pair ? 2 : 1] : [null, null, null];
-        return [type, PgCatalog.OidOf(status.Database), relation, .. tuple, .. advisory, pid, NameOf(status.Mode), status.IsGranted];
+        return [type, PgCatalog.OidOf(status.Database), relation, .. tuple, .. advisory, pid, status.ModeName, status.IsGranted];
     }
 
     private static object? Time(long? milliseconds) => milliseconds is { } known ? PgTime.Value(known * 1000) : null;
-
-    private static string TypeOf(LockStatus status) => status.Kind switch
-    {
-        LockKind.Table => "relation",
-        LockKind.Row or LockKind.Value or LockKind.WriteIntent => "tuple",
-        LockKind.Number or LockKind.Pair => "advisory",
-        _ => "object",
-    };
-
-    /// <summary>The row modes share their numbers with four table modes, so <c>ToString</c> could return either name.</summary>
-    private static string NameOf(LockMode mode) => mode switch
-    {
-        LockMode.AccessShare => "AccessShareLock",
-        LockMode.RowShare => "RowShareLock",
-        LockMode.Exclusive => "ExclusiveLock",
-        LockMode.AccessExclusive => "AccessExclusiveLock",
-        _ => $"{mode}Lock",
-    };
 }

@@ -11,6 +11,25 @@ internal sealed record LockStatus(Guid Owner, string Database, string Table, Loc
 
     internal bool IsGranted => Blockers is null;
 
+    /// <summary>As in <c>pg_locks.locktype</c>.</summary>
+    internal string TypeName => Kind switch
+    {
+        LockKind.Table => "relation",
+        LockKind.Row or LockKind.Value or LockKind.WriteIntent => "tuple",
+        LockKind.Number or LockKind.Pair => "advisory",
+        _ => "object",
+    };
+
+    /// <summary>The row modes share their numbers with four table modes, so <c>ToString</c> could return either name.</summary>
+    internal string ModeName => Mode switch
+    {
+        LockMode.AccessShare => "AccessShareLock",
+        LockMode.RowShare => "RowShareLock",
+        LockMode.Exclusive => "ExclusiveLock",
+        LockMode.AccessExclusive => "AccessExclusiveLock",
+        _ => $"{Mode}Lock",
+    };
+
     /// <summary>Lists the waiters first. Like PostgreSQL, it leaves out row locks that nobody waits for.</summary>
     public static List<LockStatus> ListOf(Dictionary<Guid, LockSession> sessions, LockQueues queues)
     {
