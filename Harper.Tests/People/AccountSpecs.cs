@@ -23,6 +23,20 @@ public sealed class AccountSpecs(TeamCluster cluster)
     private LocalNode B => cluster.Nodes[1];
 
     [Fact]
+    public async Task A_sign_up_should_leave_an_audit_line_without_the_password()
+    {
+        (await cluster.AskAsync(A, "sign-up", new { name = "audited", password = Password })).Expect(200);
+        (await cluster.AskAsync(A, "sign-up", new { name = "audited", password = Password })).Expect(409);
+
+        await Wait.UntilAsync(() => Lines().Count == 2, "the audit lines are written");
+        Assert.EndsWith(""","api":"http","action":"sign_up","outcome":"success"}""", Lines()[0], StringComparison.Ordinal);
+        Assert.EndsWith(""","action":"sign_up","outcome":"failed","code":"409"}""", Lines()[1], StringComparison.Ordinal);
+
+        List<string> Lines() =>
+            [.. File.ReadLines(Path.Combine(A.Root, "log", "hdb.log")).Where(line => line.Contains("{\"user\":\"@audited\"", StringComparison.Ordinal))];
+    }
+
+    [Fact]
     public async Task Email_addresses_and_accented_names_should_own_rows_on_every_node()
     {
         var longest = $"{new string('w', 64)}@{new string('x', 63)}.{new string('y', 63)}.{new string('z', 53)}.example";

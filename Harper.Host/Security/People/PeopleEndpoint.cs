@@ -34,7 +34,7 @@ internal sealed class PeopleEndpoint(
         var body = await ReadAsync(context).ConfigureAwait(false);
         var answer = await (context.Request.Path.Value![Path.Length..] switch
         {
-            "sign-up" => SignUpAsync(body, requestOf, context.RequestAborted),
+            "sign-up" => SignUpAsync(context, body, requestOf),
             "sign-in" => SignInAsync(context, body),
             "sign-out" => SignOutAsync(context),
             "password" => ChangePasswordAsync(context, body),
@@ -59,10 +59,11 @@ internal sealed class PeopleEndpoint(
         static OperationError TooLarge() => new(413, $"The body may have {MostBodyBytes >> 10} KiB");
     }
 
-    private async Task<object> SignUpAsync(JsonElement body, Func<DataSession, ResourceRequest> requestOf, CancellationToken cancellation)
+    private async Task<object> SignUpAsync(HttpContext context, JsonElement body, Func<DataSession, ResourceRequest> requestOf)
     {
-        var user = PersonName.Require(Text(body, "name"));
-        var person = await accounts.AddAsync(user, Text(body, "password"), CheckAsync, cancellation).ConfigureAwait(false);
+        var (user, cancellation) = (PersonName.Require(Text(body, "name")), context.RequestAborted);
+        var person = await AuditedAsync(context, user, "sign_up", accounts.AddAsync(user, Text(body, "password"), CheckAsync, cancellation))
+            .ConfigureAwait(false);
         return await BeginSessionAsync(person, cancellation).ConfigureAwait(false);
 
         Task CheckAsync() => check?.RunAsync(user, JsonMembers.Find(body, "details"), requestOf, cancellation) ?? Task.CompletedTask;
@@ -88,9 +89,13 @@ internal sealed class PeopleEndpoint(
     {
         var session = await SessionOfAsync(context).ConfigureAwait(false);
         var (old, password) = (Text(body, "password"), Text(body, "newPassword"));
-        var hash = await accounts.ChangePasswordAsync(session, old, password, context.Connection.RemoteIpAddress, context.RequestAborted).ConfigureAwait(false);
+        var changing = accounts.ChangePasswordAsync(session, old, password, context.Connection.RemoteIpAddress, context.RequestAborted);
+        var hash = await AuditedAsync(context, session.User, "change_password", changing).ConfigureAwait(false);
         return new { device = DeviceProof.For(hash) };
     }
+
+    private Task<T> AuditedAsync<T>(HttpContext context, string user, string action, Task<T> running) =>
+        authentication.Audit.RecordSelfServiceAsync(new AuditEvent(user, AuditSource.Of("http", context.Connection.RemoteIpAddress), action), running);
 
     private async Task<object> FindAsync(HttpContext context, JsonElement body)
     {

@@ -41,7 +41,26 @@ internal sealed class AuditLog(Action<string>? write, TimeProvider time)
         write(line.ToJsonString());
     }
 
-    public void WriteFailedLogin(string? user, AuditSource source)
+    public void WriteFailedLogin(string? user, AuditSource source) => WriteLimited(new AuditEvent(user, source, "login"), AuditOutcome.Denied, null);
+
+    /// <summary>Records a person's change of their own account. Anybody can attempt one, so failures share the limit of failed logins.</summary>
+    public async Task<T> RecordSelfServiceAsync<T>(AuditEvent audited, Task<T> running)
+    {
+        try
+        {
+            var result = await running.ConfigureAwait(false);
+            Write(audited, AuditOutcome.Success);
+            return result;
+        }
+        catch (Exception failure)
+        {
+            var status = (failure as OperationError)?.Status;
+            WriteLimited(audited, OutcomeOf(status), status?.ToString(CultureInfo.InvariantCulture));
+            throw;
+        }
+    }
+
+    private void WriteLimited(AuditEvent audited, AuditOutcome outcome, string? code)
     {
         bool isWithinLimit;
         lock (_gate)
@@ -50,7 +69,7 @@ internal sealed class AuditLog(Action<string>? write, TimeProvider time)
             isWithinLimit = ++_logins <= MaxLoginsPerMinute;
         }
 
-        if (isWithinLimit) Write(new AuditEvent(user, source, "login"), AuditOutcome.Denied);
+        if (isWithinLimit) Write(audited, outcome, code);
         else Interlocked.Increment(ref _skipped);
     }
 
