@@ -10,7 +10,8 @@ internal static class ScaleCommand
 {
     private static readonly IScaleScenario[] Scenarios =
     [
-        new LargeWrites(), new KeyAccess(), new QueueHead(), new SpaceAfterDeletes(), new FileUploads(), new ManyTables(), new IndexBuild(), new AddedColumn(),
+        new SchemaChanges(), new TableDump(), new LockWaiters(), new LargeWrites(),
+        new KeyAccess(), new QueueHead(), new SpaceAfterDeletes(), new FileUploads(), new ManyTables(), new IndexBuild(), new AddedColumn(),
     ];
 
     private static readonly Option<int> Size = new("--size")

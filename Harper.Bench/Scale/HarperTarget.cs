@@ -31,6 +31,8 @@ internal sealed class HarperTarget : IScaleTarget
         $"Host={Address};Port={Port};Database=data;Username={BenchNode.User};Password={BenchNode.Password};"
         + "Pooling=false;SSL Mode=Disable;GSS Encryption Mode=Disable;Command Timeout=3600";
 
+    public BenchNode Node => _node;
+
     public int ProcessId => _node.ProcessId;
 
     public string DataFolder => Path.Combine(_node.DataFolder, "database", "data");

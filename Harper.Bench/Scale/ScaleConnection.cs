@@ -21,13 +21,17 @@ internal sealed class ScaleConnection : IDisposable
         command.ExecuteNonQuery();
     }
 
+    /// <summary>The first value; null: there is no row.</summary>
+    public long? Scalar(string query)
+    {
+        using var command = new NpgsqlCommand(query, _connection);
+        return command.ExecuteScalar() is { } value ? Convert.ToInt64(value, CultureInfo.InvariantCulture) : null;
+    }
+
     /// <summary>Fails unless the first value is the expected one, so that no figure stands for a wrong answer.</summary>
     public void Expect(long expected, string query)
     {
-        using var command = new NpgsqlCommand(query, _connection);
-        var value = command.ExecuteScalar();
-        if (value is null || Convert.ToInt64(value, CultureInfo.InvariantCulture) != expected)
-            throw new BenchFailure($"{query} returned {value ?? "no row"} instead of {expected}");
+        if (Scalar(query) is var value && value != expected) throw new BenchFailure($"{query} returned {(object?)value ?? "no row"} instead of {expected}");
     }
 
     /// <summary>Inserts the rows with the ids from one (inclusive) to another (exclusive).</summary>

@@ -65,7 +65,9 @@ public sealed class Kennel : IAsyncLifetime
     }
 
     /// <summary>What a client prints, also as errors.</summary>
-    internal static async Task<string> RunAsync(string host, string program, params string[] arguments)
+    internal static Task<string> RunAsync(string host, string program, params string[] arguments) => RunAsync(5 * Wait.Deadline, host, program, arguments);
+
+    internal static async Task<string> RunAsync(TimeSpan deadline, string host, string program, params string[] arguments)
     {
         var start = new ProcessStartInfo("sh", ["-c", "exec \"$@\" 2>&1", "sh", program, .. arguments]) { RedirectStandardOutput = true };
         foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("PG", StringComparison.Ordinal)).ToList()) start.Environment.Remove(name);
@@ -74,7 +76,7 @@ public sealed class Kennel : IAsyncLifetime
         using var process = Processes.Start(start);
         try
         {
-            return await process.StandardOutput.ReadToEndAsync().WaitAsync(5 * Wait.Deadline);
+            return await process.StandardOutput.ReadToEndAsync().WaitAsync(deadline);
         }
         finally
         {

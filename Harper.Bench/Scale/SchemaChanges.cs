@@ -1,0 +1,27 @@
+namespace Harper.Bench.Scale;
+
+/// <summary>Validates constraints of a table that has rows, drops a column of it, and renames it.</summary>
+internal sealed class SchemaChanges : IScaleScenario
+{
+    private static readonly (string Name, string Statement)[] Steps =
+    [
+        ("set NOT NULL", "ALTER TABLE orders ALTER cents SET NOT NULL"),
+        ("add a CHECK", "ALTER TABLE orders ADD CHECK (cents >= 0)"),
+        ("add a foreign key", "ALTER TABLE orders ADD FOREIGN KEY (customer) REFERENCES customer"),
+        ("rewrite the parent table", "ALTER TABLE customer ALTER visits TYPE text"),
+        ("build a unique index", "CREATE UNIQUE INDEX CONCURRENTLY ON orders (note)"),
+        ("drop a column", "ALTER TABLE orders DROP note"),
+        ("rename a table", "ALTER TABLE orders RENAME TO purchases"),
+    ];
+
+    public string Name => "alter";
+
+    public void Run(ScaleMeter meter, ScaleConnection sql, long size)
+    {
+        sql.CreateOrders(size);
+        sql.Execute("CREATE TABLE customer (id int PRIMARY KEY, visits int)");
+        sql.Insert("customer", 0, 1000, _ => "0");
+        foreach (var (name, statement) in Steps) meter.Measure($"{name}, {size:n0} rows", 1, () => sql.Execute(statement));
+        sql.Expect(size, "SELECT count(*) FROM purchases");
+    }
+}
