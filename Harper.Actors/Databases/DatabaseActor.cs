@@ -163,6 +163,7 @@ internal sealed class DatabaseActor : DescribedActor, IWithTimers
         _handle = new DatabaseHandle(_engine, _queue, _tail, _holds, _services.Clock, _gate,
             new WriteRefusal(_name.IsSystem ? null : _services.Databases.RoomOf(_services.Stores, _folder)), _services.Databases.RaiseWritesAgain, _folder)
         {
+            DeletedData = _deleted,
             Meter = new Metrics.DatabaseMeter(_name, _services, _queue),
         };
         var parent = Context.Parent;

@@ -20,6 +20,8 @@ internal sealed class DatabaseHandle(EngineGuard engine, CommitQueue queue, LogT
 
     public IDatabaseEngine Engine => engine;
 
+    public DeletedData? DeletedData { get; init; }
+
     public LocalWriteGate? LocalWrites => gate;
 
     public WriteFence? Fence => queue.Fence;

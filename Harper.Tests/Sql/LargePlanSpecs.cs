@@ -55,6 +55,23 @@ public sealed class LargePlanSpecs : IDisposable
         static string Numbered(string rows) => rows.Replace("'1970-01-01T00:00:00.002Z'", "2").Replace("'1970-01-01T00:00:00.000Z'", "0");
     }
 
+    [Fact]
+    public async Task Distinct_aggregates_should_give_the_same_results_when_they_spill()
+    {
+        using var sql = await MixedAsync(new Random(7));
+        var table = StatementDice.Tables[0];
+        foreach (var groups in (string[])["", "GROUP BY a.id % 3"])
+        {
+            var statement = $"SELECT COUNT(DISTINCT a.x), COUNT(DISTINCT b.y), SUM(DISTINCT a.id * b.id) FROM {table} a CROSS JOIN {table} b {groups}";
+            Thresholds.Trial = null;
+            var inMemory = await sql.RunAsync(statement);
+            var spilling = new Spilling();
+            Thresholds.Trial = spilling;
+            Assert.Equal(inMemory, await sql.RunAsync(statement));
+            Assert.True(spilling.HasSorted, inMemory);
+        }
+    }
+
     /// <summary>Neighbours have values of one kind, so that blocks of one column differ in how they are packed.</summary>
     private static async Task<SqlNode> MixedAsync(Random random)
     {
@@ -68,6 +85,15 @@ public sealed class LargePlanSpecs : IDisposable
         }
 
         return sql;
+    }
+
+    private sealed class Spilling : IThresholdTrial
+    {
+        public bool HasSorted { get; private set; }
+
+        public int? ValueOf(Threshold threshold) => threshold is SpilledGroups or SpilledSort ? 100 : null;
+
+        public void Crossed(Threshold threshold) => HasSorted |= threshold == SpilledSort;
     }
 
     /// <param name="random">Null: no sub-select becomes a join, and all else is as usual.</param>

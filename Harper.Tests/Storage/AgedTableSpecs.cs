@@ -100,6 +100,22 @@ public sealed class AgedTableSpecs : IDisposable
     }
 
     [Fact]
+    public async Task A_full_vacuum_should_free_what_is_too_little_for_the_background_unless_the_disk_is_full()
+    {
+        var (random, free) = (new Random(1), 0L);
+        var deleted = new DeletedData(_database.Engine, _database.Store, () => free);
+        _database.Write([.. Enumerable.Range(0, 30).Select(row => Insert(Id(row), ("body", random.GetHexString(60_000))))]);
+        _database.Store.Compact();
+        _database.Write([.. Enumerable.Range(1, 29).Select(row => Delete(Id(row)))]);
+        Assert.False(await deleted.VacuumAsync(_database.Table.Id, TestContext.Current.CancellationToken));
+
+        free = 1 << 30;
+        Assert.True(await deleted.VacuumAsync(_database.Table.Id, TestContext.Current.CancellationToken));
+        Assert.InRange(_database.Store.ApproximateBytes(Family.Rows), 1, 200_000);
+        Assert.NotNull(_database.Read(Id(0)));
+    }
+
+    [Fact]
     public async Task A_file_of_deleted_keys_should_be_compacted_without_further_writes()
     {
         _database.Write([.. Enumerable.Range(0, Jobs).Select(job => Insert(Id(job), ("n", job)))]);

@@ -37,7 +37,7 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         if (standsAlone && (_transaction.IsInBlock || _transaction.Pending.HasChanges))
             throw PgError.Of("25001", $"{_statement.Tag}{(isConcurrent ? " CONCURRENTLY" : "")} cannot run inside a transaction block");
         await _transaction.Locks.TryCatchUpAsync(new DatabaseName(_transaction.Settings.Database), _cancellation).ConfigureAwait(false);
-        if (_statement is Maintain maintain) return Checked(maintain);
+        if (_statement is Maintain maintain) return await MaintainAsync(maintain).ConfigureAwait(false);
         if (_transaction.Settings["transaction_read_only"] == "on") throw PgError.Of("25006", $"cannot execute {_statement.Tag} in a read-only transaction");
         if (await OpenDatabaseAsync().ConfigureAwait(false) is not { } database) return _statement.Tag;
         if (_statement is CreateIndex index && isLast && !_transaction.IsInBlock && !_transaction.Pending.HasChanges)
@@ -75,11 +75,31 @@ internal sealed class PgDefining(PgSession session, PgReplies replies, PgPortal 
         }
     }
 
-    private string Checked(Maintain maintain)
+    private async Task<string> MaintainAsync(Maintain maintain)
+    {
+        foreach (var table in TablesToVacuum(maintain))
+        {
+            if (!(session.Caller.SuperUser || session.Caller.Role.MayStructure(table.Database)))
+            {
+                replies.Warning("01000", $"skipping \"{table.Name}\": VACUUM FULL needs a role with structure_user");
+                continue;
+            }
+
+            var files = ((DatabaseHandle)_databases.Require(table.Database, 404)).DeletedData!;
+            if (!await files.VacuumAsync(table.Definition.Id, _cancellation).ConfigureAwait(false))
+                throw PgError.Of("53100", $"not enough free disk space to rewrite \"{table.Name}\"");
+        }
+
+        return maintain.Tag;
+    }
+
+    private List<PgTable> TablesToVacuum(Maintain maintain)
     {
         using var host = session.HostOf(_statement, _cancellation);
         var catalog = _transaction.ContextOf(host).Catalog;
-        return maintain.Objects.Find(path => catalog.FindRelation(path) is null) is { } missing ? throw catalog.Missing(missing) : maintain.Tag;
+        var named = maintain.Objects.ConvertAll(path => catalog.FindRelation(path) ?? throw catalog.Missing(path));
+        if (!maintain.IsFull) return [];
+        return [.. named is [] ? catalog.Tables : named.OfType<PgTable>()];
     }
 
     private void Tell(string state, string words)

@@ -77,5 +77,10 @@ internal sealed class EachOnce(Aggregate inner) : Aggregate
     public override long Add(in Cell value) =>
         (value.IsText && _seen.Contains(value)) || !_seen.Add(value.Copy()) ? 0 : value.Size() + 32 + inner.Add(value);
 
+    public bool Has(in Cell value) => _seen.Contains(value);
+
+    /// <summary>Adds a value that the caller knows to be new, without remembering it.</summary>
+    public long AddNew(in Cell value) => inner.Add(value);
+
     public override object? Result() => inner.Result();
 }

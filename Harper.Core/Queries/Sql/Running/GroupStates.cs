@@ -18,9 +18,10 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
 
     protected Action<long> Hold => hold;
 
-    public static GroupStates Of(AggregatePlan plan, Action<long> hold) => plan.Call switch
+    public static GroupStates Of(AggregatePlan plan, Action<long> hold, SqlRun run) => plan.Call switch
     {
         { Name: "COUNT" or "SUM" or "AVG", Distinct: false, Detail: null } => new Totals(plan, hold),
+        { Name: "COUNT" or "SUM" or "AVG", Distinct: true, Detail: not OrderedAggregate } => new DistinctStates(plan, hold, run),
         { Name: "MIN", Detail: null, Arguments: [Call { Name: "[]" } list] } when Array.TrueForAll(list.Arguments, item => item is Field) =>
             new LeastLists(plan, Array.ConvertAll(list.Arguments, item => ((Field)item).Slot), hold),
         { Name: "MIN" or "MAX", Detail: null } => new Extremes(plan, hold),
@@ -37,6 +38,9 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
             if (groups[row] != 0) Add(groups[row], values[row]);
     }
 
+    /// <summary>Comes after the last row, and gives pauses.</summary>
+    public virtual IEnumerable<Task> Finish() => [];
+
     public virtual Cell Result(int group) => Cell.Unbox(_states[group]!.Result());
 
     /// <inheritdoc cref="MergingAggregate.Partial"/>
@@ -46,6 +50,8 @@ internal class GroupStates(AggregatePlan plan, Action<long> hold)
     {
         if (_states[group]!.Add(value) is not 0 and var grown) hold(grown);
     }
+
+    protected Aggregate StateOf(int group) => _states[group]!;
 
     private bool IsGeneral(int group) => group < _states.Length && _states[group] is not null;
 

@@ -81,13 +81,15 @@ internal sealed class GroupedRows(CellFormula[] key, AggregatePlan[] aggregates,
     /// <summary>Gives the groups that fit into memory, each with the turn of its first row in the last slot.</summary>
     private IEnumerable<Task?> Round(IEnumerable<Task?> rows, int level)
     {
-        (_round, _states) = ((level, null), Array.ConvertAll(aggregates, aggregate => GroupStates.Of(aggregate, Hold)));
+        (_round, _states) = ((level, null), Array.ConvertAll(aggregates, aggregate => GroupStates.Of(aggregate, Hold, run)));
         try
         {
             // Without GROUP BY there is one group, even of no rows.
             if (key.Length == 0) Begin(0, new Cell[row.Length]);
             foreach (var wait in rows)
                 if (wait is not null || (Take() && GivesAtOnce)) yield return wait;
+            foreach (var states in _states)
+                foreach (var pause in states.Finish()) yield return pause;
             for (var group = 1; group <= _groups.Count && !GivesAtOnce; group++)
             {
                 if (run.NextRow() is { } pause) yield return pause;

@@ -65,7 +65,8 @@ internal sealed class ColumnFit(PgTable table, PgLowering asking)
 
         // The finding would scan a large table, of which the statement itself may read little.
         bool WouldWait(PgColumn column) =>
-            !column.Attribute.Indexed && !HasIndex(column) && table.Records > MostScanned && statement.Tables.Count == 1 && tested.Overlaps(Searchable());
+            !column.Attribute.Indexed && !HasIndex(column) && table.Records > MostScanned && statement.Tables.Count == 1
+            && (tested.Overlaps(Searchable()) || statement is PgStatement.Read { Query: PgQuery.Select { Limit: not null, Order: [] } });
     }
 
     /// <summary>A guard sees only the rows that are taken. That does for a fraction, which compares rightly, but not for a text among numbers.</summary>

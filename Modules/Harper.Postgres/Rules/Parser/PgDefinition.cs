@@ -59,8 +59,8 @@ internal abstract record PgDefinition(string Tag) : PgStatement
     /// <param name="Words">Null: the comment is removed.</param>
     public sealed record Comment(PgKind Kind, PgName[] Name, PgName? Part, string? Words) : PgDefinition("COMMENT");
 
-    /// <summary>VACUUM, ANALYZE, REINDEX or CHECKPOINT. A node does such work by itself, so only the names are checked.</summary>
-    public sealed record Maintain(string Tag, List<PgName[]> Objects) : PgDefinition(Tag);
+    /// <summary>VACUUM, ANALYZE, REINDEX or CHECKPOINT. A node does such work by itself, so all but VACUUM FULL only check names.</summary>
+    public sealed record Maintain(string Tag, List<PgName[]> Objects, bool IsFull = false) : PgDefinition(Tag);
 }
 
 /// <summary>An expression that is stored with its table.</summary>

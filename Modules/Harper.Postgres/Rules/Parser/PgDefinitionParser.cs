@@ -267,9 +267,9 @@ internal sealed class PgDefinitionParser(PgTokens tokens, PgQueryParser queries)
 
     private Maintain Maintenance(string tag)
     {
-        if (tokens.Is("(")) _tables.Options();
+        var isFull = tokens.Is("(") ? _tables.Options().Exists(option => option.Name == "full" && PgText.Truth(option.Value ?? "on")) : tokens.Is("full");
         while (tokens.IsAny("full", "freeze", "verbose", "analyze", "analyse")) tokens.Take();
-        return new Maintain(tag, tokens.IsAtEnd ? [] : tokens.List(Target));
+        return new Maintain(tag, tokens.IsAtEnd ? [] : tokens.List(Target), isFull && tag == "VACUUM");
 
         PgName[] Target()
         {
