@@ -135,7 +135,7 @@ public sealed class DataSession : IDisposable, IQueryScope
     internal async ValueTask<long> CountAsync(TableAccess table, SearchQuery query, CancellationToken cancellation = default)
     {
         if (await TallyAsync(table, query, null, cancellation).ConfigureAwait(false) is { } counted) return counted;
-        using var records = Search(table, SearchQuery.Counting(query.Condition), cancellation);
+        using var records = Search(table, SearchQuery.Counting(query.Condition) with { Scan = query.Scan }, cancellation);
         await records.MoveNextAsync().ConfigureAwait(false);
         return records.Counted;
     }

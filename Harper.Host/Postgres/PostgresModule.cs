@@ -2,9 +2,11 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using Harper.Actors.Operations;
 using Harper.Actors.Postgres;
+using Harper.Core.Commit;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Schema;
+using Harper.Core.Sql.Indexes;
 using Harper.Core.Sql.Postgres;
 using Harper.Host.Composition;
 using Harper.Host.Configuration;
@@ -57,8 +59,12 @@ internal sealed class PostgresModule(HarperConfig config) : INodeModule
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static PostgresPorts PortsOf(HarperConfig config) => new(config);
 
-    private sealed class LateDialect : IExpressionDialect
+    private sealed class LateDialect : IExpressionDialect, IIndexBinder
     {
         public IExpressions Open(DatabaseName database, DatabaseSchema schema, double now) => PgExpressionDialect.Instance.Open(database, schema, now);
+
+        public IIndexKeyWriter? OpenIndex(DatabaseName database, TypedIndex index) => PgExpressionDialect.Instance.OpenIndex(database, index);
+
+        public BoundIndex? Bind(DatabaseName database, TypedIndex index) => PgExpressionDialect.Instance.Bind(database, index);
     }
 }

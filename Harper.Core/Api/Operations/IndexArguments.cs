@@ -32,7 +32,7 @@ internal sealed record IndexArguments(DatabaseName Database, TableName Table, De
     {
         if (Index is { IsOfWords: false, Attributes: [var only] } && table.Find(only) is not null) return new SchemaEdit.AddIndex(Table, only);
         var problem = IndexDeclarations.Problem(table, Index)
-            ?? (table.WithAllIndexes.Indexes.Length >= DeclaredIndex.MaxOfTable && Find(table) is null
+            ?? (table.WithAllIndexes.Indexes.Count(index => !index.IsInternal) >= DeclaredIndex.MaxOfTable && Find(table) is null
                 ? $"a table has at most {DeclaredIndex.MaxOfTable} indexes over several attributes, computed ones or words; drop one" : null);
         return problem is null ? new SchemaEdit.WantIndex(Table, Index, IsWanted: true) : throw OperationError.Bad($"Cannot index {Name}: {problem}");
     }

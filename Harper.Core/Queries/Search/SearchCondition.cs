@@ -95,6 +95,25 @@ public abstract record SearchCondition
         public override bool Matches(in EncodedRecord record) => true;
     }
 
+    /// <summary>Says that the reader keeps only records with an entry in these ranges. The reader tests its conditions itself.</summary>
+    internal sealed record InIndex(IndexSpans Spans) : SearchCondition
+    {
+        public override IEnumerable<string> Attributes => [];
+
+        /// <summary>The reader's test computes an expression, which takes longer than reading the record.</summary>
+        public bool IsCostly { get; init; }
+
+        public static IEnumerable<InIndex> Within(SearchCondition? condition) => condition switch
+        {
+            InIndex one => [one],
+            And all => all.Parts.SelectMany(Within),
+            Or any => any.Parts.SelectMany(Within),
+            _ => [],
+        };
+
+        public override bool Matches(in EncodedRecord record) => true;
+    }
+
     /// <summary>Finds the records of one part of a sorted answer.</summary>
     internal sealed record Placed(string Name, ValueOrder Order, SortPlace Place) : SearchCondition
     {

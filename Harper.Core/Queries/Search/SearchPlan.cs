@@ -50,6 +50,9 @@ public abstract record AccessPath
         /// <summary>Records are made from their entries; null: they are read.</summary>
         public IndexCover? Cover { get; init; }
 
+        /// <summary>The same entries in the order in which they are read; null: that of the parts.</summary>
+        public IEnumerable<Stretch>? Sequence { get; init; }
+
         /// <summary>A record with an entry may have expired.</summary>
         public bool MayExpire { get; init; } = true;
 

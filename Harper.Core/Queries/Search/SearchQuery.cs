@@ -60,6 +60,9 @@ public sealed record SearchQuery(SearchCondition? Condition)
     /// <summary>A holder that joins its shares reads all that it holds of the table, and not only the records that it answers for.</summary>
     internal bool TakesAllHeld { get; init; }
 
+    /// <summary>The scan that gives the records and their order; null: the planner of searches chooses.</summary>
+    internal OrderedIndexScan? Scan { get; init; }
+
     /// <summary>The records are only counted.</summary>
     internal bool IsCounted { get; init; }
 

@@ -9,6 +9,9 @@ internal interface IExpressionDialect
 {
     /// <param name="now">The moment of the writes, in milliseconds since 1970.</param>
     IExpressions Open(DatabaseName database, DatabaseSchema schema, double now);
+
+    /// <summary>Null if the expressions of the index cannot be bound.</summary>
+    Commit.IIndexKeyWriter? OpenIndex(DatabaseName database, TypedIndex index);
 }
 
 /// <summary>Computes declared expressions for the writes of one moment. One thread at a time may use it.</summary>

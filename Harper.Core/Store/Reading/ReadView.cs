@@ -54,7 +54,11 @@ internal sealed class ReadView(DatabaseState state, DatabaseCatalog catalog, ISt
         new IndexScan(this, snapshot.Cursor(Family.Index), table, attribute, range, descending);
 
     public TableStore? StoreOf(TableDefinition table) => state.ById.TryGetValue(table.Id, out var known)
-        ? new TableStore(state.Store, snapshot, known, table, Count(table, exact: false), statistics.Commits, now) { Computed = state.Settings.Computed }
+        ? new TableStore(state.Store, snapshot, known, table, Count(table, exact: false), statistics.Commits, now)
+        {
+            Computed = state.Settings.Computed,
+            Dialect = state.Settings.Dialect,
+        }
         : null;
 
     public long Count(TableDefinition table, bool exact)

@@ -36,6 +36,9 @@ internal sealed record DeclaredIndex(int Id, ImmutableArray<string> Attributes, 
     /// <summary>A record has an entry for each word of the attributes, and not one for their values.</summary>
     public bool IsOfWords => Recipe is WordsRecipe or FirstWordsRecipe;
 
+    /// <summary>It serves a declaration of SQL, and its only attribute is a label.</summary>
+    public bool IsInternal => Attributes is [['/', ..]];
+
     public string Name => IsOfWords ? $"words({string.Join(", ", Attributes)})" : string.Join('+', Attributes);
 
     /// <summary>Whether both are of the same kind and attributes, whoever asked for them.</summary>

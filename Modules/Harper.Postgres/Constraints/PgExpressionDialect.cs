@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Harper.Core.Commit;
 using Harper.Core.Constraints;
 using Harper.Core.Identity;
 using Harper.Core.Memory;
@@ -7,6 +8,7 @@ using Harper.Core.Reading;
 using Harper.Core.Schema;
 using Harper.Core.Search;
 using Harper.Core.Sql;
+using Harper.Core.Sql.Indexes;
 using Harper.Core.Sql.Planning;
 using Harper.Core.Sql.Postgres;
 using Harper.Core.Sql.Syntax;
@@ -14,7 +16,7 @@ using Harper.Core.Sql.Syntax;
 namespace Harper.Actors.Postgres;
 
 /// <summary>Lets the core compute what tables declare in PostgreSQL's dialect.</summary>
-internal sealed class PgExpressionDialect : IExpressionDialect
+internal sealed class PgExpressionDialect : IExpressionDialect, IIndexBinder
 {
     public static readonly PgExpressionDialect Instance = new();
 
@@ -32,10 +34,28 @@ internal sealed class PgExpressionDialect : IExpressionDialect
     /// <summary>For the defaults of a session, which follow its zone, its user and the beginning of its transaction.</summary>
     public static IExpressions Open(DatabaseName database, DatabaseSchema schema, PgSettings settings, DateTimeOffset began)
     {
-        var host = new RowHost(new DatabaseCatalog(database, System.Collections.Frozen.FrozenDictionary<TableName, TableDefinition>.Empty) { Schema = schema });
-        var own = (settings with { Database = database.Value }).With("search_path", PgNames.Quoted(database.Value));
-        return new RowExpressions(host, own, began, host.Begin);
+        var host = HostOf(database, schema);
+        return new RowExpressions(host, SettingsIn(database, settings), began, host.Begin);
     }
+
+    public IIndexKeyWriter? OpenIndex(DatabaseName database, TypedIndex index)
+    {
+        var host = HostOf(database, IndexBinder.SchemaOf(index));
+        var lowering = LoweringOn(host, database);
+        return IndexBinder.Bind(database, index, lowering) is { } bound ? new IndexKeyWriter(bound, new Formulas(lowering.Run), host.Begin) : null;
+    }
+
+    public BoundIndex? Bind(DatabaseName database, TypedIndex index) =>
+        IndexBinder.Bind(database, index, LoweringOn(HostOf(database, IndexBinder.SchemaOf(index)), database));
+
+    private static RowHost HostOf(DatabaseName database, DatabaseSchema schema) =>
+        new(new DatabaseCatalog(database, System.Collections.Frozen.FrozenDictionary<TableName, TableDefinition>.Empty) { Schema = schema });
+
+    private static PgSettings SettingsIn(DatabaseName database, PgSettings settings) =>
+        (settings with { Database = database.Value }).With("search_path", PgNames.Quoted(database.Value));
+
+    private static PgLowering LoweringOn(RowHost host, DatabaseName database) => new(
+        new PgContext(host, SettingsIn(database, OfNode), DateTimeOffset.UnixEpoch), new SqlRun(host, new SqlText(""), 0) { IsTyped = true }, [], []);
 
     /// <summary>All that an expression over one row may use: the clock, chance, and the types of its database.</summary>
     private sealed class RowHost(DatabaseCatalog catalog) : ISqlHost, ISqlNode

@@ -56,7 +56,7 @@ internal static class TableDescription
         foreach (var attribute in computed ? table.Derived.Items : [])
             if (attribute.Relationship is null && permission.Knows(attribute.Name, false)) WriteComputed(json, attribute);
         json.WriteEndArray();
-        var indexes = table.WithAllIndexes.Indexes.Where(index => !Core.Constraints.RowLookup.IsOfDigests(index))
+        var indexes = table.WithAllIndexes.Indexes.Where(index => !index.IsInternal)
             .Where(index => index.Attributes.All(name => permission.Knows(name, name == table.PrimaryKey))).ToList();
         WriteIndexes(json, [.. indexes.Where(index => !index.IsOfWords)]);
         WriteWordIndexes(json, table, indexes.FindAll(index => index.IsOfWords));
@@ -142,6 +142,8 @@ internal static class TableDescription
         json.WriteStartArray("index_builds");
         foreach (var build in table.Builds)
         {
+            // The nulls of a column are indexed along with its values.
+            if (table.Builds.Length > 1 && build.IndexIn(table) is { } index && TypedIndex.HoldsNulls(index)) continue;
             json.WriteStartObject();
             json.WriteString("index", build.IndexIn(table)?.Name);
             json.WriteNumber("records_done", Math.Min(build.RowsDone, rows));

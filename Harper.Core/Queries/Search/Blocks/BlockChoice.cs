@@ -45,6 +45,7 @@ internal static class BlockChoice
             return isLarge && !(query.Expected < LeastWanted && query.Condition is null) ? (store, rows) : null;
         }
         if (query.Expected is not null || plan.Estimate is not { } found || !ColumnScan.Pays(found * FetchCost)) return null;
+        if (SearchCondition.InIndex.Within(query.Condition).Any(ranges => ranges.IsCostly)) return null;
         if (found * FetchCost < store.Rows * store.State.Columns.CostOfRow(query.Needs ?? [], store.Rows)) return null;
         var takesKeyOrder = query.Sort is [{ IsKey: true, Descending: false }]
             || (query.Sort.IsEmpty && (query.AnyOrder || RuleOrder.IsByKey(SearchPlanner.Plan(plan.Table, query).Path)));

@@ -41,7 +41,7 @@ internal sealed class SiftedScan(IReadView view, SearchPlan plan, string[] attri
     {
         SearchCondition.And all => all.Parts.All(IsPlain),
         SearchCondition.Or any => any.Parts.All(IsPlain),
-        _ => condition is SearchCondition.Comparison or SearchCondition.Placed,
+        _ => condition is SearchCondition.Comparison or SearchCondition.Placed or SearchCondition.InIndex,
     };
 
     private IEnumerable<VisibleRecord> Records()

@@ -8,12 +8,13 @@ internal static class Costs
     /// <summary>Testing one record. A few comparisons are in the cost of reading it, but a long choice and a search for words are not.</summary>
     public static double Testing(SearchCondition? filter) => Choosing(filter) + Folding(filter);
 
-    /// <summary>Finding the words of one record, for each condition on them.</summary>
+    /// <summary>Finding the words of one record or computing an indexed expression, for each condition on them.</summary>
     public static double Folding(SearchCondition? filter) => filter switch
     {
         SearchCondition.And all => all.Parts.Sum(Folding),
         SearchCondition.Or any => any.Parts.Sum(Folding),
         SearchCondition.Words => 2,
+        SearchCondition.InIndex { IsCostly: true } => 2,
         _ => 0,
     };
 

@@ -22,7 +22,8 @@ internal static class DeclaredIndexes
     /// <param name="sizes">Null: other nodes have entries too. No stretch is left out for being empty here, and the odd records are left to the caller.</param>
     public static List<Matched> Match(TableStore store, ImmutableArray<SearchCondition> parts, StretchSizes? sizes, Func<string, bool>? mayRead = null) =>
         store.Table.Indexes.IsEmpty ? [] : [.. store.Table.Indexes
-            .Where(index => !index.IsOfWords && (mayRead is null || index.Attributes.All(mayRead))).Select(index => Match(store.Table, index, parts, sizes))];
+            .Where(index => !index.IsOfWords && !index.IsInternal && (mayRead is null || index.Attributes.All(mayRead)))
+            .Select(index => Match(store.Table, index, parts, sizes))];
 
     /// <summary>The stretches that give the order of the terms, if walked in the direction of the first; null: the index has another order.</summary>
     public static ImmutableArray<Stretch>? InOrder(Matched matched, TableDefinition table, ImmutableArray<SortTerm> terms, bool missingLast)

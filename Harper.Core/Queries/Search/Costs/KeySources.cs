@@ -134,9 +134,13 @@ internal sealed class KeySources
     {
         SearchCondition.Comparison { Path: [var name] } comparison when _store.Table.Find(name) is { } attribute => Of(comparison, attribute),
         SearchCondition.Beginning beginning when _store.Table.Find(beginning.Name) is { } attribute => Of(beginning, attribute),
+        SearchCondition.InIndex ranges when ranges.Spans.ExistIn(_store.Table) => Of(ranges, ranges.Spans),
         SearchCondition.Or or => OfAny(or),
         _ => null,
     };
+
+    private KeySource Of(SearchCondition condition, IndexSpans spans) =>
+        new([condition], spans.Unkeyed is { } unkeyed && !_sizes.IsEmpty(unkeyed) ? spans.Ranges.Add(unkeyed) : spans.Ranges, []);
 
     private KeySource? Of(SearchCondition.Comparison comparison, AttributeDefinition attribute)
     {

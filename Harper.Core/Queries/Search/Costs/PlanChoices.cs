@@ -157,7 +157,7 @@ internal sealed partial class PlanChoices
     private double Gathering(KeySource source) => (source.Stretches.Length * Costs.Seek) + (_sizes.Of(source) * (Costs.Entry + Costs.Gather));
 
     private SearchCondition? Without(ImmutableArray<SearchCondition> proven) => proven.IsEmpty ? _query.Condition
-        : AllOf(_sources.Parts.Where(part => !KeySources.Has(proven, part)));
+        : AllOf(_sources.Parts.Where(part => part is not SearchCondition.InIndex && !KeySources.Has(proven, part)));
 
     private SearchCondition? AllOf(IEnumerable<SearchCondition> parts) => parts.ToImmutableArray() switch
     {

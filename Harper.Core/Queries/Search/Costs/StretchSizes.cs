@@ -10,6 +10,9 @@ internal sealed class StretchSizes(TableStore store) : IDisposable
 {
     public const int FirstProbe = 16, LongestProbe = 1024;
 
+    /// <summary>A source with more stretches is estimated from a sample, since each costs a seek.</summary>
+    private const int MostStretches = 100, SampledStretches = 16;
+
     private readonly StoreCursors _cursors = new(store);
     private readonly Dictionary<Stretch, (double Size, int Probed)> _sizes = new(SameEntries.Instance);
 
@@ -21,9 +24,10 @@ internal sealed class StretchSizes(TableStore store) : IDisposable
 
     public double Of(KeySource source)
     {
-        double size = source.Keys.Length;
-        foreach (var stretch in source.Stretches) size += Of(stretch, Math.Max(FirstProbe, Probe / source.Stretches.Length));
-        return size;
+        var (stretches, size, sampled) = (source.Stretches, 0d, 0);
+        var step = stretches.Length <= MostStretches ? 1 : stretches.Length / SampledStretches;
+        for (var at = 0; at < stretches.Length; at += step, sampled++) size += Of(stretches[at], Math.Max(FirstProbe, Probe / stretches.Length));
+        return source.Keys.Length + (step == 1 ? size : Math.Max(size, 1) * stretches.Length / sampled);
     }
 
     public double Of(Stretch stretch) => Of(stretch, Probe);

@@ -11,6 +11,7 @@ internal sealed class EntriesCursor(AccessPath.Entries path, bool descending, bo
     private const double FarShare = 0.7;
 
     private readonly IStoreCursor _cursor = path.Parts[0].Family == Family.Rows ? path.Store.Snapshot.LiveRows() : path.Store.Snapshot.Cursor(Family.Index);
+    private readonly IEnumerator<Stretch>? _sequence = path.Sequence?.GetEnumerator();
     private RowFetcher? _rows;
     private EntryWalk? _walk;
     private KeyList? _expired;
@@ -67,6 +68,7 @@ internal sealed class EntriesCursor(AccessPath.Entries path, bool descending, bo
     public void Dispose()
     {
         _rows?.Dispose();
+        _sequence?.Dispose();
         _cursor.Dispose();
     }
 
@@ -75,8 +77,9 @@ internal sealed class EntriesCursor(AccessPath.Entries path, bool descending, bo
         while (_walk?.MoveNext() != true)
         {
             _walk = null;
-            if (++_part >= path.Parts.Length) return false;
-            var part = path.Parts[_part];
+            _part++;
+            if (!(_sequence?.MoveNext() ?? _part < path.Parts.Length)) return false;
+            var part = _sequence?.Current ?? path.Parts[_part];
             _walk = part.IsPoint ? new EntryWalk(_cursor, part, descending ^ turnsTies) : new EntryWalk(_cursor, part, descending, turnsTies);
         }
 

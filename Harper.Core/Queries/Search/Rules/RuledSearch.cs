@@ -28,7 +28,7 @@ internal static class RuledSearch
 
     /// <summary>The plan that the indexes alone suggest. The one that runs is chosen by counts, which would tell of hidden rows.</summary>
     public static string PlanOf(SearchQuery query, TableDefinition table) =>
-        PlanText.Of(SearchPlanner.Plan(table, query with { AnyOrder = true })) + ", within the rule for its rows";
+        (IndexesOf(query) ?? PlanText.Of(SearchPlanner.Plan(table, query with { AnyOrder = true }))) + ", within the rule for its rows";
 
     public static SearchCondition ConditionOf(RowTest rule, TableDefinition table, RuleScope? scope = null) => rule switch
     {
@@ -46,6 +46,9 @@ internal static class RuledSearch
         // A range that ends before it begins reads nothing.
         _ => new SearchCondition.Comparison([table.PrimaryKey], Comparator.Between, SearchOperand.Of("b"), SearchOperand.Of("a")) { IsKey = true },
     };
+
+    private static string? IndexesOf(SearchQuery query) =>
+        (query.Scan?.Spans ?? SearchCondition.InIndex.Within(query.Condition).FirstOrDefault()?.Spans) is { } spans ? $"index {spans.Name}" : null;
 
     private static bool HasOpenPath(SearchCondition rule) => rule switch
     {

@@ -18,6 +18,7 @@ internal sealed class OuterMatching
     private readonly BoundSelect _select;
     private readonly StatementState _state;
     private readonly OuterTies _ties;
+    private readonly BoundTable? _lookedUp;
 
     /// <summary>The equality by whose column batches are read; -1: there are none.</summary>
     private int _part;
@@ -38,14 +39,17 @@ internal sealed class OuterMatching
         (_select, _state, _ties) = (select, select.Binder.Scope.State, new OuterTies(select));
         var tables = select.Binder.Tables;
         _served = RowsAhead.WorthOf(tables) / RowsAhead.Growth;
-        var column = _ties.Searched ?? _ties.Equal.Select(pair => pair.Inner).OfType<Field>().FirstOrDefault();
+        _lookedUp = _ties.LookedUp;
+        var column = _lookedUp is not null ? null : _ties.Searched ?? _ties.Equal.Select(pair => pair.Inner).OfType<Field>().FirstOrDefault();
         _part = column is null || tables[column.Table].Source.Join != JoinKind.Inner
             || Array.Exists(tables, table => table.Rows is not null || table.Source.Join.HasFlag(JoinKind.Right))
             ? -1 : _ties.Equal.FindIndex(pair => pair.Inner.IsSameAs(column));
     }
 
     public object?[] Step => ["match", null, _part >= 0 ? "the outer rows in batches of keys, or by hash once that is cheaper"
-        : _ties.Searched is null ? "the outer row by hash" : "the outer row by key or index, or by hash once that is cheaper"];
+        : !HasIndex ? "the outer row by hash" : "the outer row by key or index, or by hash once that is cheaper"];
+
+    private bool HasIndex => _ties.Searched is not null || _lookedUp is not null;
 
     private MatchedRows Rows => _rows ??= new MatchedRows(_select, _ties);
 
@@ -85,13 +89,13 @@ internal sealed class OuterMatching
     private async ValueTask<bool> ReadAsync()
     {
         var (isFirst, column) = (_credit is null, _part >= 0 ? (Field)_ties.Equal[_part].Inner : _ties.Searched);
-        var table = column is null ? null : _select.Binder.Tables[column.Table];
+        var table = column is null ? _lookedUp : _select.Binder.Tables[column.Table];
         var records = table is null ? 0 : _state.Run.Sizes.Records(table);
         _keys = [];
         if (_credit < 0) return (_hasAll = await Rows.ReadAllAsync().ConfigureAwait(false)) || GiveUp();
 
         // Without an index, each reading passes the whole table.
-        var cost = table is null ? 1 : ReadRules.Of(table.Definition).RecordsPerRun + (_ties.Searched is null ? records / 4 : 0);
+        var cost = table is null ? 1 : ReadRules.Of(table.Definition).RecordsPerRun + (HasIndex ? 0 : records / 4);
         _credit = (_credit ?? records) - cost;
         if (_part < 0 || NextKeys() is not { } keys || (isFirst && keys.Count == 1)) return false;
         var mostRows = MayStopEarly && _ties.Searched is not null ? 2L * ManyPartners * (keys.Count + ManyPartners) : long.MaxValue;

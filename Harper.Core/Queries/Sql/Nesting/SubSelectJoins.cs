@@ -48,7 +48,7 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
         .. (from call in Conditions.Split(@select.Where).Concat(@select.Shown.Where(value => !Waits(value)))
                 .SelectMany(value => value.Parts()).OfType<Call>()
             let sub = call.Detail as SubSelect
-            where sub is { IsForEachRow: true, Query.Kind: not SubQueryKind.List }
+            where sub is { IsForEachRow: true, Query.Kind: not SubQueryKind.List } && !LooksUpCheaply(sub)
             let joined = JoinedSubSelect.Of(call, isNegated: false, 0, @select.Binder)
             where joined is { Risks.CanBeTried: true } && Pays(joined, sub.Rows.Records)
             where joined.Searched is null || Math.Min(OuterRows, Wanted ?? OuterRows) * JoinCosts.MatchedRun > sub.Rows.Records
@@ -121,6 +121,7 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
         if (!isDue && (!sub.IsForEachRow || _joins.Count >= MostJoins)) return null;
         if (JoinedSubSelect.Of(call, isNegated, select.Binder.Tables.Length + _joins.Count, select.Binder) is not { } joined) return null;
         if (!isDue && (joined.Risks.MayFail || (joined.Risks.ReadsQueries && (isGuarded || _filtersLate)) || !Pays(joined, sub.Rows.Records))) return null;
+        if (!isDue && LooksUpCheaply(sub)) return null;
         var (table, value, innerRows) = joined.Plan();
         var asking = Math.Min(OuterRows, ManyPartners * Wanted ?? OuterRows);
         var isLeftFirst = (asking < innerRows / 2) == (Threshold.JoinsPassedOver.Detours(1) == 0);
@@ -135,6 +136,11 @@ internal sealed class SubSelectJoins(BoundSelect select, SelectPlan plain)
         });
         return _values[sub] = value;
     }
+
+    /// <summary>Each run can use an index that the join could not, such as one on an expression.</summary>
+    private bool LooksUpCheaply(SubSelect sub) =>
+        sub.Rows is SelectSource { Select: { } inner } && new OuterTies(inner).LookedUp is not null
+        && Math.Min(OuterRows, Wanted ?? OuterRows) * JoinCosts.Run < sub.Rows.Records * JoinCosts.Fetch;
 
     /// <summary>A run for one outer row may stop at the first of many partners, all of which a join would read.</summary>
     private bool Pays(JoinedSubSelect joined, double records)

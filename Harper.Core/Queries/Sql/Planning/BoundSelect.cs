@@ -38,6 +38,9 @@ internal sealed record BoundSelect(ColumnBinder Binder, List<SelectItem> Items, 
     /// <summary>Its reader stops at the first row.</summary>
     public bool IsProbed { get; init; }
 
+    /// <summary>Its reader will probably stop after so many rows, though there is no limit.</summary>
+    public long? ExpectedRows { get; init; }
+
     /// <summary>Holds for the rows that DISTINCT ON keeps; null: all are kept.</summary>
     public Expression? First { get; init; }
 

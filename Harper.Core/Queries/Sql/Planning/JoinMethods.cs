@@ -22,7 +22,7 @@ internal static class JoinMethods
         for (var place = steps.Count - 1; place > 0; place--)
         {
             var (step, link) = (steps[place], steps[place].Link!);
-            if (!link.HasKeys) continue;
+            if (!link.HasKeys || (step.UsesIndexLookup && (link.IndexLookup!.Index.IsTyped || step.Cost < sizes[step.Table].ReadingCost))) continue;
             var (filtered, kept) = kinds[step.Table] == JoinKind.Inner && link.Filtered is var (other, share)
                 ? (steps.FindIndex(earlier => earlier.Table == other), Math.Min(1, own[place] * share)) : (0, 1);
 
@@ -34,6 +34,7 @@ internal static class JoinMethods
                 .OrderBy(way => way.Cost - (way.Method == JoinMethod.RightFirst ? spared : 0)).ToList();
             steps[place] = ways[Threshold.JoinsPassedOver.Detours(ways.Count - 1)] with
             {
+                UsesIndexLookup = false,
                 FirstGathered = mayEndEarly ? Math.Clamp(2 * flowing[place - 1], LeastGathered, 16 * LeastGathered) : double.PositiveInfinity,
             };
             if (steps[place].Method != JoinMethod.RightFirst) continue;

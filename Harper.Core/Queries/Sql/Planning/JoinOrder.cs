@@ -1,4 +1,5 @@
 using System.Numerics;
+using Harper.Core.Sql.Indexes;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
@@ -18,6 +19,8 @@ internal sealed record JoinStep(int Table, double Rows, double Cost, (Field Fiel
     public JoinLink? Link { get; init; }
 
     public JoinMethod Method { get; init; }
+
+    public bool UsesIndexLookup { get; init; }
 
     /// <inheritdoc cref="TablePlan.FirstGathered"/>
     public double? FirstGathered { get; init; }
@@ -39,11 +42,14 @@ internal sealed record JoinLink(bool HasKeys, double Share, int Others)
 
     /// <summary>The equality that an index serves, and the cost of one search; null: there is none.</summary>
     public (Field Field, Expression Value, double Cost)? Search { get; init; }
+
+    /// <summary>Null unless it is cheaper than <see cref="Search"/>.</summary>
+    public IndexLookup? IndexLookup { get; init; }
 }
 
 /// <summary>Chooses the order of the tables. From each possible first table it adds the one that gives the fewest rows for the least work, and so on.</summary>
 /// <param name="large">Null: all tables are small, and are joined row by row.</param>
-internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinConditions conditions, JoinWish wish, TableSizes? large)
+internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinConditions conditions, JoinWish wish, TableSizes? large, SqlRun run)
 {
     /// <summary>Of many tables only the smallest and the largest are tried as the first.</summary>
     private const int MaxFirsts = 6;
@@ -126,6 +132,8 @@ internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinCond
         var rows = pairs * Math.Pow(0.5, link.Others);
         rows = Math.Max(rows, Math.Max(kind.HasFlag(JoinKind.Left) ? leftRows : 0, kind.HasFlag(JoinKind.Right) ? size.Rows : 0));
         var hashed = size.ReadingCost + (size.Rows * JoinCosts.Hold) + ((leftRows + pairs) * JoinCosts.Probe);
+        if (link.IndexLookup is not null && leftRows * IndexLookup.Cost is var lookups && lookups < hashed)
+            return new JoinStep(table, Math.Min(rows, lookups / JoinCosts.Fetch), lookups, null) { Link = link, UsesIndexLookup = true };
         if (link.Search is not var (field, value, each) || kind.HasFlag(JoinKind.Right)) return new JoinStep(table, rows, hashed, null) { Link = link };
 
         // A join that searches changes to reading the table when that is due, so in doubt it begins by searching.
@@ -144,12 +152,25 @@ internal sealed class JoinOrder(BoundTable[] tables, TableSize[] sizes, JoinCond
             && (keys.Count == 1 || right.Name == tables[table].Definition.PrimaryKey || large?.Values(tables[table], right) > 0));
         var share = keys.GroupBy(key => key.Table).Aggregate(1d, (product, same) => product * ShareOf([.. same], table));
         var search = large is null || conditions.IsFixed ? JoinCosts.Search(tables[table]) : JoinCosts.Key(tables[table]);
+        var searchCost = searched is null ? double.PositiveInfinity : search + (sizes[table].Records * searched.Share * JoinCosts.Fetch);
         return _links[table][near] = new JoinLink(keys.Count > 0, share, Settled(table, near).Count() - keys.Count)
         {
             Filtered = keys.Find(key => key.Left is Field) is { } best ? (best.Table, best.Share) : null,
             TakesKeys = keys.Exists(key => key.Right is Field),
-            Search = searched is null ? null : ((Field)searched.Right, searched.Left, search + (sizes[table].Records * searched.Share * JoinCosts.Fetch)),
+            Search = searched is null ? null : ((Field)searched.Right, searched.Left, searchCost),
+            IndexLookup = searchCost > 2 * IndexLookup.Cost ? IndexLookupOf(table, near) : null,
         };
+    }
+
+    private IndexLookup? IndexLookupOf(int table, ulong joined)
+    {
+        var kind = conditions.Kinds[table];
+        var on = Settled(table, joined).Where(condition => condition.Owner is not null || kind == JoinKind.Inner).ToList();
+        if (on.Count == 0 || kind.HasFlag(JoinKind.Right)) return null;
+
+        // The values of outer rows and of subqueries count as constants only while a plan is made.
+        var all = on.Select(condition => condition.Value).Concat(conditions.Own[table]).Where(condition => !Formulas.HasLatePart(condition));
+        return IndexLookup.Find(tables[table], table, all, run);
     }
 
     /// <summary>Several equalities between the same two tables mostly name one record of the smaller.</summary>

@@ -1,5 +1,6 @@
 using Harper.Core.Search;
 using Harper.Core.Sql.Cells;
+using Harper.Core.Sql.Indexes;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
@@ -17,7 +18,7 @@ internal sealed class JoinPlanner
         for (var number = 0; number < tables.Length; number++)
         {
             var (table, own) = (tables[number], Conditions.Own[number]);
-            var query = new SearchQuery(own.Count == 0 ? null : new SearchConditions(table.Definition, formulas).All(own));
+            var query = new SearchQuery(own.Count == 0 ? null : IndexConditions.Of(table, own, formulas));
             Alone[number] = new TablePlan(table, query, RowFormula.All(own, formulas))
             {
                 Run = formulas.Run,
@@ -46,7 +47,7 @@ internal sealed class JoinPlanner
         wish = wish with { StaysAsWritten = _formulas.Run.TakesLocks && Array.Exists(_tables, table => table.Rows is not null) };
         var isLarge = TableSizes.IsLarge(_tables.Max(known.Weight)) && !wish.StaysAsWritten;
         var sizes = Array.ConvertAll(Alone, table => known.Of(table, samples: isLarge));
-        var (order, joined) = (new JoinOrder(_tables, sizes, Conditions, wish, isLarge ? known : null), 0UL);
+        var (order, joined) = (new JoinOrder(_tables, sizes, Conditions, wish, isLarge ? known : null, _formulas.Run), 0UL);
         return [.. order.Choose().Select(step =>
         {
             var (keys, settled) = (order.Keys(step.Table, joined), order.Settled(step.Table, joined));
@@ -63,6 +64,7 @@ internal sealed class JoinPlanner
                 Lookup = step.Lookup is var (field, value) ? (field, RowFormula.Of(value, _formulas)) : null,
                 ReadingCost = sizes[step.Table].ReadingCost
                     + (step is { Lookup: not null, FirstGathered: not null } ? 0 : sizes[step.Table].Rows * JoinCosts.Hold),
+                IndexLookup = step.UsesIndexLookup ? step.Link!.IndexLookup : null,
                 Estimate = step.Rows,
                 Method = step.Method,
                 FirstGathered = step.FirstGathered,

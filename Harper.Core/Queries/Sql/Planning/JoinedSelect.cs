@@ -51,10 +51,13 @@ internal sealed class JoinedSelect
     /// <summary>The groups can be put into the order of their first rows afterwards, so the rows need no sort.</summary>
     private bool SortsGroups => _select is { IsGrouped: true, Distinct: false, DependsOnOrder: false, HasWindows: false };
 
+    private static int? OnlyTableOf(Expression value) =>
+        JoinConditions.TablesOf(value) is var tables && ulong.IsPow2(tables) ? (int)ulong.Log2(tables) : null;
+
     /// <summary>The table whose search can give the rows in the order of the first term, so that a page needs only the first of them.</summary>
     private (int Table, SearchQuery? InOrder) Leader(TablePlan[] tables)
     {
-        if ((Order is [var first, ..] ? Kinds.Forms.FieldIn(first.Value)?.Table : 0) is not { } number || tables[number] is not { Kind: JoinKind.Inner } table)
+        if ((Order is [var first, ..] ? OnlyTableOf(first.Value) : 0) is not { } number || tables[number] is not { Kind: JoinKind.Inner } table)
             return default;
         if (TableReads.IsLocal(table)) return (number, TableReads.InOrder(table, [.. Order.Take(1)], _select.Offset + _select.Limit, table.Run));
         return (number, Order.Count > 0 ? TableOrder.QueryFor(table, Order[0], isPage: true) : TableOrder.IsInKeyOrder(table) ? table.Query : null);

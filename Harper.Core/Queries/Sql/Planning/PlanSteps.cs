@@ -46,7 +46,8 @@ internal static class PlanSteps
         foreach (var step in plan.InnerSteps) yield return step;
         if (plan.Distinct) yield return Step("distinct", "by hash", rows / 10);
         var wanted = plan.SortsEarly ? null : plan.Offset + plan.Limit;
-        if (plan.Sort.Length > 0) yield return Step("sort", wanted is null ? "all rows" : $"keeping the first {wanted}", Math.Min(rows, wanted ?? rows));
+        var sorting = plan.PresortedTerms > 0 ? "incremental" : wanted is null ? "all rows" : $"keeping the first {wanted}";
+        if (plan.Sort.Length > 0) yield return Step("sort", sorting, Math.Min(rows, wanted ?? rows));
         if (plan.Limit is not null || plan.Offset > 0)
             yield return Step("limit", $"skip {plan.Offset}, take {plan.Limit?.ToString() ?? "all"}", Math.Clamp(rows - plan.Offset, 0, plan.Limit ?? rows));
 
@@ -64,8 +65,8 @@ internal static class PlanSteps
         if (table.TakesFirst) once += " up to the first partner";
         if (table.Method == JoinMethod.RightFirst) return $"{once}, read first";
         if (table.Method == JoinMethod.LeftFirst) return $"{once}, for the keys of the rows so far{Sharing.PlacedSteps.OfKeys(table)}";
-        if (table.Lookup is not var (field, _)) return once;
-        var each = field.Name == definition.PrimaryKey ? "by key, for each row" : $"index {field.Name}, for each row";
+        if ((table.IndexLookup?.Index.Name ?? table.Lookup?.Field.Name) is not { } index) return once;
+        var each = index == definition.PrimaryKey ? "by key, for each row" : $"index {index}, for each row";
         return note is { IsHashed: true } ? $"{each}, then {once}" : each;
     }
 }

@@ -34,11 +34,13 @@ internal sealed class SelectBinder
     /// <summary>Binds a SELECT that stands within a statement.</summary>
     /// <param name="ignoresOrder">Its reader gives the same result for any order of the rows.</param>
     /// <param name="isProbed">Its reader stops at the first row.</param>
-    public static RowSource RowsOf(SelectStatement select, SelectScope scope, bool ignoresOrder = false, bool isProbed = false) => scope.State.Measure(() =>
+    /// <param name="expectedRows">Its reader will probably stop after so many.</param>
+    public static RowSource RowsOf(
+        SelectStatement select, SelectScope scope, bool ignoresOrder = false, bool isProbed = false, long? expectedRows = null) => scope.State.Measure(() =>
     {
         var inner = new SelectBinder(select, scope);
         if (scope.ChecksWords) select.Items.ForEach(item => inner._binder.CheckWords(item.Value));
-        var bound = inner.Bind() with { IgnoresOrder = ignoresOrder && select is { Limit: null, Offset: 0 }, IsProbed = isProbed };
+        var bound = inner.Bind() with { IgnoresOrder = ignoresOrder && select is { Limit: null, Offset: 0 }, IsProbed = isProbed, ExpectedRows = expectedRows };
         var plan = inner.Plan(bound);
         scope.State.AddSteps(1 + select.From.Count + inner._windows);
         var columns = inner._items.Zip(plan.Names, (item, name) => inner._binder.Describe(item.Value, name) with { SqlType = item.SqlType });

@@ -30,6 +30,9 @@ internal sealed record SelectPlan(
     /// <summary>The rows come in the order of the first term of <see cref="Sort"/>.</summary>
     public bool IsSortedByFirst { get; init; }
 
+    /// <summary>An index gives the rows of the only table in the order of so many terms of <see cref="Sort"/>.</summary>
+    public int PresortedTerms { get; init; }
+
     /// <summary>The sort comes before <see cref="AfterJoins"/>, whose conditions take locks that a LIMIT must spare.</summary>
     public bool SortsEarly { get; init; }
 
@@ -129,6 +132,9 @@ internal sealed record TablePlan(BoundTable Table, SearchQuery Query, RowFormula
 
     /// <summary>The key or indexed attribute by which each row's partners are searched; null: the table is read once.</summary>
     public (Field Field, RowFormula Value)? Lookup { get; init; }
+
+    /// <summary>Takes the place of <see cref="Lookup"/> where an index serves expressions or several columns.</summary>
+    public Indexes.IndexLookup? IndexLookup { get; init; }
 
     /// <summary>Of reading the table once and holding its rows (<see cref="JoinCosts"/>).</summary>
     public double ReadingCost { get; init; }

@@ -1,5 +1,7 @@
+using Harper.Core.Search;
 using Harper.Core.Sql.Cells;
 using Harper.Core.Sql.Functions;
+using Harper.Core.Sql.Indexes;
 using Harper.Core.Sql.Syntax;
 
 namespace Harper.Core.Sql.Planning;
@@ -13,6 +15,7 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
     private readonly Formulas _ofRows = new(run);
     private readonly List<AggregatePlan> _aggregates = [];
     private readonly List<Call> _aggregateCalls = [];
+    private int _presortedTerms;
 
     public SelectPlan Plan()
     {
@@ -44,6 +47,7 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
             KeySlots = keySlots,
             DistinctTypes = select.Distinct ? [.. select.Items.Select(item => item.SqlType)] : [],
             IsSortedByFirst = joined?.IsSortedByFirst ?? false,
+            PresortedTerms = _presortedTerms,
             SortsEarly = run.TakesLocks && select is { AfterJoins: not null, IsGrouped: false, Distinct: false, HasWindows: false } && tables.Length > 0
                 && order.TrueForAll(term => Formulas.IsOfOneRow(term.Value)),
             AfterJoins = select.AfterJoins,
@@ -83,11 +87,29 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
     private long ReadLocal(ref TablePlan table, List<OrderTerm> order, bool isFiltered)
     {
         var isPlain = select is { IsGrouped: false, Distinct: false, HasWindows: false };
-        var sorted = isPlain ? TableReads.InOrder(table, order, select.Offset + select.Limit, run) : null;
-        table = table with { Query = sorted ?? TableReads.ByKey(table) };
+        var wanted = select.Offset + select.Limit ?? select.ExpectedRows;
+        var needed = select.IsProbed ? select.Offset + 1 : wanted;
+        var read = isPlain && (order.Count > 0 || needed is not null) ? IndexOrdering.For(table)?.Choose(order, needed) : null;
+        var sorted = read?.SortedTerms == order.Count ? read.QueryOf(table, wanted) : isPlain ? TableReads.InSearchOrder(table, order, wanted, run) : null;
+        table = table with { Query = sorted ?? (isPlain ? Presorted(table, order, wanted, read) : null) ?? TableReads.ByKey(table) };
         if (sorted is null) return select.Offset;
         order.Clear();
-        return isFiltered || select.AfterGroups is not null ? select.Offset : TableReads.Page(ref table, select.Offset, select.Limit);
+        if (isFiltered || select.AfterGroups is not null) return select.Offset;
+
+        // Without a condition, the search skips entries and does not read their rows.
+        if (select.Offset > 0 && sorted.Scan is not null && read!.Match.IsExact)
+            table = table with { Filter = null, Query = sorted with { Condition = null } };
+        return TableReads.Page(ref table, select.Offset, select.Limit);
+    }
+
+    /// <summary>The search that gives the order of the first terms, so that a page needs only their first ties; null if there is none.</summary>
+    private SearchQuery? Presorted(TablePlan table, List<OrderTerm> order, long? wanted, OrderedRead? read)
+    {
+        if (wanted is null || !run.IsTyped || table.Table.Definition.Declaration is null) return null;
+        var query = read?.QueryOf(table, wanted)
+            ?? (order.Count > 1 && table.Query.Condition is null ? TableReads.InSearchOrder(table, order[..1], wanted, run) : null);
+        if (query is not null) _presortedTerms = read?.SortedTerms ?? 1;
+        return query;
     }
 
     private int AddAggregate(Call call)

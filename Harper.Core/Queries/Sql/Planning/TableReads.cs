@@ -1,5 +1,6 @@
 using Harper.Core.Schema;
 using Harper.Core.Search;
+using Harper.Core.Sql.Indexes;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Values;
 
@@ -22,7 +23,13 @@ internal static class TableReads
     /// <summary>The query that gives the rows in an order, and those with equal values by key; null: a later step must sort, or does it better.</summary>
     /// <param name="order">Its fields belong to this table.</param>
     /// <param name="wanted">How many rows are needed; null: all.</param>
-    public static SearchQuery? InOrder(TablePlan table, IReadOnlyList<OrderTerm> order, long? wanted, SqlRun run)
+    public static SearchQuery? InOrder(TablePlan table, IReadOnlyList<OrderTerm> order, long? wanted, SqlRun run) =>
+        order.Count > 0 && IndexOrdering.For(table)?.Choose(order, wanted) is { } read && read.SortedTerms == order.Count
+            ? read.QueryOf(table, wanted)
+            : InSearchOrder(table, order, wanted, run);
+
+    /// <summary>The same, if the planner of searches can give the order by itself.</summary>
+    public static SearchQuery? InSearchOrder(TablePlan table, IReadOnlyList<OrderTerm> order, long? wanted, SqlRun run)
     {
         var definition = table.Table.Definition;
         if (!IsLocal(table) || TermsOf(table, order) is not { } terms) return null;
@@ -71,6 +78,8 @@ internal static class TableReads
     {
         if (aggregates.Count == 0 || aggregates.Exists(call => call.Name is not ("COUNT" or "MIN" or "MAX"))) return table;
         var unsorted = table with { Query = table.Query with { Sort = [] } };
+        if (table.Filter is not null && aggregates.TrueForAll(IsCountOfAll) && IndexOrdering.For(table)?.ForCount() is { } scan)
+            return unsorted with { Query = SearchQuery.Counting(null) with { Scan = scan }, IsCounted = true };
         if (IsExact(table) && aggregates.TrueForAll(IsCountOfAll) && IsCountedFast(table))
             return unsorted with { Query = SearchQuery.Counting(table.Query.Condition), IsCounted = true };
         if (aggregates.TrueForAll(call => call.Name == "COUNT")) return unsorted with { Query = unsorted.Query with { AnyOrder = true } };
@@ -78,9 +87,10 @@ internal static class TableReads
         foreach (var call in aggregates)
         {
             // A declared number is no promise for records that came from elsewhere, so the short cut of InOrder is not taken.
-            if (call is not { Name: "MIN" or "MAX", Arguments: [var value] } || FieldOf(table.Table.Definition, value) is not { } field
-                || InOrder(unsorted, [new OrderTerm(field, new Direction(call.Name == "MAX", NullsLast: true))], 1, run) is not { } query) return table;
-            if (query.MissingLast) query = query with { Sort = [TermOf(table.Table.Definition, field, new Direction(true, true), run)], MissingLast = false };
+            if (call is not { Name: "MIN" or "MAX", Arguments: [var value] }) return table;
+            var field = FieldOf(table.Table.Definition, value);
+            if (InOrder(unsorted, [new OrderTerm(field ?? value, new Direction(call.Name == "MAX", NullsLast: true))], 1, run) is not { } query) return table;
+            if (query.MissingLast) query = query with { Sort = [TermOf(table.Table.Definition, field!, new Direction(true, true), run)], MissingLast = false };
             var first = unsorted with { Query = query };
             Page(ref first, 0, 1);
             firsts.Add(first);

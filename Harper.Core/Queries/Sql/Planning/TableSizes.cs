@@ -61,8 +61,9 @@ internal sealed class TableSizes(SqlRun run)
         if (table.Rows is { } source) return new TableSize(records, records * share, (records * JoinCosts.Scan) + (samples ? source.Records / 2 : 0));
         var found = condition is null ? records : Math.Clamp(Found(plan, condition), 1, records);
         var path = condition is null ? null : SearchPlanner.Plan(table.Definition, new SearchQuery(condition)).Path;
-        var isWhole = path is null or AccessPath.KeyScan { Range: { From: null, To: null } };
-        var cost = isWhole ? records * ScanCost(table) : path is AccessPath.KeyScan ? found * ScanCost(table)
+        var hasRanges = SearchCondition.InIndex.Within(condition).Any();
+        var isWhole = !hasRanges && path is null or AccessPath.KeyScan { Range: { From: null, To: null } };
+        var cost = isWhole ? records * ScanCost(table) : path is AccessPath.KeyScan && !hasRanges ? found * ScanCost(table)
             : Math.Min(records * ScanCost(table), found * JoinCosts.Fetch);
         var rows = found * share;
         if (!samples) return new TableSize(records, Math.Max(1, rows), JoinCosts.Search(table) + cost);

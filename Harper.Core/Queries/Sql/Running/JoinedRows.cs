@@ -50,7 +50,9 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
     {
         using var rows = left.GetEnumerator();
         // Partners are searched for each row, until that has cost as much as reading the table once.
-        for (var credit = plan.Lookup is null ? -1 : plan.ReadingCost; rows.MoveNext();)
+        // Without keys to hash, that reading would have to be compared with every row.
+        var limit = plan.LeftKey.Length == 0 ? double.PositiveInfinity : plan.ReadingCost;
+        for (var credit = plan is { Lookup: null, IndexLookup: null } ? -1 : limit; rows.MoveNext();)
         {
             if (rows.Current is { } pending) yield return pending;
             else if (credit < _right.Read * JoinCosts.Fetch)
@@ -94,6 +96,7 @@ internal sealed class JoinedRows(TablePlan plan, int[] leftSlots, Cell[] row, Sq
 
     private IEnumerable<Task?> Partners()
     {
+        if (plan.IndexLookup is not null) return _right.Search(Indexes.IndexLookup.QueryFor(plan, row));
         var (field, value) = plan.Lookup!.Value;
         return value.Cells.Of(row).Box() is not { } sought ? []
             : _right.Search(new SearchQuery(SearchConditions.Compare(plan.Table.Definition, field, Comparator.Equals, sought)));

@@ -68,7 +68,9 @@ internal sealed class SelectRows(SelectPlan plan, SqlRun run, SubqueryConsumer? 
         if (plan.Distinct) rows = Noted(new GroupedRows([.. plan.Names.Select((_, column) => KeyOf(column))], [], Answer, run).Of(rows), "distinct");
         var wanted = plan.Offset + plan.Limit;
         if (plan is { IsSortedByFirst: true, SortsEarly: false } && wanted is { } enough) rows = UpToTies(rows, enough);
-        if (plan is { Sort.Length: > 0, SortsEarly: false })
+        if (plan is { Sort.Length: > 0, SortsEarly: false, PresortedTerms: > 0 })
+            rows = Noted(IncrementalSort.Of(rows, plan, Answer, run), "sort");
+        else if (plan is { Sort.Length: > 0, SortsEarly: false })
             rows = Noted(new CellSorter(RowSorter.TermsFirst(plan.Values.Length, plan.Sort.Length), plan.Sort, wanted, run).Of(rows, Answer), "sort");
         if (plan is not { Limit: null, Offset: 0 }) rows = Noted(Page(rows, plan.Offset, plan.Limit ?? long.MaxValue), "limit");
         return plan.AfterPage is not { } afterPage ? rows

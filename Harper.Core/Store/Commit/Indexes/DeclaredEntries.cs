@@ -27,12 +27,22 @@ internal sealed class DeclaredEntries(IComputedValues? computed, Func<IExpressio
     private readonly Dictionary<(int Table, string Recipe), RowLookup?> _lookups = [];
     private WordEntries? _words;
     private IExpressions? _expressions;
+    private Dictionary<(int Table, int Index), TypedEntries>? _typed;
+
+    /// <summary>Only the entries of a <see cref="TypedIndex"/> need it.</summary>
+    public Func<TypedIndex, IIndexKeyWriter?>? OpenIndex { get; init; }
 
     public void Add(TableState table, DeclaredIndex index, RecordKey key, Row? stored, Row? current, IndexWriting entries)
     {
         if (index.IsOfWords)
         {
             AddWords(table, index, key, stored, current, entries);
+            return;
+        }
+
+        if (TypedIndex.Is(index))
+        {
+            TypedEntriesOf(table, index)?.Add(key, RecordOf(table, index, key, stored), RecordOf(table, index, key, current), entries);
             return;
         }
 
@@ -51,6 +61,18 @@ internal sealed class DeclaredEntries(IComputedValues? computed, Func<IExpressio
         entry.Truncate(start);
         entry.Bytes(DeclaredIndex.Odd);
     }
+
+    /// <summary>Null if the commit that is being prepared drops the index.</summary>
+    private TypedEntries? TypedEntriesOf(TableState table, DeclaredIndex index)
+    {
+        if ((_typed ??= []).TryGetValue((table.Id, index.Id), out var known)) return known;
+        if (TypedIndex.AllOf(table.Definition).ToDictionary(one => one.Recipe).GetValueOrDefault(index.Recipe) is not { } typed) return null;
+        var prefix = StoreKeys.Attribute(DeclaredIndex.SpaceOf(table.Id), index.Id);
+        return _typed[(table.Id, index.Id)] = new TypedEntries(typed, prefix, OpenIndex!);
+    }
+
+    private EncodedRecord? RecordOf(TableState table, DeclaredIndex index, RecordKey key, Row? row) =>
+        FormOf(table, index, key, row, out var visible) == EntryForm.Values ? visible.Record : null;
 
     private EntryForm FormOf(TableState table, DeclaredIndex index, RecordKey key, Row? row, out VisibleRecord record)
     {

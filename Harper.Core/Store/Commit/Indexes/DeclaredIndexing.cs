@@ -15,7 +15,10 @@ internal static class DeclaredIndexing
     public static Guid? MarkOf(DatabaseState state, Guid incarnation) => state.HasDeclaredIndexes ? incarnation : null;
 
     /// <summary>What an index computes does not depend on the time.</summary>
-    public static DeclaredEntries EntriesOf(DatabaseState state) => new(state.Settings.Computed, () => state.ExpressionsAt(now: 0));
+    public static DeclaredEntries EntriesOf(DatabaseState state) => new(state.Settings.Computed, () => state.ExpressionsAt(now: 0))
+    {
+        OpenIndex = index => state.Settings.Dialect?.OpenIndex(state.Name, index),
+    };
 
     /// <summary>Whether a database that was just opened needs a commit before its indexes may be read.</summary>
     public static bool IsBehind(DatabaseState state)
@@ -34,7 +37,8 @@ internal static class DeclaredIndexing
     /// <summary>For a draft, which is never sealed. Indexes that would go stay in the definition, so that no new one takes their ids.</summary>
     public static void BuildAhead(CommitGroup group, TableState table)
     {
-        var wanted = Wanted(group.State, table);
+        // No constraint reads a typed index.
+        var wanted = Wanted(group.State, table).FindAll(index => !TypedIndex.Is(index));
         BuildNew(group, table, wanted);
         var indexes = table.Definition.Indexes.InsertRange(0, wanted.Except(table.Definition.Indexes));
         TableChanges.Become(group, table, table.Stored with { Definition = table.Definition with { Indexes = indexes } });
@@ -102,6 +106,8 @@ internal static class DeclaredIndexing
 
         foreach (var lookup in state.Settings.Dialect is null ? [] : RowLookup.NeedingDigests(definition.Declaration).DistinctBy(one => one.Recipe))
             wanted.Add(definition.Indexes.FirstOrDefault(index => index.Recipe == lookup.Recipe && !state.HasStaleIndexes) ?? lookup.IndexOfDigests());
+        foreach (var typed in state.Settings.Dialect is null ? [] : TypedIndex.AllOf(definition))
+            wanted.Add(definition.Indexes.FirstOrDefault(index => index.Recipe == typed.Recipe && !state.HasStaleIndexes) ?? typed.ToStored());
         return wanted;
     }
 

@@ -39,7 +39,7 @@ internal static class IndexBuilding
     {
         foreach (var build in table.Builds)
         {
-            if (!isNeeded(build) || build.IndexIn(table.Definition) is not { } index) continue;
+            if (!isNeeded(build) || build.IndexIn(table.Definition) is not { } index || TypedIndex.Is(index)) continue;
             while (!build.IsComplete) Fill(state, table, build, index, InlineCost);
         }
     }

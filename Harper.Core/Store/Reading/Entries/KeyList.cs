@@ -26,6 +26,12 @@ internal sealed class KeyList
         _bytes.Bytes(key);
     }
 
+    public void Clear()
+    {
+        _items.Clear();
+        _bytes.Clear();
+    }
+
     /// <summary>Sorts the keys and keeps each once.</summary>
     public void Sort()
     {

@@ -14,6 +14,9 @@ internal sealed record Stretch(string Name, byte[] From, byte[] To, int Values)
     /// <summary>Its index has many entries for each record.</summary>
     public bool IsOfWords { get; init; }
 
+    /// <summary>Its index need not have an entry for each record, so its share of the index is not its share of the table.</summary>
+    public bool IsPartial { get; init; }
+
     public Family Family => Values == 0 ? Family.Rows : Family.Index;
 
     public ReadOnlySpan<byte> Prefix => From.AsSpan(0, Values == 0 ? StoreKeys.TablePrefix : StoreKeys.IndexPrefix);

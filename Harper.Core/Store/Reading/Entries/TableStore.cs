@@ -17,6 +17,8 @@ internal sealed record TableStore(IOrderedStore Store, IStoreSnapshot Snapshot, 
     /// <summary>What the writer computes the entries of indexes with.</summary>
     public Search.IComputedValues? Computed { get; init; }
 
+    public Constraints.IExpressionDialect? Dialect { get; init; }
+
     public IRowDictionary Names => State.ShapesUnder(Table);
 
     public Stretch AllRows => Stretch.OfRows(Table.Id, default);
@@ -63,7 +65,7 @@ internal sealed record TableStore(IOrderedStore Store, IStoreSnapshot Snapshot, 
         if (part <= 0) return part < 0 ? Rows / 3.0 : 0;
 
         // The share of a word in its index says nothing of its share of the records.
-        if (stretch.IsOfWords) return Math.Min(Rows, (double)part / UsualEntryBytes);
+        if (stretch.IsOfWords || stretch.IsPartial) return Math.Min(Rows, (double)part / UsualEntryBytes);
         var whole = Math.Max(part, Store.ApproximateBytes(stretch.Family, stretch.Prefix, StoreKeys.After(stretch.Prefix)));
         return Math.Min((double)Rows * part / whole, (double)part / LeastEntryBytes);
     }

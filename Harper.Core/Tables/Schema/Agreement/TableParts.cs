@@ -136,4 +136,6 @@ internal sealed record ForeignKeyDeclaration(string Name, ImmutableArray<string>
 internal sealed record TablePlacement(bool IsByCluster, string? Residency = null)
 {
     public static readonly TablePlacement Agreed = new(true), Ordinary = new(false);
+
+    internal bool HasAllRowsOnEachNode => Residency is null;
 }

@@ -61,7 +61,7 @@ internal sealed class LockLowering(PgScope scope, PgQuery query)
         scope.Statement.Locked[alias] = (rows.Query, locking);
         var locked = new Provided(within =>
         {
-            var found = SelectBinder.RowsOf(_first.Wait == LockWait.Skip ? rows.Query : rows.Query with { Limit = most }, within);
+            var found = SelectBinder.RowsOf(_first.Wait == LockWait.Skip ? rows.Query : rows.Query with { Limit = most }, within, expectedRows: most + Spare);
             var names = found.Columns.Select(column => column.Name);
             return new MadeRows(names, Math.Min(found.Estimate, most ?? long.MaxValue), () => LockedAsync(found, locking, most ?? long.MaxValue), found);
         });

@@ -46,6 +46,7 @@ internal sealed class PgIndex(PgTable table, IndexDeclaration declared) : PgRela
     public bool IsServedBy(IndexBuild build)
     {
         if (build.IndexIn(table.Definition) is not { IsOfWords: false } built) return false;
+        if (TypedIndex.Is(built)) return TypedIndex.For(table.Definition.Declaration!, declared)?.Recipe == built.Recipe;
         return RowLookup.IsOfDigests(built)
             ? new RowLookup(table.Definition.Declaration!, declared.Parts).Recipe == built.Recipe
             : declared.Parts.Select(part => part.Column).Take(built.Attributes.Length).SequenceEqual(built.Attributes);

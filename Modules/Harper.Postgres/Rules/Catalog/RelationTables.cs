@@ -105,7 +105,7 @@ internal static class RelationTables
         new("pg_stat_progress_create_index", "pid:int4? datid:oid? *datname:name *relid *index_relid *command:text *phase:text lockers_total:int8 "
             + "lockers_done:int8 current_locker_pid:int8 blocks_total:int8 blocks_done:int8 *tuples_total:int8 *tuples_done:int8", all =>
             from table in all.Catalog.Tables
-            from build in table.Definition.Builds
+            from build in table.Definition.Builds.DistinctBy(build => table.Indexes.FindLast(one => one.IsServedBy(build)) ?? (object)build)
             let index = table.Indexes.FindLast(one => one.IsServedBy(build))
             let done = table.Records is { } total ? Math.Min(build.RowsDone, total) : default(long?)
             select Row(table.Database.Value, table.Oid, index?.Oid ?? 0, "CREATE INDEX", "building index", table.Records, done)),

@@ -12,7 +12,8 @@ internal sealed class ConflictTarget(TableDeclaration table, PgScope scope)
         var meant = conflict switch
         {
             { Constraint: { } name } => Named(unique, name),
-            { Parts: [] } => unique,
+            // An index that is still being validated refuses duplicates too.
+            { Parts: [] } => [.. table.Indexes.Where(index => index.IsUnique)],
             _ => Inferred(unique, conflict),
         };
         return meant.TrueForAll(index => index.Deferral == Deferral.NotDeferrable) ? meant

@@ -54,7 +54,7 @@ internal sealed class IndexEdits(SchemaDraft draft, string name)
         var isConstraint = index.Role is IndexRole.PrimaryKey or IndexRole.UniqueConstraint;
         var chosen = given is null ? NameOf(index, isConstraint) : Free(given);
         if (isConstraint) new ConstraintEdits(draft, name).Free(chosen);
-        if (!isConstraint && IndexNotice.For(index, Table) is { } notice) draft.Notices.Add(("00000", $"index \"{chosen}\" {notice}"));
+        if (!isConstraint && IndexNotice.For(index, Table, draft) is { } notice) draft.Notices.Add(("00000", $"index \"{chosen}\" {notice}"));
         draft.Put(Table with { Indexes = Table.Indexes.Add(index with { Name = chosen, Phase = null }) });
     }
 

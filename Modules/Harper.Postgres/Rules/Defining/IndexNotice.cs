@@ -1,3 +1,4 @@
+using Harper.Core.Identity;
 using Harper.Core.Schema;
 
 namespace Harper.Core.Sql.Postgres;
@@ -6,17 +7,19 @@ namespace Harper.Core.Sql.Postgres;
 internal static class IndexNotice
 {
     /// <returns>What follows the name of the index in the notice; null: queries use it.</returns>
-    public static string? For(IndexDeclaration index, TableDeclaration table)
+    public static string? For(IndexDeclaration index, TableDeclaration table, SchemaDraft draft)
     {
-        if (index.Method == "gin") return Unused(index, "an index USING gin");
-        if (index.Parts[0].Column is not { } first) return Unused(index, "an index on an expression");
-        var type = table.Find(first)!.Type;
-        if (type.IsArray || type.Family is TypeFamily.Interval or TypeFamily.Bytea or TypeFamily.Json or TypeFamily.Jsonb)
-            return Unused(index, $"an index on the type {type}");
-        if (!type.HasKeyOrder) return $"serves only equality: ranges and ORDER BY on the type {type} scan the table";
-        return index.Parts.Any(part => part.Column is null) ? "serves only the columns before its first expression" : null;
+        if (TypedIndex.For(table, index) is not { IsOfNulls: false } typed || ObstacleTo(typed, draft) is not { } obstacle) return null;
+        return !typed.IsInverted && index.Parts[0].Column is { } first && table.Find(first)!.Type.HasKeyOrder
+            ? $"serves only as a plain index on its leading columns: {obstacle}"
+            : $"{(index.IsUnique ? "enforces uniqueness" : "is kept in the catalog")}, but makes no query faster: {obstacle}";
     }
 
-    private static string Unused(IndexDeclaration index, string kind) =>
-        $"{(index.IsUnique ? "enforces uniqueness" : "is kept in the catalog")}, but makes no query faster: the planner does not use {kind}";
+    private static string? ObstacleTo(TypedIndex index, SchemaDraft draft)
+    {
+        if (!index.Table.Placement.HasAllRowsOnEachNode) return "a sharded table uses only plain indexes on columns";
+        if (IndexBinder.Bind(new DatabaseName(draft.Database), index, draft.Lowering) is not { } bound)
+            return "its expressions depend on the session's settings, or on an enum that none of its columns has";
+        return index.IsInverted && Array.TrueForAll(bound.Columns, column => column.Extractor is null) ? "GIN serves only jsonb and arrays" : null;
+    }
 }

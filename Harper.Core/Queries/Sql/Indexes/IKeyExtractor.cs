@@ -1,0 +1,15 @@
+namespace Harper.Core.Sql.Indexes;
+
+/// <summary>
+/// An operator class of inverted indexes: it defines the keys of a value, and the keys that a condition needs.
+/// Every row that the index finds is tested again, so different values may share a key.
+/// </summary>
+internal interface IKeyExtractor
+{
+    IEnumerable<byte[]> KeysOf(object value);
+
+    bool Supports(string operation);
+
+    /// <summary>For <c>value operation operand</c>: a matching value has at least one key of each group. Without groups, any value may match.</summary>
+    IEnumerable<byte[][]> RequiredKeys(string operation, object operand);
+}
