@@ -26,6 +26,11 @@ internal sealed class IndexConditions(BoundTable table, TableIndex[] indexes, Fo
         return Join(plain, new IndexConditions(table, indexes, formulas).RangesFor(conditions, conditions, plain));
     }
 
+    /// <summary>Whether an index narrows the search by one of the conditions.</summary>
+    public static bool Serves(BoundTable table, Expression condition, List<Expression> all, Formulas formulas) =>
+        TableIndex.AllOf(table, formulas.Run) is [_, ..] indexes
+        && new IndexConditions(table, indexes, formulas).RangesFor([condition], all, plain: null).Count > 0;
+
     public static bool IsByKey(SearchCondition? condition) => condition is SearchCondition.And all
         ? all.Parts.Any(IsByKey)
         : condition is SearchCondition.Comparison { IsKey: true, Comparator: Comparator.Equals };

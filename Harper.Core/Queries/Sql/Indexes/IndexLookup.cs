@@ -21,14 +21,15 @@ internal sealed record IndexLookup(TableIndex Index, int Columns)
     public static IndexLookup? Find(BoundTable table, int number, IEnumerable<Expression> conditions, SqlRun run)
     {
         if (table.Definition.Indexes.IsEmpty || TableIndex.AllOf(table, run) is not [_, ..] indexes) return null;
-        if (run.Sizes.Records(table) < IndexOrdering.LeastRows) return null;
+        if (run.Sizes.Records(table) < IndexOrdering.LeastRows || TableIndex.StoreOf(table, run) is not { } store) return null;
 
         // Expressions are matched by the names of their columns, which other tables may share.
         var own = conditions.Where(condition => !JoinConditions.IsVolatile(condition))
             .Select(condition => condition.Replace(part => part is Field field && field.Table != number ? new SlotValue(field.Slot).For(field) : null))
             .ToList();
         var matcher = new ExpressionMatcher(new Formulas(run));
-        return indexes.Select(index => Of(index, own, matcher)).OfType<IndexLookup>().MaxBy(lookup => lookup.Columns);
+        return indexes.Where(index => index.Stored is { } stored && store.Table.Indexes.Contains(stored))
+            .Select(index => Of(index, own, matcher)).OfType<IndexLookup>().MaxBy(lookup => lookup.Columns);
     }
 
     /// <summary>The search for the partners of the current row of a join, in the order of their keys.</summary>
@@ -42,7 +43,7 @@ internal sealed record IndexLookup(TableIndex Index, int Columns)
 
     private static IndexLookup? Of(TableIndex index, List<Expression> conditions, ExpressionMatcher matcher)
     {
-        if (index.Stored is null || index.Bound.Source.IsOfNulls) return null;
+        if (index.Bound.Source.IsOfNulls) return null;
         var operands = index.Columns.Select(column => conditions.Select(condition => OperandOf(column, condition, matcher)).FirstOrDefault(IsGiven));
         var used = (index.IsInverted ? operands : operands.TakeWhile(operand => operand is not null)).OfType<Expression>().ToList();
         if (!used.Exists(Formulas.HasLatePart) || (!index.IsTyped && used.Count < 2)) return null;

@@ -7,10 +7,13 @@ using Harper.Core.Sql.Syntax;
 namespace Harper.Core.Sql.Indexes;
 
 /// <summary>A scan that gives rows in the order of the first terms of an ORDER BY.</summary>
-/// <param name="SortedTerms">How many terms that holds for.</param>
-internal sealed record OrderedRead(IndexMatch Match, OrderedIndexScan Scan, int SortedTerms)
+/// <param name="Order">Those terms.</param>
+internal sealed record OrderedRead(IndexMatch Match, OrderedIndexScan Scan, OrderTerm[] Order)
 {
-    public SearchQuery QueryOf(TablePlan table, long? wanted) => table.Query with { Sort = [], Scan = Scan, Expected = wanted };
+    public int SortedTerms => Order.Length;
+
+    public SearchQuery QueryOf(TablePlan table, long? wanted) =>
+        table.Query with { Sort = [], Scan = Scan, Expected = wanted, OrderBy = TableReads.UpToKey(table, Order) };
 }
 
 /// <summary>Chooses an index whose entries are read in their own order, for ORDER BY, LIMIT, min, max and count.</summary>
@@ -38,12 +41,10 @@ internal sealed class IndexOrdering
     /// <summary>Null if the table has no index that could be worth it.</summary>
     public static IndexOrdering? For(TablePlan table)
     {
-        var (source, definition) = table.Table;
-        if (definition.Indexes.IsEmpty || table.Sieves.Length > 0 || IndexConditions.IsByKey(table.Query.Condition)) return null;
+        if (table.Table.Definition.Indexes.IsEmpty || table.Sieves.Length > 0 || IndexConditions.IsByKey(table.Query.Condition)) return null;
         var indexes = Array.FindAll(TableIndex.AllOf(table.Table, table.Run), index => index is { Stored: not null, IsInverted: false });
         if (indexes.Length == 0 || table.Run.Sizes.Records(table.Table) < LeastRows) return null;
-        var view = table.Run.Host.Scope.ViewWithHiddenRows(source.Database);
-        return view.Catalog.Find(definition.Name) is { } current && view.StoreOf(current) is { } store ? new IndexOrdering(table, indexes, store) : null;
+        return TableIndex.StoreOf(table.Table, table.Run) is { } store ? new IndexOrdering(table, indexes, store) : null;
     }
 
     /// <param name="order">Empty if any rows will do.</param>
@@ -97,7 +98,7 @@ internal sealed class IndexOrdering
 
     private OrderedRead? ReadOf(IndexMatch match, IReadOnlyList<OrderTerm> order)
     {
-        if (order.Count == 0) return match.IsSelective ? new OrderedRead(match, new OrderedIndexScan(match.Spans), 0) : null;
+        if (order.Count == 0) return match.IsSelective ? new OrderedRead(match, new OrderedIndexScan(match.Spans), []) : null;
         var columns = match.Index.Columns;
         var (next, sorted, movedNulls, isBackward) = (NextVarying(0), 0, 0UL, default(bool?));
         for (; sorted < order.Count; sorted++)
@@ -122,7 +123,7 @@ internal sealed class IndexOrdering
             MovedNulls = movedNulls,
             ReversesTies = next == columns.Length && backward != (endsWithKey && order[sorted].Direction.Descending),
         };
-        return new OrderedRead(match, scan, endsWithKey || order.Take(sorted).Any(IsPrimaryKey) ? order.Count : sorted);
+        return new OrderedRead(match, scan, endsWithKey || order.Take(sorted).Any(IsPrimaryKey) ? [.. order] : [.. order.Take(sorted)]);
 
         int NextVarying(int column) => column < columns.Length && match.Keys[column].IsSingleValue ? NextVarying(column + 1) : column;
     }

@@ -28,11 +28,18 @@ internal sealed record TableIndex(TableDefinition Table, BoundIndex Bound, Decla
         if (!definition.Allows(TableFeature.IndexAlone)) return [];
         if (!OfTables.TryGetValue(definition, out var all))
         {
-            if (run.Host.Scope.ViewWithHiddenRows(database).StoreOf(definition)?.Dialect is not IIndexBinder binder) return [];
+            if (StoreOf(table, run)?.Dialect is not IIndexBinder binder) return [];
             OfTables.AddOrUpdate(definition, all = [.. Typed(database, definition, binder), .. OfStoredValues(database, definition, binder)]);
         }
 
         return Array.FindAll(all, index => index.Bound.Source.Columns.All(name => run.Host.Scope.MayRead(database, definition, name)));
+    }
+
+    /// <summary>The table in the statement's snapshot; null if its entries cannot be read there.</summary>
+    public static TableStore? StoreOf(BoundTable table, SqlRun run)
+    {
+        var view = run.Host.Scope.ViewWithHiddenRows(table.Source.Database);
+        return view.Catalog.Find(table.Definition.Name) is { } current ? view.StoreOf(current) : null;
     }
 
     /// <param name="keys">Without the prefix of the index.</param>

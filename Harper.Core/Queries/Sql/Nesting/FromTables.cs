@@ -43,6 +43,8 @@ internal static class FromTables
 
     private static BoundTable Bind(TableSource source, SelectScope scope, bool isOnly)
     {
+        if (source.Rows is Provided { AsTable: { } asTable } && asTable() is { } table)
+            source = table with { At = source.At, Join = source.Join, On = source.On, Using = source.Using };
         var common = source is { Rows: null, HasDatabase: false } ? scope.Common.GetValueOrDefault(source.Table.Value)?.For(source, scope) : null;
         if ((common ?? RowsOf(source, scope, isOnly)) is not { } rows)
         {

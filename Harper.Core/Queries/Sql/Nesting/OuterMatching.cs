@@ -96,7 +96,7 @@ internal sealed class OuterMatching
 
         // Without an index, each reading passes the whole table.
         var cost = table is null ? 1 : ReadRules.Of(table.Definition).RecordsPerRun + (HasIndex ? 0 : records / 4);
-        _credit = (_credit ?? records) - cost;
+        _credit = (_credit ?? records) - cost - (table?.Source.Uncommitted?.CostOf(null) ?? 0);
         if (_part < 0 || NextKeys() is not { } keys || (isFirst && keys.Count == 1)) return false;
         var mostRows = MayStopEarly && _ties.Searched is not null ? 2L * ManyPartners * (keys.Count + ManyPartners) : long.MaxValue;
         if (mostRows < long.MaxValue && _state.Run.Sizes.Values(table!, column!) is > 0 and var values && records > values * ManyPartners) _part = -1;

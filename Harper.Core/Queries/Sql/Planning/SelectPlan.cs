@@ -154,7 +154,8 @@ internal sealed record TablePlan(BoundTable Table, SearchQuery Query, RowFormula
     /// <summary>The slot of an attribute; -1: it is not read.</summary>
     public int SlotOf(string attribute) => Table.Slots.TryGetValue(attribute, out var slot) && Reads(slot) ? slot : -1;
 
-    private bool Reads(int slot) => Carried is null || Carried.Contains(slot) || Filter?.Slots.Contains(slot) == true;
+    private bool Reads(int slot) =>
+        Carried is null || Table.Source.Uncommitted is not null || Carried.Contains(slot) || Filter?.Slots.Contains(slot) == true;
 }
 
 internal sealed record GroupPlan(RowFormula[] Key, AggregatePlan[] Aggregates, RowFormula? Having)

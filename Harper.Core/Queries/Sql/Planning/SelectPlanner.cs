@@ -19,6 +19,9 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
 
     public SelectPlan Plan()
     {
+        // A stored row is known by its key to be replaced by an uncommitted one.
+        for (var table = 0; table < _binder.Tables.Length; table++)
+            if (_binder.Tables[table] is { Rows: null, Source.Uncommitted: not null }) _binder.KeyOf(table);
         var joins = select.ReadsTables ? new JoinPlanner(_binder.Tables, select.Where, _ofRows, select.Sieves) : null;
         var joined = joins is { Alone.Length: > 1 } ? new JoinedSelect(select, joins) : null;
         var (tables, order) = (joined?.Tables ?? joins?.Alone ?? [], joined?.Order ?? [.. select.Order]);
@@ -94,7 +97,7 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
         table = table with { Query = sorted ?? (isPlain ? Presorted(table, order, wanted, read) : null) ?? TableReads.ByKey(table) };
         if (sorted is null) return select.Offset;
         order.Clear();
-        if (isFiltered || select.AfterGroups is not null) return select.Offset;
+        if (isFiltered || select.AfterGroups is not null || table.Table.Source.Uncommitted is not null) return select.Offset;
 
         // Without a condition, the search skips entries and does not read their rows.
         if (select.Offset > 0 && sorted.Scan is not null && read!.Match.IsExact)

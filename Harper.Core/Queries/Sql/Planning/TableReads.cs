@@ -13,7 +13,8 @@ internal static class TableReads
     public static bool IsLocal(TablePlan table) => table.Table.Rows is null && table.Table.Definition.Allows(TableFeature.IndexAlone);
 
     /// <summary>The search finds exactly the rows that pass the table's filter.</summary>
-    public static bool IsExact(TablePlan table) => table.Filter is null || table.Query.Condition is { IsExact: true };
+    public static bool IsExact(TablePlan table) =>
+        table.Table.Source.Uncommitted is null && (table.Filter is null || table.Query.Condition is { IsExact: true });
 
     /// <summary>The query that gives the rows of a local table in the order of their keys.</summary>
     public static SearchQuery ByKey(TablePlan table) =>
@@ -29,7 +30,10 @@ internal static class TableReads
             : InSearchOrder(table, order, wanted, run);
 
     /// <summary>The same, if the planner of searches can give the order by itself.</summary>
-    public static SearchQuery? InSearchOrder(TablePlan table, IReadOnlyList<OrderTerm> order, long? wanted, SqlRun run)
+    public static SearchQuery? InSearchOrder(TablePlan table, IReadOnlyList<OrderTerm> order, long? wanted, SqlRun run) =>
+        Sorted(table, order, wanted, run) is { } query ? query with { OrderBy = UpToKey(table, order) } : null;
+
+    private static SearchQuery? Sorted(TablePlan table, IReadOnlyList<OrderTerm> order, long? wanted, SqlRun run)
     {
         var definition = table.Table.Definition;
         if (!IsLocal(table) || TermsOf(table, order) is not { } terms) return null;
@@ -78,7 +82,8 @@ internal static class TableReads
     {
         if (aggregates.Count == 0 || aggregates.Exists(call => call.Name is not ("COUNT" or "MIN" or "MAX"))) return table;
         var unsorted = table with { Query = table.Query with { Sort = [] } };
-        if (table.Filter is not null && aggregates.TrueForAll(IsCountOfAll) && IndexOrdering.For(table)?.ForCount() is { } scan)
+        if (table is { Filter: not null, Table.Source.Uncommitted: null } && aggregates.TrueForAll(IsCountOfAll)
+            && IndexOrdering.For(table)?.ForCount() is { } scan)
             return unsorted with { Query = SearchQuery.Counting(null) with { Scan = scan }, IsCounted = true };
         if (IsExact(table) && aggregates.TrueForAll(IsCountOfAll) && IsCountedFast(table))
             return unsorted with { Query = SearchQuery.Counting(table.Query.Condition), IsCounted = true };
@@ -99,6 +104,10 @@ internal static class TableReads
         return firsts is [{ Query.Limit: 1 } only] ? only
             : table with { Table = table.Table with { Rows = new FirstRows(firsts, width, run) }, Query = new SearchQuery(null), Filter = null };
     }
+
+    /// <summary>The terms that can decide an order, which ends with the primary key.</summary>
+    public static OrderTerm[] UpToKey(TablePlan table, IReadOnlyList<OrderTerm> order) =>
+        [.. order.Take(1 + order.TakeWhile(term => (term.Value as Field)?.Name != table.Table.Definition.PrimaryKey).Count())];
 
     private static bool IsCountOfAll(Call call) => call is { Name: "COUNT", Distinct: false, Arguments: [Literal { Value: not null }] };
 

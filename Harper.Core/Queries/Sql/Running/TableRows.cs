@@ -65,6 +65,23 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
         KeySieve[] sieves = [.. KeysOfLeft, .. Sieves];
         if (Array.Exists(sieves, sieve => sieve.Keys.Count == 0)) return ofRows([]);
         if (plan.Table.Rows is not null) return ofRows(ComputedRows.Of(plan, row, sieves, run));
+        if (plan.Table.Source.Uncommitted is null) return Committed(sieves, ofBlocks, ofRows);
+        return ofRows(WithUncommitted(Committed(sieves, blocks => blocks.Rows(row, _slots), rows => rows), plan.Query, sieves));
+    }
+
+    private IEnumerable<Task?> WithUncommitted(IEnumerable<Task?> stored, SearchQuery query, KeySieve[] sieves)
+    {
+        if (plan.Table.Source.Uncommitted is not { } own) return stored;
+        Read += own.CostOf(query.Condition);
+        return own.MergeInto(stored, plan, query, row, record =>
+        {
+            Decode(new VisibleRecord(default, record, 0, null));
+            return RowFlow.Passes(row, plan.Filter?.Cells, sieves);
+        });
+    }
+
+    private IEnumerable<Task?> Committed(KeySieve[] sieves, Func<BlockFlow, IEnumerable<Task?>> ofBlocks, Func<IEnumerable<Task?>, IEnumerable<Task?>> ofRows)
+    {
         if (SievedReads.Searches(plan, plan.TakesAnyOrder || plan.Query.AnyOrder ? sieves : KeysOfLeft) is { } searches)
             return ofRows(searches.SelectMany(search => Search(search, sieves, ofBlocks: null, rows => rows)));
         if (_computed.Length > 0 || _mayLeaveOut)
@@ -74,7 +91,7 @@ internal sealed class TableRows(TablePlan plan, Cell[] row, SqlRun run)
     }
 
     /// <summary>The rows of a search that pass the filter.</summary>
-    public IEnumerable<Task?> Search(SearchQuery query) => Search(query, [], ofBlocks: null, rows => rows);
+    public IEnumerable<Task?> Search(SearchQuery query) => WithUncommitted(Search(query, [], ofBlocks: null, rows => rows), query, []);
 
     public void Close() => TableSizes.NoteFetched(plan, Read);
 

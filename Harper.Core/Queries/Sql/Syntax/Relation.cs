@@ -12,7 +12,11 @@ internal sealed record Compound(List<CompoundPart> Parts) : Relation;
 internal sealed record CompoundPart(int At, string Operator, bool All, SelectStatement Query);
 
 /// <summary>Rows that a dialect makes by itself. They may read the columns of an outer SELECT.</summary>
-internal sealed record Provided(Func<Nesting.SelectScope, Planning.RowSource> Bind) : Relation;
+internal sealed record Provided(Func<Nesting.SelectScope, Planning.RowSource> Bind) : Relation
+{
+    /// <summary>May give a stored table that has the same rows, and is planned in their place.</summary>
+    public Func<TableSource?>? AsTable { get; init; }
+}
 
 internal sealed record ValuesList(List<List<Expression>> Rows) : Relation;
 

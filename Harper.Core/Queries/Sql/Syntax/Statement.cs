@@ -71,6 +71,9 @@ internal sealed record TableSource(int At, DatabaseName Database, TableName Tabl
     public List<string> Columns { get; init; } = [];
 
     public List<string> Using { get; init; } = [];
+
+    /// <summary>What the transaction has written to the stored table; null: nothing.</summary>
+    public Running.UncommittedRows? Uncommitted { get; init; }
 }
 
 internal sealed record OrderTerm(Expression Value, Direction Direction)

@@ -1,7 +1,9 @@
 using System.Globalization;
 using Harper.Core.Operations;
+using Harper.Core.Schema;
 using Harper.Core.Sql.Nesting;
 using Harper.Core.Sql.Planning;
+using Harper.Core.Sql.Running;
 using Harper.Core.Sql.Syntax;
 using Harper.Core.Values;
 
@@ -94,8 +96,16 @@ internal sealed class TableUse(PgTable table, PgLowering statement)
                 Used, stored.Estimate + 1,
                 () => stored.ReadAsync().Where(row =>
                     !pending.Rows.ContainsKey(row[0]!)).Concat(own.OfType<EncodedRecord>().Select(ValuesOf).ToAsyncEnumerable()), stored);
-        }),
+        })
+        { AsTable = AsTable },
         Alias);
+
+    /// <summary>The engine merges the written rows in by itself, unless they may have columns that the stored table lacks.</summary>
+    private TableSource? AsTable() =>
+        table.Definition is { Declaration: not null, Derived.Items.IsEmpty: true } && table.Definition.Allows(TableFeature.IndexAlone)
+        && statement.Context.Pending.Of(table).Rows is { Count: <= UncommittedRows.MaxRows } rows
+            ? Source with { Uncommitted = new UncommittedRows(rows) }
+            : null;
 
     private bool IsNew(Expression part) =>
         part is Column { Name: { } name } && table.Definition.Find(name) is null && table.Definition.Derived.Find(name) is null;

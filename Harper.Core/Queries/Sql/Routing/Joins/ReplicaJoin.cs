@@ -22,6 +22,7 @@ internal sealed record ReplicaJoin(BoundTable[] Tables, JoinedPart Part, SqlRun 
     {
         var tables = select.Binder.Tables;
         if (select is not { IsGrouped: true, UsesOuter: false, AfterJoins: null, Joins: [], Sieves: [] } || conditions.Rest.Count > 0) return null;
+        if (Array.Exists(tables, table => table.Source.Uncommitted is not null)) return null;
         if (!Array.TrueForAll(tables, IsOnHolders) || AlikeTables.Leader(tables, conditions) is not { } leader) return null;
         if (!select.Shown.SelectMany(value => value.Parts()).OfType<Call>().Where(Aggregates.Is).All(PartialGroups.CanMerge)) return null;
         var groups = select.Keys.SelectMany(key => key.Parts()).OfType<Field>().DistinctBy(field => field.Slot).GroupBy(field => tables[field.Table])
