@@ -8,6 +8,8 @@ internal sealed class TableCounts
 {
     private long _recordsRead, _bytesRead, _recordsWritten, _bytesWritten;
 
+    public long RecordsRead => Volatile.Read(ref _recordsRead);
+
     /// <summary>Safe for any thread.</summary>
     public void Read(in EncodedRecord record) => Read(1, record.Values.Length);
 

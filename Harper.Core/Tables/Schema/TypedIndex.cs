@@ -57,7 +57,8 @@ internal sealed class TypedIndex(TableDeclaration table, IndexDeclaration declar
 
     private string RecipeOf(string column)
     {
-        var type = table.Find(column)!.Type;
-        return IsOfNulls ? column : $"{column} {(type.Family == TypeFamily.Varchar ? type with { Size = null } : type).Spelling}";
+        var declared = table.Find(column)!;
+        var type = declared.Type is { Family: TypeFamily.Varchar, IsArray: false } ? declared.Type with { Size = null } : declared.Type;
+        return IsOfNulls ? column : $"{column} {type.Spelling} {declared.Collation}";
     }
 }

@@ -69,14 +69,32 @@ internal sealed record Migrate(char Node, Migration Kind, bool RollsBack) : Step
         world.Ledger = RollsBack ? world.Ledger : after;
         await world.ReplicateAsync();
         foreach (var node in world.Expected.Connected) await world.Ledger.CompareAsync(world.Real[node]);
+        await CompareIndexesAsync(probe, world.Ledger);
     }
 
     public override string ToString() => $"{Node}: migrates by {Kind}{(RollsBack ? ", and rolls back" : "")}";
 
+    private static string IndexesOn(string table, string column) =>
+        $"CREATE INDEX ON {table} ({column}); CREATE INDEX ON {table} (({column} + 1) DESC, id) WHERE id >= 0; "
+        + $"CREATE INDEX ON {table} USING gin ((ARRAY[{column}]))";
+
+    private static async Task CompareIndexesAsync(PgProbe probe, Ledger ledger)
+    {
+        if (ledger is not { Name: { } table, Values: [.., var last] }) return;
+        var wanted = ledger.Values.Index().Where(row => row.Item == last).Select(row => $"{row.Index}").ToList();
+        foreach (var condition in (string[])[$"{ledger.Column} + 1 = {last + 1} AND id >= 0", $"ARRAY[{ledger.Column}] @> '{{{last}}}'"])
+        {
+            var seen = await PostgresRoad.AskAsync(probe, $"SELECT id FROM {table} WHERE {condition} ORDER BY id");
+            if (!wanted.SequenceEqual(seen))
+                throw new Difference(Law.SchemasChangeWithTheirRows, $"{condition} finds {string.Join(", ", seen)} and not {string.Join(", ", wanted)}");
+        }
+    }
+
     private (string Statement, Ledger After) Change(Ledger now)
     {
         var (table, column) = (now.Name, now.Column);
-        if (table is null) return ("CREATE TABLE ledger (id int PRIMARY KEY, amount int)", Ledger.None with { Name = "ledger" });
+        if (table is null)
+            return ($"CREATE TABLE ledger (id int PRIMARY KEY, amount int); {IndexesOn("ledger", "amount")}", Ledger.None with { Name = "ledger" });
         var (otherTable, otherColumn) = (Ledger.Names.First(name => name != table), column == "amount" ? "total" : "amount");
         return Kind switch
         {
@@ -86,7 +104,7 @@ internal sealed record Migrate(char Node, Migration Kind, bool RollsBack) : Step
                 ($"ALTER TABLE {table} ALTER {column} TYPE smallint USING {column} + 1", now with { Values = [.. now.Values.Select(one => one + 1)] }),
             Migration.ReplaceColumn =>
                 ($"ALTER TABLE {table} DROP {column}, ADD {column} int DEFAULT 7", now with { Values = [.. now.Values.Select(_ => 7)] }),
-            Migration.Index => ($"CREATE INDEX ON {table} ({column})", now),
+            Migration.Index => (IndexesOn(table, column), now),
             Migration.Truncate => ($"TRUNCATE {table}", now with { Values = [] }),
             _ => ($"DROP TABLE {table}", Ledger.None),
         };

@@ -98,7 +98,7 @@ internal sealed class IndexDice(int seed)
         var outer = $"(SELECT id AS other, {first} AS sought FROM @t WHERE id IN ({_random.Next(_rows)}, {_random.Next(_rows)})) o";
         var tie = $"{first} {(index.IsInverted ? "@>" : "=")} sought AND {index.Predicate ?? "true"}";
         var extreme = Pick([.. index.Parts.Select(part => part.Subject.Text).Where(HasExtremes).DefaultIfEmpty("a")]);
-        return _random.Next(12) switch
+        return _random.Next(13) switch
         {
             0 => $"SELECT count(*) FROM @t WHERE {where}",
             1 => $"SELECT count(*) FROM (SELECT id FROM @t WHERE {where} LIMIT 30) page",
@@ -106,6 +106,7 @@ internal sealed class IndexDice(int seed)
             3 => $"SELECT other, id FROM {outer} {Pick(["", "LEFT"])} JOIN @t ON {tie} ORDER BY 1, 2",
             4 => $"SELECT other, (SELECT id FROM @t WHERE {tie} ORDER BY {terms}, id LIMIT 1), EXISTS (SELECT FROM @t WHERE {tie}) FROM {outer} ORDER BY 1",
             5 => $"SELECT id FROM @t WHERE ({where}) OR ({Where(Pick(_indexes))}) ORDER BY id",
+            8 => $"SELECT id FROM @t JOIN (VALUES (1), (1), (2)) v (other) ON other = id % 3 WHERE {where} {page}",
             6 or 7 => $"SELECT id FROM @t WHERE {where} ORDER BY id",
             _ => $"SELECT id FROM @t WHERE {where} {page}",
         };

@@ -44,11 +44,15 @@ internal sealed class KeySources
         for (var at = 0; at < shares.Length; at++) shares[at] = GuessedShare(Parts[at]);
         foreach (var source in All)
             if (source.Conditions is [var only]) shares[PlaceOf(only)] = Math.Min(1, _sizes.Of(source) / rows);
+        // Ranges from SQL repeat other conditions, so they are not independent of these.
+        for (var at = 0; at < shares.Length; at++)
+            if (SearchCondition.InIndex.Within(Parts[at]).Any()) shares[at] = 1;
         var matches = double.MaxValue;
         foreach (var source in All)
         {
             var size = _sizes.Of(source);
-            for (var at = 0; at < shares.Length; at++) size *= Has(source.Conditions, Parts[at]) ? 1 : shares[at];
+            var isAlone = SearchCondition.InIndex.Within(source.Conditions[0]).Any();
+            for (var at = 0; at < shares.Length && !isAlone; at++) size *= Has(source.Conditions, Parts[at]) ? 1 : shares[at];
             matches = Math.Min(matches, size);
         }
 

@@ -52,7 +52,7 @@ internal sealed class ColumnTests(IndexColumn column, ExpressionMatcher matcher)
 
         return (operation, operands) switch
         {
-            ("=" or "IN", [_, ..]) => Listed(form, operands, isNegated),
+            ("=" or "IN", _) when operands.Length > 0 || !isNegated => Listed(form, operands, isNegated),
             ("<>", _) => Listed(form, operands, !isNegated),
             ("(any)", [object?[] items, "="]) when items.Length > 0 || !isNegated => Listed(form, items, isNegated),
             ("<" or "<=" or ">" or ">=", [var bound]) => Compared(form, isNegated ? Opposite(operation) : operation, bound),

@@ -22,6 +22,7 @@ internal sealed class IndexConditions(BoundTable table, TableIndex[] indexes, Fo
     public static SearchCondition? Of(BoundTable table, List<Expression> conditions, Formulas formulas)
     {
         var plain = new SearchConditions(table.Definition, formulas).All(conditions);
+        if (plain is { IsExact: true } && table.Definition.Indexes.IsEmpty) return plain;
         if (IsByKey(plain) || TableIndex.AllOf(table, formulas.Run) is not [_, ..] indexes) return plain;
         return Join(plain, new IndexConditions(table, indexes, formulas).RangesFor(conditions, conditions, plain));
     }

@@ -9,7 +9,7 @@ using Harper.Core.Storage.Layout;
 namespace Harper.Core.Sql.Indexes;
 
 /// <summary>A complete index of a table, with the place of its entries.</summary>
-/// <param name="Stored">Null for the index of a single attribute, which has no nulls and only the beginning of long values.</param>
+/// <param name="Stored">Null for the primary key, and for the index of a single attribute, which has no nulls and cuts long values.</param>
 internal sealed record TableIndex(TableDefinition Table, BoundIndex Bound, DeclaredIndex? Stored, string Name, byte[] Prefix)
 {
     private static readonly ConditionalWeakTable<TableDefinition, TableIndex[]> OfTables = [];
@@ -44,14 +44,25 @@ internal sealed record TableIndex(TableDefinition Table, BoundIndex Bound, Decla
 
     /// <param name="keys">Without the prefix of the index.</param>
     /// <param name="arePoints">Each range has one value in all columns.</param>
-    public IndexSpans SpansOf(KeySet keys, bool arePoints) => new(Table, Stored, Name, Prefix,
-    [
-        .. keys.Ranges.Select(range => new Stretch(Name, [.. Prefix, .. range.Start], [.. Prefix, .. range.End], IsInverted ? 1 : Columns.Length)
+    public IndexSpans SpansOf(KeySet keys, bool arePoints) =>
+        new(Table, Stored, Name, Prefix, [.. keys.Ranges.Select(range => StretchOf(range.Start, range.End, arePoints))]);
+
+    private Stretch StretchOf(byte[] start, byte[] end, bool isPoint) => Prefix.Length == StoreKeys.TablePrefix
+        ? new Stretch(Name, RowKeyOf(start), RowKeyOf(end), Values: 0) { IsPoint = true }
+        : new Stretch(Name, [.. Prefix, .. start], [.. Prefix, .. end], IsInverted ? 1 : Columns.Length)
         {
-            IsPoint = arePoints,
+            IsPoint = isPoint,
             IsPartial = IsInverted || Bound.Predicate is not null,
-        }),
-    ]);
+        };
+
+    /// <summary>The key of a row is neither escaped nor terminated. The least key after it has one more zero.</summary>
+    private byte[] RowKeyOf(byte[] bound)
+    {
+        if (bound is not [.. var escaped, 0, var last]) return [.. Prefix, .. bound];
+        var key = new ByteBuilder(bound.Length + Prefix.Length).Bytes(Prefix);
+        for (var at = 0; at < escaped.Length; at += escaped[at] == 0 ? 2 : 1) key.Byte(escaped[at]);
+        return (last == 0 ? key : key.Byte(0)).Written.ToArray();
+    }
 
     private static IEnumerable<TableIndex> Typed(DatabaseName database, TableDefinition table, IIndexBinder binder)
     {
@@ -67,10 +78,10 @@ internal sealed record TableIndex(TableDefinition Table, BoundIndex Bound, Decla
     {
         foreach (var stored in table.Indexes.Where(index => index is { Id: > 0, IsOfWords: false }))
             if (Bind(stored.Attributes) is { } bound) yield return new TableIndex(table, bound, stored, stored.Name, PrefixOf(table, stored));
-        foreach (var attribute in table.Attributes.Where(attribute => attribute is { Indexed: true, IsPrimaryKey: false }))
+        foreach (var attribute in table.Attributes.Where(attribute => attribute.Indexed || attribute.IsPrimaryKey))
         {
-            if (Bind([attribute.Name]) is { } bound)
-                yield return new TableIndex(table, bound, null, attribute.Name, StoreKeys.Attribute(table.Id, attribute.Id));
+            var prefix = attribute.IsPrimaryKey ? StoreKeys.Table(table.Id) : StoreKeys.Attribute(table.Id, attribute.Id);
+            if (Bind([attribute.Name]) is { } bound) yield return new TableIndex(table, bound, null, attribute.Name, prefix);
         }
 
         BoundIndex? Bind(IReadOnlyList<string> names)

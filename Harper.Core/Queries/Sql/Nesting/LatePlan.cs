@@ -95,6 +95,13 @@ internal sealed class LatePlan
         return plan with { AfterPage = select.AfterPage, InnerSteps = _matching is null ? steps : steps.Prepend(_matching.Step) };
     }
 
+    /// <summary>Makes <c>= ANY (ARRAY(SELECT ...))</c> an IN, which finds each value by hash; null: the condition is another.</summary>
+    private Call? ListOf(Expression condition) =>
+        condition is Call { Name: "(any)", Arguments: [var value, var array, Literal { Value: "=" }] }
+        && new Indexes.ExpressionMatcher(new Formulas(_state.Run)).TryEvaluate(array, out var known) && known is object?[] items
+            ? new Call(condition.At, "IN", [value is Field field ? field with { Type = null } : value, .. items.Select(item => new Literal(value.At, item))])
+            : null;
+
     /// <summary>Gives each IN with a small sub-select the list of its values, and lets a larger one filter the tables.</summary>
     private BoundSelect Narrowed(BoundSelect select)
     {
@@ -102,6 +109,7 @@ internal sealed class LatePlan
         var (conditions, sieves) = (Conditions.Split(select.Where).ToArray(), select.Sieves.ToList());
         foreach (ref var condition in conditions.AsSpan())
         {
+            if (ListOf(condition) is { } listed) condition = listed;
             if (condition is not Call { Detail: SubSelect { Answer: ValueSet set }, Arguments: [Field field, ..] }) continue;
             var table = select.Binder.Tables[field.Table].Definition;
             if (set.Values(table.PrimaryKey == field.Name || !table.Allows(TableFeature.IndexAlone) ? MaxSearchedKeys : MaxSearchedValues) is { } values)

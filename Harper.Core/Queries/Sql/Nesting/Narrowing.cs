@@ -22,34 +22,28 @@ internal static class Narrowing
             else if (ValueOf(field) is { } value) ranked ??= Windows.RankedRows.Of(select, value, call);
         }
 
-        var indexed = Conditions.Split(wish.Filter).Select(Indexed).OfType<Expression>().Where(one => !conditions.Exists(one.IsSameAs)).ToList();
+        var pushdown = new Indexes.IndexPushdown(select, ValueOf);
+        var rest = Conditions.Split(wish.Filter).Where(one => JoinConditions.OfField(one) is not var (field, _) || Within(field) is null).ToList();
+        var indexed = pushdown.IndexedAmong(rest, conditions);
+        var top = indexed.Count == rest.Count && wish is { Sieves: [], Top: { } wanted } ? pushdown.Inner(wanted) : null;
         KeySieve[] sieves = [.. from sieve in wish.Sieves let inner = Within(sieve.Field) where inner is not null select sieve with { Field = inner }];
         var items = ItemsFor(select, slots);
 
         // Sums of fractions keep their order, so that the same groups give the same digits wherever a statement names them.
         var ignoresOrder = select.IgnoresOrder || (wish.AnyOrder && select is { Order: [], IsGrouped: false });
-        if (conditions.Count + indexed.Count + sieves.Length == 0 && ranked is null && ignoresOrder == select.IgnoresOrder && items.SequenceEqual(select.Items)) return null;
+        if (conditions.Count + indexed.Count + sieves.Length == 0 && top is null && ranked is null
+            && ignoresOrder == select.IgnoresOrder && items.SequenceEqual(select.Items)) return null;
         return select with
         {
             Items = items,
             Where = Conditions.All([.. conditions, .. Conditions.Split(select.Where), .. indexed]),
             Sieves = sieves,
             Ranked = ranked,
-            IgnoresOrder = ignoresOrder,
+            IgnoresOrder = ignoresOrder && top is null,
+            Order = top?.Order ?? select.Order,
+            Limit = top?.Count,
             SkipsAttributes = true,
         };
-
-        // Any other condition stays outside, where it cannot fail for a row that the SELECT drops.
-        Expression? Indexed(Expression condition)
-        {
-            if (!formulas.Run.IsTyped || select is not { IsGrouped: false, Distinct: false, HasWindows: false }) return null;
-            if (condition.Parts().OfType<Field>().Any(field => ValueOf(field) is null)) return null;
-            var inner = condition.Replace(part => part is Field field ? ValueOf(field) : null);
-            var tables = JoinConditions.TablesOf(inner);
-            if (!ulong.IsPow2(tables) || !Formulas.IsOfOneRow(inner) || Formulas.HasLatePart(inner)) return null;
-            var own = Conditions.Split(select.Where).Where(other => JoinConditions.TablesOf(other) == tables && !Formulas.HasLatePart(other));
-            return Indexes.IndexConditions.Serves(select.Binder.Tables[ulong.Log2(tables)], inner, [inner, .. own], formulas) ? inner : null;
-        }
 
         Expression? ValueOf(Field outer) => Array.IndexOf(slots, outer.Slot) is >= 0 and var column ? select.Items[column].Value : null;
         Field? Within(Field outer) => ValueOf(outer) is Field inner && Divides(select, inner) ? inner : null;

@@ -41,6 +41,9 @@ internal sealed record BoundSelect(ColumnBinder Binder, List<SelectItem> Items, 
     /// <summary>Its reader will probably stop after so many rows, though there is no limit.</summary>
     public long? ExpectedRows { get; init; }
 
+    /// <summary>The rows up to the end of the page, or those that its reader is expected to take; null: all.</summary>
+    public long? WantedRows => Offset + Limit ?? ExpectedRows;
+
     /// <summary>Holds for the rows that DISTINCT ON keeps; null: all are kept.</summary>
     public Expression? First { get; init; }
 

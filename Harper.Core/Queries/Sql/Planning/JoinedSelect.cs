@@ -1,4 +1,5 @@
 using Harper.Core.Search;
+using Harper.Core.Sql.Indexes;
 using Harper.Core.Sql.Sharing;
 using Harper.Core.Sql.Syntax;
 
@@ -12,14 +13,17 @@ internal sealed class JoinedSelect
 {
     private readonly BoundSelect _select;
 
+    /// <summary>How many terms of the order the search of the leading table gives.</summary>
+    private int _ledTerms = 1;
+
     public JoinedSelect(BoundSelect select, JoinPlanner joins)
     {
         (_select, Order) = (select, [.. select.Order]);
         var isPlain = select is { IsGrouped: false, Distinct: false, HasWindows: false };
-        var (leader, inOrder) = isPlain && select.Limit is not null && !joins.Conditions.IsFixed ? Leader(joins.Alone) : default;
+        var (leader, inOrder) = isPlain && select.WantedRows is not null && !joins.Conditions.IsFixed ? Leader(joins.Alone) : default;
         var mayEndEarly = select is { IsGrouped: false, HasWindows: false } && (select.IsProbed || select is { Limit: not null, Order: [] });
         Tables = joins.Join(
-            new JoinWish(!select.TakesAnyOrder && !SortsGroups, inOrder is null ? null : leader, select.Offset + select.Limit ?? 0, mayEndEarly));
+            new JoinWish(!select.TakesAnyOrder && !SortsGroups, inOrder is null ? null : leader, select.WantedRows ?? 0, mayEndEarly));
         var isMoved = Tables.Where((table, place) => table.Number != place).Any();
         var isLed = inOrder is not null && Tables[0].Number == leader;
         var isLocal = TableReads.IsLocal(Tables[0]);
@@ -29,10 +33,11 @@ internal sealed class JoinedSelect
         var first = isShuffled || select.TakesAnyOrder ? Tables[0].Query with { AnyOrder = true } : isLocal ? TableReads.ByKey(Tables[0]) : Tables[0].Query;
         Tables[0] = Tables[0] with { Query = isLed ? inOrder! with { Expected = (long)Tables[0].Estimate!.Value + 1 } : first };
         for (var place = 1; place < Tables.Length; place++) Tables[place] = Joined(Tables[place], byKeys: !isMoved && !select.TakesAnyOrder, isLed);
-        if (isLed && !isMoved && Order.Count <= 1) Order.Clear();
+        if (isLed && !isMoved && Order.Count <= _ledTerms) Order.Clear();
         else if (isPlain && !select.TakesAnyOrder && (isShuffled || isLed)) Order.AddRange(Keys(isMoved).Select(key => new OrderTerm(key, default)));
         else if (isShuffled && !select.TakesAnyOrder) KeepFirstRows(isMoved);
         IsSortedByFirst = isLed && Order.Count > 0;
+        PresortedTerms = IsSortedByFirst && (_ledTerms > 1 || select.Limit is null) ? _ledTerms : 0;
     }
 
     public TablePlan[] Tables { get; }
@@ -44,6 +49,9 @@ internal sealed class JoinedSelect
 
     /// <inheritdoc cref="SelectPlan.IsSortedByFirst"/>
     public bool IsSortedByFirst { get; }
+
+    /// <inheritdoc cref="SelectPlan.PresortedTerms"/>
+    public int PresortedTerms { get; }
 
     /// <inheritdoc cref="ReplicaJoin.LeaderOf"/>
     public int? HoldersLeader { get; }
@@ -59,7 +67,14 @@ internal sealed class JoinedSelect
     {
         if ((Order is [var first, ..] ? OnlyTableOf(first.Value) : 0) is not { } number || tables[number] is not { Kind: JoinKind.Inner } table)
             return default;
-        if (TableReads.IsLocal(table)) return (number, TableReads.InOrder(table, [.. Order.Take(1)], _select.Offset + _select.Limit, table.Run));
+        var own = Order.TakeWhile(term => OnlyTableOf(term.Value) == number).ToList();
+        if (own.Count > 0 && IndexOrdering.For(table)?.Choose(own, _select.WantedRows) is { } read)
+        {
+            _ledTerms = read.SortedTerms;
+            return (number, read.QueryOf(table, _select.WantedRows));
+        }
+
+        if (TableReads.IsLocal(table)) return (number, TableReads.InSearchOrder(table, [.. Order.Take(1)], _select.WantedRows, table.Run));
         return (number, Order.Count > 0 ? TableOrder.QueryFor(table, Order[0], isPage: true) : TableOrder.IsInKeyOrder(table) ? table.Query : null);
     }
 

@@ -38,7 +38,13 @@ internal sealed record RowWish(Expression? Filter, KeySieve[] Sieves, bool AnyOr
 {
     /// <summary>Given if the reader is itself a subquery, and has no other source.</summary>
     public Nesting.SubqueryConsumer? Consumer { get; init; }
+
+    /// <summary>Of the rows that pass the filter, the reader keeps only these; null: all.</summary>
+    public TopRows? Top { get; init; }
 }
+
+/// <summary>The first rows in an order.</summary>
+internal sealed record TopRows(List<OrderTerm> Order, long Count);
 
 /// <param name="Type">The declared type of the attribute that the column hands on; null: none.</param>
 internal sealed record SourceColumn(string Name, string? Type = null, TimeKind Time = TimeKind.None, FieldType? Declared = null)

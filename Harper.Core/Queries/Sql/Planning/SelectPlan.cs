@@ -30,7 +30,7 @@ internal sealed record SelectPlan(
     /// <summary>The rows come in the order of the first term of <see cref="Sort"/>.</summary>
     public bool IsSortedByFirst { get; init; }
 
-    /// <summary>An index gives the rows of the only table in the order of so many terms of <see cref="Sort"/>.</summary>
+    /// <summary>An index gives the rows of the first table in the order of so many terms of <see cref="Sort"/>.</summary>
     public int PresortedTerms { get; init; }
 
     /// <summary>The sort comes before <see cref="AfterJoins"/>, whose conditions take locks that a LIMIT must spare.</summary>
@@ -109,6 +109,9 @@ internal sealed record TablePlan(BoundTable Table, SearchQuery Query, RowFormula
     public bool TakesAnyOrder { get; init; }
 
     public KeySieve[] Sieves { get; init; } = [];
+
+    /// <inheritdoc cref="RowWish.Top"/>
+    public TopRows? Top { get; init; }
 
     /// <summary>What its holders do beyond testing the filter; null: nothing.</summary>
     public Sharing.HoldersWork? OnHolders { get; init; }

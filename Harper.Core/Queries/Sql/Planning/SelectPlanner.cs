@@ -28,6 +28,9 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
         var isLocal = tables is [var only] && TableReads.IsLocal(only);
         var isFiltered = joins?.Filter is not null || select.AfterJoins is not null || select.Joins.Length > 0;
         var offset = isLocal ? ReadLocal(ref tables[0], order, isFiltered) : select.Offset;
+        if (tables is [{ Table.Rows: not null }] && run.IsTyped && !isFiltered && select.AfterGroups is null
+            && select is { IsGrouped: false, Distinct: false, HasWindows: false, Order: [_, ..], Limit: { } limit })
+            tables[0] = tables[0] with { Top = new TopRows(select.Order, select.Offset + limit) };
         var keySlots = tables.Length == 1 && !isLocal ? OrderOfOne(tables, order) : joined?.KeySlots ?? [];
 
         var ofGroups = new Formulas(run, AddAggregate);
@@ -50,7 +53,7 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
             KeySlots = keySlots,
             DistinctTypes = select.Distinct ? [.. select.Items.Select(item => item.SqlType)] : [],
             IsSortedByFirst = joined?.IsSortedByFirst ?? false,
-            PresortedTerms = _presortedTerms,
+            PresortedTerms = joined?.PresortedTerms ?? _presortedTerms,
             SortsEarly = run.TakesLocks && select is { AfterJoins: not null, IsGrouped: false, Distinct: false, HasWindows: false } && tables.Length > 0
                 && order.TrueForAll(term => Formulas.IsOfOneRow(term.Value)),
             AfterJoins = select.AfterJoins,
@@ -90,7 +93,7 @@ internal sealed class SelectPlanner(BoundSelect select, SqlRun run)
     private long ReadLocal(ref TablePlan table, List<OrderTerm> order, bool isFiltered)
     {
         var isPlain = select is { IsGrouped: false, Distinct: false, HasWindows: false };
-        var wanted = select.Offset + select.Limit ?? select.ExpectedRows;
+        var wanted = select.WantedRows;
         var needed = select.IsProbed ? select.Offset + 1 : wanted;
         var read = isPlain && (order.Count > 0 || needed is not null) ? IndexOrdering.For(table)?.Choose(order, needed) : null;
         var sorted = read?.SortedTerms == order.Count ? read.QueryOf(table, wanted) : isPlain ? TableReads.InSearchOrder(table, order, wanted, run) : null;

@@ -13,7 +13,8 @@ internal static class ComputedRows
         var slots = new int[source.Columns.Length];
         for (var column = 0; column < slots.Length; column++) slots[column] = plan.SlotOf(source.Columns[column].Name);
         var isNumbered = key >= 0 && !slots.Contains(key);
-        foreach (var wait in source.Read(row, slots, new RowWish(plan.Filter?.Source, sieves, plan.TakesAnyOrder) { Consumer = consumer }))
+        var wish = new RowWish(plan.Filter?.Source, sieves, plan.TakesAnyOrder) { Consumer = consumer, Top = plan.Top };
+        foreach (var wait in source.Read(row, slots, wish))
         {
             if (wait is null && run.NextRow() is { } pause) yield return pause;
             if (wait is null && isNumbered) row[key] = Cell.Of(number++);

@@ -18,7 +18,7 @@ internal sealed class IndexBinder
     {
         // The keys must not depend on what samples of the rows suggest, so the declared types are trusted.
         var definition = DeclaredTables.Pending(index.Table with { Placement = TablePlacement.Agreed, StagedAs = null }, stored: null);
-        var table = new PgTable(database, definition, lowering.Context.Host, lowering.Context.Catalog);
+        var table = new PgTable(database, definition, lowering.Context.Catalog);
         _index = index;
         _scope = new PgScope(lowering).Inner(new TableUse(table, lowering).NamesOf(new PgFrom.Table(0, []))).In("index expressions");
     }
