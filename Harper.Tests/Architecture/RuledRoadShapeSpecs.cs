@@ -43,6 +43,9 @@ public sealed partial class RuledRoadShapeSpecs
         // It only fixes the moment of a view, and reads through the caller's session.
         "PointSource",
 
+        // It looks only at index entries, to plan a search that goes through the caller's session.
+        "TableIndex",
+
         // It reads no stored record, and commits nothing.
         "UnstoredRecord",
 

@@ -26,16 +26,17 @@ public sealed class IndexedQuerySpecs(Kennel kennel) : IClassFixture<Kennel>
         foreach (var statement in Lines("schema.sql")) await RunAsync(statement.Replace("@rows", Rows.ToString(CultureInfo.InvariantCulture)));
         await Wait.UntilAsync(() => !kennel.Node.Databases.Find(DatabaseName.Data)!.Engine.Catalog.HasIndexBuilds, "the indexes are built");
 
+        var rowsRead = await RowsRead.CounterAsync(kennel.Node, "users", "jobs");
         List<string> problems = [];
         foreach (var setup in (string[])["SET timezone = 'Europe/Berlin'", Writes])
         {
             await RunAsync(setup);
             foreach (var query in Lines("queries.sql"))
             {
-                var before = RowsRead();
+                var before = rowsRead();
                 var (expected, actual) = (await RowsAsync(real, query), await RowsAsync(ours, query));
                 if (expected != actual) problems.Add($"{query}: {actual} instead of {expected}");
-                if (RowsRead() - before is > MaxRowsRead and var read) problems.Add($"{query}: {read} rows read after {setup[..5]}");
+                if (rowsRead() - before is > MaxRowsRead and var read) problems.Add($"{query}: {read} rows read after {setup[..5]}");
             }
         }
 
@@ -56,11 +57,5 @@ public sealed class IndexedQuerySpecs(Kennel kennel) : IClassFixture<Kennel>
     {
         var rows = await probe.RowsAsync(query);
         return query.Contains("ORDER BY", StringComparison.Ordinal) ? rows : string.Join("; ", rows.Split("; ").Order(StringComparer.Ordinal));
-    }
-
-    private long RowsRead()
-    {
-        var meter = kennel.Node.Databases.Find(DatabaseName.Data)!.Meter!;
-        return meter.Of(new TableName("users"))!.RecordsRead + meter.Of(new TableName("jobs"))!.RecordsRead;
     }
 }

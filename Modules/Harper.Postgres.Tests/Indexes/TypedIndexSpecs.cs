@@ -20,11 +20,10 @@ public sealed class TypedIndexSpecs(Kennel kennel) : IClassFixture<Kennel>
         await AssertIndexedAsync(probe, "SELECT count(*) FROM contact WHERE lower(name) IN ('n7', 'n8', 'n9') AND n > 0", "1");
 
         await RunAsync(probe, "PREPARE find (text, int) AS SELECT id FROM contact WHERE lower(name) = lower($1) AND n >= $2");
-        var counts = kennel.Node.Databases.Find(DatabaseName.Data)!.Meter!.Of(new TableName("contact"))!;
-        var before = counts.RecordsRead;
+        var rowsRead = await RowsRead.CounterAsync(kennel.Node, "contact");
         Assert.Equal("7", await probe.RowsAsync("EXECUTE find ('ANN', 1)"));
         Assert.Equal("9", await probe.RowsAsync("EXECUTE find ('n9', 2)"));
-        Assert.Equal(2, counts.RecordsRead - before);
+        Assert.Equal(2, rowsRead());
         Assert.Equal("0", await probe.RowsAsync("EXECUTE find ('n0', 0)"));
     }
 
