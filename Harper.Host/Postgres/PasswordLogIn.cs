@@ -12,7 +12,9 @@ internal sealed class PasswordLogIn(Authentication authentication, string user, 
     private (Caller Caller, Func<bool> HasRights)? _known;
 
     /// <inheritdoc cref="Actors.Postgres.PgLogIn"/>
-    public async ValueTask<Caller> CallerAsync()
+    public ValueTask<Caller> CallerAsync() => !_isToken && _known is var (caller, hasRights) && hasRights() ? new(caller) : VerifyAsync();
+
+    private async ValueTask<Caller> VerifyAsync()
     {
         if (_known is not var (caller, hasRights) || !hasRights()) hasRights = authentication.RightsOf(caller = await IdentifyAsync().ConfigureAwait(false));
         else if (!_isToken || caller.Pass is not null) return caller;

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Security.Cryptography;
 using Harper.Core.Postgres;
 using Harper.Core.Sql.Postgres;
@@ -25,6 +26,10 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
 
     public Task Ended => _ended.Task;
 
+    private bool HoldsAnything => _transaction.HoldsAnything || session.HasOpenRows;
+
+    private bool MayLeave => _isReady && !HoldsAnything;
+
     public static PgFarewell SentAway() => new("57P01", "terminating connection because the node stops or leaves its cluster: connect to another one");
 
     public async Task RunAsync()
@@ -35,11 +40,22 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
             _replies.MinimumLevel = () => _transaction.Settings["client_min_messages"];
             _replies.Welcome(_transaction.Settings.ProcessId, Secret);
             await ReadyAsync().ConfigureAwait(false);
-            while ((_ahead ?? await NextAsync().ConfigureAwait(false)) is { Kind: not 'X' } message)
+            using var onEnd = _ending.Token.Register(channel.Wake);
+            using var onLeave = _leaving.Token.Register(channel.Wake);
+            while (true)
             {
+                while (_ahead is null && !channel.HasReceived) channel.Take(await ReceiveAsync().ConfigureAwait(false));
+                var message = _ahead ?? await NextAsync().ConfigureAwait(false);
+                if (message.Kind == 'X') return;
+                if (_ending.IsCancellationRequested || (MayLeave && server.WhyNoClients is not null)) throw SentAway();
                 (_ahead, _isReady, _skipsToSync) = (null, false, _skipsToSync && message.Kind != 'S');
                 if (!_skipsToSync) await AnswerAsync(message).ConfigureAwait(false);
             }
+        }
+        catch (OperationCanceledException)
+        {
+            // The listener has aborted the connection.
+            throw new EndOfStreamException();
         }
         catch (PgFarewell) when (session.IsTerminated)
         {
@@ -72,14 +88,18 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
         End(isAtOnce: true);
     }
 
-    private async ValueTask<PgMessage> NextAsync()
+    private TimeSpan Patience()
     {
-        var (limits, holds) = (server.Parts.Limits, _transaction.HoldsAnything || session.HasOpenRows);
-        var (patience, mayLeave) = (holds ? limits.Holding : limits.Idle, _isReady && !holds);
-        if (_transaction.IsInBlock && _transaction.Settings.Timeout("idle_in_transaction_session_timeout") is { } own && own < patience) patience = own;
-        var message = await channel.ReadAsync(patience, hasKind: true, mayLeave ? _leaving.Token : default).ConfigureAwait(false);
-        return _ending.IsCancellationRequested || (mayLeave && server.WhyNoClients is not null) ? throw SentAway() : message;
+        var patience = HoldsAnything ? server.Parts.Limits.Holding : server.Parts.Limits.Idle;
+        var own = _transaction.IsInBlock ? _transaction.Settings.Timeout("idle_in_transaction_session_timeout") : null;
+        return own < patience ? own.Value : patience;
     }
+
+    private ValueTask<ReadResult> ReceiveAsync() =>
+        _ending.IsCancellationRequested || (_leaving.IsCancellationRequested && MayLeave) ? throw SentAway() : channel.ReceiveAsync(Patience());
+
+    private ValueTask<PgMessage> NextAsync() =>
+        channel.TryRead() is { } message ? new(message) : channel.ReadAsync(Patience(), hasKind: true, MayLeave ? _leaving.Token : default);
 
     private async ValueTask AnswerAsync(PgMessage message)
     {
@@ -227,10 +247,14 @@ internal sealed class PgConversation(PgServer server, PgChannel channel, PgSessi
     /// <summary>
     /// A write that is followed by Sync commits before it answers, so it can run again unseen. No client waits for an answer before its next message.
     /// </summary>
-    private async ValueTask ExecuteAsync(PgPortal portal, int most)
+    private ValueTask ExecuteAsync(PgPortal portal, int most) =>
+        portal.Prepared.Statement is PgStatement.Insert or PgStatement.Change && !_transaction.IsInBlock ? ReadAheadAndRunAsync(portal, most)
+            : RunAsync(portal, most > 0 ? most : long.MaxValue, isLast: false);
+
+    private async ValueTask ReadAheadAndRunAsync(PgPortal portal, int most)
     {
-        if (portal.Prepared.Statement is PgStatement.Insert or PgStatement.Change && !_transaction.IsInBlock) _ahead = await NextAsync().ConfigureAwait(false);
-        await RunAsync(portal, most > 0 ? most : long.MaxValue, isLast: _ahead?.Kind == 'S').ConfigureAwait(false);
+        _ahead = await NextAsync().ConfigureAwait(false);
+        await RunAsync(portal, most > 0 ? most : long.MaxValue, isLast: _ahead.Kind == 'S').ConfigureAwait(false);
     }
 
     private async ValueTask RunAsync(PgPortal portal, long most, bool isLast)

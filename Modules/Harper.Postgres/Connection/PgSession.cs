@@ -19,6 +19,7 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     private volatile PgPortal? _running;
     private volatile bool _isTerminated;
     private CancellationTokenRegistration? _onClose;
+    private Caller? _checked;
     private long _bytes, _leased;
 
     public PgParts Parts => parts;
@@ -94,12 +95,21 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
     }
 
     /// <summary>Each statement and each commit has the rights that the user has then. What was begun under others is given up.</summary>
-    public async ValueTask CheckRightsAsync()
+    public ValueTask CheckRightsAsync()
+    {
+        var asking = logIn();
+        if (!asking.IsCompletedSuccessfully) return CheckRightsAsync(asking);
+        var now = asking.Result;
+        return ReferenceEquals(now, _checked) ? default : CheckRightsAsync(new(now));
+    }
+
+    private async ValueTask CheckRightsAsync(ValueTask<Caller> asking)
     {
         var before = Caller;
         try
         {
-            SqlOperation.CheckListed(Caller = await logIn().ConfigureAwait(false), "sql");
+            SqlOperation.CheckListed(Caller = await asking.ConfigureAwait(false), "sql");
+            _checked = Caller;
         }
         catch (OperationError refusal) when (refusal.Status is 401 or 403)
         {
@@ -110,7 +120,14 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
             throw new PgFarewell("28000", "terminating connection because the user's rights have changed within a transaction, which has written nothing");
     }
 
-    public async ValueTask CommitAsync()
+    public ValueTask CommitAsync()
+    {
+        if (_isTerminated || Audit.HasPending || !Transaction.TryCommitUnchanged()) return CommitChangesAsync();
+        HoldCursors();
+        return default;
+    }
+
+    private async ValueTask CommitChangesAsync()
     {
         if (Transaction.Pending.HasChanges) await CheckRightsAsync().ConfigureAwait(false);
         var builds = Transaction.Pending.Schema is var (name, changes) && Parts.Data.Databases.Find(name) is { } database
@@ -129,6 +146,11 @@ internal sealed class PgSession(PgParts parts, PgLogIn logIn, Caller caller, PgS
         Audit.Commit();
         await Transaction.Large.AwaitResolutionAsync(closed).ConfigureAwait(false);
         if (builds is not null) await ((Task)builds.WaitAsync(closed)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        HoldCursors();
+    }
+
+    private void HoldCursors()
+    {
         foreach (var portal in _portals.Values) portal.IsHeld = portal.IsWithHold;
     }
 

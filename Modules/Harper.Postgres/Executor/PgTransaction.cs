@@ -202,6 +202,15 @@ internal sealed class PgTransaction(PgParts parts, PgSettings first)
         _stages.Clear();
     }
 
+    /// <summary>Commits a transaction that has nothing to store. Returns false for any other.</summary>
+    public bool TryCommitUnchanged()
+    {
+        if (!ReferenceEquals(_now, _before) || HoldsAnything) return false;
+        Locks.RefuseLost();
+        RollBack();
+        return true;
+    }
+
     /// <summary>The transaction ends, whatever comes of it.</summary>
     public async ValueTask CommitAsync(Caller caller)
     {

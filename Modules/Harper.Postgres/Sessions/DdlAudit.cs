@@ -13,6 +13,8 @@ internal sealed class DdlAudit(PgSession session)
     private readonly AuditLog _log = session.Parts.Audit;
     private readonly List<(AuditEvent Event, long Savepoint)> _pending = [];
 
+    public bool HasPending => _pending.Count > 0;
+
     public AuditEvent EventOf(string action, string target) =>
         new(session.Transaction.Settings.User, AuditSource.Of("postgres", session.Remote.Address), action, target);
 

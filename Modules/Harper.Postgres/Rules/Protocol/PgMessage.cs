@@ -26,7 +26,12 @@ internal sealed class PgMessage(char kind, ReadOnlyMemory<byte> body)
 
     public ReadOnlyMemory<byte>? Value() => Int32() is not -1 and var length ? Take(length) : default(ReadOnlyMemory<byte>?);
 
-    public T[] List<T>(Func<T> item) => [.. Enumerable.Range(0, Int16()).Select(_ => item())];
+    public T[] List<T>(Func<T> item)
+    {
+        var items = Int16() is > 0 and var count ? new T[count] : [];
+        for (var index = 0; index < items.Length; index++) items[index] = item();
+        return items;
+    }
 
     /// <summary>For each value, whether it is binary.</summary>
     public bool[] Formats() =>
@@ -34,7 +39,7 @@ internal sealed class PgMessage(char kind, ReadOnlyMemory<byte> body)
 
     /// <summary>No format stands for texts, and one for all values.</summary>
     public static bool[] Each(bool[] formats, int count) => formats.Length == count ? formats
-        : formats.Length < 2 ? [.. Enumerable.Repeat(formats is [true], count)]
+        : formats.Length < 2 ? (formats is [true] ? [.. Enumerable.Repeat(true, count)] : new bool[count])
         : throw PgError.Protocol($"bind message has {formats.Length} formats for {count} values");
 
     /// <summary>The parameters of the first message, with those in <c>options</c> as parameters of their own.</summary>

@@ -81,8 +81,10 @@ internal sealed class PgReplies
     public void Describe(PgField[]? columns, bool[] formats)
     {
         var to = columns is null ? Begin('n') : Begin('T').UInt16((ushort)columns.Length);
-        foreach (var (column, isBinary) in columns?.Zip(PgMessage.Each(formats, columns.Length)) ?? [])
+        formats = columns is null ? [] : PgMessage.Each(formats, columns.Length);
+        for (var index = 0; index < formats.Length; index++)
         {
+            var (column, isBinary) = (columns![index], formats[index]);
             Text(to, column.Name).UInt32((uint)column.Table).UInt16((ushort)column.Place);
             to.UInt32((uint)column.Type.Oid).UInt16((ushort)column.Type.Length).UInt32((uint)column.Modifier).UInt16(isBinary ? (ushort)1 : (ushort)0);
         }
